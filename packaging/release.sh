@@ -66,9 +66,7 @@ for platform in "${platforms[@]}"; do
 done
 
 echo "== packages"
-for project in src/*/*.csproj apps/*/*.csproj; do
-  dotnet pack "$project" "${build[@]}" -o "$out/packages"
-done
+dotnet pack packaging/packages.proj "${build[@]}" -o "$out/packages"
 
 (cd "$out" && find . -name '*.tar.gz' -o -name '*.nupkg' -o -name '*.snupkg' | sort | xargs sha256sum >SHA256SUMS)
 echo "== $out"

@@ -1,4 +1,5 @@
 using Tenet.CommandLine;
+using Tenet.Ctl.Browsing;
 using Tenet.Ctl.Endpoints;
 using Tenet.Ctl.Maintenance;
 using Tenet.Ctl.Members;
@@ -21,5 +22,6 @@ internal static class AdministrationCommands
         AuthCommands.Create(globals),
         UserCommands.Create(globals),
         RoleCommands.Create(globals),
+        ConsoleCommand.Create(globals),
     ];
 }

@@ -10,17 +10,19 @@ internal sealed record Scale(
 internal sealed class BenchOptions
 {
     public const string Usage = """
-        usage: ./dev bench [single|cluster|restart|defrag|logins|client] [options]
+        usage: ./dev bench [single|cluster|restart|defrag|size|logins|archive|client] [options]
 
           single, cluster  one server alone, or three members; both unless told
           restart          one server: 3,000,000 keys are stored, it is killed and started again
           defrag           one server: a large database is defragmented while puts come in
+          size             one server with a database of --megabytes: what takes longer the larger it is
           logins           one server: wrong logins come in while a user puts
-          client           one server under Tenet.Client: puts on one connection, and what each allocates in the client
+          archive          three members with a continuous archive beside three without: puts at an even pace, then a restore
+          client           Tenet.Client beside dotnet-etcd: puts and gets of one client, and what each takes of processors and memory in the client
 
           --quick          short runs and a tenth of the keys: about three minutes for single and cluster
           --only A,B       some of the scenarios; single: size, start, idle, put, get, range, latency, watch, lease, delay, ctl;
-                           cluster: idle, put, get, pause, failover
+                           cluster: idle, put, get, pause, failover; size: join, defrag
           --servers A      etcd or tenet alone
           --seconds N      how long each scenario is measured (default 8)
           --keys N         how many keys are stored before the restart (default 3000000)
@@ -29,6 +31,7 @@ internal sealed class BenchOptions
           --rounds N       how many leaders are killed in all (default 20)
           --tenet FILE     the program that is measured: a native one, or tenet.dll (default artifacts/publish/tenet/tenet)
           --tenetctl FILE  the same for its command line (default artifacts/publish/tenetctl/tenetctl; left out if there is none)
+          --tenetutl FILE  the same for its tool for files (default artifacts/publish/tenetutl/tenetutl)
           --directory DIR  where the data directories are made (default artifacts/bench): the disk that is measured
 
         How to read the table: one row for each figure, with the ratio of Tenet's to etcd's, and the ratio that is wanted. Loads are 16 connections
@@ -65,6 +68,9 @@ internal sealed class BenchOptions
     /// <summary>The build of its command line.</summary>
     public string TenetCtl => Path.GetFullPath(_values.GetValueOrDefault("tenetctl", "artifacts/publish/tenetctl/tenetctl"));
 
+    /// <summary>The build of its tool for files.</summary>
+    public string TenetUtl => Path.GetFullPath(_values.GetValueOrDefault("tenetutl", "artifacts/publish/tenetutl/tenetutl"));
+
     private bool Quick => _values.ContainsKey("quick");
 
     /// <summary>The options, or null if the arguments are none.</summary>
@@ -74,11 +80,11 @@ internal sealed class BenchOptions
         for (int i = 0; i < arguments.Length; i++)
         {
             string name = arguments[i].TrimStart('-');
-            if (arguments[i] is "single" or "cluster" or "restart" or "defrag" or "logins" or "client")
+            if (arguments[i] is "single" or "cluster" or "restart" or "defrag" or "size" or "logins" or "archive" or "client")
                 options._group = arguments[i];
             else if (name is "quick" or "help")
                 options._values[name] = "";
-            else if (name is "only" or "servers" or "seconds" or "keys" or "repetitions" or "rounds" or "megabytes" or "tenet" or "tenetctl" or "directory" && i + 1 < arguments.Length)
+            else if (name is "only" or "servers" or "seconds" or "keys" or "repetitions" or "rounds" or "megabytes" or "tenet" or "tenetctl" or "tenetutl" or "directory" && i + 1 < arguments.Length)
                 options._values[name] = arguments[++i];
             else
                 return null;

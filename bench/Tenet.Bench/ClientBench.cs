@@ -1,59 +1,85 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Text;
+using dotnet_etcd;
+using Grpc.Core;
 using Tenet.Client;
 
 namespace Tenet.Bench;
 
 /// <summary>
-/// Tenet.Client instead of the load driver: puts over one connection, so many at a time, and what each of them allocates in this process. The
-/// server shares the processors with the client, so the rate is that of both.
+/// Tenet.Client beside dotnet-etcd, which runs on Grpc.Net.Client: puts and gets of one client with several callers, what they take of the
+/// processors in this process, and what they allocate. The clients take turns, so that a busy minute meets both.
 /// </summary>
-internal sealed class ClientBench(BenchOptions options, ServerProgram program, ResultTable table)
+internal sealed class ClientBench(BenchOptions options, ServerProgram program)
 {
-    private static readonly int[] Concurrencies = [256, 16];
-    private readonly Scale _scale = options.Scale;
+    private const int Turns = 4;
+    private const string Theirs = "dotnet-etcd";
+    private const string Ours = "Tenet.Client";
 
-    public async Task RunAsync()
+    private static readonly int[] Callers = [1, 16, 256];
+    private static readonly string Value = new('v', Requests.ValueBytes);
+    private readonly Scale _scale = options.Scale;
+    private readonly ResultTable _table = new([Theirs, Ours]);
+
+    public async Task<string> RunAsync()
     {
         string data = DataDirectory.Fresh(options.Directory, "client");
         (BenchServer server, _) = await BenchServer.StartAsync(program, data);
         using (server)
         {
-            await using TenetClient client = new(string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{server.Port}"));
-            foreach (int concurrency in Concurrencies)
-                await PutsAsync(client, concurrency);
+            string endpoint = string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{server.Port}");
+            using EtcdClient theirs = new(endpoint, configureChannelOptions: static channel => channel.Credentials = ChannelCredentials.Insecure);
+            await using TenetClient ours = new(endpoint);
+            (string Name, string Client, Func<string, Task> Call)[] loads =
+            [
+                ("put", Theirs, key => theirs.PutAsync(key, Value)),
+                ("put", Ours, key => ours.Kv.PutAsync(key, Value)),
+                ("get", Theirs, key => theirs.GetAsync(key)),
+                ("get", Ours, key => ours.Kv.GetAsync(key)),
+            ];
+            foreach ((_, _, Func<string, Task> call) in loads)
+                await RunAsync(call, Callers[^1], _scale.WarmUp);
+            foreach (int callers in Callers)
+            {
+                for (int turn = 0; turn < Turns; turn++)
+                {
+                    foreach ((string name, string client, Func<string, Task> call) in loads)
+                    {
+                        Costs costs = await RunAsync(call, callers, _scale.Measured / Turns);
+                        string row = string.Create(CultureInfo.InvariantCulture, $"{name}, {callers} callers");
+                        _table.Add(client, row, "/s", costs.Rate, 0, true);
+                        _table.Add(client, $"{row}: calls for each second of the client's processor time", "/s", costs.ForEachSecond, 2, true);
+                        _table.Add(client, $"{row}: allocated in the client for each", "B", costs.Bytes, 1, false);
+                    }
+                }
+            }
+
             await server.StopAsync();
         }
 
         Directory.Delete(data, recursive: true);
+        return _table.Render();
     }
 
-    private async Task PutsAsync(TenetClient client, int concurrency)
+    private static async Task<Costs> RunAsync(Func<string, Task> call, int callers, TimeSpan time)
     {
-        bool stop = false;
-        long puts = 0;
-        Task[] writers = [.. Enumerable.Range(0, concurrency).Select(async number =>
-        {
-            byte[] key = Encoding.ASCII.GetBytes(Requests.Key(number));
-            byte[] value = new byte[Requests.ValueBytes];
-            while (!Volatile.Read(ref stop))
-            {
-                await client.Kv.PutAsync(key, value);
-                Interlocked.Increment(ref puts);
-            }
-        })];
-        await Task.Delay(_scale.WarmUp);
+        long calls = 0;
         long began = Stopwatch.GetTimestamp();
-        (long putsBefore, long bytesBefore) = (Interlocked.Read(ref puts), GC.GetTotalAllocatedBytes());
-        await Task.Delay(_scale.Measured);
-        (long putsAfter, long bytesAfter) = (Interlocked.Read(ref puts), GC.GetTotalAllocatedBytes());
-        double seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
-        Volatile.Write(ref stop, true);
-        await Task.WhenAll(writers);
-
-        string what = string.Create(CultureInfo.InvariantCulture, $"Tenet.Client: {concurrency} concurrent puts on one connection");
-        table.Add(program.Name, what, "/s", (putsAfter - putsBefore) / seconds, 0, true);
-        table.Add(program.Name, string.Create(CultureInfo.InvariantCulture, $"  allocated for each of {concurrency}"), "B", (double)(bytesAfter - bytesBefore) / (putsAfter - putsBefore), 0, false);
+        TimeSpan processor = ProcessorClock.Read(Environment.ProcessId);
+        long bytes = GC.GetTotalAllocatedBytes();
+        await Task.WhenAll(Enumerable.Range(0, callers).Select(number => Task.Run(async () =>
+        {
+            string key = Requests.Key(number);
+            long made = 0;
+            for (; Stopwatch.GetElapsedTime(began) < time; made++)
+                await call(key);
+            Interlocked.Add(ref calls, made);
+        })));
+        return new Costs(
+            calls / Stopwatch.GetElapsedTime(began).TotalSeconds,
+            calls / (ProcessorClock.Read(Environment.ProcessId) - processor).TotalSeconds,
+            (GC.GetTotalAllocatedBytes() - bytes) / (double)calls);
     }
+
+    private readonly record struct Costs(double Rate, double ForEachSecond, double Bytes);
 }

@@ -14,7 +14,7 @@ internal sealed class DefragmentationBench(BenchOptions options, ServerProgram p
     private const int PutsPerSecond = 2_000;
     private const int FillValueBytes = 4_096;
     private const int Keys = 10_000;
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(10);
 
     private readonly Scale _scale = options.Scale;
 
@@ -26,9 +26,9 @@ internal sealed class DefragmentationBench(BenchOptions options, ServerProgram p
         using (server)
         {
             await server.WaitHealthyAsync();
-            await FillAsync(server.Port);
+            await FillAsync(server.Port, options.Megabytes);
             using MemberCalls calls = new(server.Port);
-            long before = (await calls.StatusAsync(Patience))?.DbSize ?? 0;
+            long before = (await calls.StatusAsync(MaxWait))?.DbSize ?? 0;
             using PacedPuts puts = new(server.Port, PutsPerSecond, Keys);
             await Task.Delay(_scale.WarmUp);
             TimeSpan[] quiet = await puts.DuringAsync(() => Task.Delay(2 * _scale.Measured));
@@ -37,7 +37,7 @@ internal sealed class DefragmentationBench(BenchOptions options, ServerProgram p
             TimeSpan took = default;
             TimeSpan[] busy = await puts.DuringAsync(async () =>
             {
-                if (!await calls.TryDefragmentAsync(Patience))
+                if (!await calls.TryDefragmentAsync(MaxWait))
                     throw new InvalidOperationException($"{program.Name} did not defragment");
                 took = Stopwatch.GetElapsedTime(began);
             });
@@ -55,10 +55,11 @@ internal sealed class DefragmentationBench(BenchOptions options, ServerProgram p
         Directory.Delete(data, recursive: true);
     }
 
-    private async Task FillAsync(int port)
+    /// <summary>Stores about as much as told, in values of 4 KB.</summary>
+    public static async Task FillAsync(int port, long megabytes)
     {
         Requests.Counter counter = new();
-        int keys = (int)(options.Megabytes * (1L << 20) / (FillValueBytes + 150));
+        int keys = (int)(megabytes * (1L << 20) / (FillValueBytes + 150));
         UnaryConnection[] connections =
             [.. Enumerable.Range(0, 4).Select(_ => new UnaryConnection("/etcdserverpb.KV/Txn", 4, Requests.FillLarge(counter, keys, FillValueBytes), false))];
         foreach (UnaryConnection connection in connections)

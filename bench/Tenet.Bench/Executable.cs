@@ -11,6 +11,8 @@ internal sealed class Executable(string path)
     /// <summary>What is installed besides: the runtime itself is not counted.</summary>
     private static readonly string[] NotNeeded = [".pdb", ".dbg", ".xml"];
 
+    public string Path => path;
+
     public bool Exists => File.Exists(path);
 
     /// <summary>What it takes on the disk: the file, or all that lies beside it if that is where its code is.</summary>
@@ -19,7 +21,7 @@ internal sealed class Executable(string path)
         get
         {
             FileInfo file = new(path);
-            bool isManaged = File.Exists(Path.ChangeExtension(path, ".dll"));
+            bool isManaged = File.Exists(System.IO.Path.ChangeExtension(path, ".dll"));
             long bytes = isManaged
                 ? file.Directory!.EnumerateFiles("*", SearchOption.AllDirectories).Where(part => !NotNeeded.Contains(part.Extension)).Sum(part => part.Length)
                 : file.Length;

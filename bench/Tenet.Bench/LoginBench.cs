@@ -19,7 +19,7 @@ internal sealed class LoginBench(BenchOptions options, ServerProgram program, Re
     private const int Connections = 4;
     private const int Victims = 16;
     private const string Password = "a right password";
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
 
     private readonly Scale _scale = options.Scale;
 
@@ -57,7 +57,7 @@ internal sealed class LoginBench(BenchOptions options, ServerProgram program, Re
             long refused = puts.Failed - failed;
             long sent = floods.Sum(flood => flood.Sent) - sentBefore;
             long answered = floods.Sum(flood => flood.Answered) - answeredBefore;
-            await Task.WhenAny(logins, Task.Delay(Patience));
+            await Task.WhenAny(logins, Task.Delay(MaxWait));
             foreach (LoginFlood flood in floods)
                 flood.Stop();
             await flooding;
@@ -104,7 +104,7 @@ internal sealed class LoginBench(BenchOptions options, ServerProgram program, Re
     }
 
     private static Task<AuthenticateResponse?> LogInAsync(MemberCalls calls, string user) =>
-        calls.CallAsync("/etcdserverpb.Auth/Authenticate", new AuthenticateRequest { Name = user, Password = Password }, AuthenticateResponse.Parser, Patience);
+        calls.CallAsync("/etcdserverpb.Auth/Authenticate", new AuthenticateRequest { Name = user, Password = Password }, AuthenticateResponse.Parser, MaxWait);
 
     private static async Task MakeUsersAsync(int port, string[] victims)
     {
@@ -125,7 +125,7 @@ internal sealed class LoginBench(BenchOptions options, ServerProgram program, Re
         async Task DoAsync<T>(string method, IMessage request, MessageParser<T> parser)
             where T : class, IMessage<T>
         {
-            if (await calls.CallAsync($"/etcdserverpb.Auth/{method}", request, parser, Patience) is null)
+            if (await calls.CallAsync($"/etcdserverpb.Auth/{method}", request, parser, MaxWait) is null)
                 throw new InvalidOperationException($"{method} was refused");
         }
     }

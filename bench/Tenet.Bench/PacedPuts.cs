@@ -6,7 +6,7 @@ namespace Tenet.Bench;
 /// <summary>Puts that come at an even pace, from a thread of their own.</summary>
 internal sealed class PacedPuts : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(10);
 
     private readonly MemberCalls[] _connections;
     private readonly int _perSecond;
@@ -94,7 +94,7 @@ internal sealed class PacedPuts : IDisposable
                 _waiting.Add(dueAt);
         }
 
-        bool done = await connection.TryPutAsync(key, Patience, _value);
+        bool done = await connection.TryPutAsync(key, MaxWait, _value);
         if (!done)
             Interlocked.Increment(ref _failed);
         TimeSpan took = Stopwatch.GetElapsedTime(dueAt);

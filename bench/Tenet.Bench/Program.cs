@@ -37,6 +37,12 @@ if (options.WantsGroup("defrag"))
         await new DefragmentationBench(options, program, table).RunAsync();
 }
 
+if (options.WantsGroup("size"))
+{
+    foreach (ServerProgram program in wanted)
+        await new SizeBench(options, program, table).RunAsync();
+}
+
 if (options.WantsGroup("logins"))
 {
     foreach (ServerProgram program in wanted)
@@ -44,10 +50,9 @@ if (options.WantsGroup("logins"))
 }
 
 if (options.WantsGroup("client"))
-{
-    foreach (ServerProgram program in wanted)
-        await new ClientBench(options, program, table).RunAsync();
-}
-
-Console.WriteLine(table.Render());
+    Console.WriteLine(await new ClientBench(options, programs[1]).RunAsync());
+else if (options.WantsGroup("archive"))
+    Console.WriteLine(await new ArchiveBench(options, programs[1], programs[0]).RunAsync());
+else
+    Console.WriteLine(table.Render());
 return 0;

@@ -23,6 +23,7 @@ public sealed class BoltDatabase : IDisposable
     private volatile bool _noSync;
     private readonly SemaphoreSlim _writer = new(1, 1);
     private readonly SequentialPageWriter _pageWriter = new(new byte[WriteBufferBytes]);
+    private readonly VerifiedPages _verified = new();
     private readonly PageLedger? _ledger;
 
     private readonly Lock _lock = new();
@@ -52,7 +53,8 @@ public sealed class BoltDatabase : IDisposable
 
         long capacity = FileGrowth.MapBytes(Math.Max(_fileLength, options.InitialMapBytes));
         _generation = new MappingGeneration(file.Map(capacity));
-        _newest = new CommittedSnapshot(meta, _generation, file.Path);
+        _verified.Grow(meta.HighWater);
+        _newest = new CommittedSnapshot(meta, _generation, _verified, file.Path);
         _generation.Hold();
         try
         {
@@ -145,6 +147,12 @@ public sealed class BoltDatabase : IDisposable
         Volatile.Write(ref _path, path);
         _noSync = noSync;
     }
+
+    /// <summary>
+    /// Forgets which pages were verified, so that the checksum of each is verified again when it is read next. Damage on the disk shows only when
+    /// the system reads a page again.
+    /// </summary>
+    public void VerifyAgain() => _verified.Clear();
 
     /// <summary>Opens a stable view of the newest committed state. Any thread; never waits for the writer.</summary>
     public BoltReadTransaction BeginRead()
@@ -253,9 +261,13 @@ public sealed class BoltDatabase : IDisposable
     {
         Meta before = _newest.Meta;
         if (meta.HighWater > before.HighWater)
+        {
             Grow(meta);
+            _verified.Grow(meta.HighWater);
+        }
+
         _pageWriter.Begin(_file);
-        pages.WriteTo(_pageWriter, PageSize);
+        pages.WriteTo(_pageWriter, _verified);
         _pageWriter.Flush();
         Sync();
 
@@ -278,7 +290,7 @@ public sealed class BoltDatabase : IDisposable
     /// <summary>Makes a durable commit visible to new transactions.</summary>
     internal void Publish(in Meta meta, List<PageSpan> extended)
     {
-        CommittedSnapshot snapshot = new(meta, _generation, Path);
+        CommittedSnapshot snapshot = new(meta, _generation, _verified, Path);
         _generation.Hold();
         lock (_lock)
         {

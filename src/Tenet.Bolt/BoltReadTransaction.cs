@@ -86,6 +86,10 @@ public class BoltReadTransaction : IDisposable
     /// <param name="fromPage">The page whose subtree is checked; 0 checks the whole file.</param>
     public BoltCheckReport Check(ulong fromPage = 0) => ConsistencyCheck.Run(Snapshot.Pages, _database.FreePagesOf(Snapshot), fromPage);
 
+    /// <summary>Reads all pages in use and verifies their checksums, also of those that were verified before.</summary>
+    /// <exception cref="Foundation.CorruptionException">A page is damaged.</exception>
+    public void Verify() => FreePageScan.Load(Snapshot.Pages.VerifiedAnew());
+
     /// <summary>Gets the pages below the high water mark that this state does not use, ascending.</summary>
     /// <exception cref="Foundation.CorruptionException">The stored list, or the tree, is damaged.</exception>
     public IReadOnlyList<ulong> FreePages()

@@ -6,6 +6,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
 using Tenet.Client.Observability;
+using Tenet.Client.Prefixes;
 using Tenet.Client.Routing;
 using Tenet.Protocol.Etcdserverpb;
 
@@ -20,7 +21,7 @@ public sealed class ClientInvoker : ICallInvoker, IAsyncDisposable
 {
     private readonly Func<AuthenticateRequest, CancellationToken, Task<AuthenticateResponse>> _authenticate;
     private readonly Action<FailedAttempt>? _attemptFailed;
-    private readonly TenetClientOptions _options;
+    private readonly ChannelOptions _channels;
     private readonly ILogger _log;
     private readonly ClientInvoker? _parent;
     private readonly ConcurrentDictionary<string, ClientInvoker> _single = new();
@@ -34,25 +35,30 @@ public sealed class ClientInvoker : ICallInvoker, IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(options);
         options.Check();
-        _options = options;
         _log = log ?? NullLogger.Instance;
-        Pool = new EndpointPool(options.Endpoints, options.ToChannelOptions(), _log);
+        _channels = options.ToChannelOptions(_log);
+        Pool = new EndpointPool(options.Endpoints, _channels, _log);
         Credentials = new Credentials(options.User, options.Password, options.Token);
+        Keys = new PrefixedMessages(options.Prefix ?? "");
+        if (EndpointSource.IsNeeded(options))
+            Pool.Source = new EndpointSource(this, options, _log);
         _attemptFailed = options.AttemptFailed;
         CallOptions limit = new() { Timeout = options.CallTimeout };
         _authenticate = (request, cancellation) => RunAsync(AuthMethods.Authenticate, request, limit, cancellation);
     }
 
-    private ClientInvoker(ClientInvoker parent, RoutedEndpoint endpoint)
+    private ClientInvoker(ClientInvoker parent, EndpointPool pool, PrefixedMessages keys)
     {
-        (_parent, _options, _log, _attemptFailed, _authenticate) = (parent, parent._options, parent._log, parent._attemptFailed, parent._authenticate);
-        Pool = new EndpointPool(endpoint);
-        Credentials = parent.Credentials;
+        (_parent, _channels, _log, _attemptFailed, _authenticate) = (parent, parent._channels, parent._log, parent._attemptFailed, parent._authenticate);
+        (Pool, Credentials, Keys) = (pool, parent.Credentials, keys);
     }
 
     internal EndpointPool Pool { get; }
 
     internal Credentials Credentials { get; }
+
+    /// <summary>The prefix of all keys.</summary>
+    internal PrefixedMessages Keys { get; }
 
     internal bool IsDisposed => _disposed || _parent is { _disposed: true };
 
@@ -61,16 +67,15 @@ public sealed class ClientInvoker : ICallInvoker, IAsyncDisposable
     /// disposed together with this invoker.
     /// </summary>
     /// <exception cref="FormatException">The endpoint is malformed.</exception>
-    public ClientInvoker At(string endpoint) => _parent?.At(endpoint) ?? _single.GetOrAdd(endpoint, static (endpoint, parent) =>
+    public ClientInvoker At(string endpoint) => _parent?.At(endpoint).Below(Keys) ?? _single.GetOrAdd(endpoint, static (endpoint, parent) =>
     {
-        foreach (RoutedEndpoint known in parent.Pool.All)
-        {
-            if (known.Channel.Endpoint == endpoint)
-                return new ClientInvoker(parent, known);
-        }
-
-        return new ClientInvoker(parent, new RoutedEndpoint(new Channel(endpoint, parent._options.ToChannelOptions()), parent._log));
+        RoutedEndpoint place = parent.Pool.All.FirstOrDefault(known => known.Channel.Endpoint == endpoint)
+            ?? new RoutedEndpoint(new Channel(endpoint, parent._channels), parent._log);
+        return new ClientInvoker(parent, new EndpointPool(place), parent.Keys);
     }, this);
+
+    /// <summary>Returns an invoker with the same connections whose keys have this prefix.</summary>
+    internal ClientInvoker Below(PrefixedMessages keys) => keys.Prefix == Keys.Prefix ? this : new ClientInvoker(_parent ?? this, Pool, keys);
 
     /// <summary>
     /// Replaces the endpoints from the next call on, for example after the cluster's members have changed. Open calls continue where they
@@ -84,7 +89,7 @@ public sealed class ClientInvoker : ICallInvoker, IAsyncDisposable
         ArgumentNullException.ThrowIfNull(endpoints);
         if (endpoints.Count == 0)
             throw new ArgumentException("a client needs an endpoint", nameof(endpoints));
-        if (_parent is not null)
+        if (_parent is not null && _parent.Pool != Pool)
             throw new InvalidOperationException("an invoker for one endpoint cannot be given others");
         Pool.Replace(endpoints);
     }
@@ -93,7 +98,7 @@ public sealed class ClientInvoker : ICallInvoker, IAsyncDisposable
     public Task<TResponse> UnaryAsync<TRequest, TResponse>(ClientMethod<TRequest, TResponse> method, TRequest request, CallOptions options, CancellationToken cancellation = default)
         where TRequest : class
         where TResponse : class
-        => ClientTelemetry.CallsAreObserved ? ObserveAsync(method, request, options, cancellation) : RunAsync(method, request, options, cancellation);
+        => Keys.IsEmpty ? CallAsync(method, request, options, cancellation) : CallBelowAsync(method, request, options, cancellation);
 
     /// <inheritdoc/>
     public async IAsyncEnumerable<TResponse> ServerStreamAsync<TRequest, TResponse>(
@@ -101,11 +106,14 @@ public sealed class ClientInvoker : ICallInvoker, IAsyncDisposable
         where TRequest : class
         where TResponse : class
     {
-        (IAsyncEnumerator<TResponse> responses, bool any) = await FirstResponseAsync(method, request, options, cancellation).ConfigureAwait(false);
+        (IAsyncEnumerator<TResponse> responses, bool any) = await FirstResponseAsync(method, Keys.Add(request), options, cancellation).ConfigureAwait(false);
         try
         {
             for (bool more = any; more; more = await responses.MoveNextAsync().ConfigureAwait(false))
+            {
+                Keys.Strip(responses.Current);
                 yield return responses.Current;
+            }
         }
         finally
         {
@@ -122,7 +130,12 @@ public sealed class ClientInvoker : ICallInvoker, IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
+        // The connections are the parent's.
+        if (_parent?.Pool == Pool)
+            return;
         _disposed = true;
+        if (Pool.Source is { } source)
+            await source.DisposeAsync().ConfigureAwait(false);
         foreach (ClientInvoker single in _single.Values)
             await single.DisposeAsync().ConfigureAwait(false);
         foreach (RoutedEndpoint endpoint in Pool.All)
@@ -144,11 +157,37 @@ public sealed class ClientInvoker : ICallInvoker, IAsyncDisposable
         where TResponse : class
         => new(this, method, options, cancellation);
 
+    /// <summary>Completes when there are endpoints, and gets the user's token.</summary>
     internal ValueTask<string?> TokenAsync(string path, CallOptions options, CancellationToken cancellation)
     {
+        Task ready = ReadyAsync(options, cancellation);
+        if (!ready.IsCompletedSuccessfully)
+            return new ValueTask<string?>(TokenAfterAsync(ready, path, options, cancellation));
         if (Credentials.TryGet(out string? token) || path == AuthMethods.Authenticate.Path)
             return new ValueTask<string?>(token);
         return new ValueTask<string?>(AskForTokenAsync(options.Timeout ?? Timeout.InfiniteTimeSpan, cancellation));
+    }
+
+    /// <summary>Completes when there are endpoints, which may have to be found first.</summary>
+    internal Task ReadyAsync(CallOptions options, CancellationToken cancellation) =>
+        Pool.Source?.ReadyAsync() is { IsCompletedSuccessfully: false } search ? WaitForEndpointsAsync(search, options, cancellation) : Task.CompletedTask;
+
+    private async Task WaitForEndpointsAsync(Task search, CallOptions options, CancellationToken cancellation)
+    {
+        try
+        {
+            await search.WaitAsync(options.Timeout ?? Timeout.InfiniteTimeSpan, cancellation).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            throw CallStatus.DeadlineExceeded(Pool.Source?.Problem);
+        }
+    }
+
+    private async Task<string?> TokenAfterAsync(Task ready, string path, CallOptions options, CancellationToken cancellation)
+    {
+        await ready.ConfigureAwait(false);
+        return await TokenAsync(path, options, cancellation).ConfigureAwait(false);
     }
 
     private async Task<string?> AskForTokenAsync(TimeSpan limit, CancellationToken cancellation)
@@ -162,6 +201,20 @@ public sealed class ClientInvoker : ICallInvoker, IAsyncDisposable
             throw CallStatus.DeadlineExceeded(failure);
         }
     }
+
+    private async Task<TResponse> CallBelowAsync<TRequest, TResponse>(ClientMethod<TRequest, TResponse> method, TRequest request, CallOptions options, CancellationToken cancellation)
+        where TRequest : class
+        where TResponse : class
+    {
+        TResponse response = await CallAsync(method, Keys.Add(request), options, cancellation).ConfigureAwait(false);
+        Keys.Strip(response);
+        return response;
+    }
+
+    private Task<TResponse> CallAsync<TRequest, TResponse>(ClientMethod<TRequest, TResponse> method, TRequest request, CallOptions options, CancellationToken cancellation)
+        where TRequest : class
+        where TResponse : class
+        => ClientTelemetry.CallsAreObserved ? ObserveAsync(method, request, options, cancellation) : RunAsync(method, request, options, cancellation);
 
     private async Task<TResponse> ObserveAsync<TRequest, TResponse>(ClientMethod<TRequest, TResponse> method, TRequest request, CallOptions options, CancellationToken cancellation)
         where TRequest : class

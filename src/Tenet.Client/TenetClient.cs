@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Tenet.Client.Calls;
+using Tenet.Client.Prefixes;
 
 namespace Tenet.Client;
 
@@ -11,6 +12,10 @@ public sealed class TenetClient : IAsyncDisposable, IDisposable
 {
     private readonly ClientInvoker _invoker;
     private readonly KeepAliveLoop _renewals;
+    private readonly TenetClientOptions _options;
+    private readonly ILogger _log;
+    private readonly bool _isView;
+    private int _disposed;
 
     /// <summary>Creates a client. It connects when the first call is made.</summary>
     /// <param name="options">The endpoints of the cluster and the settings for connections.</param>
@@ -19,27 +24,35 @@ public sealed class TenetClient : IAsyncDisposable, IDisposable
     /// </param>
     /// <exception cref="ArgumentException">The options are invalid.</exception>
     public TenetClient(TenetClientOptions options, ILogger<TenetClient>? log = null)
+        : this(new ClientInvoker(options, log), options, log ?? NullLogger<TenetClient>.Instance, null)
     {
-        ILogger told = log ?? NullLogger<TenetClient>.Instance;
-        _invoker = new ClientInvoker(options, told);
-        CallOptions limited = new() { Timeout = options.CallTimeout };
-        Kv = new Kv(_invoker, limited);
-        WaitingKv = new Kv(_invoker, CallOptions.None);
-        Watch = new Watch(_invoker, told);
-        _renewals = new KeepAliveLoop(_invoker, told);
-        Leases = new Leases(_invoker, limited, _renewals);
-        KeyQueue queue = new(this, _invoker, told);
-        Locks = new Locks(queue);
-        Elections = new Elections(queue, this);
-        Cluster = new Cluster(_invoker, limited);
-        Maintenance = new Maintenance(_invoker, [.. options.Endpoints], limited);
-        Auth = new Auth(_invoker, limited);
     }
 
-    /// <summary>Creates a client for these endpoints with default options.</summary>
+    /// <summary>
+    /// Creates a client for these endpoints with default options, or from a connection string: <c>a:2379,b:2379</c>, or with any of the options
+    /// <c>Endpoints=a:2379,b:2379;User=app;Password=…</c>.
+    /// </summary>
+    /// <exception cref="ArgumentException">An endpoint or an option is invalid.</exception>
     public TenetClient(params string[] endpoints)
-        : this(new TenetClientOptions { Endpoints = endpoints })
+        : this(ClientSettings.Parse(endpoints))
     {
+    }
+
+    private TenetClient(ClientInvoker invoker, TenetClientOptions options, ILogger log, KeepAliveLoop? renewals)
+    {
+        (_invoker, _options, _log, _isView) = (invoker, options, log, renewals is not null);
+        _renewals = renewals ?? new KeepAliveLoop(invoker, log);
+        CallOptions limited = new() { Timeout = options.CallTimeout };
+        Kv = new Kv(invoker, limited);
+        WaitingKv = new Kv(invoker, CallOptions.None);
+        Watch = new Watch(invoker, log);
+        Leases = new Leases(invoker, limited, _renewals);
+        KeyQueue queue = new(this, invoker, log);
+        Locks = new Locks(queue);
+        Elections = new Elections(queue, this);
+        Cluster = new Cluster(invoker, limited);
+        Maintenance = new Maintenance(invoker, limited);
+        Auth = new Auth(invoker, limited);
     }
 
     /// <summary>Makes calls with etcd's own protobuf messages, for everything that the typed properties do not offer.</summary>
@@ -72,9 +85,26 @@ public sealed class TenetClient : IAsyncDisposable, IDisposable
     /// <summary>Manages users, roles and permissions.</summary>
     public Auth Auth { get; }
 
+    /// <summary>
+    /// Returns a view of the cluster in which all keys have a prefix: with the prefix <c>app/</c>, the key <c>greeting</c> is <c>app/greeting</c>
+    /// for other clients. That holds for everything that takes or returns a key: ranges, transactions, watches, locks, elections, permissions.
+    /// </summary>
+    /// <remarks>
+    /// The view uses the connections and renewals of this client. Disposing it does nothing. A condition or a key that was made for the view has
+    /// another meaning in a client without it.
+    /// </remarks>
+    /// <param name="prefix">The beginning of all keys. It is added to the prefix that this client has already.</param>
+    public TenetClient WithPrefix(string prefix)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(prefix);
+        return new(_invoker.Below(new PrefixedMessages(_invoker.Keys.Prefix + prefix)), _options, _log, _renewals);
+    }
+
     /// <summary>Closes all connections. Leases are not revoked: they expire when their time to live has passed.</summary>
     public async ValueTask DisposeAsync()
     {
+        if (_isView || Interlocked.Exchange(ref _disposed, 1) != 0)
+            return;
         await _renewals.DisposeAsync().ConfigureAwait(false);
         await _invoker.DisposeAsync().ConfigureAwait(false);
     }

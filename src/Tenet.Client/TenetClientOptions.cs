@@ -1,6 +1,7 @@
 using System.Net.Security;
-using System.Security.Cryptography;
+using Microsoft.Extensions.Logging;
 using Tenet.Client.Calls;
+using Tenet.Client.Discovery;
 
 namespace Tenet.Client;
 
@@ -12,6 +13,28 @@ public sealed class TenetClientOptions
     /// </summary>
     public IList<string> Endpoints { get; set; } = [];
 
+    /// <summary>
+    /// A domain whose SRV records name the endpoints, instead of <see cref="Endpoints"/>: <c>_etcd-client-ssl._tcp.DOMAIN</c> those with TLS and
+    /// <c>_etcd-client._tcp.DOMAIN</c> those without, which are not used if there are settings for TLS. The records are read at the first call,
+    /// and again when no endpoint can be reached.
+    /// </summary>
+    public string? DiscoverySrv { get; set; }
+
+    /// <summary>A suffix for the services' names in DNS: with <c>x</c>, <c>_etcd-client-x</c> is looked up instead of <c>_etcd-client</c>.</summary>
+    public string? DiscoverySrvName { get; set; }
+
+    /// <summary>
+    /// The time between two readings of the cluster's member list, from which the endpoints are taken; zero for never. With it, a client goes on
+    /// after all members have been replaced. The members must advertise client URLs that this program can reach.
+    /// </summary>
+    public TimeSpan AutoSyncInterval { get; set; }
+
+    /// <summary>
+    /// The beginning of all keys, such as <c>app/</c>: the client adds it to keys in requests, removes it from those in answers, and sees no
+    /// others. Null for all keys. See <see cref="TenetClient.WithPrefix"/>.
+    /// </summary>
+    public string? Prefix { get; set; }
+
     /// <summary>The name of the user, together with <see cref="Password"/>; null for no user.</summary>
     public string? User { get; set; }
 
@@ -22,8 +45,8 @@ public sealed class TenetClientOptions
     public string? Token { get; set; }
 
     /// <summary>
-    /// The file (PEM) with the client's certificate, together with <see cref="KeyFile"/>; null for none. It is read when the client is
-    /// created.
+    /// The file (PEM) with the client's certificate, together with <see cref="KeyFile"/>; null for none. The files are read again for each
+    /// connection, so a renewed certificate needs no restart.
     /// </summary>
     public string? CertFile { get; set; }
 
@@ -31,8 +54,8 @@ public sealed class TenetClientOptions
     public string? KeyFile { get; set; }
 
     /// <summary>
-    /// The file (PEM) with the authorities that sign the members' certificates; null for those that the system trusts. It is read when the
-    /// client is created.
+    /// The file (PEM) with the authorities that sign the members' certificates; null for those that the system trusts. It is read again for
+    /// each connection.
     /// </summary>
     public string? TrustedCaFile { get; set; }
 
@@ -89,6 +112,15 @@ public sealed class TenetClientOptions
     /// <summary>The keys of the configuration where endpoints are expected; null if the options do not come from one.</summary>
     internal string? EndpointsAreIn { get; set; }
 
+    /// <summary>The section of the configuration that these options were read from; null if they do not come from one.</summary>
+    internal string? Section { get; set; }
+
+    /// <summary>Finds SRV records; null to ask the system's name servers.</summary>
+    internal SrvRecords? SrvRecords { get; set; }
+
+    /// <summary>True if endpoints without TLS must not be used unless they were given.</summary>
+    internal bool UsesTls => Tls is not null || HasTlsFiles || Endpoints.Any(static endpoint => endpoint.StartsWith("https:", StringComparison.OrdinalIgnoreCase));
+
     private bool HasTlsFiles => new[] { CertFile, KeyFile, TrustedCaFile, ServerName }.Any(static name => !string.IsNullOrEmpty(name));
 
     /// <summary>Throws if the options are invalid.</summary>
@@ -100,17 +132,22 @@ public sealed class TenetClientOptions
             throw new ArgumentException(problems);
     }
 
-    internal ChannelOptions ToChannelOptions() => new()
+    internal ChannelOptions ToChannelOptions(ILogger log)
     {
-        DialTimeout = DialTimeout,
-        KeepAliveTime = KeepAliveTime,
-        KeepAliveTimeout = KeepAliveTimeout,
-        KeepAliveWithoutCalls = KeepAliveWithoutCalls,
-        Tls = HasTlsFiles ? ClientTls.Load(CertFile, KeyFile, TrustedCaFile, ServerName) : Tls,
-        SendBytesMax = SendBytesMax,
-        ReceiveBytesMax = ReceiveBytesMax,
-        Connect = Connect,
-    };
+        ClientTls? files = HasTlsFiles ? new ClientTls(CertFile, KeyFile, TrustedCaFile, ServerName, log) : null;
+        return new ChannelOptions
+        {
+            DialTimeout = DialTimeout,
+            KeepAliveTime = KeepAliveTime,
+            KeepAliveTimeout = KeepAliveTimeout,
+            KeepAliveWithoutCalls = KeepAliveWithoutCalls,
+            Tls = files?.Options ?? Tls,
+            TlsFiles = files,
+            SendBytesMax = SendBytesMax,
+            ReceiveBytesMax = ReceiveBytesMax,
+            Connect = Connect,
+        };
+    }
 
     /// <summary>The reasons why the options are invalid; none if they are valid.</summary>
     internal IEnumerable<string> Problems()
@@ -119,31 +156,38 @@ public sealed class TenetClientOptions
             yield return problem;
         foreach (string mistake in ConfigurationProblems)
             yield return mistake;
-        if (Endpoints.Count == 0)
+        if (!string.IsNullOrEmpty(DiscoverySrv) && Endpoints.Count > 0)
+            yield return KeyOf(nameof(DiscoverySrv)) + "either Endpoints or DiscoverySrv is given, not both";
+        if (string.IsNullOrEmpty(DiscoverySrv) && Endpoints.Count == 0)
             yield return "at least one endpoint is needed" + (EndpointsAreIn is null ? "" : $": set {EndpointsAreIn}");
         foreach (string endpoint in Endpoints)
         {
             if (!EndpointAddress.IsOne(endpoint, out string mistake))
-                yield return mistake;
+                yield return (EndpointsAreIn is null ? "" : $"{EndpointsAreIn}: ") + mistake;
         }
 
         if (User is { Length: > 0 } && Password is null)
-            yield return "a user needs a password";
+            yield return KeyOf(nameof(Password)) + "a user needs a password";
         if (User is { Length: > 0 } && Token is { Length: > 0 })
-            yield return "either a user or a token is given, not both";
+            yield return KeyOf(nameof(Token)) + "either a user or a token is given, not both";
         if (TlsProblem() is { } tls)
-            yield return tls;
+            yield return KeyOf(nameof(CertFile)) + tls;
         if (DialTimeout <= TimeSpan.Zero && DialTimeout != Timeout.InfiniteTimeSpan)
-            yield return "the dial timeout must be positive or infinite";
+            yield return KeyOf(nameof(DialTimeout)) + "the dial timeout must be positive or infinite";
         if (CallTimeout <= TimeSpan.Zero && CallTimeout != Timeout.InfiniteTimeSpan)
-            yield return "the call timeout must be positive or infinite";
+            yield return KeyOf(nameof(CallTimeout)) + "the call timeout must be positive or infinite";
+        if (AutoSyncInterval < TimeSpan.Zero)
+            yield return KeyOf(nameof(AutoSyncInterval)) + "the interval for reading the member list must be positive, or zero for never";
         if (KeepAliveTime < TimeSpan.FromSeconds(1) && KeepAliveTime != Timeout.InfiniteTimeSpan)
-            yield return "the keep-alive time must be a second or more, or infinite";
+            yield return KeyOf(nameof(KeepAliveTime)) + "the keep-alive time must be a second or more, or infinite";
         if (KeepAliveTimeout < TimeSpan.FromSeconds(1) && KeepAliveTimeout != Timeout.InfiniteTimeSpan)
-            yield return "the keep-alive timeout must be a second or more, or infinite";
+            yield return KeyOf(nameof(KeepAliveTimeout)) + "the keep-alive timeout must be a second or more, or infinite";
         if (SendBytesMax <= 0 || ReceiveBytesMax <= 0)
             yield return "message limits must be positive";
     }
+
+    /// <summary>The start of a message about an option: its key in the configuration, if it may come from there.</summary>
+    private string KeyOf(string option) => Section is null ? "" : $"{Section}:{option}: ";
 
     private string? TlsProblem()
     {
@@ -155,10 +199,10 @@ public sealed class TenetClientOptions
             return "CertFile and KeyFile are given together or not at all";
         try
         {
-            ClientTls.Load(CertFile, KeyFile, TrustedCaFile, ServerName);
+            _ = new ClientTls(CertFile, KeyFile, TrustedCaFile, ServerName);
             return null;
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or FormatException or CryptographicException)
+        catch (Exception failure) when (ClientTls.IsProblem(failure))
         {
             return $"CertFile, KeyFile or TrustedCaFile cannot be used: {failure.Message}";
         }

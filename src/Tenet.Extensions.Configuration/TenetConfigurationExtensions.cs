@@ -18,22 +18,26 @@ public static class TenetConfigurationExtensions
     public static IConfigurationBuilder AddTenet(this IConfigurationBuilder builder, TenetClient client, string prefix, Action<TenetConfigurationOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(client);
-        return Add(builder, client, ownsClient: false, prefix, configure);
+        return Add(builder, () => client, ownsClient: false, prefix, configure);
     }
 
     /// <summary>As the other form, with a client of its own.</summary>
     /// <param name="builder">The configuration.</param>
-    /// <param name="endpoints">The cluster's endpoints, separated by commas, such as a connection string.</param>
+    /// <param name="endpoints">
+    /// A connection string: the cluster's endpoints, separated by commas, or <c>Endpoints=…;User=…;Password=…;TrustedCaFile=…</c>.
+    /// </param>
     /// <param name="prefix">The beginning of the keys.</param>
     /// <param name="configure">Sets what is unusual.</param>
     public static IConfigurationBuilder AddTenet(this IConfigurationBuilder builder, string endpoints, string prefix, Action<TenetConfigurationOptions>? configure = null)
     {
         ArgumentException.ThrowIfNullOrEmpty(endpoints);
-        TenetClient client = new(endpoints.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries));
-        return Add(builder, client, ownsClient: true, prefix, configure);
+
+        // Each provider has one of its own, since it disposes it. This one only finds a wrong text at once.
+        new TenetClient(endpoints).Dispose();
+        return Add(builder, () => new TenetClient(endpoints), ownsClient: true, prefix, configure);
     }
 
-    private static IConfigurationBuilder Add(IConfigurationBuilder builder, TenetClient client, bool ownsClient, string prefix, Action<TenetConfigurationOptions>? configure)
+    private static IConfigurationBuilder Add(IConfigurationBuilder builder, Func<TenetClient> client, bool ownsClient, string prefix, Action<TenetConfigurationOptions>? configure)
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(prefix);

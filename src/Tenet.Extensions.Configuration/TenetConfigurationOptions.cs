@@ -16,6 +16,12 @@ public sealed class TenetConfigurationOptions
     public TimeSpan LoadTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
+    /// A file that keeps the last settings, with which the application starts while the cluster does not answer; null for none. Values are
+    /// written as they are, also secret ones. Only the application's user may read the file.
+    /// </summary>
+    public string? CacheFile { get; set; }
+
+    /// <summary>
     /// Called when settings could not be read or followed, and when a value is not of the <see cref="Format"/>. The last good settings
     /// stay, and another attempt follows.
     /// </summary>

@@ -28,13 +28,11 @@ internal sealed class TenetConfigurationProvider(TenetClient client, bool ownsCl
         {
             revision = Task.Run(LoadAsync).GetAwaiter().GetResult();
         }
-        catch (Exception failure) when (options.Optional)
-        {
-            options.Failed?.Invoke(failure);
-        }
         catch (Exception failure)
         {
-            throw new InvalidOperationException($"the settings below '{prefix}' cannot be read: {failure.Message}", failure);
+            if (!TryRestore() && !options.Optional)
+                throw new InvalidOperationException($"the settings below '{prefix}' cannot be read: {failure.Message}", failure);
+            options.Failed?.Invoke(failure);
         }
 
         _following = FollowAsync(revision, _stopping.Token);
@@ -78,6 +76,7 @@ internal sealed class TenetConfigurationProvider(TenetClient client, bool ownsCl
         foreach (KeyValue item in read.Items)
             values[item.KeyText] = item.ValueText;
         Show(values);
+        Keep();
         return read.Revision;
     }
 
@@ -133,7 +132,42 @@ internal sealed class TenetConfigurationProvider(TenetClient client, bool ownsCl
         // Kept also if one of them cannot be read: the change that mends it may touch only that key.
         _values = values;
         Show(values);
+        Keep();
         OnReload();
+    }
+
+    /// <summary>Shows the settings that the last run kept. Returns false if there are none that can be used.</summary>
+    private bool TryRestore()
+    {
+        if (options.CacheFile is null || !File.Exists(options.CacheFile))
+            return false;
+        try
+        {
+            SortedDictionary<string, string> kept = SettingsFile.Read(options.CacheFile);
+            if (kept.Keys.FirstOrDefault(key => !key.StartsWith(prefix, StringComparison.Ordinal)) is { } other)
+                throw new InvalidDataException($"{options.CacheFile} has settings of another prefix: '{other}' is not below '{prefix}'. Give each prefix a file of its own");
+            Show(kept);
+            return true;
+        }
+        catch (Exception failure)
+        {
+            options.Failed?.Invoke(failure);
+            return false;
+        }
+    }
+
+    private void Keep()
+    {
+        if (options.CacheFile is null)
+            return;
+        try
+        {
+            SettingsFile.Write(options.CacheFile, _values);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            options.Failed?.Invoke(failure);
+        }
     }
 
     /// <summary>Readers see the settings from before or after a batch, never some of it.</summary>

@@ -13,6 +13,9 @@ public abstract partial class LeaderElectedService(TenetClient client, string el
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
 
+    // The generator of .NET 8 finds no logger among a constructor's parameters.
+    private readonly ILogger _log = log;
+
     /// <summary>The name of this instance that others see.</summary>
     protected string Candidate { get; } = candidate ?? $"{Environment.MachineName}/{Environment.ProcessId}";
 

@@ -9,6 +9,9 @@ internal sealed partial class ServiceRegistration(TenetClient client, string key
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
 
+    // The generator of .NET 8 finds no logger among a constructor's parameters.
+    private readonly ILogger _log = log;
+
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         while (!stoppingToken.IsCancellationRequested)

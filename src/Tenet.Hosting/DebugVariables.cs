@@ -1,7 +1,7 @@
 using System.Buffers;
-using System.Globalization;
 using System.Text.Json;
 using Tenet.Foundation.Metrics;
+using Tenet.Foundation.Text;
 using Tenet.Raft;
 using Tenet.Server;
 
@@ -50,17 +50,17 @@ internal sealed class DebugVariables(Member member)
     private static void WriteRaft(Utf8JsonWriter json, RaftStatus status)
     {
         json.WriteStartObject("raft.status");
-        json.WriteString("id", Hex(status.Id));
+        json.WriteString("id", HexId.Text(status.Id));
         json.WriteNumber("term", status.HardState.Term);
-        json.WriteString("vote", Hex(status.HardState.Vote));
+        json.WriteString("vote", HexId.Text(status.HardState.Vote));
         json.WriteNumber("commit", status.HardState.Commit);
-        json.WriteString("lead", Hex(status.SoftState.Lead));
+        json.WriteString("lead", HexId.Text(status.SoftState.Lead));
         json.WriteString("raftState", "State" + status.SoftState.Role);
         json.WriteNumber("applied", status.Applied);
         json.WriteStartObject("progress");
         foreach (PeerStatus peer in status.Progress)
         {
-            json.WriteStartObject(Hex(peer.Id));
+            json.WriteStartObject(HexId.Text(peer.Id));
             json.WriteNumber("match", peer.Match);
             json.WriteNumber("next", peer.Next);
             json.WriteString("state", "State" + peer.State);
@@ -68,9 +68,7 @@ internal sealed class DebugVariables(Member member)
         }
 
         json.WriteEndObject();
-        json.WriteString("leadtransferee", Hex(status.LeadTransferee));
+        json.WriteString("leadtransferee", HexId.Text(status.LeadTransferee));
         json.WriteEndObject();
     }
-
-    private static string Hex(ulong id) => id.ToString("x", CultureInfo.InvariantCulture);
 }

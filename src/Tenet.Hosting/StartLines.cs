@@ -1,6 +1,7 @@
 using System.Net;
 using System.Reflection;
 using System.Runtime.InteropServices;
+using Tenet.Foundation;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Server;
@@ -108,7 +109,7 @@ internal static class StartLines
     public static void Serving(TenetOptions options, Member member, ILog log) =>
         log.Info(
             "now serving peer/client/metrics",
-            new("local-member-id", member.Status.MemberId.ToString("x")),
+            new("local-member-id", new MemberId(member.Status.MemberId)),
             new("initial-advertise-peer-urls", options.Member.AdvertisePeerUrls),
             new("listen-peer-urls", Texts(options.ListenPeerUrls)),
             new("advertise-client-urls", options.Member.AdvertiseClientUrls),

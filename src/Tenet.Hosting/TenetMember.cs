@@ -19,6 +19,7 @@ using Tenet.Server;
 using Tenet.Server.Services;
 using Tenet.Transport.InProcess;
 using Tenet.Transport.Listening;
+using Tenet.WebConsole;
 
 namespace Tenet.Hosting;
 
@@ -46,6 +47,7 @@ public sealed class TenetMember : IAsyncDisposable
     private readonly MemberPages _pages;
     private readonly InProcessHost _host;
     private readonly Lock _lock = new();
+    private ConsoleAtMember? _console;
     private Task? _stop;
 
     private TenetMember(
@@ -95,13 +97,39 @@ public sealed class TenetMember : IAsyncDisposable
     /// </summary>
     public Task<string> Failure { get; }
 
-    /// <summary>Starts a member: recovers its data, waits until it can serve, and accepts connections.</summary>
+    /// <summary>The first pause between two starts of a member that waits for the others to replace it. Each is twice as long as the one before.</summary>
+    private static readonly TimeSpan HealInterval = TimeSpan.FromSeconds(2);
+
+    private static readonly TimeSpan HealIntervalMax = TimeSpan.FromSeconds(30);
+
+    /// <summary>
+    /// Starts a member: recovers its data, waits until it can serve, and accepts connections. If its data is damaged and other members have a copy
+    /// (<see cref="MemberOptions.SelfHeal"/>), it waits until it has been replaced.
+    /// </summary>
     /// <exception cref="MemberStartException">The options or the data directory do not allow a start.</exception>
     /// <exception cref="Foundation.CorruptionException">A file is damaged; the message names the file and the position.</exception>
     /// <exception cref="IOException">A listen address is in use, or the disk failed.</exception>
     public static async Task<TenetMember> StartAsync(TenetOptions options, ILog? log = null, CancellationToken cancellation = default)
     {
         log ??= NoLog.Instance;
+        TimeSpan pause = HealInterval;
+        while (true)
+        {
+            try
+            {
+                return await StartOnceAsync(options, log, cancellation);
+            }
+            catch (MemberStartException waits) when (waits.HealsOnNextStart)
+            {
+                log.Warn("the member starts again soon, to be replaced by the others", new("in", pause), new("error", waits.Message));
+                await Task.Delay(pause, cancellation);
+                pause = 2 * pause < HealIntervalMax ? 2 * pause : HealIntervalMax;
+            }
+        }
+    }
+
+    private static async Task<TenetMember> StartOnceAsync(TenetOptions options, ILog log, CancellationToken cancellation)
+    {
         options = options.Complete();
         IFileSystem files = options.Files ?? OsFileSystem.Instance;
         RefuseUnusablePeerUrls(options);
@@ -115,6 +143,7 @@ public sealed class TenetMember : IAsyncDisposable
         PeerNetwork? peers = null;
         Member? member = null;
         GrpcServer? metricsServer = null;
+        ConsoleAtMember? console = null;
         try
         {
             peers = await PeerNetwork.OpenAsync(options, metrics, log, cancellation);
@@ -132,6 +161,7 @@ public sealed class TenetMember : IAsyncDisposable
                 Log = log,
                 Metrics = metrics,
                 Peers = peers.Transport,
+                Archive = options.Archive,
                 Discovery = discovery,
                 Services = options.Member.DiscoverySrv.Length > 0 ? new DnsSrvResolver(SrvRecords.OfSystem()) : null,
                 Random = new SeededRandom(unchecked((ulong)Random.Shared.NextInt64())),
@@ -142,12 +172,14 @@ public sealed class TenetMember : IAsyncDisposable
             StartLines.Serving(options, member, log);
             await WaitUntilReadyAsync(member, cancellation);
             InProcessHost host = options.Host ?? new InProcessNetwork().AddHost(TenetOptions.OwnAddress);
-            GrpcServer server = await GrpcServer.StartAsync(ServerOptions(options, plan, member, pages, host, metrics, log), cancellation);
+            console = options.Console == ConsoleMode.Off || !options.JsonGateway ? null : new ConsoleAtMember(options.Console, member, metrics, plan.Tls, log);
+            GrpcServer server = await GrpcServer.StartAsync(ServerOptions(options, plan, member, pages, console, host, metrics, log), cancellation);
             plan.Announce(server.Urls, log);
-            return new TenetMember(options, log, member, metrics, meter, peers, metricsServer, server, pages, host);
+            return new TenetMember(options, log, member, metrics, meter, peers, metricsServer, server, pages, host) { _console = console };
         }
         catch
         {
+            console?.Dispose();
             if (metricsServer is not null)
                 await metricsServer.DisposeAsync();
             if (member is not null)
@@ -210,6 +242,7 @@ public sealed class TenetMember : IAsyncDisposable
         if (cutOff)
             await Member.StopAsync(handOver: false);
         await _server.StopAsync(cutOff ? TimeSpan.Zero : StopGrace);
+        _console?.Dispose();
         if (_metricsServer is not null)
             await _metricsServer.DisposeAsync();
         await Member.StopAsync();
@@ -230,12 +263,12 @@ public sealed class TenetMember : IAsyncDisposable
     {
         Task first = await Task.WhenAny(member.Ready, member.Failure).WaitAsync(cancellation);
         if (first == member.Failure)
-            throw new MemberStartException(await member.Failure);
+            throw new MemberStartException(await member.Failure) { HealsOnNextStart = member.HealsOnNextStart };
         await member.Ready;
     }
 
     private static GrpcServerOptions ServerOptions(
-        TenetOptions options, ClientListeners plan, Member member, MemberPages pages, InProcessHost host, MetricRegistry metrics, ILog log)
+        TenetOptions options, ClientListeners plan, Member member, MemberPages pages, ConsoleAtMember? console, InProcessHost host, MetricRegistry metrics, ILog log)
     {
         HealthService health = new(_ =>
         {
@@ -259,8 +292,14 @@ public sealed class TenetMember : IAsyncDisposable
             Listeners =
             [
                 .. plan.Listeners(
-                clients: listener => listener with { Endpoints = httpApart ? [] : forClients, Gateway = options.JsonGateway && !httpApart, Access = access },
-                http: listener => listener with { Grpc = false, Endpoints = forClients, Gateway = options.JsonGateway, Access = access }),
+                clients: listener => listener with
+                {
+                    Endpoints = httpApart ? [] : forClients,
+                    Gateway = options.JsonGateway && !httpApart,
+                    Access = access,
+                    Console = httpApart || console is null ? null : console.AnswerAsync,
+                },
+                http: listener => listener with { Grpc = false, Endpoints = forClients, Gateway = options.JsonGateway, Access = access, Console = console is null ? null : console.AnswerAsync }),
                 new RpcListener(TenetOptions.ClientUrl(host.Address)) { Host = host, Endpoints = pages.ForClients, Gateway = options.JsonGateway },
             ],
             Methods = methods,

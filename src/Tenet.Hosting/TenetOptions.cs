@@ -1,10 +1,12 @@
 using System.Net;
+using Tenet.Archive;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Files.Simulation;
 using Tenet.Server;
 using Tenet.Transport.InProcess;
 using Tenet.Transport.Listening;
 using Tenet.Transport.Tls;
+using Tenet.WebConsole;
 
 namespace Tenet.Hosting;
 
@@ -82,6 +84,9 @@ public sealed record TenetOptions
     /// <summary>The time limit for connecting to the discovery cluster.</summary>
     public TimeSpan DiscoveryDialTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
+    /// <summary>Where the cluster is archived continuously, so that any past state can be restored; null for nowhere.</summary>
+    public IArchiveStore? Archive { get; init; }
+
     /// <summary>True to measure the duration of each call (etcd's <c>--metrics extensive</c>).</summary>
     public bool ExtensiveMetrics { get; init; }
 
@@ -106,6 +111,12 @@ public sealed record TenetOptions
 
     /// <summary>True to serve the API as JSON over HTTP too.</summary>
     public bool JsonGateway { get; init; } = true;
+
+    /// <summary>
+    /// What the console may do, a web page at the client URLs that shows keys and the cluster. It needs <see cref="JsonGateway"/>. A member in a
+    /// program has none unless this is set; <c>tenet</c> sets <see cref="ConsoleMode.Read"/>.
+    /// </summary>
+    public ConsoleMode Console { get; init; }
 
     /// <summary>True to serve gRPC reflection, which tells tools such as grpcurl which methods exist. etcd does not have this.</summary>
     public bool GrpcReflection { get; init; }

@@ -3,7 +3,9 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
 using Google.Protobuf;
+using Tenet.Foundation.Text;
 using Tenet.Peer.Sending;
+using Tenet.Peer.Serving;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
@@ -108,6 +110,26 @@ internal sealed class PeerClient(HttpMessageInvoker requests) : IPeerClient
         }
     }
 
+    public async Task<PeerReplacement> ReplaceAsync(string url, LostMember lost, CancellationToken cancellation)
+    {
+        using HttpRequestMessage request = new(HttpMethod.Post, Of(url, ReplacementPage.Path)) { Content = new ByteArrayContent(ReplacementPage.Write(lost)) };
+        Answer answer = await AskAsync(request, cancellation);
+        switch (answer.Status)
+        {
+            case HttpStatusCode.NotFound when answer.Text.TrimEnd('\n') == ReplacementPage.NotFound:
+                throw EtcdErrors.MemberNotFound.ToException();
+            case HttpStatusCode.NotFound:
+                throw new NotSupportedException($"{answer.Url}: members of etcd cannot replace a member");
+            case HttpStatusCode.PreconditionFailed:
+                throw new EtcdError(StatusCode.FailedPrecondition, answer.Text.TrimEnd('\n')).ToException();
+        }
+
+        Expect(answer, HttpStatusCode.OK);
+        if (!HexId.TryParse(answer.ClusterId, out ulong clusterId))
+            throw new PeerRequestException($"{answer.Url}: the answer names no cluster");
+        return Read(answer, root => new PeerReplacement(root.GetProperty("id").GetUInt64(), clusterId, ReadMembers(root.GetProperty("members"))));
+    }
+
     private async Task<Answer> PostAsync(Uri url, IMessage message, CancellationToken cancellation)
     {
         using HttpRequestMessage request = new(HttpMethod.Post, url) { Content = new ByteArrayContent(message.ToByteArray()) };
@@ -132,7 +154,13 @@ internal sealed class PeerClient(HttpMessageInvoker requests) : IPeerClient
         }
         catch (Exception failure) when (failure is HttpRequestException or IOException)
         {
-            throw new PeerRequestException($"{url}: {failure.Message}", failure);
+            bool isUnsent = failure is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError };
+            throw new PeerRequestException($"{url}: {failure.Message}", failure) { IsUnsent = isUnsent };
+        }
+        catch (OperationCanceledException failure) when (failure.InnerException is TimeoutException && !cancellation.IsCancellationRequested)
+        {
+            // No connection within the time that it may take.
+            throw new PeerRequestException($"{url}: {failure.InnerException.Message}", failure) { IsUnsent = true };
         }
     }
 
@@ -145,8 +173,10 @@ internal sealed class PeerClient(HttpMessageInvoker requests) : IPeerClient
             throw new PeerRequestException($"{answer.Url}: status {(int)answer.Status}: {answer.Text.TrimEnd('\n')}");
     }
 
-    private static List<ClusterMember> ReadMembers(Answer answer) => Read(answer, static root =>
-        root.EnumerateArray().Select(static member => MemberJson.ReadContext(System.Text.Encoding.UTF8.GetBytes(member.GetRawText()), "an answer").Member).ToList());
+    private static List<ClusterMember> ReadMembers(Answer answer) => Read(answer, ReadMembers);
+
+    private static List<ClusterMember> ReadMembers(JsonElement members) =>
+        [.. members.EnumerateArray().Select(static member => MemberJson.ReadContext(System.Text.Encoding.UTF8.GetBytes(member.GetRawText()), "an answer").Member)];
 
     private static T Read<T>(Answer answer, Func<JsonElement, T> read)
     {

@@ -1,4 +1,5 @@
 using System.Net.Http.Headers;
+using Tenet.Foundation.Text;
 using Tenet.Server;
 using Tenet.Server.Peers;
 

@@ -1,3 +1,5 @@
+using Tenet.Foundation;
+
 namespace Tenet.Raft;
 
 /// <summary>One entry of the log. A proposal has neither term nor index until the leader appends it.</summary>

@@ -1,3 +1,5 @@
+using Tenet.Foundation;
+
 namespace Tenet.Raft;
 
 /// <summary>
@@ -13,7 +15,7 @@ public abstract record Message(ulong To, ulong From, ulong Term)
     public abstract MessageType Type { get; }
 }
 
-/// <summary>Entries that somebody wants in the log.</summary>
+/// <summary>Entries that are to be appended to the log.</summary>
 /// <param name="To">The leader.</param>
 /// <param name="From">The sender.</param>
 /// <param name="Entries">The proposals, without term and index.</param>

@@ -1,6 +1,6 @@
 namespace Tenet.Raft;
 
-/// <summary>What the core has to say since the last time somebody asked.</summary>
+/// <summary>The messages of the core since the last call.</summary>
 internal sealed class Outbox
 {
     private List<Message> _messages = [];

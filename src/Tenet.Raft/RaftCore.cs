@@ -50,7 +50,7 @@ internal sealed class RaftCore
 
     public ulong Term { get; private set; }
 
-    /// <summary>Whom this member voted for in the present term, 0 for nobody.</summary>
+    /// <summary>The member that this one has voted for in the current term; 0 for none.</summary>
     public ulong Vote { get; private set; }
 
     public ulong Lead { get; set; }
@@ -69,7 +69,7 @@ internal sealed class RaftCore
 
     public ProgressMap Members => Membership.Members;
 
-    /// <summary>Ticks since the leader was heard of; on a leader, since it last looked after its quorum.</summary>
+    /// <summary>Ticks since the last message of the leader; on a leader, since the last check of its quorum.</summary>
     public int ElectionElapsed { get; set; }
 
     /// <summary>Drawn anew with every change of role or term, so that members do not campaign at the same time again and again.</summary>
@@ -217,7 +217,7 @@ internal sealed class RaftCore
             return;
         if (!Members.TryGet(Id, out Progress? self) || self.IsLearner)
         {
-            // Otherwise it goes on leading, without a vote of its own, until somebody else takes over.
+            // Otherwise it stays the leader, without a vote, until another member is elected.
             if (Options.StepDownOnRemoval)
                 BecomeFollower(Term, 0);
             return;

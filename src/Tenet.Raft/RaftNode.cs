@@ -129,7 +129,7 @@ public sealed class RaftNode
     /// <summary>Campaigns now, if this member may.</summary>
     public void Campaign() => _core.Campaign();
 
-    /// <summary>Asks the leader, whoever it is, to hand over to this member.</summary>
+    /// <summary>Asks the current leader to transfer leadership to this member.</summary>
     public void TransferLeader(ulong to) => _core.Role.OnTransferLeader(new TransferLeader(0, to, 0));
 
     /// <summary>

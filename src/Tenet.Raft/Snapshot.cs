@@ -1,3 +1,5 @@
+using Tenet.Foundation;
+
 namespace Tenet.Raft;
 
 /// <summary>The state machine as of one index, standing in for every entry up to and including it.</summary>

@@ -14,6 +14,6 @@ public enum StepResult
     /// <summary>A kind that only a member itself may send came from somewhere else; it was ignored.</summary>
     NotFromHere,
 
-    /// <summary>An answer came from somebody who is no member; it was ignored.</summary>
+    /// <summary>A response of a member that is not in the configuration was ignored.</summary>
     UnknownPeer,
 }

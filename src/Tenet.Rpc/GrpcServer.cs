@@ -117,7 +117,7 @@ public sealed class GrpcServer : IAsyncDisposable
         Task allGone = Task.WhenAll(closing, _callers.AllGone);
         while (!allGone.IsCompleted && !timeout.IsCancellationRequested && _callers.CallCount > 0)
             await Task.WhenAny(allGone, Task.Delay(OpenCallsPoll));
-        // Callers close a connection that was told to go once their last call has ended. Those that do not are not waited for.
+        // After a GOAWAY, callers close a connection when their last call has ended. The server does not wait for those that do not.
         if (!timeout.IsCancellationRequested)
             linger.CancelAfter(LingerMax);
         await Task.WhenAny(allGone, Task.Delay(Timeout.Infinite, linger.Token));

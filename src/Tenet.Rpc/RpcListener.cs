@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Http.Features;
 using Tenet.Rpc.Http;
 using Tenet.Transport.InProcess;
 using Tenet.Transport.Tls;
@@ -33,4 +34,7 @@ public sealed record RpcListener(string Url)
 
     /// <summary>The host check and CORS headers of the pages; null for none, as on metrics URLs.</summary>
     public HttpAccess? Access { get; init; }
+
+    /// <summary>Gets each request and its path before the pages and the gateway, and answers it or returns null.</summary>
+    public Func<IFeatureCollection, string, ValueTask<EndpointReply?>>? Console { get; init; }
 }

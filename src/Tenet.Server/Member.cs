@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using Tenet.Foundation;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Raft;
@@ -14,6 +15,7 @@ using Tenet.Server.Services.Recipes;
 using Tenet.Server.Startup;
 using Tenet.Server.Tasks;
 using Tenet.Server.Threads;
+using Tenet.State.Members;
 
 namespace Tenet.Server;
 
@@ -35,7 +37,7 @@ public sealed class Member : IAsyncDisposable
         Kv = new KvService(local, data, requests, tasks.Compaction);
         Watch = new WatchService(local, data.Watches, requests.Access);
         Lease = new LeaseService(local, data.Lessor, requests);
-        Cluster = new ClusterService(local, data.Members, requests);
+        Cluster = new ClusterService(local, data, requests);
         Auth = new AuthService(local, requests);
         Maintenance = new MaintenanceService(local, data, requests, tasks.Defragmentation);
         Lock = new LockService(BeginRecipe);
@@ -81,6 +83,11 @@ public sealed class Member : IAsyncDisposable
     /// <summary>Completes when the member has published itself to its cluster and may serve clients.</summary>
     public Task Ready => _engine.Ready;
 
+    /// <summary>
+    /// Whether <see cref="Failure"/> was damaged data, and the other members can replace this one: they are asked when it is started again.
+    /// </summary>
+    public bool HealsOnNextStart => _engine.HealsOnNextStart;
+
     /// <summary>The loops, for a caller that runs them itself (see <see cref="OpenAsync(MemberOptions, MemberEnvironment)"/>).</summary>
     public IReadOnlyList<ITurn> Turns => _engine.Turns;
 
@@ -106,6 +113,9 @@ public sealed class Member : IAsyncDisposable
         }
     }
 
+    /// <summary>The members of the cluster, as this member knows them.</summary>
+    public IReadOnlyList<ClusterMember> Members => _engine.Data.Members.Current.Members;
+
     /// <summary>Whether callers have to say who they are.</summary>
     public bool AuthenticationIsOn => _engine.Requests.Access.IsOn;
 
@@ -122,12 +132,7 @@ public sealed class Member : IAsyncDisposable
     /// </summary>
     /// <exception cref="MemberStartException">The data directory or the options do not allow a start.</exception>
     /// <exception cref="Foundation.CorruptionException">A file is damaged; the message names it and the place.</exception>
-    public static async Task<Member> OpenAsync(MemberOptions options, MemberEnvironment environment)
-    {
-        Member member = new(await MemberEngine.OpenAsync(options, environment), withThreads: false);
-        await member.ConnectPeersAsync();
-        return member;
-    }
+    public static Task<Member> OpenAsync(MemberOptions options, MemberEnvironment environment) => OpenAsync(options, environment, withThreads: false);
 
     /// <summary>
     /// As <see cref="OpenAsync(MemberOptions, MemberEnvironment)"/>, with threads of its own. Returns before an election; see
@@ -137,11 +142,25 @@ public sealed class Member : IAsyncDisposable
     /// <exception cref="Foundation.CorruptionException">A file is damaged; the message names it and the place.</exception>
     public static async Task<Member> StartAsync(MemberOptions options, MemberEnvironment environment)
     {
-        MemberEngine engine = await MemberEngine.OpenAsync(options, environment with { Parallel = environment.Parallel ?? PoolRunner.Instance });
-        Member member = new(engine, withThreads: true);
-        await member.ConnectPeersAsync();
+        Member member = await OpenAsync(options, environment with { Parallel = environment.Parallel ?? PoolRunner.Instance }, withThreads: true);
         member._threads!.Start();
         return member;
+    }
+
+    private static async Task<Member> OpenAsync(MemberOptions options, MemberEnvironment environment, bool withThreads)
+    {
+        try
+        {
+            Member member = new(await MemberEngine.OpenAsync(options, environment), withThreads);
+            await member.ConnectPeersAsync();
+            return member;
+        }
+        catch (Exception failure) when (failure is CorruptionException or MemberStartException { Damage: not null })
+        {
+            if (new MemberHealing(options, environment).Begin(failure))
+                throw new MemberStartException(failure.Message, failure) { HealsOnNextStart = true };
+            throw;
+        }
     }
 
     /// <summary>As the other form, for programs that know the environment by its former name.</summary>

@@ -27,6 +27,7 @@ internal sealed class MemberEngine
     private readonly Inboxes _inboxes = new();
     private readonly ConsensusLoop _consensusLoop;
     private readonly WriteAheadLog _log;
+    private volatile bool _failed;
     private int _stopped;
 
     private MemberEngine(LocalMember member, CancellationTokenSource stopping, RecoveredMember recovered, TokenIssuer tokens)
@@ -47,7 +48,8 @@ internal sealed class MemberEngine
         _consensusLoop = NewConsensusLoop(storage);
         LogLoop logLoop = new(recovered.Log, recovered.SnapshotFiles, _inboxes.Log, _inboxes.Consensus, Tasks.PurgeSignal, member.Clock, member.State.Times);
         ApplyLoop applyLoop = new(member, Data, Requests.Pending, Requests.Applied, _inboxes, NewApplyEvents(), recovered.SnapshotFiles, recovered.Snapshot);
-        CommitLoop commitLoop = new(member, recovered.Snapshot.Index, Data.Backend, recovered.SnapshotFiles, _inboxes);
+        SnapshotDispatch dispatch = new(member, Data.Members, Requests, _inboxes.Consensus);
+        CommitLoop commitLoop = new(member, recovered.Snapshot.Index, Data.Backend, recovered.SnapshotFiles, dispatch.Send, _inboxes);
         StateGauges.Register(member, Data, Requests.Pending);
         AbsentParts.Register(member.Metrics.Registry);
 
@@ -90,6 +92,9 @@ internal sealed class MemberEngine
     public Task<string> Failure => _failure.Task;
 
     public Task Ready => Tasks.Versions.Ready;
+
+    /// <summary>Whether the member has failed because of damaged data, and will be replaced at the next start.</summary>
+    public bool HealsOnNextStart { get; private set; }
 
     /// <summary>What the peers have for Raft.</summary>
     public PeerInbox PeerInbox { get; }
@@ -143,7 +148,7 @@ internal sealed class MemberEngine
     public void EndStop()
     {
         _consensusLoop.Stop();
-        if (!_failure.Task.IsCompleted)
+        if (!_failed)
             CommitLast();
         Close();
         Say("closed etcd server");
@@ -188,9 +193,14 @@ internal sealed class MemberEngine
         _consensusLoop.Stop();
         if (failure is MemberRemovedException && Volatile.Read(ref _stopped) == 0)
             CommitLast();
-        _failure.TrySetResult(Line(failure));
+        _failed = true;
         if (Interlocked.Exchange(ref _stopped, 1) == 0)
             Close();
+
+        // Whoever is told may start the member again at once.
+        if (failure is CorruptionException)
+            HealsOnNextStart = new MemberHealing(Local.Options, Local.Environment).Begin(failure, Local.MemberId, Local.ClusterId, Data.Members.Current);
+        _failure.TrySetResult(Line(failure));
     }
 
     private static string Line(Exception failure) => failure switch
@@ -266,6 +276,7 @@ internal sealed class MemberEngine
         {
             RaiseNoSpace = Requests.Admission.RaiseNoSpaceAsync,
             CompactionStarted = Tasks.Compaction.Wake,
+            AlarmsChanged = Local.WakeCorruptionLoop,
             TermOpened = Tasks.Leases.OnTermOpened,
             VersionsDue = Tasks.Versions.Wake,
         };

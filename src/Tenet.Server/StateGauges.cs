@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using Tenet.Foundation.Metrics;
 using Tenet.Server.Apply;
 using Tenet.Server.Messages;
+using Tenet.Server.Startup;
 
 namespace Tenet.Server;
 
@@ -25,12 +26,17 @@ internal static class StateGauges
             "etcd_server_quota_backend_bytes",
             "Size of the backend at which writes are refused.",
             () => member.Options.QuotaBackendBytes == 0 ? State.Apply.Quota.DefaultBytes : member.Options.QuotaBackendBytes);
-        registry.Gauges("etcd_server_id", "1 for this member's id, in hexadecimal.", "server_id").With(member.MemberId.ToString("x")).Set(1);
+        registry.Gauge("tenet_quota_used_bytes", "What counts towards the quota: the size of the backend, or with --quota-mode=in-use without free pages.", () => data.Quota.UsedBytes);
+        registry.Gauges("etcd_server_id", "1 for this member's id, in hexadecimal.", "server_id").With(member.MemberId.ToString()).Set(1);
         registry.Gauges("etcd_server_version", "1 for the version of this server.", "server_version").With(MemberOptions.ServerVersion).Set(1);
         registry.Gauges("etcd_server_go_version", "1 for what this server runs on; Go's version in etcd.", "server_go_version").With(RuntimeInformation.FrameworkDescription).Set(1);
         registry.Gauge("etcd_debugging_auth_revision", "The revision of users and roles.", () => data.Auth.Current.Revision);
         registry.Gauge("os_fd_limit", "Files that the process may have open.", ProcessMetrics.OpenFilesMax);
         registry.Gauge("os_fd_used", "Files that the process has open.", ProcessMetrics.OpenFiles);
+
+        // Counted once: copies are made only before a start, and a page of metrics must not wait for the disk.
+        int copies = new MemberHealing(member.Options, member.Environment).SetAside().Count;
+        registry.Gauge("tenet_damaged_copies", "Directories with damaged data that were set aside. After each, this member was replaced by a new one.", () => copies);
 
         registry.Gauge("etcd_mvcc_db_total_size_in_bytes", "Size of the backend, free pages included.", () => data.Backend.Size);
         registry.Gauge("etcd_mvcc_db_total_size_in_use_in_bytes", "Size of the backend without free pages.", () => data.Backend.SizeInUse);

@@ -1,24 +1,15 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using Tenet.Foundation;
 
 namespace Tenet.Transport;
 
 /// <summary>Presents the two pipes of a connection as one stream, as the runtime's TLS and HTTP clients need it.</summary>
-internal class DuplexPipeStream(IDuplexPipe pipes) : Stream
+internal class DuplexPipeStream(IDuplexPipe pipes) : SequentialStream
 {
     public override bool CanRead => true;
 
-    public override bool CanSeek => false;
-
     public override bool CanWrite => true;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
@@ -37,8 +28,6 @@ internal class DuplexPipeStream(IDuplexPipe pipes) : Stream
     public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
         ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException("reads are asynchronous");
-
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
         await pipes.Output.WriteAsync(buffer, cancellationToken);
 
@@ -51,8 +40,4 @@ internal class DuplexPipeStream(IDuplexPipe pipes) : Stream
     public override async Task FlushAsync(CancellationToken cancellationToken) => await pipes.Output.FlushAsync(cancellationToken);
 
     public override void Flush() => FlushAsync(CancellationToken.None).GetAwaiter().GetResult();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 }

@@ -113,6 +113,16 @@ internal sealed class LogContents(WalSnapshot from)
         FoundSnapshot = true;
     }
 
+    /// <summary>Adds all records that the reader has left.</summary>
+    public void AddAll(RecordReader reader)
+    {
+        while (reader.Next(out Record record))
+        {
+            if (Add(record))
+                reader.KeepData();
+        }
+    }
+
     internal static Entry ReadEntry(in Record record)
     {
         Entry entry;

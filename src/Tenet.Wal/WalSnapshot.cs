@@ -10,4 +10,7 @@ public sealed record WalSnapshot(ulong Index, ulong Term, ConfState? ConfState)
 {
     /// <summary>The start of each log.</summary>
     public static WalSnapshot Beginning { get; } = new(0, 0, null);
+
+    /// <summary>The record of a snapshot.</summary>
+    public static WalSnapshot Of(Snapshot snapshot) => new(snapshot.Index, snapshot.Term, snapshot.ConfState);
 }

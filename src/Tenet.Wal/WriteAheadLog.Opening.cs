@@ -86,11 +86,7 @@ public sealed partial class WriteAheadLog
         {
             LogContents contents = new(from);
             RecordReader reader = new(segments);
-            while (reader.Next(out Record record))
-            {
-                if (contents.Add(record))
-                    reader.KeepData();
-            }
+            contents.AddAll(reader);
 
             if (reader.End == ReadEnd.Torn && !reader.IsLastSegment)
                 throw reader.TornError();
@@ -158,11 +154,7 @@ public sealed partial class WriteAheadLog
         {
             LogContents contents = new(from);
             RecordReader reader = new(segments);
-            while (reader.Next(out Record record))
-            {
-                if (contents.Add(record))
-                    reader.KeepData();
-            }
+            contents.AddAll(reader);
 
             return contents.Entries;
         }
@@ -253,6 +245,7 @@ public sealed partial class WriteAheadLog
     private void BeginAppending(long position)
     {
         Segment tail = _segments[^1];
+        Rewrite(tail.File, position);
         tail.File.SetLength(position);
         // The new end is aligned to a frame: an incomplete frame would look torn at the next start.
         tail.File.Preallocate(tail.Length / RecordEncoder.FrameAlignment * RecordEncoder.FrameAlignment);
@@ -266,6 +259,20 @@ public sealed partial class WriteAheadLog
         tail.File.Sync();
         _hasUnsyncedBytes = false;
         _files.SyncDirectory(_directory);
+    }
+
+    /// <summary>
+    /// Writes the same bytes again, so that the next sync writes them to the disk. After a failed sync, the system takes pages for clean that never reached it.
+    /// </summary>
+    private static void Rewrite(IFile file, long length)
+    {
+        byte[] piece = new byte[(int)Math.Min(length, 1 << 20)];
+        for (long at = 0; at < length;)
+        {
+            int count = file.Read(piece.AsSpan(0, (int)Math.Min(piece.Length, length - at)), at);
+            file.Write(piece.AsSpan(0, count), at);
+            at += count;
+        }
     }
 
     private static void SyncParent(IFileSystem files, string directory, WalOptions options)

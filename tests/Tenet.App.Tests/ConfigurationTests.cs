@@ -1,6 +1,8 @@
 using Tenet.App.CommandLine;
 using Tenet.Hosting;
 using Tenet.Server;
+using Tenet.State.Apply;
+using Tenet.WebConsole;
 
 namespace Tenet.App.Tests;
 
@@ -50,11 +52,11 @@ public sealed class ConfigurationTests
     public void Flags_arrive_in_the_options()
     {
         MemberOptions member = Configuration.Options(FlagParserTests.Parsed(
-            "--snapshot-count=77", "--quota-backend-bytes", "-1", "--max-request-bytes", "1000", "--max-txn-ops=9", "--heartbeat-interval", "50", "--election-timeout", "500",
+            "--snapshot-count=77", "--quota-backend-bytes", "-1", "--quota-mode=in-use", "--max-request-bytes", "1000", "--max-txn-ops=9", "--heartbeat-interval", "50", "--election-timeout", "500",
             "--auto-compaction-mode", "revision", "--auto-compaction-retention", "1000", "--pre-vote=false", "--unsafe-no-fsync", "--wal-dir", "/elsewhere",
             "--compaction-batch-limit", "5", "--watch-progress-notify-interval", "30s", "--initial-cluster-token", "t")).Member;
         Assert.Equal(77ul, member.SnapshotCount);
-        Assert.Equal(-1, member.QuotaBackendBytes);
+        Assert.Equal((-1, QuotaMode.InUse), (member.QuotaBackendBytes, member.QuotaMode));
         Assert.Equal(1000, member.MaxRequestBytes);
         Assert.Equal(9, member.MaxTransactionOperations);
         Assert.Equal(10, member.ElectionTicks);
@@ -81,7 +83,7 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
-    public void The_security_flags_reach_the_doors()
+    public void The_security_flags_reach_the_listeners()
     {
         TenetOptions options = Configuration.Options(FlagParserTests.Parsed(
             "--cert-file=c", "--key-file=k", "--trusted-ca-file=ca", "--client-cert-auth", "--client-crl-file=crl", "--client-cert-allowed-cn=a,b",
@@ -134,7 +136,7 @@ public sealed class ConfigurationTests
         "cipher-suites TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", "tls-min-version TLS1.3", "tls-max-version TLS1.2", "cors http://a:1", "host-whitelist a",
         "auth-token jwt,sign-method=HS256", "bcrypt-cost 4", "auth-token-ttl 1", "enable-pprof", "metrics extensive", "enable-distributed-tracing", "distributed-tracing-address h:1",
         "distributed-tracing-service-name s", "distributed-tracing-instance-id i", "distributed-tracing-sampling-rate 1", "logger zap", "log-outputs stdout", "log-level warn",
-        "log-format console", "enable-log-rotation log-outputs /tmp/x", "log-rotation-config-json {}", "enable-grpc-gateway=false", "corrupt-check-time 1s",
+        "log-format=console", "enable-log-rotation log-outputs /tmp/x", "log-rotation-config-json {}", "enable-grpc-gateway=false", "corrupt-check-time 1s",
         "compact-hash-check-time 1s", "compaction-batch-limit 1", "compaction-sleep-interval 1s", "watch-progress-notify-interval 1s", "downgrade-check-time 1s",
         "warning-apply-duration 1s", "warning-unary-request-duration 1s", "memory-mlock", "bootstrap-defrag-threshold-megabytes 1", "unsafe-no-fsync", "force-new-cluster",
         "feature-gates StopGRPCServiceOnDefrag=true", "feature-gates InitialCorruptCheck=false", "feature-gates CompactHashCheck=false", "feature-gates TxnModeWriteWithSharedBuffer=false",
@@ -158,10 +160,44 @@ public sealed class ConfigurationTests
     public void The_cases_above_cover_every_flag()
     {
         // What these three do is to end before there are options; the others are Tenet's own.
-        string[] others = ["config-file", "version", "help", "enable-grpc-reflection", "client-cert-allowed-cn"];
+        string[] others =
+        [
+            "config-file", "version", "help", "console", "quota-mode", "read-only", "backup-url", "backup-interval", "backup-retention", "self-heal", "enable-grpc-reflection", "client-cert-allowed-cn",
+        ];
         Assert.Equal(
             FlagTable.Groups.SelectMany(group => group.Flags).Select(flag => flag.Name).Except(others).Order(StringComparer.Ordinal),
             EveryFlag.Select(row => row.Split(' ', '=')[0]).Distinct().Order(StringComparer.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("", ConsoleMode.Read)]
+    [InlineData("--console=off", ConsoleMode.Off)]
+    [InlineData("--console=write", ConsoleMode.Write)]
+    public void The_console_only_reads_unless_it_is_told_otherwise(string flag, ConsoleMode expected) =>
+        Assert.Equal(expected, Configuration.Options(FlagParserTests.Parsed(flag.Length > 0 ? [flag] : [])).Console);
+
+    [Fact]
+    public void The_flags_of_the_archive_reach_the_member()
+    {
+        TenetOptions options = Configuration.Options(FlagParserTests.Parsed("--backup-url", "file:///mnt/backup", "--backup-interval=3s", "--backup-retention", "48h"));
+        Assert.Equal("/mnt/backup", options.Archive!.Place);
+        Assert.Equal((TimeSpan.FromSeconds(3), TimeSpan.FromDays(2)), (options.Member.ArchiveInterval, options.Member.ArchiveRetention));
+        Assert.Null(Configuration.Options(FlagParserTests.Parsed()).Archive);
+    }
+
+    [Theory]
+    [InlineData("file://host/backup")]
+    [InlineData("s3://")]
+    [InlineData("s3://bucket/prefix?key=secret")]
+    [InlineData("s3://bucket/prefix?endpoint=http://127.0.0.1:9000/&key=secret")]
+    [InlineData("s3://bucket/prefix?endpoint=http://key:secret@127.0.0.1:9000")]
+    [InlineData("s3://key:secret@bucket/prefix")]
+    [InlineData("s3://bucket/prefix?endpoint=10.0.0.9")]
+    public void An_address_that_is_no_archive_is_refused_without_its_secrets(string url)
+    {
+        string problem = Assert.Throws<FlagsRefusedException>(() => Configuration.Options(FlagParserTests.Parsed("--backup-url", url))).Message;
+        Assert.Contains("use file:///DIRECTORY or s3://BUCKET/PREFIX", problem);
+        Assert.DoesNotContain("secret", problem);
     }
 
     [Fact]

@@ -219,11 +219,12 @@ public sealed class GoldenBytesTests
         return meta;
     }
 
+    /// <summary>Compares the content. A checksum follows at the end of the page, and zeros in between.</summary>
     private static void AssertPage(byte[] page, params string[] lines)
     {
         string expected = string.Concat(lines).Replace(" ", "", StringComparison.Ordinal);
         Assert.Equal(expected, Hex(page)[..expected.Length]);
-        Assert.DoesNotContain(page[(expected.Length / 2)..], static value => value != 0);
+        Assert.DoesNotContain(page[(expected.Length / 2)..^8], static value => value != 0);
     }
 
     private static byte[] Revision(ulong main)

@@ -1,7 +1,9 @@
 using System.Diagnostics;
+using System.Text;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Tenet.Client.Calls;
+using Tenet.Client.Calls.Http2;
 using Tenet.Client.Calls.Methods;
 using Tenet.Client.Tests.Servers;
 using Tenet.Protocol.Errors;
@@ -105,6 +107,58 @@ public sealed class ChannelTests
         Assert.Equal(StatusCode.Unimplemented, failure.Code);
         Assert.Equal("unexpected HTTP status code received from server: 404 (Not Found); transport: received unexpected content-type \"text/plain\"", failure.Message);
     }
+
+    /// <summary>Small calls get a connection of their own after some time. Failures are told there as before.</summary>
+    [Fact]
+    public async Task Failures_are_told_alike_after_many_calls()
+    {
+        TaskCompletionSource arrived = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        string mode = "";
+        await using FakeServer server = await FakeServer.StartAsync(async context =>
+        {
+            switch (Volatile.Read(ref mode))
+            {
+                case "a balancer without servers":
+                    context.Response.StatusCode = StatusCodes.Status502BadGateway;
+                    context.Response.ContentType = "text/html";
+                    await context.Response.WriteAsync("<h1>nobody there</h1>");
+                    break;
+                case "silence":
+                    arrived.TrySetResult();
+                    await Task.Delay(Timeout.Infinite, context.RequestAborted);
+                    break;
+                default:
+                    await FakeServer.AnswerAsync(context, new PutResponse());
+                    break;
+            }
+        });
+        Channel channel = new(server.Endpoint);
+        await Eventually.TrueAsync("a connection for small calls", async _ =>
+        {
+            for (int i = 0; i < 100; i++)
+                await channel.UnaryAsync(KvMethods.Put, Put, CallOptions.None);
+            return channel.HasDirectConnection;
+        });
+        Volatile.Write(ref mode, "a balancer without servers");
+        CallException failure = await Assert.ThrowsAsync<CallException>(() => channel.UnaryAsync(KvMethods.Put, Put, CallOptions.None));
+        Assert.Equal(StatusCode.Unavailable, failure.Code);
+        Assert.Equal("unexpected HTTP status code received from server: 502 (Bad Gateway); transport: received unexpected content-type \"text/html\"", failure.Message);
+
+        Volatile.Write(ref mode, "silence");
+        Task put = channel.UnaryAsync(KvMethods.Put, Put, CallOptions.None);
+        await arrived.Task.WaitAsync(Eventually.Limit);
+        Assert.True(channel.HasDirectConnection);
+        await channel.DisposeAsync();
+        failure = await Assert.ThrowsAsync<CallException>(() => put);
+        Assert.Equal((StatusCode.Cancelled, false), (failure.Code, failure.NeverSent));
+    }
+
+    [Theory]
+    [InlineData("http://[::1]:2379", "[::1]:2379")]
+    [InlineData("http://member-1:2379", "member-1:2379")]
+    [InlineData("https://bücher.example", "xn--bcher-kva.example")]
+    public void The_server_is_named_as_in_every_request(string endpoint, string authority) =>
+        Assert.Contains($":authority{(char)authority.Length}{authority}", Encoding.Latin1.GetString(new RequestHeads(new Uri(endpoint)).For("/a", null, null)));
 
     [Fact]
     public async Task A_response_without_trailers_or_with_half_a_message_is_no_answer()

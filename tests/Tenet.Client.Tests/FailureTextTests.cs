@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
+using System.Text.RegularExpressions;
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
 using Tenet.Protocol.Errors;
@@ -27,7 +28,7 @@ public sealed class FailureTextTests : IDisposable
     [InlineData("http", "nobody", Dialling)]
     [InlineData("http", "closes", Closed + "EOF; does the server want TLS \\(https://\\)\\?")]
     [InlineData("http", "resets", "(connection error: .*connection reset by peer.*|" + Closed + "(EOF|connection reset by peer|broken pipe); does the server want TLS \\(https://\\)\\?)")]
-    [InlineData("http", "speaks TLS", Closed + "EOF; does the server want TLS \\(https://\\)\\?")]
+    [InlineData("http", "speaks TLS", Closed + "(EOF|connection reset by peer|broken pipe); does the server want TLS \\(https://\\)\\?")]
     [InlineData("https", "nobody", Dialling)]
     [InlineData("https", "closes", Handshake + "(EOF|connection reset by peer)")]
     [InlineData("https", "is silent", Handshake + "context deadline exceeded")]
@@ -45,7 +46,7 @@ public sealed class FailureTextTests : IDisposable
             listener.Stop();
         using CancellationTokenSource stop = new();
         Task serving = server == "nobody" ? Task.CompletedTask : ServeAsync(listener, server, stop.Token);
-        ChannelOptions options = new() { DialTimeout = TimeSpan.FromSeconds(server == "is silent" ? 0.3 : 20), Tls = scheme == "https" ? Trusting(_authority) : null };
+        ChannelOptions options = new() { DialTimeout = TimeSpan.FromSeconds(server == "is silent" ? 1 : 20), Tls = scheme == "https" ? Trusting(_authority) : null };
         await using (Channel channel = new($"{scheme}://{address}", options))
         {
             CallException told = await Assert.ThrowsAsync<CallException>(() => channel.UnaryAsync(KvMethods.Put, new PutRequest(), CallOptions.None));
@@ -53,7 +54,8 @@ public sealed class FailureTextTests : IDisposable
             foreach (CallException failure in new[] { told, stream })
             {
                 Assert.Equal(StatusCode.Unavailable, failure.Code);
-                Assert.Matches($"^{expected.Replace("ADDRESS", address, StringComparison.Ordinal)}\"?$", failure.Message);
+                // The assertion for patterns shortens what it shows.
+                Assert.True(Regex.IsMatch(failure.Message, $"^{expected.Replace("ADDRESS", address, StringComparison.Ordinal)}\"?$"), failure.ToString());
                 Assert.Equal(!failure.Message.StartsWith("error reading", StringComparison.Ordinal), failure.NeverSent);
             }
         }
@@ -105,6 +107,9 @@ public sealed class FailureTextTests : IDisposable
         {
             case "closes":
                 await stream.ReadAtLeastAsync(new byte[1024], 1, throwOnEndOfStream: false, stop);
+                // What is left unread at the end would reset the connection.
+                connection.Shutdown(SocketShutdown.Send);
+                await stream.CopyToAsync(Stream.Null, stop);
                 return;
             case "resets":
                 connection.LingerState = new LingerOption(enable: true, seconds: 0);

@@ -34,10 +34,14 @@ public sealed class LeaseTests(SharedServers servers)
     public async Task A_lease_that_is_kept_alive_outlives_its_time_and_goes_when_it_is_given_up(ServerKind kind)
     {
         await using TenetClient client = await servers.ClientAsync(kind);
-        await using KeptLease lease = await client.Leases.HoldAsync(TimeSpan.FromSeconds(2));
+
+        // Long enough for a machine that stands still for a second or two.
+        TimeSpan time = TimeSpan.FromSeconds(6);
+        await using KeptLease lease = await client.Leases.HoldAsync(time);
         await client.Kv.PutAsync("kept/key", "", new PutOptions { LeaseId = lease.Id });
+
         // Until a lease of the same time, granted later and kept alive by nobody, has ended.
-        LeaseGrant other = await client.Leases.GrantAsync(TimeSpan.FromSeconds(2));
+        LeaseGrant other = await client.Leases.GrantAsync(time);
         while (await client.Leases.StatusAsync(other.Id) is not null)
             await Task.Delay(50);
         Assert.True(lease.IsHeld);

@@ -61,6 +61,24 @@ public sealed class LockTests(SharedServers servers)
         Assert.False(held.IsHeld);
     }
 
+    /// <summary>As with <c>etcdctl put</c>: the key stays, but it belongs to no client any more, and others do not wait for it.</summary>
+    [Theory]
+    [OnTenet]
+    [OnEtcd]
+    public async Task A_leadership_whose_key_somebody_writes_is_lost_too(ServerKind kind)
+    {
+        await using TenetClient client = await servers.ClientAsync(kind);
+        await using Leadership leader = await client.Elections.CampaignAsync("written", "one");
+        await leader.ProclaimAsync("two");
+        TaskCompletionSource lost = new();
+        using CancellationTokenRegistration registration = leader.Lost.Register(lost.SetResult);
+        await client.Kv.PutAsync(leader.Key, "three");
+        await lost.Task.WaitAsync(Eventually.Limit);
+        await Eventually.TrueAsync("its condition does not hold", async _ => !(await client.Kv.Txn().If(leader.StillHeld).CommitAsync()).Succeeded);
+        await using Leadership next = await client.Elections.CampaignAsync("written", "four");
+        Assert.True(next.IsHeld);
+    }
+
     [Theory]
     [OnTenet]
     [OnEtcd]
@@ -73,6 +91,88 @@ public sealed class LockTests(SharedServers servers)
         await client.Kv.DeleteAsync(queue.Items.MaxBy(item => item.CreateRevision)!.KeyText);
         await held.DisposeAsync();
         await Assert.ThrowsAsync<OwnershipLostException>(() => waiting);
+    }
+
+    [Theory]
+    [OnTenet]
+    [OnEtcd]
+    public async Task A_lock_waits_neither_for_data_below_its_name_nor_for_locks_with_longer_names(ServerKind kind)
+    {
+        await using TenetClient client = await servers.ClientAsync(kind);
+        await client.Kv.PutAsync("orders/1", "data");
+        await using HeldLock longer = await client.Locks.AcquireAsync("orders/42");
+        await using HeldLock read = await client.Locks.AcquireReadAsync("orders");
+        await using HeldLock semaphore = await client.Locks.AcquireSemaphoreAsync("orders", 1);
+        await using (HeldLock? tried = await client.Locks.TryAcquireAsync("orders"))
+            Assert.NotNull(tried);
+        await using HeldLock held = await client.Locks.AcquireAsync("orders");
+        Assert.Null(await client.Locks.TryAcquireAsync("orders"));
+    }
+
+    [Theory]
+    [OnTenet]
+    [OnEtcd]
+    public async Task Readers_share_a_lock_and_wait_for_writers_who_asked_before(ServerKind kind)
+    {
+        await using TenetClient client = await servers.ClientAsync(kind);
+        HeldLock reader = await client.Locks.AcquireReadAsync("shared");
+        HeldLock? another = await client.Locks.TryAcquireReadAsync("shared");
+        Assert.NotNull(another);
+        Assert.Null(await client.Locks.TryAcquireWriteAsync("shared"));
+        Task<HeldLock> writer = client.Locks.AcquireWriteAsync("shared");
+        await QueuedAsync(client, "shared", 3);
+        Assert.Null(await client.Locks.TryAcquireReadAsync("shared"));
+        Task<HeldLock> late = client.Locks.AcquireReadAsync("shared");
+        await QueuedAsync(client, "shared", 4);
+        await another.DisposeAsync();
+        Assert.False(writer.IsCompleted);
+        await reader.DisposeAsync();
+        HeldLock written = await writer;
+        Assert.True(written.FencingRevision > another.FencingRevision);
+        Assert.False(late.IsCompleted);
+        await written.DisposeAsync();
+        await (await late).DisposeAsync();
+    }
+
+    /// <summary>Keys as Go's <c>recipe.RWMutex</c> makes them.</summary>
+    [Theory]
+    [OnTenet]
+    [OnEtcd]
+    public async Task A_reader_waits_for_a_writer_of_the_Go_client(ServerKind kind)
+    {
+        await using TenetClient client = await servers.ClientAsync(kind);
+        await using KeptLease session = await client.Leases.HoldAsync(TimeSpan.FromSeconds(60));
+        await client.Kv.PutAsync("both/write/1766311200000000000", "", new PutOptions { LeaseId = session.Id });
+        Assert.Null(await client.Locks.TryAcquireReadAsync("both"));
+        Task<HeldLock> reader = client.Locks.AcquireReadAsync("both");
+        RangeResult queue = await QueuedAsync(client, "both", 2);
+        Assert.Matches("^both/read/[0-9]{19}$", queue.Items[0].KeyText);
+        await client.Kv.DeleteAsync("both/write/1766311200000000000");
+        await (await reader).DisposeAsync();
+    }
+
+    [Theory]
+    [OnTenet]
+    [OnEtcd]
+    public async Task A_semaphore_is_held_by_as_many_as_it_allows_and_given_in_the_order_of_asking(ServerKind kind)
+    {
+        await using TenetClient client = await servers.ClientAsync(kind);
+        HeldLock first = await client.Locks.AcquireSemaphoreAsync("pool", 2);
+        HeldLock? second = await client.Locks.TryAcquireSemaphoreAsync("pool", 2);
+        Assert.NotNull(second);
+        Assert.Null(await client.Locks.TryAcquireSemaphoreAsync("pool", 2));
+        Task<HeldLock> third = client.Locks.AcquireSemaphoreAsync("pool", 2);
+        await QueuedAsync(client, "pool", 3);
+        Task<HeldLock> fourth = client.Locks.AcquireSemaphoreAsync("pool", 2);
+        await QueuedAsync(client, "pool", 4);
+        Assert.False(third.IsCompleted);
+        await second.DisposeAsync();
+        HeldLock next = await third;
+        Assert.False(fourth.IsCompleted);
+        await first.DisposeAsync();
+        await (await fourth).DisposeAsync();
+        await next.DisposeAsync();
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => client.Locks.AcquireSemaphoreAsync("pool", 0));
     }
 
     [Theory]

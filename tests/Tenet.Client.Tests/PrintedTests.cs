@@ -1,4 +1,5 @@
 using System.Text;
+using Tenet.Protocol.Etcdserverpb;
 
 namespace Tenet.Client.Tests;
 
@@ -36,6 +37,19 @@ public sealed class PrintedTests
         Assert.Equal("*", KeyRange.Prefix("").ToString());
         Assert.Equal("[a, …)", KeyRange.From("a").ToString());
         Assert.Equal("[a, c)", KeyRange.Between("a", "c").ToString());
+    }
+
+    [Fact]
+    public void Answers_say_what_they_hold()
+    {
+        TxnResponse answer = new() { Header = new ResponseHeader { Revision = 7 }, Succeeded = true };
+        answer.Responses.Add(new ResponseOp { ResponsePut = new PutResponse() });
+        answer.Responses.Add(new ResponseOp { ResponseRange = new RangeResponse { Kvs = { new Protocol.Mvccpb.KeyValue { Key = Bytes.Of("a"), Value = Bytes.Of("1") } } } });
+        answer.Responses.Add(new ResponseOp { ResponseDeleteRange = new DeleteRangeResponse { Deleted = 2 } });
+        Assert.Equal("succeeded at revision 7: put; read a = 1; deleted 2 keys", TxnResult.From(answer).ToString());
+        Assert.Equal("1 keys deleted at revision 7: a = 1", new DeleteResult(7, 1, [Item("a", "1")]).ToString());
+        Assert.Equal("1 changes up to revision 7: Delete a", new WatchBatch(7, [new WatchEvent(WatchEventKind.Delete, Item("a", ""), null)]).ToString());
+        Assert.Equal("lease ff ends in 3 s of 10 s: a", new LeaseStatus(255, TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(3), [new([(byte)'a'])]).ToString());
     }
 
     private static KeyValue Item(string key, string value) => new(new() { Key = Bytes.Of(key), Value = Bytes.Of(value) });

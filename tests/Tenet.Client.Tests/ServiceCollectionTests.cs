@@ -59,6 +59,17 @@ public sealed class ServiceCollectionTests
     }
 
     [Fact]
+    public void Two_registrations_with_different_prefixes_never_become_one_client()
+    {
+        ServiceCollection services = new();
+        services.AddTenetClient(static options => options.Endpoints = ["a.example:2379"]);
+        services.AddTenetClient(static options => (options.Endpoints, options.Prefix) = (["a.example:2379"], "app/"));
+        using ServiceProvider provider = services.BuildServiceProvider();
+        string message = Assert.Throws<OptionsValidationException>(provider.GetRequiredService<TenetClient>).Message;
+        Assert.Contains("a client is registered with the prefix '' and with 'app/': give one of them a name with AddKeyedTenetClient, or use WithPrefix", message);
+    }
+
+    [Fact]
     public async Task Registrations_of_one_cluster_share_a_client_and_may_refine_it()
     {
         ServiceCollection services = new();
@@ -82,6 +93,7 @@ public sealed class ServiceCollectionTests
         TenetClient client;
         using (ServiceProvider provider = services.BuildServiceProvider())
             client = provider.GetRequiredService<TenetClient>();
+        client.Dispose();
         Assert.True(client.Invoker.IsDisposed);
     }
 

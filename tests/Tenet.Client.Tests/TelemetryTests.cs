@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
-using Microsoft.Extensions.Logging;
 using Tenet.Client.Calls;
 using Tenet.Client.Tests.Servers;
 using Tenet.Protocol.Errors;
@@ -39,8 +38,11 @@ public sealed class TelemetryTests
         using MeterListener meters = new();
         meters.InstrumentPublished = (instrument, meter) =>
         {
-            if (instrument is { Meter.Name: "Tenet.Client", Name: "tenet.client.call.duration" })
-                meter.EnableMeasurementEvents(instrument);
+            if (instrument is not Histogram<double> { Meter.Name: "Tenet.Client", Name: "tenet.client.call.duration" } duration)
+                return;
+            meter.EnableMeasurementEvents(instrument);
+            // Calls take milliseconds, and the usual limits begin with five seconds.
+            Assert.InRange(duration.Advice?.HistogramBucketBoundaries?[0] ?? 5, 0.0001, 0.001);
         };
         meters.SetMeasurementEventCallback<double>((_, seconds, tags, _) =>
         {
@@ -76,7 +78,7 @@ public sealed class TelemetryTests
             serves = ++refused == 3;
             return FakeServer.RefuseAsync(context, EtcdErrors.Timeout);
         });
-        Lines log = new();
+        RecordedLines log = new();
         await using TenetClient client = new(new TenetClientOptions { Endpoints = [server.Endpoint] }, log);
         await client.Kv.GetAsync("key");
         Assert.Empty(log.Told);
@@ -92,18 +94,5 @@ public sealed class TelemetryTests
                 $"Information: {server.Endpoint} answers again",
             ],
             log.Told);
-    }
-
-    private sealed class Lines : ILogger<TenetClient>
-    {
-        public ConcurrentQueue<string> Told { get; } = [];
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => true;
-
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-            Told.Enqueue($"{logLevel}: {formatter(state, exception)}");
     }
 }

@@ -2,8 +2,8 @@ using Tenet.Client.Calls;
 using Tenet.CommandLine;
 using Tenet.Ctl.Checks;
 using Tenet.Ctl.Connection;
-using Tenet.Ctl.Keys;
 using Tenet.Protocol.Errors;
+using Tenet.Protocol.Wire;
 
 namespace Tenet.Ctl.Tests;
 
@@ -34,6 +34,8 @@ public sealed class ArgumentTests
     [InlineData(128, "no proposal argument but -l not set", "elect", "e")]
     [InlineData(128, "proposal given but -l is set", "elect", "e", "p", "-l")]
     [InlineData(128, "make-mirror takes one destination argument", "make-mirror")]
+    [InlineData(128, "member replace needs one argument: the name or ID of the old member", "member", "replace", "--peer-urls", "http://127.0.0.1:1")]
+    [InlineData(128, "member peer urls not provided", "member", "replace", "n1")]
     [InlineData(128, "`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one", "make-mirror", "x", "--no-dest-prefix", "--dest-prefix", "y")]
     [InlineData(4, "unknown load option huge", "check", "perf", "--load", "huge")]
     [InlineData(128, "empty string is passed to --cert option", "get", "a", "--cert", "")]
@@ -65,8 +67,8 @@ public sealed class ArgumentTests
     [Fact]
     public void The_end_of_a_prefix_of_the_greatest_bytes_is_the_end_of_all_keys()
     {
-        Assert.Equal(new byte[] { 0 }, KeyRanges.PrefixEnd(Google.Protobuf.ByteString.CopyFrom(0xff, 0xff)).ToByteArray());
-        Assert.Equal(new byte[] { 0x62 }, KeyRanges.PrefixEnd(Google.Protobuf.ByteString.CopyFrom(0x61, 0xff)).ToByteArray());
+        Assert.Equal(new byte[] { 0 }, PrefixRange.EndOf(Google.Protobuf.ByteString.CopyFrom(0xff, 0xff)).ToByteArray());
+        Assert.Equal(new byte[] { 0x62 }, PrefixRange.EndOf(Google.Protobuf.ByteString.CopyFrom(0x61, 0xff)).ToByteArray());
     }
 
     [Fact]

@@ -25,7 +25,10 @@ public sealed class CertificateTests : IDisposable
 
         (int exitCode, string output, string error) = await Tool.RunAsync([.. call, "--command-timeout", "3s"]);
         Assert.Equal((1, ""), (exitCode, output));
-        Assert.Matches("Error: .*(certificate|closed|reset|broken pipe)", error);
+        Assert.Contains("Error: ", error, StringComparison.Ordinal);
+
+        // Before the error if the connection never stood: then the tool tries again until its time is over, as etcdctl does.
+        Assert.Matches("certificate|closed|reset|broken pipe", error);
         Assert.DoesNotContain("System.", error, StringComparison.Ordinal);
     }
 

@@ -58,7 +58,11 @@ public class SavedInputTests
 
         byte[] bytes = disk.ReadFile("/db");
         Meta meta = Enumerable.Range(0, 2).Select(page => Meta.TryRead(bytes.AsSpan(page * 4096, 4096), out Meta read, out _) ? read : default).MaxBy(static one => one.TxId);
-        BitConverter.GetBytes(meta.Root).CopyTo(bytes, (int)meta.Freelist * 4096 + 16);
+        Span<byte> freelist = bytes.AsSpan((int)meta.Freelist * 4096, 4096);
+        BitConverter.TryWriteBytes(freelist[16..], meta.Root);
+
+        // As another program writes it, without a checksum.
+        freelist[^8..].Clear();
         disk.WriteFile("/db", bytes);
         CorruptionException refused = Assert.Throws<CorruptionException>(() => BoltDatabase.Open(disk, "/db", options));
         Assert.Equal(("/db", (long)meta.Freelist * 4096, $"page {meta.Root}"), (refused.File, refused.Offset, refused.Found));

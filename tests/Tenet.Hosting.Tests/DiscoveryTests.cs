@@ -8,7 +8,7 @@ namespace Tenet.Hosting.Tests;
 /// <summary>The ways to a discovery service and to DNS, each against a server on the loopback interface.</summary>
 public sealed class DiscoveryTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(20);
 
     private static EtcdDiscoveryClient Client(params string[] endpoints) => new(
         new TenetOptions { Member = new MemberOptions { Name = "n", DataDirectory = "nowhere" }, DiscoveryEndpoints = endpoints },
@@ -32,7 +32,7 @@ public sealed class DiscoveryTests
                 ListenClientUrls = [EtcdUrl.Parse("http://127.0.0.1:0")],
                 ListenPeerUrls = [],
             });
-            using CancellationTokenSource cancellation = new(Patience);
+            using CancellationTokenSource cancellation = new(MaxWait);
             using var client = Client("http://127.0.0.1:1", service.Urls[0]);
             await client.PutAsync("/p/b", "n1=http://b", cancellation.Token);
             await client.PutAsync("/p/a", "n2=http://a", cancellation.Token);

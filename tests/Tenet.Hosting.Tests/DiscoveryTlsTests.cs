@@ -9,11 +9,11 @@ namespace Tenet.Hosting.Tests;
 public sealed class DiscoveryTlsTests : IDisposable
 {
     private readonly string _scratch = Directory.CreateTempSubdirectory("tenet-discovery-tls-").FullName;
-    private readonly CancellationTokenSource _patience = new(TimeSpan.FromSeconds(60));
+    private readonly CancellationTokenSource _timeout = new(TimeSpan.FromSeconds(60));
 
     public void Dispose()
     {
-        _patience.Dispose();
+        _timeout.Dispose();
         Directory.Delete(_scratch, recursive: true);
     }
 
@@ -28,12 +28,12 @@ public sealed class DiscoveryTlsTests : IDisposable
         Assert.StartsWith("https://", service.Urls[0], StringComparison.Ordinal);
 
         using EtcdDiscoveryClient right = Client(service.Urls[0], new TlsSettings { TrustedCaFile = authority.File });
-        await right.PutAsync("/p/a", "n1=http://a", _patience.Token);
-        Assert.Equal("n1=http://a", Assert.Single(await right.GetAsync("/p/", true, _patience.Token)).Value);
+        await right.PutAsync("/p/a", "n1=http://a", _timeout.Token);
+        Assert.Equal("n1=http://a", Assert.Single(await right.GetAsync("/p/", true, _timeout.Token)).Value);
 
         // What has no scheme is asked with TLS where certificates are named.
         using EtcdDiscoveryClient bare = Client(address, new TlsSettings { TrustedCaFile = authority.File });
-        Assert.Single(await bare.GetAsync("/p/", true, _patience.Token));
+        Assert.Single(await bare.GetAsync("/p/", true, _timeout.Token));
 
         string unknown = $"{service.Urls[0]}: connection error: desc = \"transport: authentication handshake failed: tls: failed to verify certificate: x509: certificate signed by unknown authority\"";
         using EtcdDiscoveryClient wrong = Client(service.Urls[0], new TlsSettings { TrustedCaFile = stranger.File });
@@ -42,7 +42,7 @@ public sealed class DiscoveryTlsTests : IDisposable
         Assert.Equal(unknown, await ProblemAsync(system));
 
         using EtcdDiscoveryClient anybody = Client(address, new TlsSettings { SkipServerVerification = true }, insecure: false);
-        Assert.Single(await anybody.GetAsync("/p/", true, _patience.Token));
+        Assert.Single(await anybody.GetAsync("/p/", true, _timeout.Token));
     }
 
     [Fact]
@@ -70,7 +70,7 @@ public sealed class DiscoveryTlsTests : IDisposable
         });
         using EtcdDiscoveryClient known = Client(
             service.Urls[0], new TlsSettings { TrustedCaFile = authority.File, CertFile = founder.CertFile, KeyFile = founder.KeyFile });
-        await known.PutAsync("/p/a", "n1=http://a", _patience.Token);
+        await known.PutAsync("/p/a", "n1=http://a", _timeout.Token);
         using EtcdDiscoveryClient nameless = Client(service.Urls[0], new TlsSettings { TrustedCaFile = authority.File });
         Assert.StartsWith(service.Urls[0], await ProblemAsync(nameless), StringComparison.Ordinal);
     }
@@ -80,7 +80,7 @@ public sealed class DiscoveryTlsTests : IDisposable
     {
         await using TenetMember service = await ServeAsync(TlsSettings.None);
         using EtcdDiscoveryClient client = Client(new Uri(service.Urls[0]).Authority, new TlsSettings { SkipServerVerification = true });
-        Assert.Empty(await client.GetAsync("/p/", true, _patience.Token));
+        Assert.Empty(await client.GetAsync("/p/", true, _timeout.Token));
     }
 
     [Fact]
@@ -118,5 +118,5 @@ public sealed class DiscoveryTlsTests : IDisposable
         NoLog.Instance);
 
     private async Task<string> ProblemAsync(EtcdDiscoveryClient client) =>
-        (await Assert.ThrowsAsync<IOException>(() => client.GetAsync("/p/", true, _patience.Token))).Message;
+        (await Assert.ThrowsAsync<IOException>(() => client.GetAsync("/p/", true, _timeout.Token))).Message;
 }

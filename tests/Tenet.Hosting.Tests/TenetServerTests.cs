@@ -14,7 +14,7 @@ namespace Tenet.Hosting.Tests;
 
 public sealed class TenetServerTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     [Fact]
     public async Task A_host_runs_a_member_that_is_configured_like_everything_else()
@@ -60,7 +60,7 @@ public sealed class TenetServerTests
         await client.PutAsync("a", "1");
         failing.Fail("input/output error");
         await Assert.ThrowsAsync<CallException>(() => client.PutAsync("a", "2", new CallOptions { Timeout = TimeSpan.FromSeconds(2) }));
-        Assert.Contains("the disk failed", await server.Failure.WaitAsync(Patience));
+        Assert.Contains("the disk failed", await server.Failure.WaitAsync(MaxWait));
         Assert.Equal(HealthStatus.Unhealthy, (await HealthAsync(host))["tenet-live"]);
         Assert.Contains(lines.All, static line => line.StartsWith("Critical Tenet the member has failed", StringComparison.Ordinal));
         Assert.False(host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping.IsCancellationRequested);
@@ -76,7 +76,7 @@ public sealed class TenetServerTests
             builder.AddTenetServer(options => options.Configure = _ => TenetOptions.OnDisk(new SimFileSystem { Faults = failing }, "one")));
         await host.StartAsync();
         TenetServer server = host.Services.GetRequiredService<TenetServer>();
-        Assert.Contains("no such device", await server.Failure.WaitAsync(Patience));
+        Assert.Contains("no such device", await server.Failure.WaitAsync(MaxWait));
         Assert.True(server.Started.IsFaulted);
         HealthReport report = await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
         Assert.Contains("no such device", report.Entries["tenet-ready"].Description);

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Tenet.Foundation.Text;
 using Tenet.Peer.Framing;
 using Tenet.Peer.Tests.Support;
 using Tenet.Raft;
@@ -98,14 +99,14 @@ public sealed class BadInputTests
     private static async Task<Answer> SendAsync(string url, string head, byte[] body)
     {
         using TcpClient client = new();
-        using CancellationTokenSource patience = new(TimeSpan.FromSeconds(20));
+        using CancellationTokenSource timeout = new(TimeSpan.FromSeconds(20));
         await client.ConnectAsync(IPEndPoint.Parse(new Uri(url).Authority));
         byte[] request = [.. Encoding.Latin1.GetBytes($"{head}Content-Length: {body.Length}\r\nConnection: close\r\n\r\n"), .. body];
         MemoryStream answer = new();
         try
         {
-            await client.GetStream().WriteAsync(request, patience.Token);
-            await client.GetStream().CopyToAsync(answer, patience.Token);
+            await client.GetStream().WriteAsync(request, timeout.Token);
+            await client.GetStream().CopyToAsync(answer, timeout.Token);
         }
         catch (IOException)
         {

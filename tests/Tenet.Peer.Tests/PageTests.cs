@@ -229,6 +229,33 @@ public sealed class PageTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_member_that_lost_its_data_is_replaced_or_hears_why_not()
+    {
+        IPeerClient client = _node.Transport.Client;
+        LostMember lost = new(3, 9, ["http://127.0.0.1:1", "http://127.0.0.1:2"], true);
+        LostMember? asked = null;
+        _node.Member.Replace = request =>
+        {
+            asked = request;
+            return new PeerReplacement(4, 0, [new(4, request.PeerUrls, false, "", []), new(5, ["http://127.0.0.1:3"], true, "n5", ["http://c"])]);
+        };
+        PeerReplacement replacement = await client.ReplaceAsync(_node.Url, lost, CancellationToken.None);
+        Assert.Equal((3UL, 9UL, true, "http://127.0.0.1:2"), (asked!.Id, asked.ClusterId, asked.WasAsked, asked.PeerUrls[1]));
+        Assert.Equal((4UL, _node.Member.ClusterId, lost.PeerUrls[1]), (replacement.MemberId, replacement.ClusterId, replacement.Members[0].PeerUrls[1]));
+        Assert.Equal((5UL, true, "n5"), (replacement.Members[1].Id, replacement.Members[1].IsLearner, replacement.Members[1].Name));
+
+        async Task<EtcdError> RefusalAsync() => (await Assert.ThrowsAsync<RefusalException>(() => client.ReplaceAsync(_node.Url, lost, CancellationToken.None))).Error;
+        _node.Member.Replace = static _ => throw EtcdErrors.MemberNotFound.ToException();
+        Assert.Equal(EtcdErrors.MemberNotFound, await RefusalAsync());
+        _node.Member.Replace = static _ => throw new EtcdError(StatusCode.FailedPrecondition, "it runs").ToException();
+        Assert.Equal(new EtcdError(StatusCode.FailedPrecondition, "it runs"), await RefusalAsync());
+        _node.Member.Replace = static _ => throw EtcdErrors.Timeout.ToException();
+        await Assert.ThrowsAsync<PeerRequestException>(() => client.ReplaceAsync(_node.Url, lost, CancellationToken.None));
+        foreach (string body in new[] { "", "[]", "{}", "{\"id\":\"x\"}", "{\"id\":1,\"clusterID\":9,\"peerURLs\":[],\"wasAsked\":false}", "{\"id\":1,\"clusterID\":9,\"peerURLs\":[\"ftp://x\"],\"wasAsked\":false}" })
+            Assert.Equal((400, "error unmarshalling request\n"), Text(await PostAsync("/members/replace", Encoding.UTF8.GetBytes(body))));
+    }
+
+    [Fact]
     public async Task A_downgrade_is_told_after_the_cluster_was_asked()
     {
         Assert.Equal((200, "false"), await SendAsync(Request("GET", "/downgrade/enabled")));

@@ -15,6 +15,7 @@ public sealed class BootstrapTests
     private const string Third = "http://127.0.0.1:32380";
 
     private readonly FakePeers _peers = new();
+    private readonly VirtualClock _clock = new();
     private SimFileSystem _disk = new();
     private Func<string, IPAddress[]> _resolve = static _ => throw new SocketException((int)SocketError.HostNotFound);
 
@@ -99,15 +100,18 @@ public sealed class BootstrapTests
         using (TestMember member = Joining())
             Assert.Equal(11UL, member.Member.Status.MemberId);
 
-        // Nobody knows better: as etcd does, but it is said.
+        // Nobody knows better, so this was a member whose disk was lost. Members of etcd cannot replace it, but an operator can.
         _disk = new SimFileSystem();
         Cluster(old);
         _peers.MembersAt.Remove(Third);
+        Assert.Equal("member a has already been bootstrapped", Refusal(() => Joining()));
+        _clock.Advance(TimeSpan.FromSeconds(70));
+        Assert.Contains($"Run 'etcdctl member remove a' and 'etcdctl member add n1 --peer-urls={Own}'", Refusal(() => Joining()), StringComparison.Ordinal);
+        Cluster(Existing());
         using (TestMember member = Joining())
-        {
-            Assert.Equal(10UL, member.Member.Status.MemberId);
-            Assert.Contains(member.Log.Entries, static line => line.Message.Contains("its votes and what it stored are lost", StringComparison.Ordinal));
-        }
+            Assert.Equal(11UL, member.Member.Status.MemberId);
+        using (TestMember member = Joining(options => options with { SelfHeal = false }))
+            Assert.Equal(11UL, member.Member.Status.MemberId);
     }
 
     [Fact]
@@ -203,6 +207,7 @@ public sealed class BootstrapTests
     private TestMember Founding(Func<MemberOptions, MemberOptions>? configure = null) => new(
         _disk,
         options => Configured(options with { InitialCluster = [new("n1", [Own]), new("n2", [Second]), new("n3", [Third])] }, configure),
+        clock: _clock,
         replace: environment => environment with { Peers = _peers, ResolveHost = ResolveAsync });
 
     private TestMember Joining(Func<MemberOptions, MemberOptions>? configure = null) =>

@@ -1,7 +1,7 @@
-using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using Tenet.Foundation.Files.Simulation;
+using Tenet.Foundation.Text;
 using Tenet.Server.Bootstrap;
 using Tenet.Server.Peers;
 using Tenet.Server.Tests.Support;
@@ -114,7 +114,7 @@ public sealed class DiscoveryTests
             StringComparison.Ordinal);
     }
 
-    private static string Key(string url) => $"/_etcd/registry/tok/members/{Id(url).ToString("x", CultureInfo.InvariantCulture)}";
+    private static string Key(string url) => $"/_etcd/registry/tok/members/{HexId.Text(Id(url))}";
 
     private static string Refusal(Func<TestMember> start) => Assert.Throws<MemberStartException>(() => start().Dispose()).Message;
 

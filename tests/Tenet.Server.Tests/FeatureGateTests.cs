@@ -76,7 +76,7 @@ public sealed class FeatureGateTests
         member.Stalled = "apply";
         proposals.Submit(Put(), null);
         member.RunUntil(() => state.CommittedIndex > state.AppliedIndex);
-        Task<long?> renewal = member.Member.Lease.RenewHereAsync(7, default).AsTask();
+        Task<long?> renewal = member.Member.Lease.RenewHereAsync(new(7), default).AsTask();
         Assert.Equal(open, renewal.IsCompleted);
         member.Stalled = null;
         Assert.Equal(100, member.Run(renewal));

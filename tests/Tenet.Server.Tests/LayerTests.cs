@@ -37,6 +37,17 @@ public sealed partial class LayerTests
             select $"{file.Name} uses {type}, which is in {layerOf[type]}/");
     }
 
+    /// <summary>Below the requests a refusal is an EtcdError in a result, so that nothing is left half done by an exception.</summary>
+    [Fact]
+    public void Only_what_a_service_calls_throws_refusals()
+    {
+        string root = SourceDirectory();
+        string[] below = [.. Layers.TakeWhile(static layer => layer != "Requests").Select(layer => Path.Combine(root, layer)), Path.Combine(root, "../Tenet.State")];
+        string[] files = [.. below.SelectMany(static folder => Directory.EnumerateFiles(folder, "*.cs", SearchOption.AllDirectories))];
+        Assert.NotEmpty(files);
+        Assert.DoesNotContain(files, static path => WithoutText(File.ReadAllText(path)).Contains("ToException()", StringComparison.Ordinal));
+    }
+
     private static string SourceDirectory([CallerFilePath] string here = "") =>
         Path.Combine(Path.GetDirectoryName(here)!, "../../src/Tenet.Server");
 

@@ -3,6 +3,7 @@ using Google.Protobuf;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server.Tests.Support;
+using Tenet.State.Apply;
 
 namespace Tenet.Server.Tests;
 
@@ -152,7 +153,7 @@ public sealed class MaintenanceTests
             Assert.Equal([AlarmType.Nospace], full.Member.Status.Alarms);
         }
 
-        // The alarm is replicated state: it stays after a restart with more room, until somebody clears it.
+        // The alarm is replicated state: it stays after a restart with a larger quota, until somebody clears it.
         using TestMember roomy = TestMember.Started(first.Disk);
         Assert.Equal(EtcdErrors.NoSpace, roomy.Refused(() => roomy.Member.Kv.Put(TestMember.PutRequest("k", "v"), roomy.Call)));
         AlarmRequest disarm = new()
@@ -164,6 +165,44 @@ public sealed class MaintenanceTests
         Assert.Single(roomy.Run(roomy.Member.Maintenance.Alarm(disarm, roomy.Call)).Alarms);
         roomy.Put("k", "v");
         Assert.Empty(roomy.Member.Status.Alarms);
+    }
+
+    [Theory]
+    [InlineData(QuotaMode.File)]
+    [InlineData(QuotaMode.InUse)]
+    public void A_compaction_alone_ends_the_alarm_only_if_the_quota_counts_what_is_in_use(QuotaMode mode)
+    {
+        const long QuotaBytes = 500_000;
+        using TestMember member = TestMember.Started(configure: options => options with { QuotaBackendBytes = QuotaBytes, QuotaMode = mode });
+        for (int round = 0; round < 2; round++)
+        {
+            Exception? refusal = null;
+            for (int i = 0; i < 1_000 && refusal is null; i++)
+            {
+                refusal = Record.Exception(() => member.Put("k", new string('x', 2_000)));
+                member.RunFor(TimeSpan.FromMilliseconds(10));
+            }
+
+            Assert.Equal(EtcdErrors.NoSpace, Assert.IsType<RefusalException>(refusal).Error);
+            Assert.Equal([AlarmType.Nospace], member.Member.Status.Alarms);
+            member.RunFor(TimeSpan.FromSeconds(10));
+            Assert.Equal([AlarmType.Nospace], member.Member.Status.Alarms);
+
+            long newest = member.Range(new RangeRequest { Key = ByteString.CopyFromUtf8("k") }).Header.Revision;
+            member.Run(member.Member.Kv.Compact(new CompactionRequest { Revision = newest }, member.Call));
+            member.RunFor(TimeSpan.FromSeconds(10));
+            if (mode == QuotaMode.File)
+            {
+                Assert.Equal([AlarmType.Nospace], member.Member.Status.Alarms);
+                return;
+            }
+
+            Assert.Empty(member.Member.Status.Alarms);
+            member.Put("k", "v");
+        }
+
+        // Nobody has defragmented.
+        Assert.True(member.Member.Engine.Data.Backend.Size >= QuotaBytes);
     }
 
     [Fact]

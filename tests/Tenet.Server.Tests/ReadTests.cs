@@ -22,7 +22,7 @@ public sealed class ReadTests
     public ReadTests()
     {
         MemberEnvironment environment = new() { Files = new SimFileSystem(), Random = new SeededRandom(1), Clock = _clock, CompleteOnPool = false };
-        LocalMember member = new(TestMember.Options, environment, new MemberMetrics(environment.Metrics), 1, 1, default);
+        LocalMember member = new(TestMember.Options, environment, new MemberMetrics(environment.Metrics), new(1), 1, default);
         _state = member.State;
         _reads = new LinearizableReads(member, new RequestIdGenerator(1, _clock.GetUtcNow()), new ConsensusInbox(new WakeSignal()));
     }

@@ -173,7 +173,7 @@ public sealed class RefusalTests
     }
 
     [Fact]
-    public void Before_the_cluster_has_a_version_no_call_passes_the_door()
+    public void Before_the_cluster_has_a_version_no_call_is_served()
     {
         using TestMember member = new();
         var row = ServiceMethods.Of(member.Member).OfType<Protocol.Calls.UnaryMethod<PutRequest, PutResponse>>().Single();
@@ -189,7 +189,7 @@ public sealed class RefusalTests
         var row = ServiceMethods.Of(member.Member).OfType<Protocol.Calls.UnaryMethod<PutRequest, PutResponse>>().Single();
         member.Call.Headers["hasleader"] = "true";
         Assert.Equal(2, member.Run(row.Handler(TestMember.PutRequest("a", "1"), member.Call)).Header.Revision);
-        member.Member.Engine.Local.State.Lead = 0;
+        member.Member.Engine.Local.State.Lead = default;
         Assert.Equal(3, member.Run(row.Handler(TestMember.PutRequest("a", "2"), member.Call)).Header.Revision);
         member.RunFor(TimeSpan.FromSeconds(3));
         Assert.Equal(EtcdErrors.NoLeader, member.Refused(() => row.Handler(TestMember.PutRequest("a", "3"), member.Call)));

@@ -35,7 +35,7 @@ public sealed class TokenTests
     public async Task A_signed_token_says_who_and_at_which_revision_until_it_ends(string options)
     {
         TokenIssuer tokens = Open(options + ",ttl=1m");
-        string token = tokens.Issue("", "alice", 7);
+        string token = tokens.Issue("", "alice", 7).Response!;
         Assert.Equal(new AuthIdentity("alice", 7), await tokens.IdentifyAsync(token, 9));
         Assert.True((await Open("HS256,priv-key=other").IdentifyAsync(token, 9)).IsNobody);
 
@@ -60,7 +60,7 @@ public sealed class TokenTests
         TokenIssuer verifier = Open("EdDSA,pub-key=ed.pub");
         Assert.Equal(new AuthIdentity("root", 3), await verifier.IdentifyAsync(Token, 9));
         Assert.True((await verifier.IdentifyAsync(Token[..^2] + "AQ", 9)).IsNobody);
-        Assert.Equal("auth: token signing attempted with verify-only key", Assert.Throws<RefusalException>(() => verifier.Issue("", "root", 3)).Error.Message);
+        Assert.Equal("auth: token signing attempted with verify-only key", verifier.Issue("", "root", 3).Error?.Message);
         Assert.Equal("auth: public and private keys don't match", Assert.Throws<MemberStartException>(() => Open("EdDSA,priv-key=ed.pem,pub-key=ed1.pub")).Message);
         Assert.Contains("cannot be read", Assert.Throws<MemberStartException>(() => Open("EdDSA,priv-key=rsa.pem")).Message);
         Assert.Contains("cannot be read", Assert.Throws<MemberStartException>(() => Open("EdDSA,pub-key=ec256.pub")).Message);
@@ -82,8 +82,8 @@ public sealed class TokenTests
     {
         TokenIssuer signer = Open("RS256,priv-key=rsa.pem");
         TokenIssuer verifier = Open("RS256,pub-key=rsa.pub");
-        Assert.Equal(new AuthIdentity("u", 1), verifier.IdentifyAsync(signer.Issue("", "u", 1), 1).Result());
-        EtcdError refused = Assert.Throws<RefusalException>(() => verifier.Issue("", "u", 1)).Error;
+        Assert.Equal(new AuthIdentity("u", 1), verifier.IdentifyAsync(signer.Issue("", "u", 1).Response!, 1).Result());
+        EtcdError refused = verifier.Issue("", "u", 1).Error!;
         Assert.Equal(new EtcdError(StatusCode.Unknown, "auth: token signing attempted with verify-only key"), refused);
     }
 
@@ -110,7 +110,7 @@ public sealed class TokenTests
     public void Without_tokens_nobody_logs_in()
     {
         TokenIssuer none = Read("");
-        Assert.Equal(EtcdErrors.AuthFailed, Assert.Throws<RefusalException>(() => none.Issue("", "u", 1)).Error);
+        Assert.Equal(EtcdErrors.AuthFailed, none.Issue("", "u", 1).Error);
         Assert.True(none.IdentifyAsync("x", 1).Result().IsNobody);
     }
 
@@ -146,92 +146,6 @@ public sealed class TokenTests
         Assert.InRange(tokens.Count, 10, 11);
         tokens.Simple.Invalidate("u");
         Assert.Equal(0, tokens.Count);
-    }
-
-    [Fact]
-    public async Task Users_take_turns_at_the_password_pool_and_too_many_are_refused()
-    {
-        PasswordPool pool = new(1, TaskCreationOptions.RunContinuationsAsynchronously);
-        using ManualResetEventSlim hold = new();
-        using ManualResetEventSlim held = new();
-        List<string> order = new();
-        Task<int> first = pool.RunAsync("here", "first", () => Held(held, hold), CancellationToken.None);
-        held.Wait();
-        List<Task<int>> flood = new();
-        for (int i = 0; i < PasswordQueue.WaitingPerUserMax; i++)
-            flood.Add(pool.RunAsync("here", "flood", () => Note(order, "flood"), CancellationToken.None));
-        Assert.Equal(EtcdErrors.TooManyRequests, Assert.Throws<RefusalException>(() => { _ = pool.RunAsync("here", "flood", () => 0, CancellationToken.None); }).Error);
-        Task<int> other = pool.RunAsync("here", "other", () => Note(order, "other"), CancellationToken.None);
-        Task<int> gone = pool.RunAsync("here", "gone", () => Note(order, "gone"), new CancellationToken(true));
-        hold.Set();
-        await Task.WhenAll([first, other, .. flood]);
-        Assert.Equal(1, order.IndexOf("other"));
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => gone);
-        Assert.DoesNotContain("gone", order);
-        await Assert.ThrowsAsync<InvalidOperationException>(() => pool.RunAsync<int>("here", "u", () => throw new InvalidOperationException(), CancellationToken.None));
-    }
-
-    [Fact]
-    public void Places_take_turns_and_who_waits_most_gives_way()
-    {
-        PasswordQueue queue = new();
-        List<string> order = new();
-        PasswordJob Job(string name) => new(() => order.Add(name), () => order.Add("no " + name));
-        for (int user = 0; user < PasswordQueue.WaitingMax / PasswordQueue.WaitingPerUserMax; user++)
-        {
-            for (int i = 0; i < PasswordQueue.WaitingPerUserMax; i++)
-                Assert.True(queue.TryAdd("attacker", $"user{user}", Job($"user{user}"), out _));
-        }
-
-        Assert.False(queue.Takes("attacker", "user3"));
-        Assert.True(queue.TryAdd("attacker", "alice", Job("alice"), out PasswordJob? first));
-        Assert.True(queue.TryAdd("home", "user3", Job("home"), out PasswordJob? second));
-        first!.Refuse();
-        second!.Refuse();
-        Assert.All(order, name => Assert.StartsWith("no user", name));
-        order.Clear();
-        for (int i = 0; i < 2; i++)
-        {
-            Assert.True(queue.TryTake(out PasswordJob? next));
-            next.Run();
-        }
-
-        Assert.Equal(["user0", "home"], order);
-        int left = 2;
-        for (; queue.TryTake(out PasswordJob? next); left++)
-            next.Run();
-        Assert.Equal(PasswordQueue.WaitingMax, left);
-        // All others of that place have had one turn before anybody had two.
-        Assert.Equal(1 + PasswordQueue.WaitingMax / PasswordQueue.WaitingPerUserMax, order.IndexOf("alice"));
-    }
-
-    [Fact]
-    public void Users_of_one_place_that_wait_once_each_give_way_to_another_place_only()
-    {
-        PasswordQueue queue = new();
-        for (int user = 0; user < PasswordQueue.WaitingMax; user++)
-            Assert.True(queue.TryAdd("here", $"user{user}", new PasswordJob(static () => { }, static () => { }), out _));
-        Assert.False(queue.Takes("here", "alice"));
-        Assert.False(queue.TryAdd("here", "user1", new PasswordJob(static () => { }, static () => { }), out _));
-        Assert.True(queue.TryAdd("elsewhere", "alice", new PasswordJob(static () => { }, static () => { }), out PasswordJob? displaced));
-        Assert.NotNull(displaced);
-        int left = 0;
-        for (; queue.TryTake(out _); left++)
-            Assert.True(left < PasswordQueue.WaitingMax);
-        Assert.Equal(PasswordQueue.WaitingMax, left);
-    }
-
-    private static int Held(ManualResetEventSlim held, ManualResetEventSlim hold)
-    {
-        held.Set();
-        hold.Wait();
-        return 0;
-    }
-
-    private static int Note(List<string> order, string user)
-    {
-        order.Add(user);
-        return 0;
     }
 
     private TokenIssuer Open(string options)

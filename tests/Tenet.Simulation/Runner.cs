@@ -65,10 +65,11 @@ internal static class Runner
     }
 
     /// <summary>Runs one seed to its end, whatever that is.</summary>
-    public static RunResult Run(ulong seed, Action<string>? echo = null, Func<PlantedBug>? planted = null)
+    public static RunResult Run(ulong seed, Action<string>? echo = null, Func<PlantedBug>? planted = null, Func<WorldPlan, WorldPlan>? change = null)
     {
         var watch = Stopwatch.StartNew();
-        World world = new(WorldPlan.Draw(seed), echo, planted);
+        WorldPlan plan = WorldPlan.Draw(seed);
+        World world = new(change?.Invoke(plan) ?? plan, echo, planted);
         Exception? failure = null;
         try
         {

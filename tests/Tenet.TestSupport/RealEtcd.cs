@@ -21,11 +21,17 @@ internal sealed class RealEtcd : IDisposable
 
     /// <summary>Starts a member that serves clients on a given port.</summary>
     public RealEtcd(string dataDirectory, int clientPort, params string[] flags)
+        : this("etcd", dataDirectory, clientPort, flags)
+    {
+    }
+
+    /// <summary>Starts the program at a path, which takes etcd's flags.</summary>
+    public RealEtcd(string program, string dataDirectory, int clientPort, params string[] flags)
     {
         ClientUrl = $"http://127.0.0.1:{clientPort}";
         _log = dataDirectory + ".log";
         _process = Start(
-            "etcd",
+            program,
             [
                 "--name", "n1", "--data-dir", dataDirectory, "--listen-client-urls", ClientUrl, "--advertise-client-urls", ClientUrl,
                 "--listen-peer-urls", PeerUrl, "--initial-advertise-peer-urls", PeerUrl, "--initial-cluster", $"n1={PeerUrl}",
@@ -56,7 +62,7 @@ internal sealed class RealEtcd : IDisposable
     /// <returns>Its output.</returns>
     public static string Run(string program, string[] arguments, string input = "")
     {
-        using Process process = Start(program, arguments);
+        using Process process = Start(program, arguments, redirect: true);
         Task<string> output = process.StandardOutput.ReadToEndAsync();
         Task<string> errors = process.StandardError.ReadToEndAsync();
         process.StandardInput.Write(input);
@@ -111,11 +117,11 @@ internal sealed class RealEtcd : IDisposable
         _http.Dispose();
     }
 
-    private static Process Start(string program, string[] arguments) => Process.Start(new ProcessStartInfo(EtcdPrograms.New(program), arguments)
+    private static Process Start(string program, string[] arguments, bool redirect = false) => Process.Start(new ProcessStartInfo(EtcdPrograms.New(program), arguments)
     {
-        RedirectStandardInput = program != "etcd",
-        RedirectStandardOutput = program != "etcd",
-        RedirectStandardError = program != "etcd",
+        RedirectStandardInput = redirect,
+        RedirectStandardOutput = redirect,
+        RedirectStandardError = redirect,
     })!;
 
     private void WaitUntilItServes()

@@ -64,10 +64,10 @@ public sealed class TlsClientTests
 
     private static async Task<string> GreetAsync(Uri uri, TlsClient client)
     {
-        using CancellationTokenSource patience = new(TlsFixture.Patience);
+        using CancellationTokenSource timeout = new(TlsFixture.MaxWait);
         using TcpClient tcp = new();
-        await tcp.ConnectAsync(uri.Host, uri.Port, patience.Token);
-        await using Stream stream = await client.OpenAsync(tcp.GetStream(), uri.Host, SslApplicationProtocol.Http11, patience.Token);
-        return await TlsFixture.ReadAsync(stream, patience.Token);
+        await tcp.ConnectAsync(uri.Host, uri.Port, timeout.Token);
+        await using Stream stream = await client.OpenAsync(tcp.GetStream(), uri.Host, SslApplicationProtocol.Http11, timeout.Token);
+        return await TlsFixture.ReadAsync(stream, timeout.Token);
     }
 }

@@ -13,7 +13,7 @@ namespace Tenet.Transport.Tests;
 /// <summary>A directory with an authority and a pair for 127.0.0.1, and ports that greet whoever is let in.</summary>
 internal sealed class TlsFixture : IAsyncDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(20);
 
     private readonly List<Port> _ports = [];
 
@@ -54,14 +54,14 @@ internal sealed class TlsFixture : IAsyncDisposable
         return new Uri(port.Url);
     }
 
-    public Task<Uri> ListenAsync(TlsSettings settings, TlsDoor door = TlsDoor.Clients) => ListenAsync(new TlsServer(settings, door, Log));
+    public Task<Uri> ListenAsync(TlsSettings settings, TlsDoor callers = TlsDoor.Clients) => ListenAsync(new TlsServer(settings, callers, Log));
 
     /// <summary>Connects with TLS and reads what comes; empty if the connection is closed.</summary>
     public async Task<string> GreetAsync(Uri uri, TestPair? pair = null, TlsSettings? settings = null)
     {
         TlsSettings own = (settings ?? new TlsSettings()) with { TrustedCaFile = Authority.File, CertFile = pair?.CertFile ?? "", KeyFile = pair?.KeyFile ?? "" };
         TlsClient client = new(own, NoLog.Instance);
-        using CancellationTokenSource cancellation = new(Patience);
+        using CancellationTokenSource cancellation = new(MaxWait);
         TcpClient tcp = new();
         await tcp.ConnectAsync(uri.Host, uri.Port, cancellation.Token);
         try
@@ -82,7 +82,7 @@ internal sealed class TlsFixture : IAsyncDisposable
     /// <summary>Sends bytes as they are and reads what comes until the connection is closed.</summary>
     public static async Task<string> SendRawAsync(Uri uri, string bytes)
     {
-        using CancellationTokenSource cancellation = new(Patience);
+        using CancellationTokenSource cancellation = new(MaxWait);
         using TcpClient tcp = new();
         await tcp.ConnectAsync(uri.Host, uri.Port, cancellation.Token);
         await tcp.GetStream().WriteAsync(Encoding.Latin1.GetBytes(bytes), cancellation.Token);

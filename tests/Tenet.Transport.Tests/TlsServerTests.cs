@@ -96,18 +96,18 @@ public sealed class TlsServerTests
     [InlineData(TlsDoor.Peers, "localhost", true)]
     [InlineData(TlsDoor.Peers, "tenet.invalid", false)]
     [InlineData(TlsDoor.Peers, null, true)]
-    public async Task A_peers_certificate_must_belong_to_the_address_that_it_comes_from(TlsDoor door, string? host, bool letIn)
+    public async Task A_peers_certificate_must_belong_to_the_address_that_it_comes_from(TlsDoor caller, string? host, bool letIn)
     {
         await using TlsFixture tls = new();
         TestPair bob = tls.Authority.Issue("bob", "bob", host is null ? [] : [host]);
-        Assert.Equal(letIn ? "hello bob" : "", await tls.GreetAsync(await tls.ListenAsync(tls.Mutual, door), bob));
+        Assert.Equal(letIn ? "hello bob" : "", await tls.GreetAsync(await tls.ListenAsync(tls.Mutual, caller), bob));
         if (letIn)
             return;
-        string which = door == TlsDoor.Peers ? "peer" : "client";
+        string which = caller == TlsDoor.Peers ? "peer" : "client";
         string line = await tls.Log.LineAsync($"rejected connection on {which} endpoint");
         Assert.Contains(host == "10.9.8.7" ? "x509: certificate is valid for 10.9.8.7, not 127.0.0.1" : "tls: \"127.0.0.1\" does not match any of DNSNames [\"tenet.invalid\"]", line);
-        if (door == TlsDoor.Peers)
-            Assert.Equal("hello bob", await tls.GreetAsync(await tls.ListenAsync(tls.Mutual with { SkipClientSanVerification = true }, door), bob));
+        if (caller == TlsDoor.Peers)
+            Assert.Equal("hello bob", await tls.GreetAsync(await tls.ListenAsync(tls.Mutual with { SkipClientSanVerification = true }, caller), bob));
     }
 
     [Fact]
@@ -224,8 +224,8 @@ public sealed class TlsServerTests
         clock.Advance(TlsServer.HandshakeMax - TimeSpan.FromTicks(1));
         Assert.Empty(tls.Log.Lines);
         clock.Advance(TimeSpan.FromTicks(1));
-        using CancellationTokenSource patience = new(TlsFixture.Patience);
-        Assert.Equal("", await TlsFixture.ReadAsync(slow.GetStream(), patience.Token));
+        using CancellationTokenSource timeout = new(TlsFixture.MaxWait);
+        Assert.Equal("", await TlsFixture.ReadAsync(slow.GetStream(), timeout.Token));
         await tls.Log.LineAsync("error=i/o timeout");
     }
 
@@ -234,7 +234,7 @@ public sealed class TlsServerTests
     {
         await using TlsFixture tls = new();
         Uri uri = await tls.ListenAsync(new TlsServer(tls.Settings, TlsDoor.Clients, tls.Log, pendingMax: 3));
-        using CancellationTokenSource patience = new(TlsFixture.Patience);
+        using CancellationTokenSource timeout = new(TlsFixture.MaxWait);
         List<TcpClient> silent = [];
         for (int i = 0; i < 10; i++)
         {
@@ -248,7 +248,7 @@ public sealed class TlsServerTests
         {
             try
             {
-                Assert.Equal("", await TlsFixture.ReadAsync(client.GetStream(), patience.Token));
+                Assert.Equal("", await TlsFixture.ReadAsync(client.GetStream(), timeout.Token));
             }
             catch (IOException)
             {
@@ -292,10 +292,10 @@ public sealed class TlsServerTests
     [InlineData(TlsDoor.Clients, "http/1.1", "http/1.1")]
     [InlineData(TlsDoor.Clients, "", "")]
     [InlineData(TlsDoor.Peers, "h2,http/1.1", "http/1.1")]
-    public async Task Both_ends_agree_on_the_protocol_above_tls(TlsDoor door, string offered, string agreed)
+    public async Task Both_ends_agree_on_the_protocol_above_tls(TlsDoor caller, string offered, string agreed)
     {
         await using TlsFixture tls = new();
-        Uri uri = await tls.ListenAsync(tls.Settings, door);
+        Uri uri = await tls.ListenAsync(tls.Settings, caller);
         SslClientAuthenticationOptions options = new()
         {
             ApplicationProtocols = [.. offered.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(static name => new SslApplicationProtocol(name))],
@@ -312,15 +312,15 @@ public sealed class TlsServerTests
 
     private static async Task<SslStream?> HandshakeAsync(Uri uri, SslClientAuthenticationOptions options)
     {
-        using CancellationTokenSource patience = new(TlsFixture.Patience);
+        using CancellationTokenSource timeout = new(TlsFixture.MaxWait);
         TcpClient tcp = new();
-        await tcp.ConnectAsync(uri.Host, uri.Port, patience.Token);
+        await tcp.ConnectAsync(uri.Host, uri.Port, timeout.Token);
         SslStream stream = new(tcp.GetStream());
         options.TargetHost = uri.Host;
         options.RemoteCertificateValidationCallback = static (_, certificate, _, _) => certificate is not null;
         try
         {
-            await stream.AuthenticateAsClientAsync(options, patience.Token);
+            await stream.AuthenticateAsClientAsync(options, timeout.Token);
             return stream;
         }
         catch (Exception failure) when (failure is AuthenticationException or IOException)

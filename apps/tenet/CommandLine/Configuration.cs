@@ -1,8 +1,12 @@
 using System.Globalization;
 using Tenet.App.Logging;
+using Tenet.Archive;
+using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Hosting;
 using Tenet.Server;
+using Tenet.State.Apply;
+using Tenet.WebConsole;
 
 namespace Tenet.App.CommandLine;
 
@@ -70,6 +74,7 @@ internal static class Configuration
                 PriorityRequests = gates["PriorityRequest"].Enabled,
                 StopServingOnDefragmentation = gates["StopGRPCServiceOnDefrag"].Enabled,
             }),
+            Archive = Archive(flags),
             DiscoveryEndpoints = flags.Text("discovery-endpoints") is { Length: > 0 } endpoints ? endpoints.Split(',') : [],
             DiscoveryTls = TlsFlags.Discovery(flags),
             DiscoveryInsecureTransport = flags.Switch("discovery-insecure-transport"),
@@ -97,6 +102,7 @@ internal static class Configuration
             // As in etcd, these pages are also enabled by debug logging.
             EnablePprof = flags.Switch("enable-pprof") || flags.Text("log-level") == "debug",
             JsonGateway = flags.Switch("enable-grpc-gateway"),
+            Console = Enum.Parse<ConsoleMode>(flags.Text("console"), ignoreCase: true),
             GrpcReflection = flags.Switch("enable-grpc-reflection"),
             CorsOrigins = flags.Text("cors") is "*" ? ["*"] : Texts(flags.Urls("cors")),
             HostWhitelist = [.. flags.Text("host-whitelist").Split(',').Distinct()],
@@ -107,6 +113,20 @@ internal static class Configuration
         };
     }
 
+    private static IArchiveStore? Archive(FlagValues flags)
+    {
+        if (flags.Text("backup-url") is not { Length: > 0 } url)
+            return null;
+        try
+        {
+            return ArchiveUrl.Open(url, OsFileSystem.Instance);
+        }
+        catch (FormatException malformed)
+        {
+            throw new FlagsRefusedException($"--backup-url: {malformed.Message}");
+        }
+    }
+
     private static MemberOptions MemberOptions(FlagValues flags, string name)
     {
         MemberOptions defaults = new() { Name = name, DataDirectory = flags.Text("data-dir") is { Length: > 0 } given ? given : $"{name}.etcd" };
@@ -115,6 +135,7 @@ internal static class Configuration
             WalDirectory = flags.Text("wal-dir") is { Length: > 0 } wal ? wal : null,
             InitialClusterToken = flags.Text("initial-cluster-token"),
             InitialClusterState = flags.Text("initial-cluster-state") == "existing" ? InitialClusterState.Existing : InitialClusterState.New,
+            SelfHeal = flags.Switch("self-heal"),
             DiscoveryToken = flags.Text("discovery-token"),
             DiscoveryRequestTimeout = flags.Duration("discovery-request-timeout"),
             DiscoverySrv = flags.Text("discovery-srv"),
@@ -122,6 +143,9 @@ internal static class Configuration
             StrictReconfigCheck = flags.Switch("strict-reconfig-check"),
             CorruptCheckTime = flags.Duration("corrupt-check-time"),
             CompactHashCheckTime = flags.Duration("compact-hash-check-time"),
+            ArchiveInterval = OrDefault(flags.Duration("backup-interval"), defaults.ArchiveInterval),
+            ArchiveRetention = flags.Duration("backup-retention"),
+            ReadOnly = flags.Switch("read-only"),
             DowngradeCheckTime = flags.Duration("downgrade-check-time"),
             ForceNewCluster = flags.Switch("force-new-cluster"),
             HeartbeatInterval = TimeSpan.FromMilliseconds(flags.Unsigned("heartbeat-interval")),
@@ -133,6 +157,7 @@ internal static class Configuration
             MaxSnapshotFiles = Bounded(flags.Unsigned("max-snapshots")),
             MaxWalFiles = Bounded(flags.Unsigned("max-wals")),
             QuotaBackendBytes = flags.Integer("quota-backend-bytes"),
+            QuotaMode = flags.Text("quota-mode") == "in-use" ? QuotaMode.InUse : QuotaMode.File,
             BackendBatchInterval = OrDefault(flags.Duration("backend-batch-interval"), defaults.BackendBatchInterval),
             BackendBatchLimit = OrDefault(flags.Integer("backend-batch-limit"), defaults.BackendBatchLimit),
             MaxTransactionOperations = Bounded(flags.Unsigned("max-txn-ops")),

@@ -55,9 +55,16 @@ internal static class FlagTable
         new("listen-client-urls", Urls, "http://localhost:2379", "Comma-separated URLs to listen on for clients (gRPC and HTTP)."),
         new("listen-client-http-urls", Urls, "", "Comma-separated URLs to listen on for clients that use HTTP only. If set, --listen-client-urls serve gRPC only."),
         new("listen-metrics-urls", Urls, "", "Comma-separated further URLs to listen on for /metrics, /health, /livez and /readyz."),
+        new("backup-url", Text, "", "Address of a continuous archive of the cluster: file:///DIRECTORY or s3://BUCKET/PREFIX?endpoint=http://HOST:PORT. See tenetutl backup."),
+        new("backup-interval", Duration, "10s", "Time between two additions to the archive. If all members are lost, so are at most the writes of this time."),
+        new("backup-retention", Duration, "168h0m0s", "Time for which any past state can be restored from the archive; 0 keeps everything."),
+        new("read-only", Switch, "false", "Refuse all changes by clients, and let leases never end: to look at the state of a backup. This flag is Tenet's own."),
+        new("self-heal", Switch, "true", "If data of this member is damaged or lost, have the other members replace it by a new one, which gets its data from them. This flag is Tenet's own."),
         new("max-snapshots", Unsigned, "5", "Maximum number of snapshot files to keep; 0 keeps all."),
         new("max-wals", Unsigned, "5", "Maximum number of write-ahead log files to keep; files that are still needed are always kept. 0 keeps all."),
         new("quota-backend-bytes", Integer, "0", "Maximum size of the database in bytes. Beyond it, writes are refused and an alarm is raised. 0 means 2 GiB, a negative value no limit."),
+        new("quota-mode", Choice, "file", "What --quota-backend-bytes limits: file (its size, as in etcd), or in-use (without free pages, so that a compaction alone ends the alarm). This flag is Tenet's own.")
+            { Choices = ["file", "in-use"] },
         new("backend-bbolt-freelist-type", Text, "map", "Accepted for compatibility with etcd; has no effect."),
         new("backend-batch-interval", Duration, "0s", "Maximum time between two commits of the database; 0 means 100ms."),
         new("backend-batch-limit", Integer, "0", "Maximum number of operations between two commits of the database; 0 means 10000."),
@@ -73,6 +80,8 @@ internal static class FlagTable
         new("socket-reuse-port", Switch, "false", "Set SO_REUSEPORT on listeners: other processes may listen on the same port at the same time."),
         new("socket-reuse-address", Switch, "false", "Set SO_REUSEADDR on listeners: an address can be used again while its old connections are in TIME_WAIT."),
         new("enable-grpc-gateway", Switch, "true", "Serve the API as JSON over HTTP too, below /v3/."),
+        new("console", Choice, "read", "Web page at the client URLs that shows keys and the cluster: off, read, or write, which can also change them. Needs --enable-grpc-gateway. This flag is Tenet's own.")
+            { Choices = ["off", "read", "write"] },
         new("enable-grpc-reflection", Switch, "false", "Serve gRPC reflection, which tells tools such as grpcurl which methods exist. This flag is Tenet's own."),
     ];
 

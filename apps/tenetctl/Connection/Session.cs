@@ -49,6 +49,9 @@ internal sealed class Session : IAsyncDisposable
     /// <summary>The endpoints from <c>--endpoints</c>, without white space.</summary>
     public IReadOnlyList<string> NamedEndpoints => Named(_flags);
 
+    /// <summary>The same endpoints as the client uses them: those without a scheme have one if the flags ask for TLS.</summary>
+    public IReadOnlyList<string> Addresses => [.. _options.Endpoints];
+
     /// <summary>Options for the calls of a command that ends by itself.</summary>
     public CallOptions Bounded => new() { Timeout = _flags.CommandTimeout.Value };
 
@@ -82,8 +85,11 @@ internal sealed class Session : IAsyncDisposable
     /// </summary>
     public TenetClient ClientFor(string endpoint, TlsFiles tls, UserFlags user) => Made(Options(_flags, [endpoint], tls, user));
 
-    /// <summary>Creates another client for the same cluster, with its own connections.</summary>
+    /// <summary>Creates another client for the same cluster, with its own connections. It writes no warnings.</summary>
     public TenetClient AnotherClient() => Made(WithEndpoints(Endpoints));
+
+    /// <summary>Creates another client for the same cluster, without a user.</summary>
+    public TenetClient AnonymousClient() => Made(Options(_flags, Endpoints, TlsFiles.Of(_flags), new(null, null, null)));
 
     /// <summary>Sends a request within the command's timeout.</summary>
     /// <exception cref="CommandException">The call failed. The warning about it has been written.</exception>

@@ -35,7 +35,7 @@ internal sealed record TlsFiles(string Cert, string Key, string CaCert, bool Ski
         SslClientAuthenticationOptions options;
         try
         {
-            options = ClientTls.Load(Cert, Key, CaCert, ServerName);
+            options = new ClientTls(Cert, Key, CaCert, ServerName).Options;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or CryptographicException or FormatException)
         {

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Tenet.CommandLine;
+using Tenet.Protocol.Wire;
 
 namespace Tenet.Ctl.Keys;
 
@@ -26,23 +27,7 @@ internal static class KeyRanges
         if (arguments.Count > 1)
             return prefix || fromKey ? throw new CommandException(ExitCode.BadArguments, EndBesideFlag) : (key, Bytes.Of(arguments[1]));
         if (prefix)
-            return key.IsEmpty ? (Zero, Zero) : (key, PrefixEnd(key));
+            return key.IsEmpty ? (Zero, Zero) : (key, PrefixRange.EndOf(key));
         return fromKey ? (key.IsEmpty ? Zero : key, Zero) : (key, ByteString.Empty);
-    }
-
-    /// <summary>Gets the first key after all keys with the prefix.</summary>
-    public static ByteString PrefixEnd(ByteString prefix)
-    {
-        byte[] end = prefix.ToByteArray();
-        for (int last = end.Length - 1; last >= 0; last--)
-        {
-            if (end[last] < 0xFF)
-            {
-                end[last]++;
-                return ByteString.CopyFrom(end, 0, last + 1);
-            }
-        }
-
-        return Zero;
     }
 }

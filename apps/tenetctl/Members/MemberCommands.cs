@@ -13,7 +13,7 @@ internal static class MemberCommands
     {
         Group = CommandGroups.Cluster,
         Description = "Membership related commands",
-    }.Add(Add(globals), Remove(globals), Update(globals), List(globals), Promote(globals));
+    }.Add(Add(globals), Remove(globals), Update(globals), List(globals), Promote(globals), MemberReplaceCommand.Create(globals));
 
     private static Command Add(GlobalFlags globals)
     {

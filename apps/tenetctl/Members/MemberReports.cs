@@ -16,14 +16,20 @@ internal static class MemberReports
         Simple = writer =>
         {
             writer.Line($"Member {Padded(response.Member.ID)} added{(response.Member.IsLearner ? " as learner " : " ")}to cluster {Padded(response.Header.ClusterId)}");
-            IEnumerable<string> cluster = response.Members.SelectMany(member => member.PeerURLs.Select(url => $"{(member.ID == response.Member.ID ? name : member.Name)}={url}"));
             writer.Line("");
-            writer.Line($"ETCD_NAME={GoQuote.Text(name)}");
-            writer.Line($"ETCD_INITIAL_CLUSTER={GoQuote.Text(string.Join(',', cluster))}");
-            writer.Line($"ETCD_INITIAL_ADVERTISE_PEER_URLS={GoQuote.Text(peerUrls)}");
-            writer.Line("ETCD_INITIAL_CLUSTER_STATE=\"existing\"");
+            WriteSettings(writer.Output, response.Member, response.Members, name, peerUrls);
         },
     };
+
+    /// <summary>Writes the settings with which a new member has to start, as environment variables.</summary>
+    public static void WriteSettings(OutputWriter output, Member added, IEnumerable<Member> members, string name, string peerUrls)
+    {
+        IEnumerable<string> cluster = members.SelectMany(member => member.PeerURLs.Select(url => $"{(member.ID == added.ID ? name : member.Name)}={url}"));
+        output.Line($"ETCD_NAME={GoQuote.Text(name)}");
+        output.Line($"ETCD_INITIAL_CLUSTER={GoQuote.Text(string.Join(',', cluster))}");
+        output.Line($"ETCD_INITIAL_ADVERTISE_PEER_URLS={GoQuote.Text(peerUrls)}");
+        output.Line("ETCD_INITIAL_CLUSTER_STATE=\"existing\"");
+    }
 
     public static Report Removed(ulong member, MemberRemoveResponse response, bool isHex) =>
         Changed(member, response, response.Header, response.Members, "removed from", isHex);

@@ -6,6 +6,7 @@ using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Output;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Protocol.Wire;
 
 namespace Tenet.Ctl.Mirroring;
 
@@ -39,7 +40,7 @@ internal sealed class Mirror(Session session, TenetClient destination, MirrorFla
     {
         long revision = 0;
         ByteString next = _prefix.Length == 0 ? ByteString.CopyFrom(0) : ByteString.CopyFrom(_prefix);
-        ByteString end = _prefix.Length == 0 ? ByteString.CopyFrom(0) : Keys.KeyRanges.PrefixEnd(next);
+        ByteString end = _prefix.Length == 0 ? ByteString.CopyFrom(0) : PrefixRange.EndOf(next);
         while (true)
         {
             RangeResponse page = await session.TryCallAsync(

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Tenet.CommandLine;
 using Tenet.Ctl.Keys;
+using Tenet.Protocol.Wire;
 
 namespace Tenet.Ctl.Users;
 
@@ -27,7 +28,7 @@ internal sealed class PermissionRange(FlagSet flags, string verb)
             throw new CommandException(ExitCode.BadArguments, $"unexpected endkey argument with --{(_prefix.Value ? _prefix.Name : _fromKey.Name)} flag");
         ByteString key = Bytes.Of(arguments[0]);
         ByteString end = !isOpen ? Bytes.Of(arguments[1])
-            : _prefix.Value ? KeyRanges.PrefixEnd(key)
+            : _prefix.Value ? PrefixRange.EndOf(key)
             : _fromKey.Value ? KeyRanges.Zero
             : ByteString.Empty;
         return (key, end);

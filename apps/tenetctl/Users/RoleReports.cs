@@ -1,9 +1,10 @@
+using PermissionType = Tenet.Protocol.Authpb.Permission.Types.Type;
 using Tenet.CommandLine;
 using Tenet.Ctl.Keys;
 using Tenet.Ctl.Output;
 using Tenet.Protocol.Authpb;
 using Tenet.Protocol.Etcdserverpb;
-using PermissionType = Tenet.Protocol.Authpb.Permission.Types.Type;
+using Tenet.Protocol.Wire;
 
 namespace Tenet.Ctl.Users;
 
@@ -65,7 +66,7 @@ internal static class RoleReports
         if (permission.RangeEnd.IsEmpty)
             return key;
         string range = permission.RangeEnd == KeyRanges.Zero ? $"[{key}, <open ended>" : $"[{key}, {RawText.Decode(permission.RangeEnd.Span)})";
-        bool isPrefix = !permission.Key.IsEmpty && permission.RangeEnd == KeyRanges.PrefixEnd(permission.Key);
+        bool isPrefix = !permission.Key.IsEmpty && permission.RangeEnd == PrefixRange.EndOf(permission.Key);
         return isPrefix ? $"{range} (prefix {key})" : range;
     }
 }

@@ -18,6 +18,7 @@ internal static class CommandTree
             DatabaseCommands.Defrag(files, globals),
             DatabaseCommands.HashKv(files, globals),
             DatabaseCommands.Migrate(files, globals),
+            BackupCommands.Create(files),
             BoltCommandTree.Create(files, globals),
             WalCommands.Create(files, globals),
             DoctorCommand.Create(files, globals),

@@ -1,5 +1,5 @@
-using System.Globalization;
 using Tenet.Foundation;
+using Tenet.Foundation.Text;
 using Tenet.Raft;
 using Tenet.Server.Startup;
 using Tenet.State.Members;
@@ -81,7 +81,7 @@ internal sealed class Agreement(DataDirectory directory, LogFacts log, DatabaseF
     {
         if (log.Identity is not { } identity)
             return;
-        string self = Hex(identity.NodeID);
+        string self = HexId.Text(identity.NodeID);
         if (database.Cluster.WasRemoved(identity.NodeID))
             findings.Error("members", directory.Database, $"this member, {self}, has been removed from its cluster", "It cannot start. Add it to the cluster again, with an empty data directory.");
         else if (database.Cluster.Members.Count > 0 && database.Cluster.Find(identity.NodeID) is null)
@@ -157,6 +157,4 @@ internal sealed class Agreement(DataDirectory directory, LogFacts log, DatabaseF
                 yield return $"{member.HexId} is only in the database";
         }
     }
-
-    private static string Hex(ulong id) => id.ToString("x", CultureInfo.InvariantCulture);
 }

@@ -1,10 +1,10 @@
 using System.Buffers.Binary;
-using System.Globalization;
 using System.Text;
 using Google.Protobuf;
 using Tenet.Bolt;
 using Tenet.CommandLine;
 using Tenet.Foundation;
+using Tenet.Foundation.Text;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.State.Backends;
 using Tenet.State.Members;
@@ -71,7 +71,7 @@ internal sealed class DatabaseContents(BoltReadTransaction view, string path, Fi
         try
         {
             AlarmMember alarm = AlarmMember.Parser.ParseFrom(key.Span);
-            string who = alarm.MemberID.ToString("x", CultureInfo.InvariantCulture);
+            string who = HexId.Text(alarm.MemberID);
             if (alarm.Alarm == AlarmType.Corrupt)
             {
                 findings.Error("alarms", path, $"alarm CORRUPT is raised for member {who}: its data differed from that of the other members",
@@ -115,7 +115,7 @@ internal sealed class DatabaseContents(BoltReadTransaction view, string path, Fi
     private ulong? ReadId(ReadOnlyMemory<byte> key, string bucket)
     {
         string text = Encoding.UTF8.GetString(key.Span);
-        if (ulong.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong id) && text == id.ToString("x", CultureInfo.InvariantCulture))
+        if (HexId.TryParse(text, out ulong id) && text == HexId.Text(id))
             return id;
         findings.Error("members", path, $"bucket {bucket} has the key {GoQuote.Bytes(key.Span)}, which is not a member ID", Advice.InvalidRecord);
         return null;

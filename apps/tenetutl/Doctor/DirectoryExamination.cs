@@ -3,6 +3,7 @@ using Tenet.Foundation.Text;
 using Tenet.Offline;
 using Tenet.Offline.Output;
 using Tenet.Raft;
+using Tenet.Server;
 using Tenet.Wal;
 
 namespace Tenet.Utl.Doctor;
@@ -69,12 +70,24 @@ internal sealed class DirectoryExamination(IFileSystem files, IProgressLine prog
         {
             if (name == "proxy")
                 findings.Error("directories", Path.Combine(directory.Root, name), "a directory of an etcd 2 proxy", "Members do not start while it is there. Move it elsewhere.");
+            else if (name == DamageReport.FileName && DamageReport.Read(files, directory.Root) is { } damage)
+                findings.Error("directories", Path.Combine(directory.Root, name), $"the data of this member cannot be used: {damage.Damage}", Advice.Healing);
+            else if (name.StartsWith(DamageReport.SetAsidePrefix, StringComparison.Ordinal))
+                findings.Warning("directories", Path.Combine(directory.Root, name), SetAside(Path.Combine(directory.Root, name)), Advice.SetAside);
             else if (name is not ("member" or ".touch"))
                 findings.Notice("directories", Path.Combine(directory.Root, name), Advice.UnknownFile, Advice.MoveFile);
         }
 
         if (!files.DirectoryExists(directory.Member))
             findings.Notice("directories", directory.Root, "there is no member in this directory", "The next start creates one.");
+    }
+
+    private string SetAside(string copy)
+    {
+        DamageReport? report = DamageReport.Read(files, copy);
+        return report is null
+            ? "damaged data that was set aside"
+            : $"damaged data of member {HexId.Text(report.MemberId)}, found at {report.FoundAt.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC and set aside: {report.Damage}";
     }
 
     private LogFacts? ExamineLog(DataDirectory directory, Findings findings, bool isInUse)

@@ -16,7 +16,7 @@ internal static class DoctorText
         if (report.Log is { } log)
         {
             if (log.Identity is { } identity)
-                WriteFact(output, "member", $"{Hex(identity.NodeID)} of cluster {Hex(identity.ClusterID)}");
+                WriteFact(output, "member", $"{HexId.Text(identity.NodeID)} of cluster {HexId.Text(identity.ClusterID)}");
             HardState state = log.HardState;
             WriteFact(
                 output,
@@ -87,7 +87,7 @@ internal static class DoctorText
     {
         json.Name("log").BeginObject();
         if (log.Identity is { } identity)
-            json.Name("member").Text(Hex(identity.NodeID)).Name("cluster").Text(Hex(identity.ClusterID));
+            json.Name("member").Text(HexId.Text(identity.NodeID)).Name("cluster").Text(HexId.Text(identity.ClusterID));
         json.Name("segments").Number(log.Segments)
             .Name("firstIndex").Number(log.Terms.First)
             .Name("lastIndex").Number(log.LastIndex)
@@ -131,6 +131,4 @@ internal static class DoctorText
     };
 
     private static string Counted(long count, string what) => string.Create(CultureInfo.InvariantCulture, $"{count} {what}{(count == 1 ? "" : "s")}");
-
-    private static string Hex(ulong id) => id.ToString("x", CultureInfo.InvariantCulture);
 }

@@ -3,6 +3,7 @@ using System.Text;
 using Google.Protobuf;
 using Tenet.CommandLine;
 using Tenet.Foundation.Files;
+using Tenet.Foundation.Text;
 using Tenet.Offline;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
@@ -50,7 +51,7 @@ internal sealed class WalDump(IFileSystem files, OutputWriter output, WalDumpOpt
                 break;
             case WalRecordKind.State:
                 HardState state = record.ReadHardState();
-                ShowRecord(record, "state", [("term", state.Term), ("vote", Hex(state.Vote)), ("commit", state.Commit)]);
+                ShowRecord(record, "state", [("term", state.Term), ("vote", HexId.Text(state.Vote)), ("commit", state.Commit)]);
                 break;
             case WalRecordKind.Snapshot:
                 WalSnapshot snapshot = record.ReadSnapshot();
@@ -67,7 +68,7 @@ internal sealed class WalDump(IFileSystem files, OutputWriter output, WalDumpOpt
         try
         {
             Metadata metadata = Metadata.Parser.ParseFrom(record.Data.Span);
-            ShowRecord(record, "metadata", [("member", Hex(metadata.NodeID)), ("cluster", Hex(metadata.ClusterID))]);
+            ShowRecord(record, "metadata", [("member", HexId.Text(metadata.NodeID)), ("cluster", HexId.Text(metadata.ClusterID))]);
         }
         catch (InvalidProtocolBufferException)
         {
@@ -143,11 +144,11 @@ internal sealed class WalDump(IFileSystem files, OutputWriter output, WalDumpOpt
             if (entry.Type == EntryType.ConfChange)
             {
                 ConfChange change = RaftCodec.ReadConfChange(entry.Data);
-                return $"{change.Type} {Hex(change.NodeId)} {Encoding.UTF8.GetString(change.Context.Span)}";
+                return $"{change.Type} {HexId.Text(change.NodeId)} {Encoding.UTF8.GetString(change.Context.Span)}";
             }
 
             ConfChangeV2 general = RaftCodec.ReadConfChangeV2(entry.Data);
-            return string.Join(", ", general.Changes.Select(static step => $"{step.Type} {Hex(step.NodeId)}")) + $" {Encoding.UTF8.GetString(general.Context.Span)}";
+            return string.Join(", ", general.Changes.Select(static step => $"{step.Type} {HexId.Text(step.NodeId)}")) + $" {Encoding.UTF8.GetString(general.Context.Span)}";
         }
         catch (RaftWireException malformed)
         {
@@ -159,9 +160,7 @@ internal sealed class WalDump(IFileSystem files, OutputWriter output, WalDumpOpt
     {
         if (members is null)
             return "not said";
-        string voters = $"voters [{string.Join(' ', members.Voters.Select(Hex))}]";
-        return members.Learners.Count == 0 ? voters : $"{voters} learners [{string.Join(' ', members.Learners.Select(Hex))}]";
+        string voters = $"voters [{string.Join(' ', members.Voters.Select(HexId.Text))}]";
+        return members.Learners.Count == 0 ? voters : $"{voters} learners [{string.Join(' ', members.Learners.Select(HexId.Text))}]";
     }
-
-    private static string Hex(ulong id) => id.ToString("x", CultureInfo.InvariantCulture);
 }

@@ -12,16 +12,18 @@ internal sealed class BenchCluster : IDisposable
     /// <summary>How long the cluster may take to get somewhere where it gets by itself.</summary>
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(2);
     private readonly ServerProgram _program;
     private readonly string _directory;
+    private readonly string[] _flags;
     private readonly int[] _clientPorts = [.. Enumerable.Range(0, Size).Select(_ => BenchServer.FreePort())];
     private readonly int[] _peerPorts = [.. Enumerable.Range(0, Size).Select(_ => BenchServer.FreePort())];
     private readonly BenchServer[] _members = new BenchServer[Size];
     private readonly MemberCalls[] _calls;
 
-    private BenchCluster(ServerProgram program, string directory)
+    private BenchCluster(ServerProgram program, string directory, string[] flags)
     {
+        _flags = flags;
         _program = program;
         _directory = directory;
         _calls = [.. _clientPorts.Select(port => new MemberCalls(port))];
@@ -32,9 +34,9 @@ internal sealed class BenchCluster : IDisposable
     public IReadOnlyList<MemberCalls> Calls => _calls;
 
     /// <summary>Starts the members and waits until each answers linearizable reads.</summary>
-    public static async Task<BenchCluster> StartAsync(ServerProgram program, string directory)
+    public static async Task<BenchCluster> StartAsync(ServerProgram program, string directory, params string[] flags)
     {
-        BenchCluster cluster = new(program, directory);
+        BenchCluster cluster = new(program, directory, flags);
         try
         {
             for (int number = 0; number < Size; number++)
@@ -59,6 +61,7 @@ internal sealed class BenchCluster : IDisposable
         "--initial-advertise-peer-urls", BenchServer.Url(_peerPorts[number]),
         "--initial-cluster", string.Join(',', _peerPorts.Select((port, other) => string.Create(CultureInfo.InvariantCulture, $"m{other}={BenchServer.Url(port)}"))),
         "--initial-cluster-token", "bench",
+        .. _flags,
     ]);
 
     /// <summary>The number of the leader that all members agree on, once all have applied what the leader had.</summary>
@@ -68,7 +71,7 @@ internal sealed class BenchCluster : IDisposable
         StatusResponse?[] states = [];
         while (Stopwatch.GetElapsedTime(began) < Limit)
         {
-            states = await Task.WhenAll(_calls.Select(calls => calls.StatusAsync(Patience)));
+            states = await Task.WhenAll(_calls.Select(calls => calls.StatusAsync(MaxWait)));
             int leader = Array.FindIndex(states, state => state is not null && state.Leader == state.Header.MemberId);
             if (leader >= 0 && states.All(state => state is not null && state.Leader == states[leader]!.Leader && state.RaftTerm == states[leader]!.RaftTerm)
                 && await HaveAppliedAsync(states[leader]!.RaftIndex, began))
@@ -91,7 +94,7 @@ internal sealed class BenchCluster : IDisposable
     {
         while (Stopwatch.GetElapsedTime(began) < Limit)
         {
-            StatusResponse?[] states = await Task.WhenAll(_calls.Select(calls => calls.StatusAsync(Patience)));
+            StatusResponse?[] states = await Task.WhenAll(_calls.Select(calls => calls.StatusAsync(MaxWait)));
             if (states.All(state => state?.RaftAppliedIndex >= index))
                 return true;
             await Task.Delay(20);

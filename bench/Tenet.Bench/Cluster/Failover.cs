@@ -9,7 +9,7 @@ namespace Tenet.Bench.Cluster;
 internal sealed class Failover(BenchCluster cluster)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(5);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(1);
 
     /// <summary>Long enough for every connection between members to be up again, whatever their pauses between two tries.</summary>
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(2);
@@ -24,7 +24,7 @@ internal sealed class Failover(BenchCluster cluster)
         MemberCalls[] others = [.. cluster.Calls.Where((_, number) => number != leader)];
         foreach (MemberCalls other in others)
         {
-            if (!await other.TryPutAsync("before", Patience))
+            if (!await other.TryPutAsync("before", MaxWait))
                 throw new InvalidOperationException("a put failed before any member was killed");
         }
 
@@ -52,7 +52,7 @@ internal sealed class Failover(BenchCluster cluster)
 
         async Task PutAsync(MemberCalls member)
         {
-            if (await member.TryPutAsync("after", Patience))
+            if (await member.TryPutAsync("after", MaxWait))
                 written.TrySetResult(Stopwatch.GetElapsedTime(began));
         }
     }

@@ -22,22 +22,22 @@ internal sealed class MemberCalls(int port, string token = "") : IDisposable
 
     public void Dispose() => _http.Dispose();
 
-    public Task<StatusResponse?> StatusAsync(TimeSpan patience) =>
-        CallAsync("/etcdserverpb.Maintenance/Status", new StatusRequest(), StatusResponse.Parser, patience);
+    public Task<StatusResponse?> StatusAsync(TimeSpan timeout) =>
+        CallAsync("/etcdserverpb.Maintenance/Status", new StatusRequest(), StatusResponse.Parser, timeout);
 
     /// <summary>Whether a put is acknowledged.</summary>
-    public async Task<bool> TryPutAsync(string key, TimeSpan patience, string value = "")
+    public async Task<bool> TryPutAsync(string key, TimeSpan timeout, string value = "")
     {
         PutRequest request = new() { Key = ByteString.CopyFromUtf8(key), Value = ByteString.CopyFromUtf8(value) };
-        return await CallAsync("/etcdserverpb.KV/Put", request, PutResponse.Parser, patience) is not null;
+        return await CallAsync("/etcdserverpb.KV/Put", request, PutResponse.Parser, timeout) is not null;
     }
 
     /// <summary>Whether the member says that its database is defragmented.</summary>
-    public async Task<bool> TryDefragmentAsync(TimeSpan patience) =>
-        await CallAsync("/etcdserverpb.Maintenance/Defragment", new DefragmentRequest(), DefragmentResponse.Parser, patience) is not null;
+    public async Task<bool> TryDefragmentAsync(TimeSpan timeout) =>
+        await CallAsync("/etcdserverpb.Maintenance/Defragment", new DefragmentRequest(), DefragmentResponse.Parser, timeout) is not null;
 
     /// <returns>The answer; null if there was none, or if it was an error.</returns>
-    public async Task<T?> CallAsync<T>(string path, IMessage request, MessageParser<T> parser, TimeSpan patience)
+    public async Task<T?> CallAsync<T>(string path, IMessage request, MessageParser<T> parser, TimeSpan timeout)
         where T : class, IMessage<T>
     {
         byte[] frame = new byte[PrefixBytes + request.CalculateSize()];
@@ -52,7 +52,7 @@ internal sealed class MemberCalls(int port, string token = "") : IDisposable
         message.Headers.TE.Add(new("trailers"));
         if (token.Length > 0)
             message.Headers.Add("token", token);
-        using CancellationTokenSource limit = new(patience);
+        using CancellationTokenSource limit = new(timeout);
         try
         {
             using HttpResponseMessage response = await _http.SendAsync(message, limit.Token);

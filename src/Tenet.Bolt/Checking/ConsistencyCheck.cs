@@ -16,7 +16,7 @@ internal sealed class ConsistencyCheck
     private readonly HashSet<ulong> _reachable = [];
     private readonly List<ulong> _stack = [];
 
-    private ConsistencyCheck(PageSource pages) => _pages = pages;
+    private ConsistencyCheck(PageSource pages) => _pages = pages.WithoutChecksums();
 
     /// <summary>Runs the check.</summary>
     /// <param name="pages">The state.</param>
@@ -68,6 +68,7 @@ internal sealed class ConsistencyCheck
         try
         {
             ReadOnlySpan<byte> page = _pages.Raw(id);
+            CheckSum(id, page);
             for (int i = 0; i < page.Length / _pages.Meta.PageSize; i++)
                 _reachable.Add(id + (ulong)i);
             return FreelistPage.Read(page, _pages.Path, _pages.OffsetOf(id));
@@ -158,11 +159,24 @@ internal sealed class ConsistencyCheck
         return first;
     }
 
+    private void CheckSum(ulong id, ReadOnlySpan<byte> page)
+    {
+        try
+        {
+            PageChecksum.Verify(page, _pages.Path, _pages.OffsetOf(id));
+        }
+        catch (CorruptionException damage)
+        {
+            Report(id, $"page {id}: {damage.Message}");
+        }
+    }
+
     private bool CheckElements(ulong id, List<ulong> nested)
     {
         bool readable = true;
         try
         {
+            CheckSum(id, _pages.Raw(id));
             PageView page = _pages.Page(id);
             for (int i = 0; i < page.Count; i++)
             {

@@ -13,6 +13,9 @@ internal sealed class DirtyPages(PageLedger ledger, int pageSize, ulong highWate
 
     public int PageSize => pageSize;
 
+    /// <summary>The bytes of a page before its checksum.</summary>
+    public int ContentBytes => pageSize - PageChecksum.Bytes;
+
     /// <summary>The time spent merging nodes.</summary>
     public TimeSpan Merging { get; set; }
 
@@ -28,7 +31,7 @@ internal sealed class DirtyPages(PageLedger ledger, int pageSize, ulong highWate
     {
         Invariant.That(to - from < FreelistPage.CountInBody, $"{to - from} elements on one page");
         Invariant.That(node.IsLeaf || to - from >= 2, $"a branch page with {to - from} children");
-        uint pages = checked((uint)((bytes + pageSize - 1) / pageSize));
+        uint pages = checked((uint)((bytes + PageChecksum.Bytes + pageSize - 1) / pageSize));
         ulong id = Allocate(pages);
         _pages.Add(new DirtyPage(id, pages, node, from, to, null));
         return id;
@@ -44,17 +47,18 @@ internal sealed class DirtyPages(PageLedger ledger, int pageSize, ulong highWate
     }
 
     /// <summary>Writes all pages in ascending order.</summary>
-    public void WriteTo(SequentialPageWriter writer, int bytesPerPage)
+    public void WriteTo(SequentialPageWriter writer, VerifiedPages verified)
     {
         _pages.Sort(static (left, right) => left.Id.CompareTo(right.Id));
         foreach (DirtyPage page in _pages)
         {
-            writer.MoveTo((long)page.Id * bytesPerPage);
+            verified.Remove(page.Id);
+            writer.BeginPage((long)page.Id * pageSize);
             if (page.Node is null)
                 WriteFreelist(writer, page);
             else
                 NodeWriter.WritePage(writer, page.Id, page.Pages - 1, page.Node, page.From, page.To);
-            writer.ZeroTo((long)(page.Id + page.Pages) * bytesPerPage);
+            writer.EndPage((long)(page.Id + page.Pages) * pageSize);
         }
     }
 

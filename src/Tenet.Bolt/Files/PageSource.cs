@@ -6,8 +6,11 @@ using Tenet.Foundation.Files;
 
 namespace Tenet.Bolt.Files;
 
-/// <summary>The pages of a committed state. Each page is verified to be the requested one (docs/spec/storage.md, 4.1).</summary>
-internal sealed class PageSource(Meta meta, IFileMapping mapping, string path)
+/// <summary>
+/// The pages of a committed state. Each page is verified to be the requested one, and its checksum when it is read first
+/// (docs/spec/storage.md, 4.1).
+/// </summary>
+internal sealed class PageSource(Meta meta, IFileMapping mapping, VerifiedPages? verified, string path)
 {
     private readonly int _pageSize = meta.PageSize;
     private readonly ulong _highWater = meta.HighWater;
@@ -15,6 +18,12 @@ internal sealed class PageSource(Meta meta, IFileMapping mapping, string path)
     public Meta Meta => meta;
 
     public string Path => path;
+
+    /// <summary>The same pages, whose checksums are not verified.</summary>
+    public PageSource WithoutChecksums() => new(meta, mapping, verified: null, path);
+
+    /// <summary>The same pages. Each is verified whenever it is read.</summary>
+    public PageSource VerifiedAnew() => new(meta, mapping, new VerifiedPages(), path);
 
     public long OffsetOf(ulong id) => (long)id * _pageSize;
 
@@ -31,11 +40,20 @@ internal sealed class PageSource(Meta meta, IFileMapping mapping, string path)
         if (found != id)
             ThrowOther(id, found);
         uint overflow = BinaryPrimitives.ReadUInt32LittleEndian(page[12..]);
-        if (overflow == 0)
-            return page;
-        if (overflow >= _highWater - id || (overflow + 1L) * _pageSize > int.MaxValue)
-            ThrowOutside(id, overflow);
-        return mapping.Slice(OffsetOf(id), (int)((overflow + 1) * _pageSize));
+        if (overflow != 0)
+        {
+            if (overflow >= _highWater - id || (overflow + 1L) * _pageSize > int.MaxValue)
+                ThrowOutside(id, overflow);
+            page = mapping.Slice(OffsetOf(id), (int)((overflow + 1) * _pageSize));
+        }
+
+        if (verified is not null && !verified.Contains(id))
+        {
+            PageChecksum.Verify(page, path, OffsetOf(id));
+            verified.Add(id);
+        }
+
+        return page;
     }
 
     /// <summary>Gets bytes of the file as memory, for ranges within pages that were read before.</summary>

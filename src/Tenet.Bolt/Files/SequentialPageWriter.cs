@@ -1,4 +1,6 @@
+using Tenet.Bolt.Pages;
 using Tenet.Foundation;
+using Tenet.Foundation.Checksums;
 using Tenet.Foundation.Files;
 
 namespace Tenet.Bolt.Files;
@@ -10,6 +12,10 @@ internal sealed class SequentialPageWriter(byte[] buffer)
     private long _offset;
     private int _used;
 
+    // The checksum of the current page up to this place in the buffer.
+    private uint _checksum;
+    private int _summed;
+
     /// <summary>The position of the next byte.</summary>
     public long Position => _offset + _used;
 
@@ -18,14 +24,34 @@ internal sealed class SequentialPageWriter(byte[] buffer)
         _file = file;
         _offset = 0;
         _used = 0;
+        _summed = 0;
     }
 
-    public void MoveTo(long offset)
+    /// <summary>Moves to a page, whose checksum begins here.</summary>
+    public void BeginPage(long offset)
     {
-        if (offset == Position)
+        if (offset != Position)
+        {
+            Flush();
+            _offset = offset;
+        }
+
+        (_checksum, _summed) = (0, _used);
+    }
+
+    /// <summary>Fills the rest of the page, with a checksum if there is space for it.</summary>
+    public void EndPage(long end)
+    {
+        Invariant.That(end >= Position, $"a page's content ends at {Position}, behind the page's end at {end}");
+        if (end - Position < PageChecksum.Bytes)
+        {
+            ZeroTo(end);
             return;
-        Flush();
-        _offset = offset;
+        }
+
+        ZeroTo(end - PageChecksum.Bytes);
+        AddToChecksum();
+        PageChecksum.Write(Take(PageChecksum.Bytes), _checksum);
     }
 
     /// <summary>Gets space for this number of bytes, which the caller fills. At most the size of the buffer.</summary>
@@ -33,9 +59,9 @@ internal sealed class SequentialPageWriter(byte[] buffer)
     {
         if (length > buffer.Length - _used)
             Flush();
-        Span<byte> room = buffer.AsSpan(_used, length);
+        Span<byte> page = buffer.AsSpan(_used, length);
         _used += length;
-        return room;
+        return page;
     }
 
     public void Append(ReadOnlySpan<byte> bytes)
@@ -44,6 +70,7 @@ internal sealed class SequentialPageWriter(byte[] buffer)
             Flush();
         if (bytes.Length >= buffer.Length)
         {
+            _checksum = Crc32C.Update(_checksum, bytes);
             Write(bytes);
             return;
         }
@@ -52,9 +79,8 @@ internal sealed class SequentialPageWriter(byte[] buffer)
         _used += bytes.Length;
     }
 
-    public void ZeroTo(long offset)
+    private void ZeroTo(long offset)
     {
-        Invariant.That(offset >= Position, $"a page's content ends at {Position}, behind the page's end at {offset}");
         while (Position < offset)
             Take((int)Math.Min(offset - Position, buffer.Length)).Clear();
     }
@@ -63,9 +89,16 @@ internal sealed class SequentialPageWriter(byte[] buffer)
     {
         if (_used == 0)
             return;
+        AddToChecksum();
         int length = _used;
-        _used = 0;
+        (_used, _summed) = (0, 0);
         Write(buffer.AsSpan(0, length));
+    }
+
+    private void AddToChecksum()
+    {
+        _checksum = Crc32C.Update(_checksum, buffer.AsSpan(_summed, _used - _summed));
+        _summed = _used;
     }
 
     private void Write(ReadOnlySpan<byte> bytes)

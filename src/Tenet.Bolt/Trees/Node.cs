@@ -92,13 +92,13 @@ internal sealed class Node(bool isLeaf, int capacity)
 
     public void Append(in NodeEntry entry)
     {
-        MakeRoom(Count + 1);
+        EnsureCapacity(Count + 1);
         _entries[Count++] = entry;
     }
 
     public void Insert(int index, in NodeEntry entry)
     {
-        MakeRoom(Count + 1);
+        EnsureCapacity(Count + 1);
         Array.Copy(_entries, index, _entries, index + 1, Count - index);
         _entries[index] = entry;
         Count++;
@@ -126,7 +126,7 @@ internal sealed class Node(bool isLeaf, int capacity)
     /// <summary>Appends all entries of the node to the right.</summary>
     public void AppendAll(Node right)
     {
-        MakeRoom(Count + right.Count);
+        EnsureCapacity(Count + right.Count);
         Array.Copy(right._entries, 0, _entries, Count, right.Count);
         Count += right.Count;
     }
@@ -140,7 +140,7 @@ internal sealed class Node(bool isLeaf, int capacity)
         Count = entries.Count;
     }
 
-    private void MakeRoom(int count)
+    private void EnsureCapacity(int count)
     {
         if (count > _entries.Length)
             Array.Resize(ref _entries, Math.Max(count, _entries.Length * 2));

@@ -117,7 +117,7 @@ internal sealed partial class Tree
         {
             int to = node.Count;
             long size = remaining;
-            if (remaining > pages.PageSize)
+            if (remaining > pages.ContentBytes)
                 (to, size) = EndOfPiece(node, from, remaining, threshold);
             ulong page = pages.Add(node, from, to, size);
             pieces.Add(new NodeEntry { Key = from < to ? node[from].Key : default, Page = page });

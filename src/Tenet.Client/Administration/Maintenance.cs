@@ -12,10 +12,9 @@ public sealed class Maintenance
     private const int ChecksumBytes = 32;
 
     private readonly ClientInvoker _invoker;
-    private readonly IReadOnlyList<string> _endpoints;
     private readonly CallOptions _options;
 
-    internal Maintenance(ClientInvoker invoker, IReadOnlyList<string> endpoints, CallOptions options) => (_invoker, _endpoints, _options) = (invoker, endpoints, options);
+    internal Maintenance(ClientInvoker invoker, CallOptions options) => (_invoker, _options) = (invoker, options);
 
     /// <summary>Gets the status of a member.</summary>
     public Task<StatusResponse> StatusAsync(string endpoint, CancellationToken cancellation = default) =>
@@ -50,8 +49,9 @@ public sealed class Maintenance
     /// </exception>
     public async Task MoveLeaderAsync(ulong memberId, CancellationToken cancellation = default)
     {
+        await _invoker.ReadyAsync(_options, cancellation).ConfigureAwait(false);
         CallException? last = null;
-        foreach (string endpoint in _endpoints)
+        foreach (string endpoint in _invoker.Pool.Endpoints)
         {
             try
             {

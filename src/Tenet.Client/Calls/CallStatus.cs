@@ -39,7 +39,10 @@ internal static class CallStatus
     public static CallException? AtEnd(HttpResponseMessage response) =>
         TryRead(response.TrailingHeaders, out CallException? status) || TryRead(response.Headers, out status)
             ? status
-            : new CallException(StatusCode.Internal, "server closed the stream without sending trailers");
+            : WithoutTrailers();
+
+    /// <summary>The status of a response that ended after its body.</summary>
+    public static CallException WithoutTrailers() => new(StatusCode.Internal, "server closed the stream without sending trailers");
 
     /// <summary>Converts a failure of the transport. The caller must handle cancellation before.</summary>
     /// <param name="failure">The failure.</param>
@@ -49,12 +52,13 @@ internal static class CallStatus
     {
         if (failure is HttpRequestException { InnerException: DialException dial })
             return NotConnected($"transport: Error while dialing: {dial.Message}", failure);
-        if (failure is HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError or HttpRequestError.VersionNegotiationError } or AuthenticationException)
+        if (failure is HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError or HttpRequestError.VersionNegotiationError }
+            or HttpRequestException { InnerException: AuthenticationException } or AuthenticationException)
             return NotConnected($"transport: authentication handshake failed: {FailureText.Of(failure)}", failure);
         if (failure is OperationCanceledException { InnerException: TimeoutException })
             return NotConnected("transport: authentication handshake failed: context deadline exceeded", failure);
         if (failure is ObjectDisposedException)
-            return new CallException(StatusCode.Cancelled, "grpc: the client connection is closing", failure) { NeverSent = true };
+            return new CallException(StatusCode.Cancelled, "grpc: the client connection is closing", failure) { NeverSent = !wasSent };
         HttpProtocolException? protocol = failure as HttpProtocolException ?? failure.InnerException as HttpProtocolException;
         if (protocol is not null && EndsConnection(protocol))
         {

@@ -1,18 +1,18 @@
 using System.Buffers;
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Security;
 using System.Runtime.CompilerServices;
+using Tenet.Client.Calls.Http2;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Framing;
 
 namespace Tenet.Client.Calls;
 
 /// <summary>
-/// gRPC calls to one endpoint over one HTTP/2 connection, which is opened when needed and reopened after a failure. It never repeats calls;
-/// <see cref="CallException.NeverSent"/> says whether a caller may.
+/// gRPC calls to one endpoint over HTTP/2. The connection is opened when needed and reopened after a failure; a program that makes many calls gets a second one.
+/// Only a request that the server has not looked at is sent again. <see cref="CallException.NeverSent"/> says whether a caller may repeat others.
 /// </summary>
 public sealed class Channel : ICallInvoker, IAsyncDisposable, IDisposable
 {
@@ -23,6 +23,8 @@ public sealed class Channel : ICallInvoker, IAsyncDisposable, IDisposable
     private readonly Uri _root;
     private readonly SocketsHttpHandler _handler;
     private readonly HttpMessageInvoker _http;
+    private readonly DirectConnection _direct;
+    private readonly RequestHeads _heads;
     private readonly string _advice;
     private volatile bool _hasAnswered;
     private readonly ConcurrentDictionary<string, Uri> _uris = new();
@@ -39,9 +41,10 @@ public sealed class Channel : ICallInvoker, IAsyncDisposable, IDisposable
         _address = EndpointAddress.Parse(endpoint, _options.Tls is not null);
         // HttpClient takes the name to verify from the request's authority; gRPC takes the authority from that name.
         _root = _address.Root.Scheme == Uri.UriSchemeHttps && _options.Tls?.TargetHost is { Length: > 0 } name ? new Uri($"https://{name}") : _address.Root;
+        Dialer dialer = new(_address, _options);
         _handler = new SocketsHttpHandler
         {
-            ConnectCallback = new Dialer(_address, _options).ConnectAsync,
+            ConnectCallback = (_, cancellation) => dialer.ConnectAsync(cancellation),
             ConnectTimeout = _options.DialTimeout,
             PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,
             // A second connection is opened only if the server limits the streams of one.
@@ -58,6 +61,8 @@ public sealed class Channel : ICallInvoker, IAsyncDisposable, IDisposable
         _handler.SslOptions = Completed(_options.Tls ?? new SslClientAuthenticationOptions());
         _advice = AdviceFor(_root, _options.Tls);
         _http = new HttpMessageInvoker(_handler);
+        _direct = new DirectConnection(dialer, _root, _options, _handler.SslOptions);
+        _heads = new RequestHeads(_root);
     }
 
     /// <summary>The endpoint as it was passed to the constructor.</summary>
@@ -84,6 +89,9 @@ public sealed class Channel : ICallInvoker, IAsyncDisposable, IDisposable
     /// <summary>The time without traffic after which the server is pinged.</summary>
     internal TimeSpan KeepAliveTime => _options.KeepAliveTime;
 
+    /// <summary>True if small calls have a connection of their own now.</summary>
+    internal bool HasDirectConnection => _direct.IsOpen;
+
     /// <summary>Creates a channel to the same endpoint that pings half as often; null for a channel that never pings.</summary>
     internal Channel? WithFewerPings() =>
         KeepAliveTime == Timeout.InfiniteTimeSpan ? null : new Channel(Endpoint, _options with { KeepAliveTime = 2 * KeepAliveTime });
@@ -96,7 +104,11 @@ public sealed class Channel : ICallInvoker, IAsyncDisposable, IDisposable
     }
 
     /// <summary>Closes the connection. Calls in progress fail.</summary>
-    public void Dispose() => _http.Dispose();
+    public void Dispose()
+    {
+        _http.Dispose();
+        _direct.Dispose();
+    }
 
     internal async Task<TResponse> UnaryAsync<TRequest, TResponse>(
         ClientMethod<TRequest, TResponse> method, TRequest request, CallOptions options, string? token, CancellationToken cancellation)
@@ -104,15 +116,34 @@ public sealed class Channel : ICallInvoker, IAsyncDisposable, IDisposable
         where TResponse : class
     {
         byte[] frame = MessageWriter.Rent(method.RequestCodec, request, _options.SendBytesMax, out int length);
-        MessageContent content = new(frame, length);
+        bool wasSent = false;
+        MessageContent? content = null;
         using CallDeadline? deadline = Bound(options) is { } limit ? CallDeadline.Rent(limit, cancellation) : null;
         try
         {
             CancellationToken stop = deadline?.Token ?? cancellation;
+            if (options.Metadata.Count == 0 && _direct.Get()?.TryStart(_heads.For(method.Path, Bound(options), token), frame.AsSpan(0, length)) is { } exchange)
+            {
+                try
+                {
+                    wasSent = true;
+                    using (stop.UnsafeRegister(static exchange => ((UnaryExchange)exchange!).Cancel(), exchange))
+                        await exchange.EndAsync().ConfigureAwait(false);
+                    ArrayPool<byte>.Shared.Return(frame);
+                    return await ReadOnlyMessageAsync(method, exchange, stop).ConfigureAwait(false);
+                }
+                catch (NotProcessedException)
+                {
+                    wasSent = false;
+                }
+            }
+
+            content = new MessageContent(frame, length);
             HttpRequestMessage message = Compose(method.Path, content, options, token);
             using HttpResponseMessage response = await _http.SendAsync(message, stop).ConfigureAwait(false);
             CheckHead(response);
-            TResponse answer = await ReadOnlyMessageAsync(method, response, stop).ConfigureAwait(false);
+            using MessageReader reader = new(await response.Content.ReadAsStreamAsync(stop).ConfigureAwait(false), _options.ReceiveBytesMax);
+            TResponse answer = await ReadOnlyMessageAsync(method, reader, response, stop).ConfigureAwait(false);
             // Only now has the transport certainly finished reading the frame.
             ArrayPool<byte>.Shared.Return(frame);
             return answer;
@@ -127,7 +158,7 @@ public sealed class Channel : ICallInvoker, IAsyncDisposable, IDisposable
         }
         catch (Exception failure) when (failure is not CallException)
         {
-            throw Failed(failure, content.WasSent);
+            throw Failed(failure, wasSent || content is { WasSent: true });
         }
     }
 
@@ -171,7 +202,8 @@ public sealed class Channel : ICallInvoker, IAsyncDisposable, IDisposable
 
     private static TimeSpan? Bound(CallOptions options) => options.Timeout == Timeout.InfiniteTimeSpan ? null : options.Timeout;
 
-    private static SslClientAuthenticationOptions Completed(SslClientAuthenticationOptions tls)
+    /// <summary>Adds what every connection needs.</summary>
+    internal static SslClientAuthenticationOptions Completed(SslClientAuthenticationOptions tls)
     {
         tls.ApplicationProtocols ??= [SslApplicationProtocol.Http2];
         tls.RemoteCertificateValidationCallback ??= ServerCertificate.Check;
@@ -186,15 +218,26 @@ public sealed class Channel : ICallInvoker, IAsyncDisposable, IDisposable
         : tls is { ClientCertificateContext: not null } or { ClientCertificates.Count: > 0 } or { LocalCertificateSelectionCallback: not null } ? "; does the server believe the client's certificate?"
         : "; does the server want a client certificate?";
 
-    private async ValueTask<TResponse> ReadOnlyMessageAsync<TRequest, TResponse>(ClientMethod<TRequest, TResponse> method, HttpResponseMessage response, CancellationToken stop)
+    private async ValueTask<TResponse> ReadOnlyMessageAsync<TRequest, TResponse>(ClientMethod<TRequest, TResponse> method, UnaryExchange exchange, CancellationToken stop)
         where TRequest : class
         where TResponse : class
     {
-        using MessageReader reader = new(await response.Content.ReadAsStreamAsync(stop).ConfigureAwait(false), _options.ReceiveBytesMax);
+        using MessageReader reader = new(exchange.Body, exchange.BodyBytes, _options.ReceiveBytesMax);
+        if (exchange.Response is not null)
+            CheckHead(exchange.Response);
+        return await ReadOnlyMessageAsync(method, reader, exchange.Response, stop).ConfigureAwait(false);
+    }
+
+    /// <summary>Reads the message of a response, and its status; no response stands for one whose status is OK.</summary>
+    private static async ValueTask<TResponse> ReadOnlyMessageAsync<TRequest, TResponse>(
+        ClientMethod<TRequest, TResponse> method, MessageReader reader, HttpResponseMessage? response, CancellationToken stop)
+        where TRequest : class
+        where TResponse : class
+    {
         TResponse? answer = await reader.ReadAsync(method.ResponseCodec, stop).ConfigureAwait(false);
         // The status follows after the end of the body.
         bool more = answer is not null && await reader.ReadAsync(method.ResponseCodec, stop).ConfigureAwait(false) is not null;
-        if (!more && CallStatus.AtEnd(response) is { } status)
+        if (!more && response is not null && CallStatus.AtEnd(response) is { } status)
             throw status;
         if (more || answer is null || reader.EndedInside)
             throw new CallException(StatusCode.Internal, more ? "cardinality violation: more than one response" : "unexpected EOF");
@@ -226,11 +269,11 @@ public sealed class Channel : ICallInvoker, IAsyncDisposable, IDisposable
             headers.TryAddWithoutValidation(CallMetadata.ApiVersionName, CallMetadata.ApiVersion);
         if (token is not null)
             headers.TryAddWithoutValidation(CallMetadata.TokenName, token);
-        if (Activity.Current is { IdFormat: ActivityIdFormat.W3C, Id: { } trace } activity)
+        if (TraceContext.Current is { } trace)
         {
-            headers.TryAddWithoutValidation("traceparent", trace);
-            if (activity.TraceStateString is { Length: > 0 } state)
-                headers.TryAddWithoutValidation("tracestate", state);
+            headers.TryAddWithoutValidation("traceparent", trace.Parent);
+            if (trace.State is not null)
+                headers.TryAddWithoutValidation("tracestate", trace.State);
         }
 
         return message;

@@ -33,4 +33,7 @@ public sealed record ChannelOptions
     /// Opens the connection to the endpoint (the argument) instead of a socket, for a member in the same process; null uses a socket.
     /// </summary>
     public Func<string, CancellationToken, ValueTask<Stream>>? Connect { get; init; }
+
+    /// <summary>The files that <see cref="Tls"/> comes from; null if it does not come from files.</summary>
+    internal ClientTls? TlsFiles { get; init; }
 }

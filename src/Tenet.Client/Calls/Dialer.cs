@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Tenet.Client.Calls.Http2;
 using Tenet.Foundation.Net;
 
 namespace Tenet.Client.Calls;
@@ -9,36 +10,86 @@ internal sealed class Dialer(EndpointAddress address, ChannelOptions options)
 {
     private const string TimedOut = "i/o timeout";
 
-    private readonly HostDialer _hosts = new(static family => new Socket(family, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true });
+    private volatile EndPoint? _reached;
+    private volatile bool _hasConnected;
 
-    public async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
+    private readonly HostDialer _hosts = new(TcpSocket);
+
+    /// <summary>
+    /// Creates a socket that keeps its connection alive, as Go's clients do: balancers forget connections without traffic, and clients send no pings of HTTP/2
+    /// while there are no calls.
+    /// </summary>
+    public static Socket TcpSocket(AddressFamily family)
+    {
+        const int Seconds = 15;
+        Socket socket = new(family, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, Seconds);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, Seconds);
+        return socket;
+    }
+
+    /// <summary>Opens a connection. It has TLS already if the settings come from files, because the handler would keep the first ones.</summary>
+    public async ValueTask<Stream> ConnectAsync(CancellationToken cancellation)
+    {
+        Stream connection = await OpenAsync(cancellation).ConfigureAwait(false);
+        _hasConnected = true;
+        return await SecureAsync(connection, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>True after the first connection.</summary>
+    public bool HasConnected => _hasConnected;
+
+    /// <summary>True if <see cref="ConnectAgainAsync"/> opens connections that block: always, except with a custom <see cref="ChannelOptions.Connect"/>.</summary>
+    public bool CanBlock => _reached is not null;
+
+    /// <summary>Opens a connection to where the last one has gone, for a thread that reads from it and may block.</summary>
+    public async ValueTask<Stream> ConnectAgainAsync(CancellationToken cancellation) => _reached is { } reached
+        ? await SecureAsync(BlockingConnection.Open(reached, cancellation), cancellation).ConfigureAwait(false)
+        : await ConnectAsync(cancellation).ConfigureAwait(false);
+
+    private async ValueTask<Stream> SecureAsync(Stream connection, CancellationToken cancellation)
+    {
+        return options.TlsFiles is { } files && address.Root.Scheme == Uri.UriSchemeHttps
+            ? await files.SecureAsync(connection, options.Tls?.TargetHost is { Length: > 0 } name ? name : address.Root.IdnHost, cancellation).ConfigureAwait(false)
+            : connection;
+    }
+
+    /// <summary>Connects. HttpClient cancels only when the same time is over, so a cancellation is always told as that.</summary>
+    private async ValueTask<Stream> OpenAsync(CancellationToken cancellation)
     {
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(options.DialTimeout);
         if (options.Connect is { } connect)
-            return await CustomAsync(connect, limit.Token, cancellation).ConfigureAwait(false);
+            return await CustomAsync(connect, limit.Token).ConfigureAwait(false);
         if (address.SocketPath is { } path)
-            return await UnixAsync(path, limit.Token, cancellation).ConfigureAwait(false);
+            return await UnixAsync(path, limit.Token).ConfigureAwait(false);
 
         // Not the name in the request, which may be the certificate's. A dot at the end, as DNS writes it, would prevent a match in
         // /etc/hosts.
         (string host, int port) = (address.Root.IdnHost.TrimEnd('.'), address.Root.Port);
-        IPAddress[] addresses = await ResolveAsync(host, limit.Token, cancellation).ConfigureAwait(false);
+        IPAddress[] addresses = await ResolveAsync(host, limit.Token).ConfigureAwait(false);
         try
         {
-            return new NetworkStream(await _hosts.ConnectAsync(addresses, port, limit.Token).ConfigureAwait(false), ownsSocket: true);
+            return Reached(await _hosts.ConnectAsync(addresses, port, limit.Token).ConfigureAwait(false));
         }
         catch (AddressesException failure)
         {
             throw new DialException($"dial tcp {failure.EndPoint}: connect: {FailureText.Of(failure)}", failure);
         }
-        catch (OperationCanceledException failure) when (!cancellation.IsCancellationRequested)
+        catch (OperationCanceledException failure)
         {
             throw new DialException($"dial tcp {string.Join(", ", addresses.Select(one => new IPEndPoint(one, port)))}: {TimedOut}", failure);
         }
     }
 
-    private async Task<IPAddress[]> ResolveAsync(string host, CancellationToken limit, CancellationToken cancellation)
+    private NetworkStream Reached(Socket socket)
+    {
+        _reached = socket.RemoteEndPoint;
+        return new NetworkStream(socket, ownsSocket: true);
+    }
+
+    private async Task<IPAddress[]> ResolveAsync(string host, CancellationToken limit)
     {
         try
         {
@@ -48,38 +99,36 @@ internal sealed class Dialer(EndpointAddress address, ChannelOptions options)
         {
             throw new DialException($"dial tcp: lookup {host}: {FailureText.Of(failure)}", failure);
         }
-        catch (OperationCanceledException failure) when (!cancellation.IsCancellationRequested)
+        catch (OperationCanceledException failure)
         {
             throw new DialException($"dial tcp: lookup {host}: {TimedOut}", failure);
         }
     }
 
-    private static async Task<Stream> UnixAsync(string path, CancellationToken limit, CancellationToken cancellation)
+    private async Task<Stream> UnixAsync(string path, CancellationToken limit)
     {
         Socket socket = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
         {
             await socket.ConnectAsync(new UnixDomainSocketEndPoint(path), limit).ConfigureAwait(false);
-            return new NetworkStream(socket, ownsSocket: true);
+            return Reached(socket);
         }
         catch (Exception failure)
         {
             socket.Dispose();
-            if (cancellation.IsCancellationRequested)
-                throw;
             // The runtime reports a missing socket file like this.
             string reason = failure is SocketException { SocketErrorCode: SocketError.AddressNotAvailable } ? "no such file or directory" : FailureText.Of(failure);
             throw new DialException($"dial unix {path}: {(failure is OperationCanceledException ? TimedOut : "connect: " + reason)}", failure);
         }
     }
 
-    private async ValueTask<Stream> CustomAsync(Func<string, CancellationToken, ValueTask<Stream>> connect, CancellationToken limit, CancellationToken cancellation)
+    private async ValueTask<Stream> CustomAsync(Func<string, CancellationToken, ValueTask<Stream>> connect, CancellationToken limit)
     {
         try
         {
             return await connect(address.Text, limit).ConfigureAwait(false);
         }
-        catch (Exception failure) when (!cancellation.IsCancellationRequested)
+        catch (Exception failure)
         {
             // The exception of a custom Connect is meant for the program's users.
             throw new DialException($"dial {address.Text}: {(failure is OperationCanceledException ? TimedOut : failure.Message)}", failure);

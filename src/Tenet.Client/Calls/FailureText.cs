@@ -22,14 +22,17 @@ internal static class FailureText
         return known ?? Closed;
     }
 
-    /// <summary>Gets the text for a known cause; null for causes that only say that the connection has ended.</summary>
+    /// <summary>
+    /// Gets the text for a known cause; null for causes that only say that the connection has ended. One is a cancellation that nobody asked for:
+    /// the transport cancels its writes when a connection ends.
+    /// </summary>
     private static string? Known(Exception cause) => cause switch
     {
         SocketException socket => OfSocket(socket),
         ServerNotBelievedException or DialException or FormatException => cause.Message,
         // Our own certificate checks use these texts too.
         AuthenticationException when cause.Message.StartsWith("tls: ", StringComparison.Ordinal) => cause.Message,
-        OperationCanceledException or TimeoutException => "i/o timeout",
+        TimeoutException => "i/o timeout",
         // A handshake fails without an inner exception only because of certificate checks.
         AuthenticationException { InnerException: null } => cause.Message.Contains("Callback", StringComparison.Ordinal)
             ? "tls: the program refused the server's certificate"
@@ -40,7 +43,8 @@ internal static class FailureText
     private static string OfSocket(SocketException failure) => failure.SocketErrorCode switch
     {
         SocketError.ConnectionRefused => "connection refused",
-        SocketError.ConnectionReset => "connection reset by peer",
+        // NotConnected: it was reset before anybody used it.
+        SocketError.ConnectionReset or SocketError.NotConnected => "connection reset by peer",
         SocketError.Shutdown => "broken pipe",
         SocketError.TimedOut => "connection timed out",
         SocketError.HostUnreachable => "no route to host",

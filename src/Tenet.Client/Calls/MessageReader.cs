@@ -10,14 +10,28 @@ namespace Tenet.Client.Calls;
 /// <summary>
 /// Reads the messages of a response body. The buffer grows with the data that arrives, not with the length that a frame announces.
 /// </summary>
-internal sealed class MessageReader(Stream body, int bytesMax) : IDisposable
+internal sealed class MessageReader : IDisposable
 {
     private const int BufferBytes = 4096;
     private const int BufferBytesKept = 256 * 1024;
 
-    private byte[] _buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
+    private readonly Stream _body;
+    private readonly int _bytesMax;
+    private byte[] _buffer;
     private int _start;
     private int _end;
+
+    /// <summary>Reads a body that has come whole, in an array from the shared pool, which it returns there.</summary>
+    public MessageReader(byte[] body, int length, int bytesMax)
+        : this(Stream.Null, bytesMax, body) => _end = length;
+
+    /// <summary>Reads a body as it comes.</summary>
+    public MessageReader(Stream body, int bytesMax)
+        : this(body, bytesMax, ArrayPool<byte>.Shared.Rent(BufferBytes))
+    {
+    }
+
+    private MessageReader(Stream body, int bytesMax, byte[] buffer) => (_body, _bytesMax, _buffer) = (body, bytesMax, buffer);
 
     /// <summary>True if the body ended in the middle of a message.</summary>
     public bool EndedInside => _start < _end;
@@ -31,8 +45,8 @@ internal sealed class MessageReader(Stream body, int bytesMax) : IDisposable
         {
             if (TryTake(codec, out T? message))
                 return message;
-            MakeRoom();
-            int read = await body.ReadAsync(_buffer.AsMemory(_end), cancellation).ConfigureAwait(false);
+            EnsureCapacity();
+            int read = await _body.ReadAsync(_buffer.AsMemory(_end), cancellation).ConfigureAwait(false);
             if (read == 0)
                 return null;
             _end += read;
@@ -42,7 +56,8 @@ internal sealed class MessageReader(Stream body, int bytesMax) : IDisposable
     /// <summary>Returns the buffer to the pool. Must not be called during a read.</summary>
     public void Dispose()
     {
-        ArrayPool<byte>.Shared.Return(_buffer);
+        if (_buffer.Length > 0)
+            ArrayPool<byte>.Shared.Return(_buffer);
         _buffer = [];
         _start = _end = 0;
     }
@@ -51,11 +66,11 @@ internal sealed class MessageReader(Stream body, int bytesMax) : IDisposable
         where T : class
     {
         message = null;
-        MessageFrame frame = MessageFrame.Read(new ReadOnlySequence<byte>(_buffer, _start, _end - _start), bytesMax);
+        MessageFrame frame = MessageFrame.Read(new ReadOnlySequence<byte>(_buffer, _start, _end - _start), _bytesMax);
         switch (frame.State)
         {
             case FrameState.TooLarge:
-                throw new CallException(StatusCode.ResourceExhausted, $"grpc: received message larger than max ({frame.Length} vs. {bytesMax})");
+                throw new CallException(StatusCode.ResourceExhausted, $"grpc: received message larger than max ({frame.Length} vs. {_bytesMax})");
             case not FrameState.Complete:
                 return false;
         }
@@ -75,7 +90,7 @@ internal sealed class MessageReader(Stream body, int bytesMax) : IDisposable
         return true;
     }
 
-    private void MakeRoom()
+    private void EnsureCapacity()
     {
         int pending = _end - _start;
         if (pending == 0)

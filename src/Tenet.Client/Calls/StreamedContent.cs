@@ -25,11 +25,12 @@ internal sealed class StreamedContent : HttpContent
 
     protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context, CancellationToken cancellationToken)
     {
+        // Nothing here is cancelled by the token: the transport would report the cancellation instead of its cause, the end of the connection.
         // Flushing lets the server see the call before the first message.
-        await stream.FlushAsync(cancellationToken).ConfigureAwait(false);
+        await stream.FlushAsync(CancellationToken.None).ConfigureAwait(false);
         if (!_opened.TrySetResult(stream))
             throw new IOException("the connection closed while the call was opened");
-        // Not cancelled by the token: the transport would report the cancellation instead of its cause. The call always completes it.
+        // The call always completes it.
         await _completed.Task.ConfigureAwait(false);
     }
 

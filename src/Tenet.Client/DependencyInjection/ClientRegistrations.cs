@@ -3,12 +3,12 @@ using Tenet.Client.Calls;
 namespace Tenet.Client;
 
 /// <summary>
-/// Keeps the endpoints of each registration of a client separate, so that those of two clusters are never merged into one list: writes
-/// would go to both in turn.
+/// Keeps what each registration of a client says of its keys' place separate, so that those of two clusters, or of two prefixes, are never
+/// merged: writes would go to the wrong place.
 /// </summary>
 internal sealed class ClientRegistrations
 {
-    private readonly List<IList<string>> _earlier = [];
+    private readonly List<Registration> _earlier = [];
     private bool _isFirst = true;
 
     /// <summary>The conflict between the registrations; null if there is none.</summary>
@@ -19,24 +19,31 @@ internal sealed class ClientRegistrations
     {
         if (!_isFirst)
         {
-            _earlier.Add(options.Endpoints);
-            options.Endpoints = [];
+            _earlier.Add(Registration.Of(options));
+            (options.Endpoints, options.DiscoverySrv, options.Prefix) = ([], null, null);
         }
 
         _isFirst = false;
     }
 
-    /// <summary>Ends the registrations. Those without endpoints only refined the others.</summary>
+    /// <summary>Ends the registrations. Those that name neither a cluster nor a prefix only refined the others.</summary>
     public void End(TenetClientOptions options)
     {
-        IList<string>[] named = [.. _earlier.Append(options.Endpoints).Where(static endpoints => endpoints.Count > 0)];
+        Registration[] all = [.. _earlier.Append(Registration.Of(options)).Where(static one => one.Cluster.Count > 0 || one.Prefix.Length > 0)];
+        Registration[] named = [.. all.Where(static one => one.Cluster.Count > 0)];
+        string[] prefixes = [.. all.Select(static one => one.Prefix).Distinct()];
+        options.Prefix = prefixes.FirstOrDefault();
         if (named.Length == 0)
             return;
-        options.Endpoints = named[0];
-        if (named.FirstOrDefault(endpoints => !AreSame(endpoints, named[0])) is { } others)
+        (options.Endpoints, options.DiscoverySrv) = (named[0].Endpoints, named[0].Domain);
+        if (named.FirstOrDefault(one => !AreSame(one.Cluster, named[0].Cluster)) is { } other)
         {
-            Problem = $"a client is registered for {string.Join(',', named[0])} and for {string.Join(',', others)}: "
+            Problem = $"a client is registered for {string.Join(',', named[0].Cluster)} and for {string.Join(',', other.Cluster)}: "
                 + "give one of them a name with AddKeyedTenetClient, or name the same endpoints if it is one cluster";
+        }
+        else if (prefixes.Length > 1)
+        {
+            Problem = $"a client is registered with the prefix '{prefixes[0]}' and with '{prefixes[1]}': give one of them a name with AddKeyedTenetClient, or use WithPrefix";
         }
     }
 
@@ -49,5 +56,13 @@ internal sealed class ClientRegistrations
             return endpoint;
         EndpointAddress address = EndpointAddress.Parse(endpoint, hasTls: false);
         return address.SocketPath ?? address.Root.Authority;
+    }
+
+    /// <summary>What one registration says of the place of its keys.</summary>
+    private sealed record Registration(IList<string> Endpoints, string? Domain, string Prefix)
+    {
+        public IList<string> Cluster => string.IsNullOrEmpty(Domain) ? Endpoints : [.. Endpoints, $"the domain {Domain}"];
+
+        public static Registration Of(TenetClientOptions options) => new(options.Endpoints, options.DiscoverySrv, options.Prefix ?? "");
     }
 }

@@ -24,6 +24,10 @@ internal static class ClientSettings
         [nameof(TenetClientOptions.KeepAliveWithoutCalls)] = static (options, value) => options.KeepAliveWithoutCalls = bool.Parse(value),
         [nameof(TenetClientOptions.SendBytesMax)] = static (options, value) => options.SendBytesMax = int.Parse(value, CultureInfo.InvariantCulture),
         [nameof(TenetClientOptions.ReceiveBytesMax)] = static (options, value) => options.ReceiveBytesMax = int.Parse(value, CultureInfo.InvariantCulture),
+        [nameof(TenetClientOptions.DiscoverySrv)] = static (options, value) => options.DiscoverySrv = value,
+        [nameof(TenetClientOptions.DiscoverySrvName)] = static (options, value) => options.DiscoverySrvName = value,
+        [nameof(TenetClientOptions.AutoSyncInterval)] = static (options, value) => options.AutoSyncInterval = Time(value),
+        [nameof(TenetClientOptions.Prefix)] = static (options, value) => options.Prefix = value,
     };
 
     /// <summary>Reads the connection string of this name, and then the section <c>Tenet:Client:NAME</c>, which takes precedence.</summary>
@@ -35,13 +39,30 @@ internal static class ClientSettings
             ReadConnectionString(options, text, connection);
         foreach (IConfigurationSection setting in section.GetChildren())
             Set(options, setting.Key, setting.Value ?? string.Join(',', setting.GetChildren().Select(static item => item.Value)), setting.Path);
+        options.Section = section.Path;
         options.EndpointsAreIn = $"{connection} or {section.Path}:{nameof(TenetClientOptions.Endpoints)}";
+    }
+
+    /// <summary>Reads connection strings, each of which may be a single endpoint.</summary>
+    public static TenetClientOptions Parse(IEnumerable<string> texts)
+    {
+        TenetClientOptions options = new();
+        List<string> endpoints = [];
+        foreach (string text in texts)
+        {
+            options.Endpoints = [];
+            ReadConnectionString(options, text, "the connection string");
+            endpoints.AddRange(options.Endpoints);
+        }
+
+        options.Endpoints = endpoints;
+        return options;
     }
 
     /// <summary>Endpoints with commas between them, or <c>Endpoints=…;User=…</c> with any of the settings.</summary>
     private static void ReadConnectionString(TenetClientOptions options, string text, string path)
     {
-        if (!text.Contains('=', StringComparison.Ordinal))
+        if (!text.Contains('=', StringComparison.Ordinal) || text.StartsWith("unix", StringComparison.Ordinal))
         {
             options.Endpoints = Listed(text);
             return;
@@ -81,7 +102,8 @@ internal static class ClientSettings
         }
     }
 
-    private static string[] Listed(string value) => value.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+    /// <summary>A list that a program can add to.</summary>
+    private static List<string> Listed(string value) => [.. value.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)];
 
     private static TimeSpan Time(string value) => TimeSpan.TryParse(value, CultureInfo.InvariantCulture, out TimeSpan time)
         ? time

@@ -1,12 +1,15 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Options;
+using OpenTelemetry.Metrics;
+using OpenTelemetry.Trace;
 using Tenet.Client;
+using Tenet.Client.Observability;
 
 // In this namespace, so that the methods appear wherever a host is built.
 namespace Microsoft.Extensions.Hosting;
 
-/// <summary>Adds <see cref="TenetClient"/> to a host, with options from the host's configuration and a health check.</summary>
+/// <summary>Adds <see cref="TenetClient"/> to a host, with options from the host's configuration, a health check, metrics and traces.</summary>
 public static class TenetClientHostExtensions
 {
     /// <summary>Adds the program's <see cref="TenetClient"/>.</summary>
@@ -23,7 +26,7 @@ public static class TenetClientHostExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(name);
-        AddHealthCheck(builder.Services, name, static (services, _) => services.GetRequiredService<TenetClient>());
+        AddObservation(builder.Services, name, static (services, _) => services.GetRequiredService<TenetClient>());
         return builder.Services.AddTenetClient(Configured(builder, name, configure));
     }
 
@@ -38,7 +41,7 @@ public static class TenetClientHostExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(name);
-        AddHealthCheck(builder.Services, name, static (services, key) => services.GetRequiredKeyedService<TenetClient>(key));
+        AddObservation(builder.Services, name, static (services, key) => services.GetRequiredKeyedService<TenetClient>(key));
         return builder.Services.AddKeyedTenetClient(name, Configured(builder, name, configure));
     }
 
@@ -48,9 +51,11 @@ public static class TenetClientHostExtensions
         configure?.Invoke(options);
     };
 
-    /// <summary>Adds the check <c>tenet:NAME</c>, once.</summary>
-    private static void AddHealthCheck(IServiceCollection services, string name, Func<IServiceProvider, string, TenetClient> client)
+    /// <summary>Adds the check <c>tenet:NAME</c>, and metrics and traces to what the host exports with OpenTelemetry, if it does.</summary>
+    private static void AddObservation(IServiceCollection services, string name, Func<IServiceProvider, string, TenetClient> client)
     {
+        services.ConfigureOpenTelemetryMeterProvider(static metrics => metrics.AddMeter(ClientTelemetry.Name));
+        services.ConfigureOpenTelemetryTracerProvider(static traces => traces.AddSource(ClientTelemetry.Name));
         services.AddHealthChecks();
         services.Configure<HealthCheckServiceOptions>(checks =>
         {

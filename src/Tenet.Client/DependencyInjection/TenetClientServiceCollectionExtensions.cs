@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -15,7 +16,7 @@ public static class TenetClientServiceCollectionExtensions
     /// </summary>
     /// <remarks>
     /// A program and its libraries may all call this for the same cluster; they share one client. Two calls with different endpoints are an
-    /// error, because one of the callers would otherwise use the wrong cluster. Use <see cref="AddKeyedTenetClient"/> for further clusters.
+    /// error, because one of the callers would otherwise use the wrong cluster. Use <c>AddKeyedTenetClient</c> for further clusters.
     /// </remarks>
     /// <param name="services">The service collection.</param>
     /// <param name="configure">Sets the endpoints and other options, for example from a configuration section.</param>
@@ -40,6 +41,19 @@ public static class TenetClientServiceCollectionExtensions
         ArgumentException.ThrowIfNullOrEmpty(name);
         services.TryAddKeyedSingleton(name, static (provider, key) => Create(provider, provider.GetRequiredService<IOptionsMonitor<TenetClientOptions>>().Get((string)key!)));
         return AddOptions(services, name, configure);
+    }
+
+    /// <summary>
+    /// Adds a named <see cref="TenetClient"/> with the options of this name in a configuration: <c>ConnectionStrings:NAME</c> and then the
+    /// section <c>Tenet:Client:NAME</c>. For libraries; programs have <c>builder.AddKeyedTenetClient("NAME")</c>.
+    /// </summary>
+    /// <param name="services">The service collection.</param>
+    /// <param name="name">The name of the cluster in the configuration, and the key of the service.</param>
+    /// <param name="configuration">The configuration.</param>
+    public static OptionsBuilder<TenetClientOptions> AddKeyedTenetClient(this IServiceCollection services, string name, IConfiguration configuration)
+    {
+        ArgumentNullException.ThrowIfNull(configuration);
+        return services.AddKeyedTenetClient(name, options => ClientSettings.Read(options, configuration, name));
     }
 
     private static OptionsBuilder<TenetClientOptions> AddOptions(IServiceCollection services, string name, Action<TenetClientOptions> configure)

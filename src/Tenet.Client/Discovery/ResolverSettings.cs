@@ -82,9 +82,11 @@ internal sealed record ResolverSettings(IReadOnlyList<IPEndPoint> Servers, TimeS
         };
     }
 
+    /// <summary>Windows names site-local addresses where no server is set; nobody answers there.</summary>
     private static IPEndPoint[] OfInterfaces() =>
     [
         .. NetworkInterface.GetAllNetworkInterfaces().Where(static one => one.OperationalStatus == OperationalStatus.Up)
-            .SelectMany(static one => one.GetIPProperties().DnsAddresses).Distinct().Select(static address => new IPEndPoint(address, Port)),
+            .SelectMany(static one => one.GetIPProperties().DnsAddresses).Where(static address => !address.IsIPv6SiteLocal)
+            .Distinct().Select(static address => new IPEndPoint(address, Port)),
     ];
 }

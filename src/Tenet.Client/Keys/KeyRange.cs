@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Tenet.Protocol.Wire;
 
 namespace Tenet.Client;
 
@@ -63,18 +64,7 @@ public readonly record struct KeyRange
         return new KeyRange(UnsafeByteOperations.UnsafeWrap(next), End);
     }
 
-    internal static KeyRange Prefix(ByteString prefix)
-    {
-        if (prefix.IsEmpty)
-            return All;
-        // The first key without the prefix: the last byte below 0xff is incremented.
-        int grows = prefix.Span.LastIndexOfAnyExcept((byte)0xff);
-        if (grows < 0)
-            return new KeyRange(prefix, Zero);
-        byte[] end = prefix.Span[..(grows + 1)].ToArray();
-        end[grows]++;
-        return new KeyRange(prefix, UnsafeByteOperations.UnsafeWrap(end));
-    }
+    internal static KeyRange Prefix(ByteString prefix) => prefix.IsEmpty ? All : new KeyRange(prefix, PrefixRange.EndOf(prefix));
 
     private static ByteString NotEmpty(ByteString key) => key.IsEmpty ? Zero : key;
 }

@@ -47,6 +47,9 @@ public sealed class KeptLease : IAsyncDisposable
     /// <summary>The time of the next renewal, on the clock of <see cref="Environment.TickCount64"/>.</summary>
     internal long NextRenewal { get; private set; }
 
+    /// <summary>Returns the ID, for logs and debuggers.</summary>
+    public override string ToString() => $"lease {Id:x}";
+
     /// <summary>Stops the renewals without revoking the lease. It expires unless another client keeps it alive.</summary>
     public async Task AbandonAsync()
     {

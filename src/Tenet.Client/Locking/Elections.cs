@@ -31,19 +31,19 @@ public sealed class Elections
 
     /// <summary>Gets the leader's key and value; null if there is no leader.</summary>
     public async Task<KeyValue?> LeaderAsync(string name, CancellationToken cancellation = default) =>
-        await _client.Kv.RangeAsync(KeyRange.Prefix(name + "/"), Oldest, cancellation).ConfigureAwait(false) is { Items: [var leader, ..] } ? leader : null;
+        await KeyQueue.ReadAsync(_client.Kv, QueueRule.Exclusive(name), Oldest, cancellation).ConfigureAwait(false) is { Keys: [var leader, ..] } ? leader : null;
 
     /// <summary>
     /// Yields the current leader, then each change: a new leader, or a new value of the same leader. Runs until it is cancelled.
     /// </summary>
     public async IAsyncEnumerable<KeyValue> ObserveAsync(string name, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
-        KeyRange candidates = KeyRange.Prefix(name + "/");
+        QueueRule candidates = QueueRule.Exclusive(name);
         KeyValue? told = null;
         while (true)
         {
-            RangeResult now = await _client.WaitingKv.RangeAsync(candidates, Oldest, cancellation).ConfigureAwait(false);
-            KeyValue? leader = now.Items.Count > 0 ? now.Items[0] : null;
+            (IReadOnlyList<KeyValue> keys, long revision) = await KeyQueue.ReadAsync(_client.WaitingKv, candidates, Oldest, cancellation).ConfigureAwait(false);
+            KeyValue? leader = keys.Count > 0 ? keys[0] : null;
             if (leader is not null && !(leader.ModRevision == told?.ModRevision && leader.Key.Span.SequenceEqual(told.Key.Span)))
             {
                 told = leader;
@@ -51,7 +51,7 @@ public sealed class Elections
             }
 
             IAsyncEnumerator<WatchEvent> changes = _client.Watch
-                .EventsAsync(candidates, new WatchOptions { StartRevision = now.Revision + 1 }, cancellation).GetAsyncEnumerator(cancellation);
+                .EventsAsync(candidates.Ahead, new WatchOptions { StartRevision = revision + 1 }, cancellation).GetAsyncEnumerator(cancellation);
             try
             {
                 while (await NextAsync(changes).ConfigureAwait(false) is { } change)
@@ -87,5 +87,5 @@ public sealed class Elections
     }
 
     private async Task<Leadership> CampaignAsync(string name, ByteString value, LockOptions? options, CancellationToken cancellation) =>
-        new((await _queue.EnterAsync(name, value, options ?? LockOptions.Default, wait: true, cancellation).ConfigureAwait(false))!, _client);
+        new(await _queue.EnterAsync(QueueRule.Exclusive(name), value, options ?? LockOptions.Default, cancellation).ConfigureAwait(false), _client);
 }

@@ -5,7 +5,8 @@ using Tenet.Client.Calls;
 namespace Tenet.Client;
 
 /// <summary>
-/// The key behind a lock or a leadership: the oldest one under its name. It is watched, so that its deletion by others is noticed.
+/// The key behind a lock or a leadership: the oldest one under its name. It is watched, so that its deletion by others is noticed. A put without its lease
+/// counts as one: nobody waits for such a key.
 /// </summary>
 internal sealed class HeldKey : IAsyncDisposable
 {
@@ -62,7 +63,10 @@ internal sealed class HeldKey : IAsyncDisposable
             long? next = from;
             while (next is { } revision)
                 next = await WatchAsync(revision).ConfigureAwait(false);
-            Lose("somebody deleted its key");
+            Lose("somebody deleted its key, or wrote it without its lease");
+
+            // What is left of it would count as held in conditions, and Go's clients would wait for it forever.
+            await _client.Kv.Txn().If(Condition).Then(Operation.Delete(KeyRange.Single(Key.Memory))).CommitAsync(CancellationToken.None).ConfigureAwait(false);
         }
         catch (CallException failure)
         {
@@ -71,25 +75,28 @@ internal sealed class HeldKey : IAsyncDisposable
         }
     }
 
-    /// <summary>Watches the key. Returns null when it is deleted, or the revision to watch from if the history was compacted.</summary>
+    /// <summary>Watches the key. Returns null when it is lost, or the revision to watch from if the history was compacted.</summary>
     private async Task<long?> WatchAsync(long from)
     {
         KeyRange key = KeyRange.Single(Key.Memory);
-        IAsyncEnumerator<WatchEvent> deletions = _client.Watch
-            .EventsAsync(key, new WatchOptions { StartRevision = from, WithoutPuts = true }, _guardStop.Token).GetAsyncEnumerator(_guardStop.Token);
+        IAsyncEnumerator<WatchEvent> changes = _client.Watch.EventsAsync(key, new WatchOptions { StartRevision = from }, _guardStop.Token).GetAsyncEnumerator(_guardStop.Token);
         try
         {
-            await deletions.MoveNextAsync().ConfigureAwait(false);
+            while (await changes.MoveNextAsync().ConfigureAwait(false) && changes.Current.Item.LeaseId == LeaseId)
+            {
+                // The leader proclaims another value.
+            }
+
             return null;
         }
         catch (CompactedException)
         {
             RangeResult now = await _client.WaitingKv.RangeAsync(key, null, _guardStop.Token).ConfigureAwait(false);
-            return now.Items is [var own, ..] && own.CreateRevision == CreateRevision ? now.Revision + 1 : null;
+            return now.Items is [var own, ..] && own.CreateRevision == CreateRevision && own.LeaseId == LeaseId ? now.Revision + 1 : null;
         }
         finally
         {
-            await deletions.DisposeAsync().ConfigureAwait(false);
+            await changes.DisposeAsync().ConfigureAwait(false);
         }
     }
 

@@ -30,6 +30,9 @@ public sealed class HeldLock : IAsyncDisposable
     /// </summary>
     public Condition StillHeld => _held.Condition;
 
+    /// <summary>Returns the key, for logs and debuggers.</summary>
+    public override string ToString() => Key;
+
     /// <summary>Releases the lock.</summary>
     public ValueTask DisposeAsync() => _held.DisposeAsync();
 }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using Tenet.Client.Calls;
@@ -8,74 +7,117 @@ using Tenet.Protocol.Errors;
 namespace Tenet.Client;
 
 /// <summary>
-/// The queue of clients that wait for a lock or an election. Each has a key <c>name/lease</c>; the oldest key is the holder. etcd's own
-/// recipes use the same layout, so clients of both share one queue.
+/// The queue of clients that wait for a lock or an election. Each has a key with its lease, and the order of creation is the order of the
+/// queue. <see cref="QueueRule"/> says who waits for whom.
 /// </summary>
 internal sealed class KeyQueue(TenetClient client, ClientInvoker invoker, ILogger log)
 {
-    /// <summary>
-    /// Adds a key to the queue and returns when it is the oldest. Returns null at once if it is not the oldest and the caller does not want
-    /// to wait.
-    /// </summary>
-    public async Task<HeldKey?> EnterAsync(string name, ByteString value, LockOptions options, bool wait, CancellationToken cancellation)
+    /// <summary>How long a client that gives up waits until its key is deleted. After that it is deleted in the background.</summary>
+    private static readonly TimeSpan s_leaveLimit = TimeSpan.FromSeconds(1);
+
+    private static readonly RangeOptions s_count = new() { CountOnly = true };
+
+    /// <summary>Reads keys of a queue.</summary>
+    public static async Task<(IReadOnlyList<KeyValue> Keys, long Revision)> ReadAsync(Kv kv, QueueRule rule, RangeOptions options, CancellationToken cancellation)
     {
-        KeptLease lease = await (wait
-            ? client.Leases.HoldAsync(options.TimeToLive, CallOptions.None, cancellation)
-            : client.Leases.HoldAsync(options.TimeToLive, cancellation)).ConfigureAwait(false);
+        RangeResult found = await kv.RangeAsync(rule.Ahead, options, cancellation).ConfigureAwait(false);
+        // Others' keys used up the limit.
+        if (found.More && !found.Items.All(rule.Counts))
+            found = await kv.RangeAsync(rule.Ahead, options with { Limit = 0 }, cancellation).ConfigureAwait(false);
+        return ([.. found.Items.Where(rule.Counts)], found.Revision);
+    }
+
+    /// <summary>Adds a key to the queue and returns when it has its turn.</summary>
+    public async Task<HeldKey> EnterAsync(QueueRule rule, ByteString value, LockOptions options, CancellationToken cancellation)
+    {
+        KeptLease lease = await client.Leases.HoldAsync(options.TimeToLive, CallOptions.None, cancellation).ConfigureAwait(false);
+        return (await HoldWithAsync(lease, rule, token => WaitForTurnAsync(rule, value, lease, token), cancellation).ConfigureAwait(false))!;
+    }
+
+    /// <summary>
+    /// Adds a key to the queue if it has its turn at once; returns null otherwise. Then it has changed nothing, so it never delays others.
+    /// </summary>
+    public async Task<HeldKey?> TryEnterAsync(QueueRule rule, ByteString value, LockOptions options, CancellationToken cancellation)
+    {
+        if (await FindFreeAsync(rule, cancellation).ConfigureAwait(false) is not { } free)
+            return null;
+        KeptLease lease = await client.Leases.HoldAsync(options.TimeToLive, cancellation).ConfigureAwait(false);
+        return await HoldWithAsync(lease, rule, token => TakeFreeAsync(rule, value, lease, free, token), cancellation).ConfigureAwait(false);
+    }
+
+    private static async Task<HeldKey?> HoldWithAsync(KeptLease lease, QueueRule rule, Func<CancellationToken, Task<HeldKey?>> take, CancellationToken cancellation)
+    {
         HeldKey? held = null;
         using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, lease.Lost);
         try
         {
-            held = await TakeTurnAsync(name, value, lease, wait, either.Token).ConfigureAwait(false);
+            held = await take(either.Token).ConfigureAwait(false);
             return held;
         }
         catch (OperationCanceledException failure) when (lease.Lost.IsCancellationRequested && !cancellation.IsCancellationRequested)
         {
-            throw new OwnershipLostException($"the lease was lost while waiting for {name}", failure);
+            throw new OwnershipLostException($"the lease was lost while waiting for {rule.Name}", failure);
         }
         finally
         {
             // Revoking the lease removes the key from the queue.
             if (held is null)
-                await lease.DisposeAsync().ConfigureAwait(false);
+                await ((Task)lease.DisposeAsync().AsTask().WaitAsync(s_leaveLimit, CancellationToken.None)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    private async Task<HeldKey?> TakeTurnAsync(string name, ByteString value, KeptLease lease, bool wait, CancellationToken cancellation)
+    private async Task<HeldKey?> WaitForTurnAsync(QueueRule rule, ByteString value, KeptLease lease, CancellationToken cancellation)
     {
-        string prefix = name + "/";
-        ByteString key = ByteString.CopyFromUtf8(prefix + lease.Id.ToString("x", CultureInfo.InvariantCulture));
-        TxnResult entered = await EnterOnceAsync(key, value, prefix, lease.Id, cancellation).ConfigureAwait(false);
-        long created = entered.Succeeded ? entered.Revision : entered.Results[0].Value?.CreateRevision ?? throw new OwnershipLostException($"the key of {name} vanished");
-        long asOf = entered.Revision;
-        if (entered.Results[1].Value is { } first && first.CreateRevision != created)
+        ByteString key = rule.KeyOf(lease.Id);
+        TxnResult entered = await PutOnceAsync(rule, key, value, lease.Id, [], cancellation).ConfigureAwait(false);
+        long created = CreateRevision(entered) ?? throw new OwnershipLostException($"the key of {rule.Name} vanished");
+        if (entered.Succeeded && entered.Results[0].Range.Count < rule.Places)
+            return new HeldKey(key, created, entered.Revision, lease, client, log);
+        await WaitForOlderAsync(rule, created, cancellation).ConfigureAwait(false);
+        RangeResult own = await client.WaitingKv.RangeAsync(KeyRange.Single(key.Memory), null, cancellation).ConfigureAwait(false);
+        if (own.Items.Count == 0 || own.Items[0].CreateRevision != created)
+            throw new OwnershipLostException($"the key of {rule.Name} was deleted while it waited");
+        return new HeldKey(key, created, own.Revision, lease, client, log);
+    }
+
+    private async Task<HeldKey?> TakeFreeAsync(QueueRule rule, ByteString value, KeptLease lease, long free, CancellationToken cancellation)
+    {
+        ByteString key = rule.KeyOf(lease.Id);
+        for (long? asOf = free; asOf is { } revision; asOf = await FindFreeAsync(rule, cancellation).ConfigureAwait(false))
         {
-            if (!wait)
-                return null;
-            asOf = await WaitForOlderAsync(prefix, created, cancellation).ConfigureAwait(false);
-            RangeResult own = await client.WaitingKv.RangeAsync(KeyRange.Single(key.Memory), null, cancellation).ConfigureAwait(false);
-            if (own.Items.Count == 0 || own.Items[0].CreateRevision != created)
-                throw new OwnershipLostException($"the key of {name} was deleted while it waited");
-            asOf = own.Revision;
+            Condition stillFree = Condition.CreateRevision(rule.Ahead, Comparison.Less, revision + 1);
+            TxnResult entered = await PutOnceAsync(rule, key, value, lease.Id, [stillFree], cancellation).ConfigureAwait(false);
+            if (CreateRevision(entered) is { } created)
+                return new HeldKey(key, created, entered.Revision, lease, client, log);
         }
 
-        return new HeldKey(key, created, asOf, lease, client, log);
+        return null;
+    }
+
+    /// <summary>Gets a revision at which a client would have had its turn at once; null if it has to wait.</summary>
+    private async Task<long?> FindFreeAsync(QueueRule rule, CancellationToken cancellation)
+    {
+        RangeResult count = await client.Kv.RangeAsync(rule.Ahead, s_count, cancellation).ConfigureAwait(false);
+        if (count.Count < rule.Places)
+            return count.Revision;
+        (IReadOnlyList<KeyValue> keys, long revision) = await ReadAsync(client.Kv, rule, Ordered(rule), cancellation).ConfigureAwait(false);
+        return keys.Count < rule.Places ? revision : null;
     }
 
     /// <summary>
-    /// Creates the key, or finds that an earlier attempt created it whose answer was lost. Therefore it is safe to repeat.
+    /// Creates the key, or finds that an earlier attempt created it whose answer was lost. Therefore it is safe to repeat. The first result
+    /// is the number of keys ahead, or the key that exists.
     /// </summary>
-    private async Task<TxnResult> EnterOnceAsync(ByteString key, ByteString value, string prefix, long leaseId, CancellationToken cancellation)
+    private async Task<TxnResult> PutOnceAsync(QueueRule rule, ByteString key, ByteString value, long leaseId, Condition[] conditions, CancellationToken cancellation)
     {
-        Operation oldest = Operation.Range(KeyRange.Prefix(prefix), new RangeOptions { Sort = SortBy.CreateRevision, Limit = 1 });
         for (int failures = 0; ; failures++)
         {
             try
             {
                 return await client.Kv.Txn()
-                    .If(Condition.Missing(key.Memory))
-                    .Then(Operation.Put(key.Memory, value.Memory, new PutOptions { LeaseId = leaseId }), oldest)
-                    .Else(Operation.Get(key.Memory), oldest)
+                    .If([Condition.Missing(key.Memory), .. conditions])
+                    .Then(Operation.Range(rule.Ahead, s_count), Operation.Put(key.Memory, value.Memory, new PutOptions { LeaseId = leaseId }))
+                    .Else(Operation.Get(key.Memory))
                     .CommitAsync(cancellation).ConfigureAwait(false);
             }
             catch (CallException failure) when (StreamEnds.MayReopen(failure, invoker) || failure.Code == StatusCode.DeadlineExceeded)
@@ -85,26 +127,39 @@ internal sealed class KeyQueue(TenetClient client, ClientInvoker invoker, ILogge
         }
     }
 
-    /// <summary>Waits until no key is older. Returns the revision at which that was true.</summary>
-    private async Task<long> WaitForOlderAsync(string prefix, long created, CancellationToken cancellation)
+    private static long? CreateRevision(TxnResult entered) => entered.Succeeded ? entered.Revision : entered.Results[0].Value?.CreateRevision;
+
+    /// <summary>Waits until few enough keys are older.</summary>
+    private async Task WaitForOlderAsync(QueueRule rule, long created, CancellationToken cancellation)
     {
-        RangeOptions justBefore = new() { Sort = SortBy.CreateRevision, Descending = true, Limit = 1, MaxCreateRevision = created - 1 };
         while (true)
         {
-            RangeResult older = await client.WaitingKv.RangeAsync(KeyRange.Prefix(prefix), justBefore, cancellation).ConfigureAwait(false);
-            if (older.Items.Count == 0)
-                return older.Revision;
-            await DeletedAsync(older.Items[0].Key, older.Revision + 1, cancellation).ConfigureAwait(false);
+            RangeOptions before = Ordered(rule) with { MaxCreateRevision = created - 1 };
+            (IReadOnlyList<KeyValue> older, long revision) = await ReadAsync(client.WaitingKv, rule, before, cancellation).ConfigureAwait(false);
+            if (older.Count < rule.Places)
+                return;
+            await DeletedAsync(rule, older, revision + 1, cancellation).ConfigureAwait(false);
         }
     }
 
-    private async Task DeletedAsync(ReadOnlyMemory<byte> key, long from, CancellationToken cancellation)
+    /// <summary>
+    /// The newest keys first. With one place, it is enough to know one key that has to go. Values are read too, because members may leave
+    /// out the lease otherwise.
+    /// </summary>
+    private static RangeOptions Ordered(QueueRule rule) => new() { Sort = SortBy.CreateRevision, Descending = true, Limit = rule.Places == 1 ? 1 : 0 };
+
+    /// <summary>Waits until so many of these keys are deleted that there is a place.</summary>
+    private async Task DeletedAsync(QueueRule rule, IReadOnlyList<KeyValue> keys, long from, CancellationToken cancellation)
     {
+        HashSet<ByteString> left = [.. keys.Select(static item => Bytes.Of(item.Key))];
+        // A client that waits for one key hears of no other, however long the queue is.
+        KeyRange watched = left.Count == 1 ? KeyRange.Single(keys[0].Key) : rule.Ahead;
         IAsyncEnumerator<WatchEvent> deletions = client.Watch
-            .EventsAsync(KeyRange.Single(key), new WatchOptions { StartRevision = from, WithoutPuts = true }, cancellation).GetAsyncEnumerator(cancellation);
+            .EventsAsync(watched, new WatchOptions { StartRevision = from, WithoutPuts = true }, cancellation).GetAsyncEnumerator(cancellation);
         try
         {
-            await deletions.MoveNextAsync().ConfigureAwait(false);
+            while (left.Count >= rule.Places && await deletions.MoveNextAsync().ConfigureAwait(false))
+                left.Remove(Bytes.Of(deletions.Current.Item.Key));
         }
         catch (CompactedException)
         {

@@ -37,6 +37,9 @@ public sealed class Leadership : IAsyncDisposable
     /// <inheritdoc cref="ProclaimAsync(string, CancellationToken)"/>
     public Task ProclaimAsync(ReadOnlyMemory<byte> value, CancellationToken cancellation = default) => ProclaimAsync(Bytes.Of(value), cancellation);
 
+    /// <summary>Returns the key, for logs and debuggers.</summary>
+    public override string ToString() => Key;
+
     /// <summary>Resigns.</summary>
     public ValueTask DisposeAsync() => _held.DisposeAsync();
 

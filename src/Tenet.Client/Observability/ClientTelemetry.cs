@@ -12,7 +12,9 @@ internal static class ClientTelemetry
 
     private static readonly ActivitySource Activities = new(Name);
     private static readonly Meter Meter = new(Name);
-    private static readonly Histogram<double> Calls = Meter.CreateHistogram<double>("tenet.client.call.duration", "s", "Time of a call, repetitions included.");
+    private static readonly Histogram<double> Calls = Meter.CreateHistogram(
+        "tenet.client.call.duration", "s", "Time of a call, repetitions included.", tags: null,
+        new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10] });
     private static readonly Counter<long> Failures = Meter.CreateCounter<long>("tenet.client.attempt.failures", "{attempt}", "Attempts at calls that failed.");
     private static readonly Counter<long> WatchResumptions = Meter.CreateCounter<long>("tenet.client.watch.resumptions", "{resumption}", "Watches that went on over another stream.");
     private static readonly Counter<long> LeaseLosses = Meter.CreateCounter<long>("tenet.client.lease.losses", "{lease}", "Leases that were kept alive and lost.");

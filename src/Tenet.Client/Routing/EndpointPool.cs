@@ -29,6 +29,15 @@ internal sealed class EndpointPool
 
     public int Count => _asked.Length;
 
+    /// <summary>Keeps the endpoints up to date; null if nobody does.</summary>
+    public EndpointSource? Source { get; set; }
+
+    /// <summary>True if no endpoint has answered since its last failure.</summary>
+    public bool IsUnreachable => _asked.All(static one => one.IsFailing);
+
+    /// <summary>The endpoints that calls use now.</summary>
+    public IReadOnlyList<string> Endpoints => [.. _asked.Select(static one => one.Channel.Endpoint)];
+
     /// <summary>All endpoints that were ever used.</summary>
     public IReadOnlyList<RoutedEndpoint> All => _all;
 

@@ -1,4 +1,3 @@
-using System.Collections.Frozen;
 using Tenet.Client.Calls.Methods;
 
 namespace Tenet.Client.Routing;
@@ -6,8 +5,8 @@ namespace Tenet.Client.Routing;
 /// <summary>The methods that are safe to execute twice, by the rules of etcd's own client (docs/spec/api.md, 11.1).</summary>
 internal static class RepeatableMethods
 {
-    private static readonly FrozenSet<string> Paths = FrozenSet.Create(
-        StringComparer.Ordinal,
+    private static readonly HashSet<string> Paths =
+    [
         KvMethods.Range.Path,
         ClusterMethods.MemberList.Path,
         LeaseMethods.LeaseGrant.Path,
@@ -26,7 +25,8 @@ internal static class RepeatableMethods
         AuthMethods.UserList.Path,
         AuthMethods.RoleGet.Path,
         AuthMethods.RoleList.Path,
-        HealthMethods.Check.Path);
+        HealthMethods.Check.Path,
+    ];
 
     public static bool Contains(string path) => Paths.Contains(path);
 }

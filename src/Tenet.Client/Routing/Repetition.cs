@@ -30,12 +30,15 @@ internal sealed class Repetition(ClientInvoker invoker, string path, CallOptions
         if (failure is { Code: StatusCode.Unavailable, NeverSent: true })
         {
             _lastConnectionError = failure;
+            if (invoker.Pool is { Source: { } source, IsUnreachable: true })
+                source.ReportUnreachable();
             // Waits for an endpoint that can be reached, until the caller's deadline.
             await PauseAsync(invoker.Pool.RestOfAll(), endpoint, cancellation).ConfigureAwait(false);
             return Remaining(endpoint);
         }
 
-        if (failure.Code == StatusCode.DeadlineExceeded && Left() is { } left && left <= TimeSpan.Zero && _lastConnectionError is not null)
+        // The client's own timer, which may be a little early by the clock.
+        if (failure is { Code: StatusCode.DeadlineExceeded, InnerException: not null } && _lastConnectionError is not null)
             TimedOut(endpoint);
 
         invoker.Report(new FailedAttempt(path, endpoint.Channel.Endpoint, _attempts++, failure));

@@ -30,7 +30,7 @@ internal sealed class RoutedDuplexCall<TRequest, TResponse> : IDuplexCall<TReque
         DuplexCall<TRequest, TResponse> call = await _opening.WaitAsync(cancellation).ConfigureAwait(false);
         try
         {
-            await call.WriteAsync(request, cancellation).ConfigureAwait(false);
+            await call.WriteAsync(_invoker.Keys.Add(request), cancellation).ConfigureAwait(false);
         }
         catch (CallException failure)
         {
@@ -41,7 +41,7 @@ internal sealed class RoutedDuplexCall<TRequest, TResponse> : IDuplexCall<TReque
 
     /// <summary>Sends a message. Returns false if the call has ended; the next read throws the reason.</summary>
     public async Task<bool> TryWriteAsync(TRequest request, CancellationToken cancellation) =>
-        await (await _opening.WaitAsync(cancellation).ConfigureAwait(false)).TryWriteAsync(request, cancellation).ConfigureAwait(false);
+        await (await _opening.WaitAsync(cancellation).ConfigureAwait(false)).TryWriteAsync(_invoker.Keys.Add(request), cancellation).ConfigureAwait(false);
 
     public async Task CompleteAsync() => await (await _opening.ConfigureAwait(false)).CompleteAsync().ConfigureAwait(false);
 
@@ -52,6 +52,8 @@ internal sealed class RoutedDuplexCall<TRequest, TResponse> : IDuplexCall<TReque
         {
             TResponse? message = await call.ReadAsync(cancellation).ConfigureAwait(false);
             _endpoint!.Succeeded();
+            if (message is not null)
+                _invoker.Keys.Strip(message);
             return message;
         }
         catch (CallException failure)

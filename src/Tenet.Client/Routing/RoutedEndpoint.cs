@@ -29,6 +29,9 @@ internal sealed class RoutedEndpoint(Channel channel, ILogger log) : IAsyncDispo
     /// <summary>The time until which the endpoint pauses after a failure, on the clock of <see cref="Environment.TickCount64"/>.</summary>
     public long RestsUntil => Volatile.Read(ref _restsUntil);
 
+    /// <summary>True if it has not answered since its last failure.</summary>
+    public bool IsFailing => Volatile.Read(ref _failures) > 0;
+
     public void Succeeded()
     {
         if (Volatile.Read(ref _failures) == 0 || Interlocked.Exchange(ref _failures, 0) == 0)

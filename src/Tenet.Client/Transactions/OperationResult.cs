@@ -24,5 +24,14 @@ public sealed class OperationResult
     /// <summary>The result of a nested transaction.</summary>
     public TxnResult Nested => TxnResult.From(_message.ResponseTxn ?? throw Other("transaction"));
 
+    /// <summary>Returns the result as text, for logs and debuggers.</summary>
+    public override string ToString() => _message.ResponseCase switch
+    {
+        ResponseOp.ResponseOneofCase.ResponseRange => $"read {string.Join(", ", Range.Items)}",
+        ResponseOp.ResponseOneofCase.ResponsePut => "put",
+        ResponseOp.ResponseOneofCase.ResponseDeleteRange => $"deleted {Delete.Deleted} keys",
+        _ => Nested.ToString(),
+    };
+
     private InvalidOperationException Other(string wanted) => new($"the operation was no {wanted} but {_message.ResponseCase}");
 }

@@ -8,6 +8,9 @@ namespace Tenet.Client;
 /// <param name="Results">One result for each executed operation, in order.</param>
 public sealed record TxnResult(bool Succeeded, long Revision, IReadOnlyList<OperationResult> Results)
 {
+    /// <summary>Returns what the transaction did, for logs and debuggers.</summary>
+    public override string ToString() => $"{(Succeeded ? "succeeded" : "did not succeed")} at revision {Revision}: {string.Join("; ", Results)}";
+
     internal static TxnResult From(TxnResponse response)
     {
         var results = new OperationResult[response.Responses.Count];

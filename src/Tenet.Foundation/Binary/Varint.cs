@@ -5,6 +5,9 @@ namespace Tenet.Foundation.Binary;
 /// <summary>Reads and writes protobuf's variable-length integers: seven bits per byte, the lowest first.</summary>
 public static class Varint
 {
+    /// <summary>The largest encoded size.</summary>
+    public const int BytesMax = 10;
+
     /// <summary>Gets the encoded size of a value, 1 to 10 bytes.</summary>
     public static int SizeOf(ulong value) => (BitOperations.Log2(value | 1) * 9 + 73) / 64;
 
@@ -31,5 +34,15 @@ public static class Varint
         }
 
         return false;
+    }
+
+    /// <summary>Reads a value from the start of <paramref name="bytes"/>, which then begins after it. Returns false, and moves nothing, if there is none.</summary>
+    public static bool TryRead(ref ReadOnlySpan<byte> bytes, out ulong value)
+    {
+        int length = 0;
+        if (!TryRead(bytes, ref length, out value))
+            return false;
+        bytes = bytes[length..];
+        return true;
     }
 }

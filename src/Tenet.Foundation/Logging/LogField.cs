@@ -6,4 +6,11 @@ namespace Tenet.Foundation.Logging;
 /// </summary>
 /// <param name="Name">The key, in etcd's spelling (<c>local-member-id</c>).</param>
 /// <param name="Value">The value.</param>
-public readonly record struct LogField(string Name, object? Value);
+public readonly record struct LogField(string Name, object? Value)
+{
+    /// <summary>A member, as etcd prints its id.</summary>
+    public LogField(string name, MemberId id)
+        : this(name, id.ToString())
+    {
+    }
+}

@@ -78,6 +78,19 @@ public sealed class MetricRegistry
             family.WriteText(ref writer);
     }
 
+    /// <summary>Writes only some families, and no series that <see cref="BeforeReading"/> would add. Thread-safe.</summary>
+    public void WriteText(IBufferWriter<byte> output, IEnumerable<string> names)
+    {
+        ExpositionWriter writer = new(output);
+        foreach (string name in names)
+        {
+            IMetricFamily? family;
+            lock (_lock)
+                _families.TryGetValue(name, out family);
+            family?.WriteText(ref writer);
+        }
+    }
+
     /// <summary>
     /// Adds all families to a .NET meter, including those that are registered later. Counters and gauges are read when a listener collects;
     /// histograms pass on each observation while there is a listener. The caller must dispose the meter when the member ends, because it

@@ -13,9 +13,9 @@ public sealed class TenetServer : IHostedService, IAsyncDisposable
 {
     private readonly Func<TenetOptions> _options;
     private readonly ILoggerFactory _loggers;
-    private readonly TaskCompletionSource<TenetMember> _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<string> _failure = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _stopping = new();
+    private volatile TaskCompletionSource<TenetMember> _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task _running = Task.CompletedTask;
     private int _disposed;
 
@@ -25,7 +25,10 @@ public sealed class TenetServer : IHostedService, IAsyncDisposable
         _loggers = loggers;
     }
 
-    /// <summary>Completes with the member when it serves requests. Fails if its start fails.</summary>
+    /// <summary>
+    /// Completes with the member when it serves requests. Fails if its start fails. While a member with damaged data is replaced by a new one, this is the task
+    /// of the new one.
+    /// </summary>
     public Task<TenetMember> Started => _started.Task;
 
     /// <summary>Completes with the reason when the service has failed; otherwise it never completes.</summary>
@@ -79,9 +82,20 @@ public sealed class TenetServer : IHostedService, IAsyncDisposable
         LoggerLog log = new(_loggers);
         try
         {
-            await using TenetMember member = await TenetMember.StartAsync(_options(), log, _stopping.Token);
-            _started.TrySetResult(member);
-            Fail(await member.Failure.WaitAsync(_stopping.Token), log);
+            while (true)
+            {
+                await using TenetMember member = await TenetMember.StartAsync(_options(), log, _stopping.Token);
+                _started.TrySetResult(member);
+                string why = await member.Failure.WaitAsync(_stopping.Token);
+                if (!member.Member.HealsOnNextStart)
+                {
+                    Fail(why, log);
+                    return;
+                }
+
+                log.Error("the member has stopped; it starts again to be replaced by the others", new LogField("error", why));
+                _started = new TaskCompletionSource<TenetMember>(TaskCreationOptions.RunContinuationsAsynchronously);
+            }
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {

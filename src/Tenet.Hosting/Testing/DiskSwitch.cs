@@ -10,6 +10,8 @@ internal sealed class DiskSwitch : IDiskFaults
 {
     private volatile string? _failure;
 
+    public bool IsFailing => _failure is not null;
+
     /// <summary>Refuses all changes from now on, for this reason.</summary>
     public void Fail(string reason) => _failure = reason;
 

@@ -130,6 +130,13 @@ public sealed class TenetTestCluster : IAsyncDisposable
     /// </summary>
     public void FailStorage(int index) => _members[index].FailStorage();
 
+    /// <summary>Ends all faults: all members reach each other, and those that were killed or have a failing disk start again.</summary>
+    public async Task RepairAsync(CancellationToken cancellation = default)
+    {
+        Heal();
+        await Task.WhenAll(Enumerable.Range(0, Count).Where(index => !_members[index].IsWell).Select(index => RestartAsync(index, cancellation)));
+    }
+
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {

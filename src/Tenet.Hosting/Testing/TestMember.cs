@@ -34,6 +34,9 @@ internal sealed class TestMember
     /// <summary>The running member; null if it was killed or never started.</summary>
     public TenetMember? Running { get; private set; }
 
+    /// <summary>True if the member runs and its disk works.</summary>
+    public bool IsWell => Running is { Failure.IsCompleted: false } && _switch is { IsFailing: false };
+
     /// <summary>Completes when the resources of killed members are released.</summary>
     public Task Disposal { get; private set; } = Task.CompletedTask;
 

@@ -1,9 +1,10 @@
 using System.Buffers.Binary;
-using System.Globalization;
 using System.Text;
 using Tenet.Bolt;
+using Tenet.Foundation;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
+using Tenet.Foundation.Text;
 using Tenet.Server.Startup;
 using Tenet.State.Backends;
 using Tenet.State.Members;
@@ -18,7 +19,7 @@ internal sealed class RestoredDatabase(IFileSystem files, ILog log)
 {
     private const long DefaultMapBytes = 10L << 30;
 
-    public void Found(string path, RestoreOptions options, InitialMap map, ulong index, ulong term)
+    public void Found(string path, RestoreOptions options, InitialMap map, EntryId last)
     {
         long mapBytes = options.InitialMapBytes == 0 ? DefaultMapBytes : (long)Math.Min(options.InitialMapBytes, long.MaxValue / 2);
         using BoltDatabase database = BoltDatabase.Open(files, path, new BoltOptions { InitialMapBytes = mapBytes, LockTimeout = TimeSpan.Zero });
@@ -34,15 +35,15 @@ internal sealed class RestoredDatabase(IFileSystem files, ILog log)
             members.Put(Encoding.ASCII.GetBytes(member.HexId), MemberJson.Write(member));
             log.Info(
                 "added member",
-                new LogField("cluster-id", map.ClusterId.ToString("x", CultureInfo.InvariantCulture)),
+                new LogField("cluster-id", HexId.Text(map.ClusterId)),
                 new LogField("local-member-id", "0"),
                 new LogField("added-peer-id", member.HexId),
                 new LogField("added-peer-peer-urls", member.PeerUrls),
                 new LogField("added-peer-is-learner", member.IsLearner));
         }
 
-        Put(meta, MetaKeys.ConsistentIndex, index);
-        Put(meta, MetaKeys.Term, term);
+        Put(meta, MetaKeys.ConsistentIndex, last.Index);
+        Put(meta, MetaKeys.Term, last.Term);
         transaction.Commit();
     }
 

@@ -23,6 +23,9 @@ namespace Tenet.Offline.Snapshots;
 /// </remarks>
 internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine progress)
 {
+    /// <summary>A database that is made in the data directory to restore it from. It is moved into place, not copied.</summary>
+    public const string SourceDatabase = "member.restoring-db";
+
     private const string Building = ".restoring";
     private const int ChecksumBytes = SHA256.HashSizeInBytes;
     private const int SectorBytes = 512;
@@ -33,7 +36,7 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
     {
         InitialMap map = await FoundAsync(options);
         DataDirectory target = DataDirectory.Of(options.DataDirectory, options.WalDirectory);
-        RequireEmpty(target, options.WalDirectory);
+        RequireEmpty(files, target, options.WalDirectory);
         LogField[] places =
         [
             new("path", options.Snapshot),
@@ -84,10 +87,11 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
         }
     }
 
-    private void RequireEmpty(DataDirectory target, string walDirectory)
+    /// <exception cref="OfflineException">There is something already where the new directories would be.</exception>
+    public static void RequireEmpty(IFileSystem files, DataDirectory target, string walDirectory)
     {
         bool isThere = files.DirectoryExists(target.Root) || files.FileExists(target.Root);
-        if (isThere && (!files.DirectoryExists(target.Root) || files.List(target.Root).Any(static name => name != "member" + Building)))
+        if (isThere && (!files.DirectoryExists(target.Root) || files.List(target.Root).Any(static name => name is not ("member" + Building or SourceDatabase))))
             throw new OfflineException($"data-dir \"{target.Root}\" not empty or could not be read");
         if (walDirectory.Length > 0 && (files.DirectoryExists(walDirectory) || files.FileExists(walDirectory)))
             throw new OfflineException($"wal-dir \"{walDirectory}\" exists");
@@ -100,9 +104,12 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
         string snapshots = Path.Combine(member, "snap");
         DurableDirectory.Create(files, snapshots);
         string database = Path.Combine(snapshots, "db");
-        CopyDatabase(options, database);
+        if (options.Snapshot == Path.Combine(Path.GetFullPath(options.DataDirectory), SourceDatabase))
+            files.Rename(options.Snapshot, database);
+        else
+            CopyDatabase(options, database);
         ulong lastIndex = (ulong)map.Members.Count;
-        new RestoredDatabase(files, log).Found(database, options, map, lastIndex, Term);
+        new RestoredDatabase(files, log).Found(database, options, map, new(Term, lastIndex));
 
         ConfState confState = new([.. map.Members.Select(static founder => founder.Id)]);
         ClusterView cluster = new(map.Members, [], null, DowngradeInfo.None);

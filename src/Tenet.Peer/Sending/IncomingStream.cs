@@ -1,6 +1,8 @@
 using System.Net;
+using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
+using Tenet.Foundation.Text;
 using Tenet.Peer.Framing;
 using Tenet.Raft;
 using Tenet.Raft.Wire;
@@ -215,7 +217,7 @@ internal sealed class IncomingStream : IAsyncDisposable
         long now = _context.Clock.GetTimestamp();
         if (now < _dropLineAt)
             return;
-        _dropLineAt = now + _context.Ticks(DropLineInterval);
+        _dropLineAt = now + _context.Clock.TimestampsOf(DropLineInterval);
         _context.Log.Warn(
             "dropped internal Raft message",
             new("message-type", message.Type.ToString()),

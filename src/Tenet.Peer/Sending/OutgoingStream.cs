@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using Tenet.Foundation;
 using Tenet.Foundation.Metrics;
 using Tenet.Peer.Framing;
 using Tenet.Raft;
@@ -47,8 +48,8 @@ internal sealed class OutgoingStream : IDisposable
         _frames = kind.Writer();
         _sentBytes = context.Metrics.SentBytes.With(link.HexId);
         // Three heartbeats within the read timeout of the other side.
-        _heartbeatTicks = context.Ticks(context.Options.ReadTimeout / 3);
-        _timeoutTicks = context.Ticks(context.Options.WriteTimeout);
+        _heartbeatTicks = context.Clock.TimestampsOf(context.Options.ReadTimeout / 3);
+        _timeoutTicks = context.Clock.TimestampsOf(context.Options.WriteTimeout);
         _heartbeatDue = context.Clock.GetTimestamp() + _heartbeatTicks;
     }
 

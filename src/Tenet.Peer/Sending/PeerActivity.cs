@@ -1,5 +1,6 @@
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
+using Tenet.Foundation.Text;
 
 namespace Tenet.Peer.Sending;
 

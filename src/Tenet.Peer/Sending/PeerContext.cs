@@ -1,4 +1,5 @@
 using Tenet.Foundation.Logging;
+using Tenet.Foundation.Text;
 using Tenet.Server.Peers;
 
 namespace Tenet.Peer.Sending;
@@ -17,7 +18,4 @@ internal sealed record PeerContext(
     public TimeProvider Clock => Options.Clock;
 
     public string LocalHexId { get; } = HexId.Text(Local.MemberId);
-
-    /// <summary>Converts a time span to timestamps of the clock.</summary>
-    public long Ticks(TimeSpan span) => (long)(span.TotalSeconds * Clock.TimestampFrequency);
 }

@@ -1,3 +1,4 @@
+using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
 using Tenet.Peer.Framing;
@@ -30,7 +31,7 @@ internal sealed class PeerLink : IAsyncDisposable
     {
         _context = context;
         MemberId = memberId;
-        HexId = Peer.HexId.Text(memberId);
+        HexId = new MemberId(memberId).ToString();
         Urls = new PeerUrls(urls);
         Activity = new PeerActivity(context, memberId);
         _sentFailures = context.Metrics.SentFailures.With(HexId);

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json;
+using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
 
@@ -30,7 +31,7 @@ internal sealed class PeerProber : IAsyncDisposable
         _context = context;
         _link = link;
         _roundTrips = context.Metrics.RoundTripTime.With(link.HexId);
-        _reportAt = context.Clock.GetTimestamp() + context.Ticks(ReportIntervalUnhealthy);
+        _reportAt = context.Clock.GetTimestamp() + context.Clock.TimestampsOf(ReportIntervalUnhealthy);
         _running = Task.Run(RunAsync);
     }
 
@@ -103,7 +104,7 @@ internal sealed class PeerProber : IAsyncDisposable
         long now = _context.Clock.GetTimestamp();
         if (now < _reportAt)
             return;
-        _reportAt = now + _context.Ticks(problem is null ? ReportInterval : ReportIntervalUnhealthy);
+        _reportAt = now + _context.Clock.TimestampsOf(problem is null ? ReportInterval : ReportIntervalUnhealthy);
         if (problem is not null)
         {
             _context.Log.Warn(

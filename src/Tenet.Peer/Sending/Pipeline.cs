@@ -1,6 +1,7 @@
 using System.Net.Http.Headers;
 using System.Threading.Channels;
 using Tenet.Foundation.Metrics;
+using Tenet.Foundation.Text;
 using Tenet.Raft;
 using Tenet.Raft.Wire;
 

@@ -1,3 +1,4 @@
+using Tenet.Foundation.Text;
 using Tenet.Raft;
 
 namespace Tenet.Peer.Sending;

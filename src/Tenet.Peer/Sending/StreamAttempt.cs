@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Tenet.Foundation;
 using Tenet.Peer.Framing;
 
 namespace Tenet.Peer.Sending;
@@ -21,8 +22,8 @@ internal sealed class StreamAttempt : IDisposable
     public StreamAttempt(PeerContext context, CancellationToken stopping)
     {
         _end = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        _readTicks = context.Ticks(context.Options.ReadTimeout);
-        _dialTicks = context.Ticks(context.Options.DialTimeout);
+        _readTicks = context.Clock.TimestampsOf(context.Options.ReadTimeout);
+        _dialTicks = context.Clock.TimestampsOf(context.Options.DialTimeout);
         _deadline = context.Clock.GetTimestamp() + _dialTicks + _readTicks;
     }
 

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Tenet.Foundation.Logging;
+using Tenet.Foundation.Text;
 using Tenet.Peer.Sending;
 using Tenet.Protocol.Errors;
 using Tenet.Server.Peers;

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Microsoft.AspNetCore.Http;
 using Tenet.Foundation.Logging;
+using Tenet.Foundation.Text;
 using Tenet.Peer.Sending;
 using Tenet.Protocol.Errors;
 using Tenet.Server;

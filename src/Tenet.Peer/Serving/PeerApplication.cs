@@ -52,6 +52,7 @@ internal sealed class PeerApplication(PeerTransport transport) : IHttpApplicatio
             "/raft/snapshot" => new SnapshotPost(transport, peers).AnswerAsync(http),
             "/members" => MembershipPages.MembersAsync(http, peers),
             "/members/hashkv" => HashPage.AnswerAsync(http, peers),
+            ReplacementPage.Path => ReplacementPage.AnswerAsync(http, peers),
             "/leases" => LeasePages.RenewAsync(http, peers),
             "/leases/internal" => LeasePages.TimeToLiveAsync(http, peers),
             "/downgrade/enabled" => MembershipPages.DowngradeAsync(http, peers),

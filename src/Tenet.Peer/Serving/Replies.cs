@@ -1,5 +1,6 @@
 using System.Text;
 using Microsoft.AspNetCore.Http;
+using Tenet.Foundation.Text;
 using Tenet.Peer.Sending;
 
 namespace Tenet.Peer.Serving;

@@ -1,9 +1,10 @@
 using Microsoft.AspNetCore.Http;
+using Tenet.Foundation;
 
 namespace Tenet.Peer.Serving;
 
 /// <summary>The body of a request. Reading fails if the caller sends nothing for too long.</summary>
-internal sealed class RequestBody : Stream
+internal sealed class RequestBody : SequentialStream
 {
     private readonly Stream _body;
     private readonly TimeSpan _timeout;
@@ -17,18 +18,6 @@ internal sealed class RequestBody : Stream
     }
 
     public override bool CanRead => true;
-
-    public override bool CanSeek => false;
-
-    public override bool CanWrite => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     /// <summary>Reads the whole body; null if it is larger than <paramref name="max"/> bytes.</summary>
     /// <exception cref="IOException">The body is incomplete, or the caller stopped sending.</exception>
@@ -66,16 +55,6 @@ internal sealed class RequestBody : Stream
 
     public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
         ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override void Flush() => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 
     protected override void Dispose(bool disposing)
     {

@@ -2,6 +2,7 @@ using System.Buffers;
 using Microsoft.AspNetCore.Http;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
+using Tenet.Foundation.Text;
 using Tenet.Peer.Framing;
 using Tenet.Peer.Sending;
 using Tenet.Protocol.Errors;

@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Tenet.Foundation.Logging;
+using Tenet.Foundation.Text;
 using Tenet.Peer.Framing;
 using Tenet.Peer.Sending;
 using Tenet.Server;

@@ -7,7 +7,6 @@ using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Mvccpb;
 using Tenet.Proxy.Calls;
-using Tenet.Proxy.Keys;
 
 namespace Tenet.Proxy.Members;
 

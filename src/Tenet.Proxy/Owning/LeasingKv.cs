@@ -30,10 +30,10 @@ internal sealed class LeasingKv(Upstream upstream, LeasingKeys keys, OwnedKeys o
             return null;
         if (owned.Find(request.Key) is { } kept)
             return Shape(kept, request);
-        if (request.Serializable || owned.Ask(request.Key, out OwnedKey? makesRoom) is not { } question)
+        if (request.Serializable || owned.Ask(request.Key, out OwnedKey? removed) is not { } question)
             return null;
-        if (makesRoom is not null)
-            Release([makesRoom]);
+        if (removed is not null)
+            Release([removed]);
         try
         {
             TxnResponse response = question.Revision == 0

@@ -84,10 +84,10 @@ internal sealed class OwnedKeys(LeasingKeys keys, TimeSpan rest, TimeProvider cl
 
     /// <summary>Starts to acquire a key; null if that is not possible now.</summary>
     /// <param name="key">The key.</param>
-    /// <param name="makesRoom">A key that was removed to make space and must be released.</param>
-    public KeyRequest? Ask(ByteString key, out OwnedKey? makesRoom)
+    /// <param name="removed">A key that was removed to make space and must be released.</param>
+    public KeyRequest? Ask(ByteString key, out OwnedKey? removed)
     {
-        makesRoom = null;
+        removed = null;
         lock (_lock)
         {
             if (!IsLiveNow())
@@ -98,10 +98,10 @@ internal sealed class OwnedKeys(LeasingKeys keys, TimeSpan rest, TimeProvider cl
                     return null;
                 if (_keys.Count >= KeysMax || _bytes >= BytesMax)
                 {
-                    makesRoom = _keys.Values.FirstOrDefault(static other => other is { Revision: > 0, Writes: 0 });
-                    if (makesRoom is null)
+                    removed = _keys.Values.FirstOrDefault(static other => other is { Revision: > 0, Writes: 0 });
+                    if (removed is null)
                         return null;
-                    Remove(makesRoom);
+                    Remove(removed);
                 }
 
                 _keys[key] = owned = new OwnedKey(key);

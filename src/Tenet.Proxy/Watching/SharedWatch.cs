@@ -5,7 +5,6 @@ using Tenet.Foundation.Logging;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Proxy.Calls;
-using Tenet.Proxy.Keys;
 
 namespace Tenet.Proxy.Watching;
 

@@ -77,7 +77,7 @@ internal sealed class EntryDeque
             Count--;
         }
 
-        // A burst must not keep its memory for good.
+        // The memory of a burst is released after it.
         if (_ring.Length > CapacityKept && Count < _ring.Length / 8)
             Resize(_ring.Length / 4);
     }

@@ -35,7 +35,7 @@ internal sealed class EntryLog
     /// <summary>The highest index that the state machine has confirmed.</summary>
     public ulong Applied { get; private set; }
 
-    /// <summary>The oldest index at hand.</summary>
+    /// <summary>The index of the oldest entry that is available.</summary>
     public ulong FirstIndex => _unstable.Snapshot is { } snapshot ? snapshot.Index + 1 : _storage.FirstIndex;
 
     /// <summary>The newest index.</summary>

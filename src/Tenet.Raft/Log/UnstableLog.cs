@@ -56,7 +56,7 @@ internal sealed class UnstableLog(ulong firstIndex, IRaftLog lines)
         _snapshotInProgress = Snapshot is not null;
     }
 
-    /// <summary>Makes room for entries that begin at the index: whatever is there from it on is cut off.</summary>
+    /// <summary>Removes all entries from the index on, so that others can take their place.</summary>
     public void PrepareAppend(ulong index)
     {
         if (index == NextIndex)

@@ -32,7 +32,7 @@ internal sealed class MembershipChanger(MembershipState before, ulong lastIndex,
         return Checked();
     }
 
-    /// <summary>Puts the changed voters in force beside the present ones.</summary>
+    /// <summary>Enters a joint configuration of the changed and the present voters.</summary>
     public MembershipState EnterJoint(bool autoLeave, IReadOnlyList<ConfChangeSingle> changes)
     {
         Invariant.That(!_config.Voters.IsJoint, $"config is already joint");

@@ -1,5 +1,6 @@
 using System.Text;
 using Tenet.Raft.Quorum;
+using Tenet.Raft.Tracking;
 
 namespace Tenet.Raft.Membership;
 
@@ -34,4 +35,11 @@ internal sealed record MembershipConfig
             text.Append($" learners_next={LearnersNext}");
         return text.Append(AutoLeave ? " autoleave" : "").ToString();
     }
+}
+
+/// <summary>A configuration together with what is known of its members; the two change together.</summary>
+internal readonly record struct MembershipState(MembershipConfig Config, ProgressMap Members)
+{
+    /// <summary>Nobody.</summary>
+    public static MembershipState Empty { get; } = new(MembershipConfig.Empty, ProgressMap.Empty);
 }

@@ -66,3 +66,38 @@ internal abstract class Campaigner(RaftCore core) : Role(core)
         return (granted, rejected);
     }
 }
+
+/// <summary>Asks whether it would win, before it disturbs anybody with a new term.</summary>
+internal sealed class PreCandidate(RaftCore core) : Campaigner(core)
+{
+    /// <inheritdoc/>
+    public override RaftRole Kind => RaftRole.PreCandidate;
+
+    protected override bool IsPreVote => true;
+
+    protected override void OnWon() => Core.StartCampaign(CampaignKind.Election);
+}
+
+/// <summary>Asks for votes in a term of its own.</summary>
+internal sealed class Candidate(RaftCore core) : Campaigner(core)
+{
+    /// <inheritdoc/>
+    public override RaftRole Kind => RaftRole.Candidate;
+
+    protected override bool IsPreVote => false;
+
+    protected override void OnWon() => Core.BecomeLeader();
+}
+
+/// <summary>Why a member campaigns.</summary>
+internal enum CampaignKind
+{
+    /// <summary>To find out whether it would win; nobody's term changes.</summary>
+    PreElection,
+
+    /// <summary>To lead.</summary>
+    Election,
+
+    /// <summary>To lead, because the leader asked for it: without a pre-vote, and leases do not count.</summary>
+    Transfer,
+}

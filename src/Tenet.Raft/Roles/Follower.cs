@@ -1,3 +1,5 @@
+using Tenet.Foundation;
+
 namespace Tenet.Raft.Roles;
 
 /// <summary>Takes the leader's log over and passes requests on to it (docs/spec/consensus.md, 1.5.3).</summary>
@@ -67,7 +69,7 @@ internal sealed class Follower(RaftCore core) : Role(core)
     /// <summary>Takes over what a leader of this term has sent.</summary>
     public void Handle(AppendEntries append)
     {
-        // Below the commit mark the logs agree; where that mark is, is all the leader needs to hear.
+        // Up to the commit index the logs are equal, so the leader only needs that index.
         if (append.Index < Core.Log.Committed)
         {
             Answer(append.From, Core.Log.Committed);

@@ -1,3 +1,4 @@
+using Tenet.Foundation;
 using Tenet.Raft.Log;
 using Tenet.Raft.Quorum;
 using Tenet.Raft.Tracking;
@@ -38,7 +39,7 @@ internal sealed class Leader : Role
         TryAppend(new ReadOnlySpan<Entry>(in empty));
     }
 
-    /// <summary>Sends everybody what there is.</summary>
+    /// <summary>Sends all members the entries and the commit index that they lack.</summary>
     public void Announce() => _replicator.Broadcast();
 
     /// <inheritdoc/>
@@ -301,7 +302,7 @@ internal sealed class Leader : Role
 
         if (from != Core.Id)
         {
-            // The window may have room for several messages now.
+            // Several messages may fit into the window now.
             while (_replicator.TrySend(from, progress, sendIfEmpty: false))
             {
             }

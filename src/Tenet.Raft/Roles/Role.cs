@@ -89,7 +89,7 @@ internal abstract class Role(RaftCore core)
     {
     }
 
-    /// <summary>Somebody wishes that a member should lead.</summary>
+    /// <summary>A member asks for a transfer of leadership.</summary>
     public virtual void OnTransferLeader(TransferLeader transfer)
     {
     }

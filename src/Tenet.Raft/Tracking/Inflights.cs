@@ -39,3 +39,10 @@ internal sealed class Inflights(int messagesMax, ulong bytesMax)
         _bytes = 0;
     }
 }
+
+/// <summary>How much may be under way to one member.</summary>
+internal readonly record struct InflightLimits(int MessagesMax, ulong BytesMax)
+{
+    /// <summary>An empty window of that size.</summary>
+    public Inflights NewWindow() => new(MessagesMax, BytesMax);
+}

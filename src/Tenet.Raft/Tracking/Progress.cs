@@ -33,7 +33,7 @@ internal sealed class Progress
     /// <summary>While a snapshot is under way: its index.</summary>
     public ulong PendingSnapshot { get; private set; }
 
-    /// <summary>Whether something was heard of it since the last check of the quorum.</summary>
+    /// <summary>True if the member has sent a message since the last check of the quorum.</summary>
     public bool RecentActive { get; set; }
 
     /// <summary>Whether appends wait for an answer or a heartbeat before the next one goes.</summary>

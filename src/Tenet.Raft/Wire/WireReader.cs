@@ -1,3 +1,5 @@
+using Tenet.Foundation.Binary;
+
 namespace Tenet.Raft.Wire;
 
 /// <summary>
@@ -23,7 +25,7 @@ internal ref struct WireReader(ReadOnlyMemory<byte> bytes)
     {
         if (_position == _span.Length)
             return false;
-        ulong tag = Varint();
+        ulong tag = Read();
         if (tag >> 3 is 0 or > 0x1fffffff)
             throw new RaftWireException($"no field has the tag {tag}");
         Field = (int)(tag >> 3);
@@ -35,7 +37,7 @@ internal ref struct WireReader(ReadOnlyMemory<byte> bytes)
     public ulong? Number()
     {
         if (WireType == 0)
-            return Varint();
+            return Read();
         Skip();
         return null;
     }
@@ -49,7 +51,7 @@ internal ref struct WireReader(ReadOnlyMemory<byte> bytes)
             return null;
         }
 
-        int length = Length(Varint());
+        int length = Length(Read());
         ReadOnlyMemory<byte> value = _bytes.Slice(_position, length);
         _position += length;
         return value;
@@ -65,10 +67,10 @@ internal ref struct WireReader(ReadOnlyMemory<byte> bytes)
             return;
         }
 
-        int end = Length(Varint());
+        int end = Length(Read());
         end += _position;
         while (_position < end)
-            into.Add(Varint());
+            into.Add(Read());
         if (_position != end)
             throw new RaftWireException("a packed list ends inside a number");
     }
@@ -81,13 +83,13 @@ internal ref struct WireReader(ReadOnlyMemory<byte> bytes)
         switch (wireType)
         {
             case 0:
-                Varint();
+                Read();
                 break;
             case 1:
                 _position += Length(8);
                 break;
             case 2:
-                int length = Length(Varint());
+                int length = Length(Read());
                 _position += length;
                 break;
             case 3:
@@ -120,20 +122,12 @@ internal ref struct WireReader(ReadOnlyMemory<byte> bytes)
         throw new RaftWireException($"group {field} does not end");
     }
 
-    private ulong Varint()
+    private ulong Read()
     {
-        ulong value = 0;
-        for (int shift = 0; shift < 70; shift += 7)
-        {
-            if (_position == _span.Length)
-                throw new RaftWireException("the bytes end inside a number");
-            byte next = _span[_position++];
-            value |= (ulong)(next & 0x7f) << shift;
-            if (next < 0x80)
-                return value;
-        }
-
-        throw new RaftWireException("a number is longer than 10 bytes");
+        int start = _position;
+        if (Varint.TryRead(_span, ref _position, out ulong value))
+            return value;
+        throw new RaftWireException(_position - start == Varint.BytesMax ? $"a number is longer than {Varint.BytesMax} bytes" : "the bytes end inside a number");
     }
 
     private readonly int Length(ulong wanted)

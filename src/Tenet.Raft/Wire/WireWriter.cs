@@ -1,4 +1,4 @@
-using System.Numerics;
+using Tenet.Foundation.Binary;
 
 namespace Tenet.Raft.Wire;
 
@@ -10,27 +10,24 @@ internal ref struct WireWriter(Span<byte> into)
     /// <summary>Bytes written so far.</summary>
     public int Position { get; private set; }
 
-    /// <summary>Bytes that a number takes.</summary>
-    public static int SizeOf(ulong value) => (BitOperations.Log2(value | 1) + 7) / 7;
-
     /// <summary>Bytes that a field with a number takes; field numbers are below 16.</summary>
-    public static int SizeOfNumber(ulong value) => 1 + SizeOf(value);
+    public static int SizeOfNumber(ulong value) => 1 + Varint.SizeOf(value);
 
     /// <summary>Bytes that a field with so many bytes takes.</summary>
-    public static int SizeOfBytes(int length) => 1 + SizeOf((ulong)length) + length;
+    public static int SizeOfBytes(int length) => 1 + Varint.SizeOf((ulong)length) + length;
 
     /// <summary>A field with a number.</summary>
     public void Number(int field, ulong value)
     {
-        Varint((ulong)field << 3);
-        Varint(value);
+        Write((ulong)field << 3);
+        Write(value);
     }
 
     /// <summary>The start of a field with so many bytes, which the caller writes next.</summary>
     public void Begin(int field, int length)
     {
-        Varint((ulong)field << 3 | 2);
-        Varint((ulong)length);
+        Write((ulong)field << 3 | 2);
+        Write((ulong)length);
     }
 
     /// <summary>A field with bytes.</summary>
@@ -41,14 +38,5 @@ internal ref struct WireWriter(Span<byte> into)
         Position += value.Length;
     }
 
-    private void Varint(ulong value)
-    {
-        while (value >= 0x80)
-        {
-            _into[Position++] = (byte)(value | 0x80);
-            value >>= 7;
-        }
-
-        _into[Position++] = (byte)value;
-    }
+    private void Write(ulong value) => Position += Varint.Write(_into[Position..], value);
 }

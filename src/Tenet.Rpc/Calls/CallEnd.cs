@@ -8,7 +8,7 @@ namespace Tenet.Rpc.Calls;
 /// </summary>
 internal static class CallEnd
 {
-    /// <param name="gone">The caller has cancelled, or its connection is lost: nobody hears the answer.</param>
+    /// <param name="gone">The caller has cancelled, or its connection is lost: nobody reads the answer.</param>
     /// <param name="unreadable">Why the next request could not be read, if that ended the call.</param>
     /// <param name="stopping">The server stops, and does not wait for calls of this method.</param>
     /// <param name="overdue">The call's time is over.</param>

@@ -20,7 +20,7 @@ internal sealed class CallHandlers
     /// <summary>The services that exist, for the wording of refusals.</summary>
     public FrozenSet<string> Services { get; }
 
-    /// <summary>Makes those that nobody has called, for the sake of their counters.</summary>
+    /// <summary>Creates the handlers of all methods, so that their counters exist.</summary>
     public void MakeAll()
     {
         foreach (Row row in _rows.Values)

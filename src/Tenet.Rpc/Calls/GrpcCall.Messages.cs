@@ -101,7 +101,7 @@ internal sealed partial class GrpcCall
     }
 
     /// <summary>
-    /// Sends one message of a stream, with those held back before it, and waits until there is room for more. A message that another
+    /// Sends one message of a stream, with those held back before it, and waits until there is space for more. A message that another
     /// follows at once is held back. One caller at a time; after a wait that was cancelled, none.
     /// </summary>
     public ValueTask SendAsync<T>(T message, IMessageCodec<T> codec, bool moreFollows, CancellationToken cancellation)

@@ -24,7 +24,7 @@ internal static class Refusals
 
     public static EtcdError Canceled { get; } = new(StatusCode.Cancelled, "context canceled");
 
-    /// <summary>What callers are told of a failure that is nobody's refusal; the log has the rest.</summary>
+    /// <summary>The answer for a failure that is not a refusal; the log has the details.</summary>
     public static EtcdError HandlerFailed { get; } = new(StatusCode.Unknown, "internal error, see the member's log");
 
     public static EtcdError Undecodable { get; } =
@@ -42,7 +42,7 @@ internal static class Refusals
     public static EtcdError ResponseTooLarge(int length, int bytesMax) =>
         new(StatusCode.ResourceExhausted, $"grpc: trying to send message larger than max ({length} vs. {bytesMax})");
 
-    /// <summary>The member goes on; whoever asks for so much at once may ask for it in pieces.</summary>
+    /// <summary>There is not enough memory for the answer. The member continues, and the client can ask for less at once.</summary>
     public static EtcdError NoMemory { get; } =
         new(StatusCode.ResourceExhausted, "etcdserver: the response does not fit into the memory of this member: ask for fewer keys at a time, with a limit");
 

@@ -81,7 +81,7 @@ internal sealed class UnaryHandler<TRequest, TResponse>(UnaryMethod<TRequest, TR
     private void Respond(GrpcCall call, TResponse response, long started)
     {
         int size = call.CheckSize(response, method.ResponseCodec);
-        // Counted first: whoever has the answer may look.
+        // Counted before it is sent, so that the client finds it in the metrics.
         Metrics.Handled(StatusCode.Ok, started);
         Metrics.Sent.Increment();
         call.Respond(response, method.ResponseCodec, size);

@@ -5,7 +5,7 @@ using Tenet.Rpc.Calls;
 
 namespace Tenet.Rpc.Gateway;
 
-/// <summary>A call that came through the gateway. It holds nothing of the HTTP request, so a handler may outlive its caller's patience.</summary>
+/// <summary>A call that came through the gateway. It holds nothing of the HTTP request, so a handler may go on after its caller has given up.</summary>
 internal sealed class GatewayCall : CallContext, IDisposable
 {
     private readonly GatewayMetadata _metadata;

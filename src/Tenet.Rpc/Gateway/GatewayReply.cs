@@ -22,7 +22,7 @@ internal abstract class GatewayReply
         await SendRefusalAsync(error, body);
     }
 
-    /// <summary>Sends one line of a stream, and waits until there is room for the next one unless that follows at once.</summary>
+    /// <summary>Sends one line of a stream, and waits until there is space for the next one unless that follows at once.</summary>
     public abstract ValueTask SendLineAsync(JsonOutput line, bool moreFollows, CancellationToken cancellation);
 
     /// <summary>Ends a stream, with a line that says so if it did not end well.</summary>

@@ -36,9 +36,9 @@ internal sealed class JsonGateway
     {
         // What a server has left of a path for the sake of its slashes.
         path = path.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase);
-        if (WebSocketDoor.IsAskedFor(features))
+        if (WebSocketGateway.IsAskedFor(features))
         {
-            await WebSocketDoor.AnswerAsync(features, _services, exchange => RunAsync(path, exchange));
+            await WebSocketGateway.AnswerAsync(features, _services, exchange => RunAsync(path, exchange));
             return;
         }
 

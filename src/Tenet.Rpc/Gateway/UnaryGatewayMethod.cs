@@ -46,7 +46,7 @@ internal sealed class UnaryGatewayMethod<TRequest, TResponse>(
     private async ValueTask<TResponse> CallAsync(TRequest request, GatewayCall call)
     {
         ValueTask<TResponse> answering = method.Handler(request, call);
-        // A caller whose time is over hears so, whether or not the handler does.
+        // After its deadline the caller gets an answer, even if the handler does not stop.
         return call.HasDeadline ? await answering.AsTask().WaitAsync(call.Cancellation) : await answering;
     }
 }

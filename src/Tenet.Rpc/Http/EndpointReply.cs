@@ -26,6 +26,9 @@ public sealed record EndpointReply(int Status, string ContentType, ReadOnlyMemor
     /// <summary>The methods that the path allows, in an answer of status 405.</summary>
     public string? Allow { get; init; }
 
+    /// <summary>Further headers.</summary>
+    public IReadOnlyList<KeyValuePair<string, string>> Headers { get; init; } = [];
+
     /// <summary>Plain text.</summary>
     public static EndpointReply Text(int status, string text) => new(status, PlainText, Encoding.UTF8.GetBytes(text));
 

@@ -62,3 +62,6 @@ internal sealed class HealthProbes(MetricRegistry metrics, ILog log)
         return EndpointReply.Text(200, body) with { NoSniff = true };
     }
 }
+
+/// <summary>One question about the member's health: null is well, else the text says what is wrong.</summary>
+internal sealed record HealthCheck(string Name, Func<CancellationToken, ValueTask<string?>> AskAsync);

@@ -11,7 +11,7 @@ namespace Tenet.Rpc.Http;
 /// <param name="AllowedHosts">Names under which the member may be addressed; empty or <c>*</c> is all.</param>
 public sealed record HttpAccess(IReadOnlyList<string> AllowedOrigins, IReadOnlyList<string> AllowedHosts)
 {
-    /// <summary>etcd's defaults: everybody.</summary>
+    /// <summary>etcd's default: access for all.</summary>
     public static HttpAccess Everybody { get; } = new(["*"], ["*"]);
 
     /// <summary>

@@ -25,7 +25,7 @@ internal sealed class PageApplication(ILog log) : IHttpApplication<IFeatureColle
         }
         catch (OperationCanceledException)
         {
-            // The caller has gone away; nobody waits for the page.
+            // The caller has gone.
         }
         catch (Exception failure) when (failure is not IOException)
         {

@@ -1,24 +1,15 @@
 using System.Buffers;
+using Tenet.Foundation;
 using Tenet.Rpc.Http2;
 
 namespace Tenet.Rpc.Http;
 
 /// <summary>Reads the data of a request, and writes that of its answer.</summary>
-internal sealed class PageBody(Http2Stream stream, Func<CancellationToken, Task> start) : Stream
+internal sealed class PageBody(Http2Stream stream, Func<CancellationToken, Task> start) : SequentialStream
 {
     public override bool CanRead => true;
 
-    public override bool CanSeek => false;
-
     public override bool CanWrite => true;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
@@ -55,17 +46,4 @@ internal sealed class PageBody(Http2Stream stream, Func<CancellationToken, Task>
         WriteAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
     public override Task FlushAsync(CancellationToken cancellationToken) => start(cancellationToken);
-
-    public override void Flush()
-    {
-        // Each write goes out by itself.
-    }
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException("reads are asynchronous");
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException("writes are asynchronous");
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 }

@@ -28,16 +28,14 @@ internal sealed class PageTable(RpcListener options, Lazy<JsonGateway>? gateway)
         IHttpRequestFeature request = features.GetRequiredFeature<IHttpRequestFeature>();
         IHttpResponseFeature response = features.GetRequiredFeature<IHttpResponseFeature>();
         string path = request.Path.StartsWith(BetaRoot, StringComparison.Ordinal) ? JsonGateway.Root + request.Path[BetaRoot.Length..] : request.Path;
-        EndpointReply? reply = null;
-        if (_access is not null)
+        EndpointReply? reply = _access?.Refuse(request, path, features.Get<TlsSession>());
+        if (reply is null && options.Console is not null)
+            reply = await options.Console(features, path);
+        if (_access is not null && reply is null)
         {
-            reply = _access.Refuse(request, path, features.Get<TlsSession>());
-            if (reply is null)
-            {
-                _access.AddHeaders(request.Headers, response.Headers);
-                if (HttpMethods.IsOptions(request.Method))
-                    reply = new EndpointReply(200, "", ReadOnlyMemory<byte>.Empty);
-            }
+            _access.AddHeaders(request.Headers, response.Headers);
+            if (HttpMethods.IsOptions(request.Method))
+                reply = new EndpointReply(200, "", ReadOnlyMemory<byte>.Empty);
         }
 
         reply ??= CleanPath.Redirect(request.Method, request.RawTarget);
@@ -59,6 +57,8 @@ internal sealed class PageTable(RpcListener options, Lazy<JsonGateway>? gateway)
             response.Headers.Location = reply.Location;
         if (reply.ContentEncoding is not null)
             response.Headers.ContentEncoding = reply.ContentEncoding;
+        foreach ((string name, string value) in reply.Headers)
+            response.Headers[name] = value;
         using PooledBody? pooled = reply.Pooled;
         response.Headers.ContentLength = pooled?.Length ?? reply.Body.Length;
         if (HttpMethods.IsHead(request.Method))
@@ -66,7 +66,7 @@ internal sealed class PageTable(RpcListener options, Lazy<JsonGateway>? gateway)
         PipeWriter body = features.GetRequiredFeature<IHttpResponseBodyFeature>().Writer;
         foreach (ReadOnlyMemory<byte> piece in pooled?.Pieces() ?? [reply.Body])
         {
-            // Whoever has gone takes no more.
+            // The caller has gone.
             if (piece.Length > 0 && (await body.WriteAsync(piece)).IsCompleted)
                 return;
         }

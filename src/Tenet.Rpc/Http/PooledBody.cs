@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.IO.Compression;
+using Tenet.Foundation;
 
 namespace Tenet.Rpc.Http;
 
@@ -75,35 +76,12 @@ public sealed class PooledBody : IBufferWriter<byte>, IDisposable
         (_piece, _used, Length) = ([], 0, 0);
     }
 
-    private sealed class BodyStream(PooledBody body) : Stream
+    private sealed class BodyStream(PooledBody body) : SequentialStream
     {
-        public override bool CanRead => false;
-
-        public override bool CanSeek => false;
-
         public override bool CanWrite => true;
-
-        public override long Length => throw new NotSupportedException();
-
-        public override long Position
-        {
-            get => throw new NotSupportedException();
-            set => throw new NotSupportedException();
-        }
 
         public override void Write(ReadOnlySpan<byte> buffer) => body.Write(buffer);
 
         public override void Write(byte[] buffer, int offset, int count) => body.Write(buffer.AsSpan(offset, count));
-
-        public override void Flush()
-        {
-            // Nothing is held back.
-        }
-
-        public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-        public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-        public override void SetLength(long value) => throw new NotSupportedException();
     }
 }

@@ -9,7 +9,7 @@ internal enum DataOutcome
     /// <summary>The request has not begun, and is whole.</summary>
     Whole,
 
-    /// <summary>Somebody waits for it.</summary>
+    /// <summary>A reader waits for it.</summary>
     Awaited,
 
     /// <summary>The caller had said that nothing follows.</summary>

@@ -12,7 +12,7 @@ internal readonly record struct Frame(int Length, FrameType Type, byte Flags, in
     /// <summary>The size of the head.</summary>
     public const int HeadBytes = 9;
 
-    /// <summary>The longest frame that may come: nobody is told otherwise.</summary>
+    /// <summary>The largest frame that callers may send: the default of HTTP/2.</summary>
     public const int LengthMax = 16 * 1024;
 
     public const byte EndStream = 1;

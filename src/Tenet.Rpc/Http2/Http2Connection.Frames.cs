@@ -230,7 +230,7 @@ internal sealed partial class Http2Connection
         Http2Stream? stream = null;
         lock (_lock)
         {
-            // It was told that this one is not looked at, and asks elsewhere.
+            // The caller learns that this request is not processed, and tries another server.
             if (_goAwayQueued)
                 return;
             _lastStream = frame.Stream;

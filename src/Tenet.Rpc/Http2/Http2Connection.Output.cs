@@ -28,10 +28,10 @@ internal sealed partial class Http2Connection
     private bool _isSending;
     private bool _isHeld;
 
-    /// <summary>Whether the caller has been told that nothing more comes.</summary>
+    /// <summary>True if the last GOAWAY was queued.</summary>
     private bool _goAwayQueued;
 
-    /// <summary>Whether that has gone out.</summary>
+    /// <summary>True if it was sent.</summary>
     private bool _goAwaySent;
 
     private TaskCompletionSource? _outputTaken;
@@ -255,7 +255,7 @@ internal sealed partial class Http2Connection
         PartIfDone();
     }
 
-    /// <summary>A caller that was told to open no more requests, and has none open, is told that this was all.</summary>
+    /// <summary>Ends the connection after a GOAWAY when no request is open.</summary>
     private void PartIfDone()
     {
         if (!_leaveHeard || _streams.Count > 0 || _goAwayQueued)
@@ -464,7 +464,7 @@ internal sealed partial class Http2Connection
         (_output, _sent, _outputLength) = ([], [], 0);
     }
 
-    /// <summary>Whoever does not read what he asked for is not read either.</summary>
+    /// <summary>Stops reading from a caller that does not read its answers.</summary>
     private Task WaitForOutputAsync()
     {
         lock (_lock)

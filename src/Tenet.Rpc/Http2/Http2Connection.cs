@@ -234,7 +234,7 @@ internal sealed partial class Http2Connection : IThreadPoolWorkItem
             ReturnOutput();
     }
 
-    /// <summary>Nobody hears the answers of the open requests any more.</summary>
+    /// <summary>Ends all open requests, because the connection is lost.</summary>
     private void EndStreams()
     {
         List<Http2Stream> open;

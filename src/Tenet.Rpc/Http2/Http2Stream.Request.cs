@@ -6,7 +6,7 @@ namespace Tenet.Rpc.Http2;
 /// <summary>The request's data. One reader at a time.</summary>
 internal sealed partial class Http2Stream : IValueTaskSource
 {
-    /// <summary>How much a caller may send ahead of whoever reads it: HTTP/2's default, which nobody is told otherwise.</summary>
+    /// <summary>The number of bytes that a caller may send before they are read: the default of HTTP/2.</summary>
     private const int WindowBytes = ushort.MaxValue;
 
     private ManualResetValueTaskSourceCore<bool> _more;
@@ -23,7 +23,7 @@ internal sealed partial class Http2Stream : IValueTaskSource
     /// <summary>Whether the application has the request.</summary>
     public bool HasBegun { get; set; }
 
-    /// <summary>Whether whoever waits for data may go on in the thread that brings it: it must not take long.</summary>
+    /// <summary>True if the reader may continue on the thread that receives the data. It must not take long then.</summary>
     public bool ContinuesAtOnce { get; set; }
 
     /// <summary>How much the request needs beyond the stream's window.</summary>
@@ -71,7 +71,7 @@ internal sealed partial class Http2Stream : IValueTaskSource
         return TakeWaiter() ? DataOutcome.Awaited : DataOutcome.Taken;
     }
 
-    /// <summary>Whoever waits for data goes on.</summary>
+    /// <summary>Wakes the reader that waits for data.</summary>
     public void Wake()
     {
         _more.RunContinuationsAsynchronously = !ContinuesAtOnce || connection.IsLate;

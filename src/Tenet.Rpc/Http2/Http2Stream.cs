@@ -8,7 +8,7 @@ namespace Tenet.Rpc.Http2;
 [SuppressMessage("Design", "CA1001", Justification = "The source of a token holds nothing that the collector could not take; others may still fire it.")]
 internal sealed partial class Http2Stream(Http2Connection connection, Lock sync)
 {
-    /// <summary>How much of a long answer may wait before whoever makes it waits too.</summary>
+    /// <summary>The number of bytes of an answer that may wait to be sent before its writer has to wait.</summary>
     private const int WaitingBytesMax = 64 * 1024;
 
     private CancellationTokenSource? _cancellation;
@@ -25,7 +25,7 @@ internal sealed partial class Http2Stream(Http2Connection connection, Lock sync)
     /// <summary>What the application keeps with the object, from one request to the next.</summary>
     public object? State { get; set; }
 
-    /// <summary>Whether nobody hears the answer any more, or it is complete.</summary>
+    /// <summary>True if the caller has gone or the answer is complete.</summary>
     public bool IsGone { get; private set; }
 
     /// <summary>Whether the caller has given the request up, or its connection is lost.</summary>
@@ -76,7 +76,7 @@ internal sealed partial class Http2Stream(Http2Connection connection, Lock sync)
         (IsGone, IsAbandoned, _isReleased, _isCanceled) = (false, false, false, false);
     }
 
-    /// <summary>The caller is not there any more: what waits is dropped, and whoever waits is told.</summary>
+    /// <summary>The caller has gone: drops what waits to be sent, and wakes readers and writers.</summary>
     public void Abandon()
     {
         CancellationTokenSource? cancellation;
@@ -117,7 +117,7 @@ internal sealed partial class Http2Stream(Http2Connection connection, Lock sync)
         Recycle();
     }
 
-    /// <summary>The request has been answered, or never will be: whoever did that does not touch it any more.</summary>
+    /// <summary>Called when the request was answered or given up. The caller of this method must not use the stream afterwards.</summary>
     public void Release()
     {
         lock (sync)
@@ -128,7 +128,7 @@ internal sealed partial class Http2Stream(Http2Connection connection, Lock sync)
         }
     }
 
-    /// <summary>Completes when there is room for more of the answer, or nobody to hear it.</summary>
+    /// <summary>Completes when more of the answer can be sent, or when the caller has gone.</summary>
     public ValueTask WaitToWriteAsync()
     {
         lock (sync)
@@ -151,7 +151,7 @@ internal sealed partial class Http2Stream(Http2Connection connection, Lock sync)
 
     private bool IsFull => Waiting is { Length: > WaitingBytesMax };
 
-    /// <summary>Once nobody uses it any more, the object is ready for the next request.</summary>
+    /// <summary>Makes the object available for the next request when it is not used any more.</summary>
     private void Recycle()
     {
         if (!IsGone || !_isReleased)

@@ -27,9 +27,9 @@ internal sealed class PooledPieces : IRentedArrayWriter
     {
         while (bytes.Length > 0)
         {
-            Span<byte> room = Room(1, bytes.Length).Span;
-            int count = Math.Min(room.Length, bytes.Length);
-            bytes[..count].CopyTo(room);
+            Span<byte> free = Reserve(1, bytes.Length).Span;
+            int count = Math.Min(free.Length, bytes.Length);
+            bytes[..count].CopyTo(free);
             Advance(count);
             bytes = bytes[count..];
         }
@@ -41,7 +41,7 @@ internal sealed class PooledPieces : IRentedArrayWriter
         Length += count;
     }
 
-    public Memory<byte> GetMemory(int sizeHint = 0) => Room(Math.Max(sizeHint, 1), 0);
+    public Memory<byte> GetMemory(int sizeHint = 0) => Reserve(Math.Max(sizeHint, 1), 0);
 
     public Span<byte> GetSpan(int sizeHint = 0) => GetMemory(sizeHint).Span;
 
@@ -112,7 +112,7 @@ internal sealed class PooledPieces : IRentedArrayWriter
     /// <summary>Free memory behind the last byte.</summary>
     /// <param name="least">How much there must be in one piece.</param>
     /// <param name="expected">How much will come, if that is known.</param>
-    private Memory<byte> Room(int least, int expected)
+    private Memory<byte> Reserve(int least, int expected)
     {
         if (_last is null || _last.Array.Length - _end < least)
         {

@@ -42,11 +42,11 @@ internal sealed class ReceiveBuffer(Stream stream)
         }
 
         if (_bytes.Length == 0 || wanted > _bytes.Length || _bytes.Length - _end < wanted - (_end - _start) || _end == _bytes.Length)
-            MakeRoom(wanted);
-        int room = _bytes.Length - _end;
+            EnsureCapacity(wanted);
+        int free = _bytes.Length - _end;
         int read = await stream.ReadAsync(_bytes.AsMemory(_end));
         _end += read;
-        _expectsMuch = read == room || read > Small;
+        _expectsMuch = read == free || read > Small;
         return read > 0;
     }
 
@@ -58,7 +58,7 @@ internal sealed class ReceiveBuffer(Stream stream)
         (_bytes, _start, _end) = ([], 0, 0);
     }
 
-    private void MakeRoom(int wanted)
+    private void EnsureCapacity(int wanted)
     {
         int kept = _end - _start;
         int size = wanted > Small || kept > Small / 2 ? Math.Max(Large, wanted) : Small;

@@ -44,3 +44,12 @@ internal static class FirstBytes
         return space >= 0 && (text[(space + 1)..].SequenceEqual("HTTP/1.1"u8) || text[(space + 1)..].SequenceEqual("HTTP/1.0"u8));
     }
 }
+
+/// <summary>What the first bytes of a connection say.</summary>
+internal enum FirstBytesVerdict
+{
+    NeedsMore,
+    Http1,
+    Http2,
+    Refused,
+}

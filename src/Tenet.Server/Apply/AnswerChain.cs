@@ -4,8 +4,8 @@ using Tenet.State.Apply;
 namespace Tenet.Server.Apply;
 
 /// <summary>
-/// Completes requests in the pool, several with each hand-over: one costs as much as applying a put. Callers who do more than send an answer
-/// go on by themselves, as they could keep the others waiting.
+/// Completes requests on the thread pool, several on each thread, because to wake a thread costs as much as to apply a put. Callers that do
+/// more than send an answer get their own thread, so that they do not delay the others.
 /// </summary>
 /// <remarks>Belongs to the apply loop, which must not end a turn without <see cref="Send"/>.</remarks>
 internal sealed class AnswerChain
@@ -33,7 +33,7 @@ internal sealed class AnswerChain
             Send();
     }
 
-    /// <summary>Hands over what has gathered.</summary>
+    /// <summary>Queues the collected requests to the thread pool.</summary>
     public void Send()
     {
         if (_first is not { } first)

@@ -1,4 +1,6 @@
+using Tenet.Foundation;
 using Tenet.Foundation.Logging;
+using Tenet.Foundation.Text;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
@@ -11,7 +13,9 @@ using Tenet.State.Members;
 
 namespace Tenet.Server.Apply;
 
-/// <summary>What follows from an applied entry outside the state: metrics, log lines, wake-ups, alarms. Called on the apply loop; returns at once.</summary>
+/// <summary>
+/// What an applied entry causes outside the state: metrics, log lines, wake-ups, alarms. Called on the apply loop; returns at once.
+/// </summary>
 internal sealed class ApplyEvents(LocalMember member, MemberStore members, AlarmStore alarms, AuthStore auth)
 {
     private Alarm[] _alarms = [];
@@ -20,13 +24,16 @@ internal sealed class ApplyEvents(LocalMember member, MemberStore members, Alarm
     /// <summary>Raises this member's NOSPACE alarm through the log. Set once, before the first entry.</summary>
     public Func<Task> RaiseNoSpace { get; set; } = static () => Task.CompletedTask;
 
-    /// <summary>Wakes the loop that works compactions off.</summary>
+    /// <summary>Wakes the loop that runs compactions.</summary>
     public Action CompactionStarted { get; set; } = static () => { };
 
     /// <summary>The entry that opens a leader's term has been applied.</summary>
     public Action<ulong> TermOpened { get; set; } = static _ => { };
 
-    /// <summary>Wakes the loop that looks after versions.</summary>
+    /// <summary>An alarm was raised or has ended.</summary>
+    public Action AlarmsChanged { get; set; } = static () => { };
+
+    /// <summary>Wakes the loop that maintains the versions.</summary>
     public Action VersionsDue { get; set; } = static () => { };
 
     /// <summary>Users and roles as of the last applied entry.</summary>
@@ -74,12 +81,18 @@ internal sealed class ApplyEvents(LocalMember member, MemberStore members, Alarm
         if ((effects & ApplyEffects.CompactionStarted) != 0)
             CompactionStarted();
         if ((effects & ApplyEffects.AlarmsChanged) != 0)
+        {
             ShowAlarms();
+            AlarmsChanged();
+        }
+
         if ((effects & ApplyEffects.ClusterVersionSet) != 0)
             ShowClusterVersion();
     }
 
-    /// <summary>The write went over the quota: it is answered after the alarm has been raised, so that nobody can write on in between.</summary>
+    /// <summary>
+    /// Answers a write that has exceeded the quota, after the alarm has been raised, so that no further write gets through in between.
+    /// </summary>
     public async Task AnswerOverQuotaAsync(PendingRequest waiter, ApplyOutcome result)
     {
         if (!alarms.IsRaised(AlarmType.Nospace))
@@ -98,7 +111,7 @@ internal sealed class ApplyEvents(LocalMember member, MemberStore members, Alarm
     /// <param name="type">How.</param>
     /// <param name="nodeId">Whose.</param>
     /// <param name="before">What the member was.</param>
-    public void Reconfigured(ConfChangeType type, ulong nodeId, State.Members.ClusterMember? before)
+    public void Reconfigured(ConfChangeType type, MemberId nodeId, State.Members.ClusterMember? before)
     {
         if (nodeId == member.MemberId)
             VersionsDue();
@@ -107,9 +120,9 @@ internal sealed class ApplyEvents(LocalMember member, MemberStore members, Alarm
         {
             member.Log.Info(
                 "promote member",
-                new LogField("cluster-id", member.ClusterId.ToString("x")),
-                new LogField("local-member-id", member.MemberId.ToString("x")),
-                new LogField("promoted-member-id", nodeId.ToString("x")));
+                member.ClusterField,
+                member.IdField,
+                new LogField("promoted-member-id", nodeId));
             return;
         }
 
@@ -121,9 +134,9 @@ internal sealed class ApplyEvents(LocalMember member, MemberStore members, Alarm
         };
         member.Log.Info(
             message,
-            new LogField("cluster-id", member.ClusterId.ToString("x")),
-            new LogField("local-member-id", member.MemberId.ToString("x")),
-            new LogField(id, nodeId.ToString("x")),
+            member.ClusterField,
+            member.IdField,
+            new LogField(id, nodeId),
             new LogField(urls, changed?.PeerUrls ?? []),
             new LogField(learner, changed?.IsLearner ?? false));
     }
@@ -132,12 +145,12 @@ internal sealed class ApplyEvents(LocalMember member, MemberStore members, Alarm
     public void ShowAlarms()
     {
         foreach (Alarm alarm in _alarms)
-            member.Metrics.Alarms.With(alarm.MemberId.ToString("x"), AlarmNames.Of(alarm.Type)).Set(0);
+            member.Metrics.Alarms.With(HexId.Text(alarm.MemberId), AlarmNames.Of(alarm.Type)).Set(0);
         _alarms = [.. alarms.All];
         foreach (Alarm alarm in _alarms)
         {
-            member.Metrics.Alarms.With(alarm.MemberId.ToString("x"), AlarmNames.Of(alarm.Type)).Set(1);
-            member.Log.Warn("alarm raised", new LogField("alarm", AlarmNames.Of(alarm.Type)), new LogField("from", alarm.MemberId.ToString("x")));
+            member.Metrics.Alarms.With(HexId.Text(alarm.MemberId), AlarmNames.Of(alarm.Type)).Set(1);
+            member.Log.Warn("alarm raised", new LogField("alarm", AlarmNames.Of(alarm.Type)), new LogField("from", new MemberId(alarm.MemberId)));
         }
     }
 
@@ -156,16 +169,16 @@ internal sealed class ApplyEvents(LocalMember member, MemberStore members, Alarm
         {
             member.Log.Info(
                 "set initial cluster version",
-                new LogField("cluster-id", member.ClusterId.ToString("x")),
-                new LogField("local-member-id", member.MemberId.ToString("x")),
+                member.ClusterField,
+                member.IdField,
                 new LogField("cluster-version", text));
         }
         else
         {
             member.Log.Info(
                 "updated cluster version",
-                new LogField("cluster-id", member.ClusterId.ToString("x")),
-                new LogField("local-member-id", member.MemberId.ToString("x")),
+                member.ClusterField,
+                member.IdField,
                 new LogField("from", _clusterVersion),
                 new LogField("to", text));
         }

@@ -12,8 +12,8 @@ internal sealed partial class ApplyLoop
     private readonly List<InstallSnapshot> _snapshotDemands = [];
 
     /// <summary>
-    /// Puts a leader's snapshot in the place of the whole state. The log holds it durably and its database lies beside the backend's, so a
-    /// crash at any moment finds the one file or the other, and recovery does what is left to do.
+    /// Replaces the whole state by a leader's snapshot. The log has recorded it, and its database is beside the backend's, so after a crash
+    /// at any moment recovery finds one of the files and completes the work.
     /// </summary>
     /// <returns>False if it has to wait until the commit under way is done: two may not write to one file.</returns>
     private bool TryInstall(Snapshot snapshot)
@@ -29,8 +29,8 @@ internal sealed partial class ApplyLoop
         _metrics.SnapshotApplyInProgress.Set(1);
         _environment.Observer?.Installing(snapshot);
 
-        // Raft takes a snapshot over only if it is ahead of everything committed here. The backend may be ahead of what a member that has
-        // just started knows to be committed; then it has all of the snapshot, and is left as it is.
+        // Raft accepts a snapshot only if it is ahead of everything that this member knows to be committed. After a start the backend may be
+        // further than that. Then it contains all of the snapshot, and stays as it is.
         ApplyEffects effects = ApplyEffects.None;
         if (_applier.IsNew(snapshot.Index))
         {
@@ -63,7 +63,7 @@ internal sealed partial class ApplyLoop
             return false;
         foreach (InstallSnapshot demand in demands)
         {
-            // One that waits already is of no use: Raft asked again because it gave that one up.
+            // Raft asks again only after it has given up the earlier one.
             _snapshotDemands.RemoveAll(waiting => waiting.To == demand.To);
             _snapshotDemands.Add(demand);
         }
@@ -75,8 +75,8 @@ internal sealed partial class ApplyLoop
     private bool CanSendSnapshots => _snapshotDemands.Count > 0 && _state.AppliedIndex == _backend.ConsistentIndex;
 
     /// <summary>
-    /// The messages, as of the last applied entry, with which the batch just sealed ends. A receiver that is no member by now gets none, as a
-    /// snapshot that does not name its receiver is refused, and asked for again, without end.
+    /// The messages with the state as of the last applied entry, which is the last one in the batch that was just sealed. Members that were
+    /// removed meanwhile get none: they would refuse a snapshot that does not name them, and ask again without end.
     /// </summary>
     private List<InstallSnapshot> TakeMessages()
     {
@@ -87,7 +87,7 @@ internal sealed partial class ApplyLoop
             if (_members.Current.Find(demand.To) is not null && applied.Index >= demand.Snapshot.Index)
                 messages.Add(demand with { Snapshot = applied });
             else
-                _consensus.Reports.TryPost(new PeerReport.SnapshotEnded(demand.To, Delivered: false));
+                _consensus.Reports.TryPost(new PeerReport.SnapshotEnded(new(demand.To), Delivered: false));
         }
 
         _snapshotDemands.Clear();

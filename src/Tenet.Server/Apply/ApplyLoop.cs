@@ -10,21 +10,22 @@ using Tenet.State.Apply;
 using Tenet.State.Auth;
 using Tenet.State.Backends;
 using Tenet.State.Members;
+using Tenet.State.Mvcc;
 using Tenet.Wal;
 
 namespace Tenet.Server.Apply;
 
 /// <summary>
-/// Carries committed entries out in order, answers those who wait for them, and decides when the backend commits and when Raft's log may
-/// be cut. It is the only thread that writes to the state. It never waits for the disk, except that it applies nothing more while a full
-/// batch waits behind one that is still being committed. In the member of a cluster it has a thread of its own, so what it does at length
-/// (taking a snapshot over) holds up nobody's timers.
+/// Applies committed entries in order, answers the callers that wait for them, and decides when the backend commits and when Raft's log may
+/// be shortened. It is the only thread that writes to the state. It never waits for the disk, except that it applies nothing more while a
+/// full batch waits behind one that is still being committed. In a cluster it has its own thread, so that long work, such as installing a
+/// snapshot, delays no timers.
 /// </summary>
 internal sealed partial class ApplyLoop : ITurn
 {
     /// <summary>
-    /// Raft's log in memory may be cut again whenever this part of the bytes kept for followers has been applied, however few entries that
-    /// is.
+    /// The log in memory is shortened again when this part of the bytes that are kept for followers has been applied, however few entries
+    /// that is.
     /// </summary>
     private const int CutsPerCatchUp = 4;
 
@@ -36,6 +37,8 @@ internal sealed partial class ApplyLoop : ITurn
     private readonly MemberStore _members;
     private readonly PendingRequests _pending;
     private readonly AppliedIndexWaits _waits;
+    private readonly AppliedMarks? _marks;
+    private readonly MvccStore _store;
     private readonly ApplyInbox _inbox;
     private readonly ConsensusInbox _consensus;
     private readonly Mailbox<CommitJob> _commits;
@@ -43,7 +46,7 @@ internal sealed partial class ApplyLoop : ITurn
     private readonly StorageVersions _storageVersion;
     private readonly SnapshotFiles _snapshotFiles;
     private readonly MemberMetrics _metrics;
-    private readonly ulong _memberId;
+    private readonly MemberId _memberId;
     private readonly long _batchInterval;
 
     private readonly AnswerChain _answers = new();
@@ -75,6 +78,8 @@ internal sealed partial class ApplyLoop : ITurn
         _state = member.State;
         _backend = data.Backend;
         _applier = data.Applier;
+        _marks = data.Marks;
+        _store = data.Store;
         _members = data.Members;
         _pending = pending;
         _waits = waits;
@@ -154,6 +159,7 @@ internal sealed partial class ApplyLoop : ITurn
         if (left == _environment.ApplyStepEntries)
             return installed;
         _waits.Reached(_state.AppliedIndex);
+        _marks?.Applied(_state.AppliedIndex, _store.CurrentRevision);
         CutLog();
         return true;
     }
@@ -194,7 +200,7 @@ internal sealed partial class ApplyLoop : ITurn
         switch (entry.Type)
         {
             case EntryType.Normal when entry.Data.IsEmpty:
-                _applier.Apply(entry.Index, entry.Term, null, hasWaiter: false, Now);
+                _applier.Apply(IdOf(entry), null, hasWaiter: false, Now);
                 Publish(entry);
                 OnTermOpened(entry.Term);
                 break;
@@ -203,12 +209,12 @@ internal sealed partial class ApplyLoop : ITurn
                 break;
             case EntryType.ConfChange:
                 ConfChange change = RaftCodec.ReadConfChange(entry.Data);
-                ApplyConfiguration(entry, change.Type, change.NodeId, change.Context, change.Id ?? 0);
+                ApplyConfiguration(entry, change.Type, new(change.NodeId), change.Context, change.Id ?? 0);
                 break;
             case EntryType.ConfChangeV2:
                 ConfChangeV2 general = RaftCodec.ReadConfChangeV2(entry.Data);
                 ConfChangeSingle single = OnlyStep(general, entry.Index);
-                ApplyConfiguration(entry, single.Type, single.NodeId, general.Context, requestId: 0);
+                ApplyConfiguration(entry, single.Type, new(single.NodeId), general.Context, requestId: 0);
                 break;
             default:
                 throw new UnsupportedEntryException(entry.Index, $"its type is {entry.Type}");
@@ -217,7 +223,9 @@ internal sealed partial class ApplyLoop : ITurn
 
     private TimeSpan Now => _environment.Clock.GetElapsedTime(0);
 
-    /// <summary>Whoever sees the index finds the entry's effects.</summary>
+    private static EntryId IdOf(in Entry entry) => new(entry.Term, entry.Index);
+
+    /// <summary>Publishes the index, after the effects of the entry.</summary>
     private void Publish(in Entry entry)
     {
         _appliedTerm = entry.Term;
@@ -237,7 +245,7 @@ internal sealed partial class ApplyLoop : ITurn
         _snapshotForced |= !isLocal && EntryDecoder.IsVersion2(entry.Data.Span);
         bool isNew = _applier.IsNew(entry.Index);
         AuthView usersBefore = _events.Users;
-        ApplyOutcome outcome = _applier.Apply(entry.Index, entry.Term, request, waiter is not null, Now);
+        ApplyOutcome outcome = _applier.Apply(IdOf(entry), request, waiter is not null, Now);
         Publish(entry);
         long endedAt = _environment.Clock.GetTimestamp();
         if (request is not null && isNew)
@@ -257,7 +265,7 @@ internal sealed partial class ApplyLoop : ITurn
             _answers.Complete(waiter, outcome);
     }
 
-    /// <summary>Elsewhere: whoever is traced must not make the others wait.</summary>
+    /// <summary>Writes the spans on the thread pool, so that traced requests do not delay the others.</summary>
     private void WriteSpans(PendingRequest request, ActivityContext parent, ulong index)
     {
         (long arrivedAt, long proposedAt, long startedAt, long endedAt) = (request.StartedAt, request.ProposedAt, request.ApplyStartedAt, request.AppliedAt);
@@ -271,7 +279,7 @@ internal sealed partial class ApplyLoop : ITurn
         _events.OnEffects(effects);
     }
 
-    private void ApplyConfiguration(in Entry entry, ConfChangeType type, ulong nodeId, ReadOnlyMemory<byte> context, ulong requestId)
+    private void ApplyConfiguration(in Entry entry, ConfChangeType type, MemberId nodeId, ReadOnlyMemory<byte> context, ulong requestId)
     {
         PendingRequest? waiter = requestId == 0 ? null : _pending.Remove(requestId);
         if (!_applier.IsNew(entry.Index))
@@ -283,7 +291,7 @@ internal sealed partial class ApplyLoop : ITurn
         }
 
         State.Members.ClusterMember? before = _members.Current.Find(nodeId);
-        var error = _applier.ApplyChange(entry.Index, entry.Term, new MemberChange((MemberChangeKind)type, nodeId, context));
+        var error = _applier.ApplyChange(IdOf(entry), new MemberChange((MemberChangeKind)type, nodeId, context));
         if (error is null)
         {
             // Raft's configuration follows the changes alone: what members are said to be can differ from it (see MembershipRules).
@@ -291,21 +299,21 @@ internal sealed partial class ApplyLoop : ITurn
             _applier.RecordConfiguration(_confState.Voters, _confState.Learners, [], [], autoLeave: false);
             _events.Reconfigured(type, nodeId, before);
 
-            // Before Raft hears of it, so that its first messages to a new member find their way.
+            // Before Raft is told, so that its first messages to a new member can be sent.
             _environment.Peers.Update(_members.Current);
         }
 
         Publish(entry);
 
-        // A refused change is told to Raft as one of nobody: it changes nothing but counts as dealt with.
+        // For a refused change Raft gets one of member 0, which changes nothing.
         ConfChangeV2 known = new(null, [new ConfChangeSingle(type, error is null ? nodeId : 0)], context);
         bool removesSelf = error is null && type == ConfChangeType.RemoveNode && nodeId == _memberId;
         _consensus.Applied.TryPost(new ApplyReport.Configuration(known, entry.Index, waiter, error, removesSelf));
     }
 
     /// <summary>
-    /// The one step of a change in the general form. Several steps, or an explicit joint configuration, nobody's membership can express: the
-    /// members of etcd know of voters and learners only, and stop at any entry of this form.
+    /// The only step of a change in the general form. Changes with several steps or an explicit joint configuration are not supported:
+    /// members of etcd know only voters and learners, and stop at any entry of this form.
     /// </summary>
     private static ConfChangeSingle OnlyStep(ConfChangeV2 change, ulong index) =>
         change.Changes.Count == 1 && !change.EntersJoint(out _)
@@ -353,8 +361,8 @@ internal sealed partial class ApplyLoop : ITurn
     private bool BatchIsOld() => _batchOpenedAt != long.MaxValue && _environment.Clock.GetTimestamp() >= _batchOpenedAt + _batchInterval;
 
     /// <summary>
-    /// A member reads all entries after its last snapshot into memory when it starts, so their bytes are bounded as those that it serves
-    /// with.
+    /// True if a Raft snapshot is due. A member reads all entries after its last snapshot into memory when it starts, so their number and
+    /// size are limited.
     /// </summary>
     private bool SnapshotDue()
     {

@@ -1,23 +1,21 @@
 using Tenet.Bolt;
 using Tenet.Foundation;
 using Tenet.Foundation.Logging;
-using Tenet.Foundation.Text;
 using Tenet.Raft;
 using Tenet.Server.Loops;
 using Tenet.Server.Messages;
-using Tenet.Server.Peers;
 using Tenet.State.Backends;
 using Tenet.Wal;
 
 namespace Tenet.Server.Apply;
 
 /// <summary>
-/// Makes sealed batches durable, so that the apply loop never waits for the backend's file. Raft snapshots are written here too, as one
-/// may exist only when the backend holds what it stands for: commit, then the file, then (in the log loop) its record and the release of
-/// what lies before it (docs/spec/storage.md, 2.7).
+/// Commits sealed batches, so that the apply loop never waits for the backend's file. It also writes Raft snapshots, because they may exist
+/// only when the backend has the same state: first the commit, then the file, then (in the log loop) its record, and last the removal of
+/// older log segments (docs/spec/storage.md, 2.7).
 /// </summary>
 internal sealed class CommitLoop(
-    LocalMember member, ulong lastSnapshot, Backend backend, SnapshotFiles snapshotFiles, Inboxes inboxes) : ITurn
+    LocalMember member, ulong lastSnapshot, Backend backend, SnapshotFiles snapshotFiles, Action<InstallSnapshot, BackendImage> send, Inboxes inboxes) : ITurn
 {
     private ulong _lastSnapshot = lastSnapshot;
 
@@ -56,28 +54,21 @@ internal sealed class CommitLoop(
         inboxes.Apply.CommitDone();
     }
 
-    /// <summary>Nobody else commits, so the file is now exactly what the message says.</summary>
+    /// <summary>Sends a snapshot. Nothing else commits, so the file has exactly the state that the message names.</summary>
     private void Send(InstallSnapshot message)
     {
         BackendImage image = backend.OpenImage(forFollower: true);
         Invariant.That(
             image.ConsistentIndex == message.Snapshot.Index,
             $"a snapshot of index {message.Snapshot.Index} would be sent with a database of index {image.ConsistentIndex}");
-        member.Log.Info(
-            "sending merged snapshot",
-            new LogField("from", message.From.ToString("x")),
-            new LogField("to", message.To.ToString("x")),
-            new LogField("snapshot-index", message.Snapshot.Index),
-            new LogField("bytes", image.Length),
-            new LogField("size", ByteCounts.Format(image.Length)));
-        member.Environment.Peers.Send(new OutgoingSnapshot(message, image));
+        send(message, image);
     }
 
     private void Save(Snapshot snapshot)
     {
         member.Log.Info(
             "triggering snapshot",
-            new LogField("local-member-id", member.MemberId.ToString("x")),
+            member.IdField,
             new LogField("local-member-applied-index", snapshot.Index),
             new LogField("local-member-snapshot-index", _lastSnapshot),
             new LogField("local-member-snapshot-count", member.Options.SnapshotCount),
@@ -92,7 +83,7 @@ internal sealed class CommitLoop(
         // What was received for an earlier index is not needed even by a member that crashes now: the backend is beyond it.
         foreach (string path in snapshotFiles.RemoveDatabasesBefore(snapshot.Index))
             member.Log.Info("found orphaned .snap.db file; deleting", new LogField("path", path));
-        inboxes.Log.Snapshots.TryPost(new WalSnapshot(snapshot.Index, snapshot.Term, snapshot.ConfState));
+        inboxes.Log.Snapshots.TryPost(WalSnapshot.Of(snapshot));
         member.Log.Info("saved snapshot to disk", new LogField("snapshot-index", snapshot.Index));
     }
 }

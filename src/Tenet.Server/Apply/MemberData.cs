@@ -35,9 +35,10 @@ internal sealed class MemberData
         Auth = new AuthStore(backend) { Tokens = tokens };
         backend.CommitNow();
 
+        Marks = environment.Archive is null ? null : new AppliedMarks(environment.Clock);
         StorageVersion = new StorageVersions(backend);
         Executor = new KvExecutor(Store, Lessor);
-        Quota = new Quota(backend, options.QuotaBackendBytes);
+        Quota = new Quota(backend, options.QuotaBackendBytes, options.QuotaMode);
         Applier = new Applier(
             backend,
             Store,
@@ -82,6 +83,9 @@ internal sealed class MemberData
     public Quota Quota { get; }
 
     public StorageVersions StorageVersion { get; }
+
+    /// <summary>When what was applied; null without an archive.</summary>
+    public AppliedMarks? Marks { get; }
 
     /// <summary>Carries entries out; apply loop.</summary>
     public Applier Applier { get; }

@@ -1,3 +1,5 @@
+using Tenet.Foundation.Binary;
+
 namespace Tenet.Server.Apply;
 
 /// <summary>Finds a request's identifier in its bytes without parsing the rest, so that an entry finds the caller that waits for it.</summary>
@@ -11,18 +13,18 @@ internal static class RequestIdReader
     public static ulong Read(ReadOnlySpan<byte> request)
     {
         ulong headerId = 0;
-        while (TryReadVarint(ref request, out ulong tag))
+        while (Varint.TryRead(ref request, out ulong tag))
         {
             if ((tag & 7) == 0)
             {
-                if (!TryReadVarint(ref request, out ulong value))
+                if (!Varint.TryRead(ref request, out ulong value))
                     return 0;
                 if (tag == IdTag)
                     return value;
             }
             else if ((tag & 7) == LengthDelimited)
             {
-                if (!TryReadVarint(ref request, out ulong length) || length > (ulong)request.Length)
+                if (!Varint.TryRead(ref request, out ulong length) || length > (ulong)request.Length)
                     return 0;
                 if (tag == HeaderTag)
                     headerId = Read(request[..(int)length]);
@@ -35,20 +37,5 @@ internal static class RequestIdReader
         }
 
         return headerId;
-    }
-
-    private static bool TryReadVarint(ref ReadOnlySpan<byte> bytes, out ulong value)
-    {
-        value = 0;
-        for (int i = 0; i < bytes.Length && i < 10; i++)
-        {
-            value |= (ulong)(bytes[i] & 0x7f) << (7 * i);
-            if (bytes[i] >= 0x80)
-                continue;
-            bytes = bytes[(i + 1)..];
-            return true;
-        }
-
-        return false;
     }
 }

@@ -5,6 +5,7 @@ using Tenet.Foundation.Logging;
 using Tenet.Protocol.Errors;
 using Tenet.Server.Telemetry;
 using Tenet.State.Auth;
+using Tenet.State.Mvcc;
 
 namespace Tenet.Server.Auth;
 
@@ -42,10 +43,10 @@ internal sealed class JwtTokens : TokenIssuer
         };
     }
 
-    public override string Issue(string logged, string user, ulong revision)
+    public override Outcome<string> Issue(string logged, string user, ulong revision)
     {
         if (_signer is null)
-            throw VerifyOnly.ToException();
+            return VerifyOnly;
         long expires = (_clock.GetUtcNow() + _life).ToUnixTimeSeconds();
         using MemoryStream payload = new();
         using (Utf8JsonWriter json = new(payload))

@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Security.Cryptography;
+using Tenet.Foundation;
 using Tenet.State.Auth;
+using Tenet.State.Mvcc;
 
 namespace Tenet.Server.Auth;
 
@@ -30,7 +32,7 @@ internal sealed class SimpleTokens(TimeProvider clock, TimeSpan life) : TokenIss
     /// <summary>The login's own entry: a token names the one before.</summary>
     public override ulong IndexOf(string token) => TryReadIndex(token, out ulong index) && index < ulong.MaxValue ? index + 1 : 0;
 
-    public override string Issue(string logged, string user, ulong revision) => logged;
+    public override Outcome<string> Issue(string logged, string user, ulong revision) => logged;
 
     public override ValueTask<AuthIdentity> IdentifyAsync(string token, ulong revision)
     {

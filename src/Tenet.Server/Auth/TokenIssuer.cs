@@ -1,5 +1,6 @@
 using Tenet.Protocol.Errors;
 using Tenet.State.Auth;
+using Tenet.State.Mvcc;
 
 namespace Tenet.Server.Auth;
 
@@ -19,11 +20,19 @@ internal abstract class TokenIssuer
     /// <param name="logged">What applying the login's entry gave.</param>
     /// <param name="user">Who has logged in.</param>
     /// <param name="revision">The auth revision at which the password was right.</param>
-    /// <exception cref="RefusalException">No tokens can be made.</exception>
-    public abstract string Issue(string logged, string user, ulong revision);
+    /// <returns>The token, or a refusal if none can be made.</returns>
+    public abstract Outcome<string> Issue(string logged, string user, ulong revision);
 
     /// <summary>Whose token it is; nobody's if it is not valid.</summary>
     /// <param name="token">What the caller sent.</param>
     /// <param name="revision">The auth revision now.</param>
     public abstract ValueTask<AuthIdentity> IdentifyAsync(string token, ulong revision);
+}
+
+/// <summary>Nobody can log in: users are known by their certificates.</summary>
+internal sealed class NoTokens : TokenIssuer
+{
+    public override Outcome<string> Issue(string logged, string user, ulong revision) => EtcdErrors.AuthFailed;
+
+    public override ValueTask<AuthIdentity> IdentifyAsync(string token, ulong revision) => default;
 }

@@ -4,8 +4,7 @@ using Tenet.Server.Messages;
 namespace Tenet.Server.Consensus;
 
 /// <summary>
-/// What Raft has handed out before the disk holds what it rests on: answers and requests for votes, which leave when it does, and committed entries that
-/// their own append makes durable.
+/// What waits until the disk has what it depends on: responses, requests for votes, and committed entries that are still being written.
 /// </summary>
 /// <remarks>Belongs to the consensus loop.</remarks>
 internal sealed class AwaitingDisk(RaftNode node, ApplyInbox apply, PeerOutbox outbox)
@@ -22,7 +21,7 @@ internal sealed class AwaitingDisk(RaftNode node, ApplyInbox apply, PeerOutbox o
     private ulong _persistedIndex;
     private StorageAppendResponse? _lastStored;
 
-    /// <summary>Keeps a Ready's requests for votes back.</summary>
+    /// <summary>Holds back the requests for votes of a Ready.</summary>
     /// <returns>The messages that may go out at once.</returns>
     public IReadOnlyList<Message> HoldVoteRequests(Ready ready)
     {
@@ -56,7 +55,7 @@ internal sealed class AwaitingDisk(RaftNode node, ApplyInbox apply, PeerOutbox o
             apply.Work.TryPost(new ApplyWork.Entries(entries));
     }
 
-    /// <summary>The disk holds it: Raft is told, and what waited for it goes on. What goes to others goes with <see cref="Send"/>.</summary>
+    /// <summary>An append is durable: tells Raft, and releases what waited for it. <see cref="Send"/> sends the messages.</summary>
     public void OnStored(StorageAppend append)
     {
         if (append.Snapshot is { } snapshot)

@@ -1,3 +1,4 @@
+using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Raft;
 using Tenet.Server.Loops;
@@ -15,7 +16,7 @@ namespace Tenet.Server.Consensus;
 /// </summary>
 internal sealed class ConsensusLoop : ITurn
 {
-    /// <summary>How long a removed member goes on, so that the others learn from it that it is removed.</summary>
+    /// <summary>How long a removed member continues, so that the others learn from it that it was removed.</summary>
     private static readonly TimeSpan TimeToLeave = TimeSpan.FromSeconds(1);
 
     private readonly MemberEnvironment _environment;
@@ -39,6 +40,7 @@ internal sealed class ConsensusLoop : ITurn
     private readonly FirstElection _firstElection;
     private readonly AwaitingDisk _awaitingDisk;
     private readonly LogTail _tail;
+    private readonly List<(PendingRequest Waiter, ApplyOutcome Outcome)> _changes = [];
 
     private ConfState _confState;
     private ulong _committedTerm;
@@ -67,17 +69,17 @@ internal sealed class ConsensusLoop : ITurn
         _reads = reads;
         _metrics = metrics;
         _askReadIndex = node.ReadIndex;
-        _proposals = new ProposalQueue(options, environment, node, _inbox, pending, metrics.ProposalsFailed);
-        _deadlines = new RequestDeadlines(options, environment, state, pending, metrics.ProposalsFailed);
+        _proposals = new ProposalQueue(member, node, _inbox, pending);
+        _deadlines = new RequestDeadlines(member, pending);
         _snapshots = new SnapshotsUnderWay(environment.Clock);
-        _outbox = new PeerOutbox(options, environment, node, members, _apply, _snapshots, metrics.LateHeartbeats);
+        _outbox = new PeerOutbox(member, node, members, _apply, _snapshots);
         _awaitingDisk = new AwaitingDisk(node, _apply, _outbox);
-        _disk = new StalledDisk(options, environment, node);
-        _transfers = new LeaderTransfers(options, environment, node);
+        _disk = new StalledDisk(member, node);
+        _transfers = new LeaderTransfers(member, node);
         _tickInterval = environment.Clock.TimestampsOf(options.HeartbeatInterval);
         _loss = new LeaderLoss(node, options.PreVote, _tickInterval);
         _nextTickAt = environment.Clock.GetTimestamp();
-        _firstElection = new FirstElection(options, environment, node);
+        _firstElection = new FirstElection(member, node);
         _confState = storage.InitialState.ConfState;
         _tail = new LogTail(options.SnapshotCatchUpEntries, options.SnapshotCatchUpBytes);
         if (storage.Count > 0 && storage.Entries(storage.FirstIndex, storage.LastIndex + 1, ulong.MaxValue, out Entry[] recovered) == LogRead.Found)
@@ -126,10 +128,11 @@ internal sealed class ConsensusLoop : ITurn
         return worked;
     }
 
-    /// <summary>Completes everybody who waits for this loop. Called after its last turn; <see cref="EngineState.Stopping"/> is set.</summary>
+    /// <summary>Completes all requests that wait for this loop. Called after its last turn; <see cref="EngineState.Stopping"/> is set.</summary>
     public void Stop()
     {
         _reads.Stop();
+        AnswerChanges();
         _deadlines.RefuseAll();
         foreach (LeaderTransferRequest request in _inbox.Transfers.TakeAll())
             request.TrySetResult(Protocol.Errors.EtcdErrors.Stopped);
@@ -141,7 +144,7 @@ internal sealed class ConsensusLoop : ITurn
         if (now < _nextTickAt)
             return false;
 
-        // A loop that was held up does not make up for lost ticks: they would only start elections.
+        // Ticks that were missed are not repeated: they would only start elections.
         _nextTickAt = Math.Max(_nextTickAt + _tickInterval, now);
         _disk.OnTick(now);
         _outbox.IsMute = _disk.IsMute;
@@ -202,6 +205,7 @@ internal sealed class ConsensusLoop : ITurn
             {
                 case ApplyReport.Done done:
                     _node.Step(done.Apply.Response);
+                    AnswerChanges();
                     break;
                 case ApplyReport.Configuration configuration:
                     ApplyConfiguration(configuration, now);
@@ -230,7 +234,10 @@ internal sealed class ConsensusLoop : ITurn
         return true;
     }
 
-    /// <summary>The only voter need not wait an election timeout for a leader that cannot be. Raft refuses while a change is unapplied.</summary>
+    /// <summary>
+    /// The only voter campaigns without waiting for an election timeout: there can be no other leader. Raft refuses while a configuration
+    /// change is not applied.
+    /// </summary>
     private void CampaignIfAlone()
     {
         if (_node.Role == RaftRole.Follower && _node.Lead == 0 && IsOnlyVoter)
@@ -247,7 +254,19 @@ internal sealed class ConsensusLoop : ITurn
         ForgetRemovedLeader(report.Change, now);
         UpdateLeadsAlone();
         TellOthersJoined();
-        report.Waiter?.Complete(new ApplyOutcome(Error: report.Refusal));
+        if (report.Waiter is { } waiter)
+            _changes.Add((waiter, new ApplyOutcome(Error: report.Refusal)));
+    }
+
+    /// <summary>
+    /// Answers configuration changes once Raft knows that they are applied, together with the entries that were committed with them. A change that follows
+    /// earlier would be dropped.
+    /// </summary>
+    private void AnswerChanges()
+    {
+        foreach ((PendingRequest waiter, ApplyOutcome outcome) in _changes)
+            waiter.Complete(outcome);
+        _changes.Clear();
     }
 
     private void Leave(long at)
@@ -257,8 +276,8 @@ internal sealed class ConsensusLoop : ITurn
     }
 
     /// <summary>
-    /// The leader was removed: nothing it sends is taken any more, so what would be forwarded to it waits for its successor instead, and the
-    /// election need not wait for the leader to be missed.
+    /// If the leader was removed, starts an election without waiting for its timeout. Nothing that the leader sends is accepted any more,
+    /// so proposals wait for its successor.
     /// </summary>
     private void ForgetRemovedLeader(ConfChangeV2 change, long now)
     {
@@ -277,7 +296,7 @@ internal sealed class ConsensusLoop : ITurn
         OthersJoined();
     }
 
-    /// <summary>The applied state stands in for the log before it; what followers may still want stays, within bounds.</summary>
+    /// <summary>Removes entries from the log in memory that the applied state contains. Some are kept for slow followers.</summary>
     private void Compact(ApplyReport.Snapshot report, long now)
     {
         if (_storage.CreateSnapshot(report.Index, report.ConfState, default) is null)
@@ -300,14 +319,14 @@ internal sealed class ConsensusLoop : ITurn
             switch (report)
             {
                 case PeerReport.Unreachable unreachable:
-                    _node.ReportUnreachable(unreachable.MemberId);
+                    _node.ReportUnreachable(unreachable.Id);
                     break;
                 case PeerReport.Ended processEnded:
-                    _loss.OnMemberEnded(processEnded.MemberId, _confState.Voters, now);
+                    _loss.OnMemberEnded(processEnded.Id, _confState.Voters, now);
                     break;
                 case PeerReport.SnapshotEnded ended:
-                    _snapshots.End(ended.MemberId, ended.Delivered, now);
-                    _node.ReportSnapshot(ended.MemberId, ended.Delivered);
+                    _snapshots.End(ended.Id, ended.Delivered, now);
+                    _node.ReportSnapshot(ended.Id, ended.Delivered);
                     break;
                 case PeerReport.SelfRemoved:
                     Leave(now);
@@ -329,7 +348,7 @@ internal sealed class ConsensusLoop : ITurn
                     _proposals.Step(proposal, now);
                     break;
                 case TimeoutNow when _disk.IsStalled:
-                    // Whoever leads finds somebody better.
+                    // The leader has to choose another member.
                     break;
                 default:
                     _node.Step(message);
@@ -379,12 +398,13 @@ internal sealed class ConsensusLoop : ITurn
 
     private void OnSoftState(SoftState softState, long now)
     {
-        ulong previous = _state.Lead;
+        MemberId previous = _state.Lead;
+        MemberId lead = new(softState.Lead);
         bool isLeader = softState.Role == RaftRole.Leader;
-        if (softState.Lead != previous)
+        if (lead != previous)
         {
-            LogLeader(previous, softState.Lead);
-            if (softState.Lead != 0)
+            LogLeader(previous, lead);
+            if (lead != 0)
             {
                 _metrics.LeaderChanges.Increment();
                 _reads.OnLeaderChanged(now, _askReadIndex);
@@ -396,9 +416,9 @@ internal sealed class ConsensusLoop : ITurn
 
         // In this order: the apply loop takes the term for the one that is led.
         _state.Term = _node.Term;
-        _state.Lead = softState.Lead;
+        _state.Lead = lead;
         _state.IsLeader = isLeader;
-        if (softState.Lead != 0 && softState.Lead != previous)
+        if (lead != 0 && lead != previous)
             LeaderKnown();
         UpdateLeadsAlone();
         _outbox.ForgetHeartbeats();
@@ -427,13 +447,13 @@ internal sealed class ConsensusLoop : ITurn
             _state.LeadsAlone = alone;
     }
 
-    private void LogLeader(ulong previous, ulong lead)
+    private void LogLeader(MemberId previous, MemberId lead)
     {
-        string line = (previous, lead) switch
+        string line = (previous.Value, lead.Value) switch
         {
-            (0, _) => $"raft.node: {_node.Id:x} elected leader {lead:x} at term {_node.Term}",
-            (_, 0) => $"raft.node: {_node.Id:x} lost leader {previous:x} at term {_node.Term}",
-            _ => $"raft.node: {_node.Id:x} changed leader from {previous:x} to {lead:x} at term {_node.Term}",
+            (0, _) => $"raft.node: {_node.Id:x} elected leader {lead} at term {_node.Term}",
+            (_, 0) => $"raft.node: {_node.Id:x} lost leader {previous} at term {_node.Term}",
+            _ => $"raft.node: {_node.Id:x} changed leader from {previous} to {lead} at term {_node.Term}",
         };
         _environment.Log.Write(LogLevel.Info, "raft", line, []);
     }

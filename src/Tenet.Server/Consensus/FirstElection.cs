@@ -1,6 +1,7 @@
-using System.Globalization;
+using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Raft;
+using Tenet.Server.Messages;
 
 namespace Tenet.Server.Consensus;
 
@@ -9,16 +10,16 @@ namespace Tenet.Server.Consensus;
 /// (docs/spec/consensus.md, 3.7).
 /// </summary>
 /// <remarks>Belongs to the consensus loop.</remarks>
-internal sealed class FirstElection(MemberOptions options, MemberEnvironment environment, RaftNode node)
+internal sealed class FirstElection(LocalMember member, RaftNode node)
 {
     /// <summary>How long after its start a member may shorten its first election timeout.</summary>
     private static readonly TimeSpan TimeToAdvance = TimeSpan.FromSeconds(5);
 
-    private long _until = options.InitialElectionTickAdvance
-        ? environment.Clock.GetTimestamp() + environment.Clock.TimestampsOf(TimeToAdvance)
+    private long _until = member.Options.InitialElectionTickAdvance
+        ? member.Clock.GetTimestamp() + member.Clock.TimestampsOf(TimeToAdvance)
         : long.MinValue;
 
-    /// <summary>Looks, once for each tick.</summary>
+    /// <summary>Called once for each tick.</summary>
     public void OnTick(long now, ConfState configuration, bool isOnlyVoter)
     {
         if (now >= _until)
@@ -32,19 +33,19 @@ internal sealed class FirstElection(MemberOptions options, MemberEnvironment env
         int connected = 0;
         foreach (ulong voter in configuration.Voters)
         {
-            if (voter != node.Id && environment.Peers.ConnectedSince(voter) is not null)
+            if (voter != node.Id && member.Environment.Peers.ConnectedSince(voter) is not null)
                 connected++;
         }
 
         if (connected <= 1)
             return;
         _until = long.MinValue;
-        environment.Log.Info(
+        member.Log.Info(
             "initialized peer connections; fast-forwarding election ticks",
-            new LogField("local-member-id", node.Id.ToString("x", CultureInfo.InvariantCulture)),
-            new LogField("forward-ticks", options.ElectionTicks - 2),
+            member.IdField,
+            new LogField("forward-ticks", member.Options.ElectionTicks - 2),
             new LogField("active-remote-members", connected));
-        for (int i = 0; i < options.ElectionTicks - 2; i++)
+        for (int i = 0; i < member.Options.ElectionTicks - 2; i++)
             node.Tick();
     }
 }

@@ -3,13 +3,13 @@ using Tenet.Raft;
 namespace Tenet.Server.Consensus;
 
 /// <summary>
-/// Saves the voters the election timeout when the leader's process is known to have ended (docs/adr/0003). A follower that is told lets go of
-/// its leader, so it grants pre-votes, and asks for them itself after a pause; the pauses of the voters differ, so that they do
-/// not ask at once. Where the leader lives after all, nobody else grants one: the term stays, and its next heartbeat is followed again.
+/// Starts an election at once when the process of the leader has ended (docs/adr/0003), instead of after an election timeout. The followers
+/// forget the leader, so they grant pre-votes, and ask for them one after another. If the leader is alive after all, the others do not
+/// grant them: the term stays, and the followers accept its next heartbeat.
 /// </summary>
 /// <remarks>Belongs to the consensus loop.</remarks>
 /// <param name="node">The member's consensus core.</param>
-/// <param name="usesPreVote">Whether it asks for pre-votes; without them a mistake would cost the leader its office, so nothing is done.</param>
+/// <param name="usesPreVote">Whether it asks for pre-votes; without them a mistake would depose a healthy leader, so nothing is done.</param>
 /// <param name="heartbeatInterval">In ticks of the member's clock.</param>
 internal sealed class LeaderLoss(RaftNode node, bool usesPreVote, long heartbeatInterval)
 {
@@ -28,7 +28,7 @@ internal sealed class LeaderLoss(RaftNode node, bool usesPreVote, long heartbeat
         WakeAt = now + heartbeatInterval / 2 + Rank(memberId, voters) * heartbeatInterval;
     }
 
-    /// <summary>Campaigns when its time has come, unless there is a leader by then, or somebody else campaigns.</summary>
+    /// <summary>Campaigns when its time has come, unless there is a leader or another candidate by then.</summary>
     public bool Run(long now)
     {
         if (now < WakeAt)

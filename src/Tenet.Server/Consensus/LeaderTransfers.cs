@@ -1,17 +1,18 @@
+using Tenet.Foundation;
 using Tenet.Protocol.Errors;
 using Tenet.Raft;
 using Tenet.Server.Messages;
 
 namespace Tenet.Server.Consensus;
 
-/// <summary>Hands leadership to a chosen voter and tells who asked for it when that has happened (docs/spec/consensus.md, 1.12 and 3.7).</summary>
+/// <summary>Transfers leadership to a chosen voter, and answers the caller when it leads (docs/spec/consensus.md, 1.12 and 3.7).</summary>
 /// <remarks>Belongs to the consensus loop.</remarks>
-internal sealed class LeaderTransfers(MemberOptions options, MemberEnvironment environment, RaftNode node)
+internal sealed class LeaderTransfers(LocalMember member, RaftNode node)
 {
     private readonly List<LeaderTransferRequest> _waiting = [];
 
     // Raft gives a transfer up after an election timeout; the message that starts the election may have been lost.
-    private readonly long _askAgainAfter = environment.Clock.TimestampsOf(options.ElectionTimeout);
+    private readonly long _askAgainAfter = member.Clock.TimestampsOf(member.Options.ElectionTimeout);
 
     public void Add(LeaderTransferRequest request, long now)
     {
@@ -32,7 +33,8 @@ internal sealed class LeaderTransfers(MemberOptions options, MemberEnvironment e
         {
             LeaderTransferRequest request = _waiting[i];
             bool leads = node.Lead == request.To;
-            if (leads || now >= request.Deadline || request.Cancellation.IsCancellationRequested)
+            bool isGone = request.NeedsConnection && member.Environment.Peers.ConnectedSince(request.To) is null;
+            if (leads || isGone || now >= request.Deadline || request.Cancellation.IsCancellationRequested)
             {
                 _waiting.RemoveAt(i);
                 request.TrySetResult(leads ? null : EtcdErrors.TimeoutLeaderTransfer);

@@ -83,7 +83,7 @@ internal sealed class LogLoop(WriteAheadLog log, SnapshotFiles snapshotFiles, Lo
     private void Install(StorageAppend append, Snapshot snapshot)
     {
         snapshotFiles.Save(snapshot);
-        log.SaveSnapshot(new WalSnapshot(snapshot.Index, snapshot.Term, snapshot.ConfState));
+        log.SaveSnapshot(WalSnapshot.Of(snapshot));
         log.Save(append.HardState, append.Entries);
         log.Sync();
         log.ReleaseLocksTo(snapshot.Index);

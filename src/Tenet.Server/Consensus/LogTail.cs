@@ -2,7 +2,7 @@ using Tenet.Raft;
 
 namespace Tenet.Server.Consensus;
 
-/// <summary>How much of the log is in memory, so that what is kept for slow followers is bounded in entries and in bytes.</summary>
+/// <summary>Counts the entries and bytes of the log in memory, to limit what is kept for slow followers.</summary>
 internal sealed class LogTail(ulong entriesMax, long bytesMax)
 {
     /// <summary>For followers that are being sent a snapshot more is kept: with less they would need the next one at once, and so on.</summary>

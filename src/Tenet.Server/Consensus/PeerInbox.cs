@@ -1,3 +1,4 @@
+using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Errors;
 using Tenet.Raft;
@@ -8,13 +9,13 @@ using Tenet.Wal;
 
 namespace Tenet.Server.Consensus;
 
-/// <summary>What comes from the peers for Raft, and the transport's reports (docs/spec/consensus.md, 4.5, 4.6 and 4.10). Any thread.</summary>
+/// <summary>Messages from other members, and reports of the transport (docs/spec/consensus.md, 4.5, 4.6 and 4.10). Any thread.</summary>
 internal sealed class PeerInbox(LocalMember member, MemberStore members, ConsensusInbox consensus, SnapshotFiles snapshots)
 {
-    /// <summary>Databases that may arrive at once. One leader sends one at a time; others come from leaders that were deposed meanwhile.</summary>
+    /// <summary>The number of databases that may arrive at once. A leader sends one at a time; others come from former leaders.</summary>
     private const int ReceivingMax = 4;
 
-    /// <summary>Reports that a member cannot be reached that may wait: one for each member would do.</summary>
+    /// <summary>The number of reports of unreachable members that may wait. One for each member would be enough.</summary>
     private const int UnreachableMax = 1_024;
 
     private int _receiving;
@@ -57,17 +58,17 @@ internal sealed class PeerInbox(LocalMember member, MemberStore members, Consens
     }
 
     /// <summary>A message to a member was dropped.</summary>
-    public void ReportUnreachable(ulong id)
+    public void ReportUnreachable(MemberId id)
     {
         if (consensus.Reports.Count < UnreachableMax)
             consensus.Reports.TryPost(new PeerReport.Unreachable(id));
     }
 
     /// <summary>The process of a member has ended.</summary>
-    public void ReportGone(ulong id) => consensus.Reports.TryPost(new PeerReport.Ended(id));
+    public void ReportGone(MemberId id) => consensus.Reports.TryPost(new PeerReport.Ended(id));
 
     /// <summary>A snapshot's transfer has ended.</summary>
-    public void ReportSnapshot(ulong id, bool delivered) => consensus.Reports.TryPost(new PeerReport.SnapshotEnded(id, delivered));
+    public void ReportSnapshot(MemberId id, bool delivered) => consensus.Reports.TryPost(new PeerReport.SnapshotEnded(id, delivered));
 
     /// <summary>A peer says that this member was removed.</summary>
     public void ReportRemoved() => consensus.Reports.TryPost(new PeerReport.SelfRemoved());
@@ -76,7 +77,7 @@ internal sealed class PeerInbox(LocalMember member, MemberStore members, Consens
     {
         member.Log.Info(
             "received and saved database snapshot",
-            new LogField("from", message.From.ToString("x")),
+            new LogField("from", new MemberId(message.From)),
             new LogField("snapshot-index", message.Snapshot.Index),
             new LogField("bytes", bytes));
         if (!consensus.TryPost(message))
@@ -97,8 +98,8 @@ internal sealed class PeerInbox(LocalMember member, MemberStore members, Consens
         {
             member.Log.Warn(
                 "rejected Raft message from removed member",
-                new LogField("local-member-id", member.MemberId.ToString("x")),
-                new LogField("removed-member-id", message.From.ToString("x")));
+                member.IdField,
+                new LogField("removed-member-id", new MemberId(message.From)));
             return "cannot process message from removed member";
         }
 
@@ -106,8 +107,8 @@ internal sealed class PeerInbox(LocalMember member, MemberStore members, Consens
         {
             member.Log.Warn(
                 "rejected Raft message to mismatch member",
-                new LogField("local-member-id", member.MemberId.ToString("x")),
-                new LogField("mismatch-member-id", message.To.ToString("x")));
+                member.IdField,
+                new LogField("mismatch-member-id", new MemberId(message.To)));
             return "cannot process message to mismatch member";
         }
 

@@ -1,6 +1,5 @@
-using System.Globalization;
+using Tenet.Foundation;
 using Tenet.Foundation.Logging;
-using Tenet.Foundation.Metrics;
 using Tenet.Raft;
 using Tenet.Server.Messages;
 using Tenet.State.Members;
@@ -12,18 +11,17 @@ namespace Tenet.Server.Consensus;
 /// the apply loop sends what is applied by then, as the state of an earlier moment may not name its receiver yet.
 /// </summary>
 /// <remarks>Belongs to the consensus loop.</remarks>
-internal sealed class PeerOutbox(
-    MemberOptions options, MemberEnvironment environment, RaftNode node, MemberStore members, ApplyInbox apply, SnapshotsUnderWay snapshots, Counter lateHeartbeats)
+internal sealed class PeerOutbox(LocalMember member, RaftNode node, MemberStore members, ApplyInbox apply, SnapshotsUnderWay snapshots)
 {
-    private readonly Dictionary<ulong, long> _heartbeatAt = [];
-    private readonly long _heartbeatTimeout = environment.Clock.TimestampsOf(2 * options.HeartbeatInterval);
+    private readonly Dictionary<MemberId, long> _heartbeatAt = [];
+    private readonly long _heartbeatTimeout = member.Clock.TimestampsOf(2 * member.Options.HeartbeatInterval);
     private ClusterView? _view;
     private HashSet<ulong>? _removed;
 
-    /// <summary>Nothing is sent: others shall lead (see <see cref="StalledDisk"/>).</summary>
+    /// <summary>True if nothing is sent, so that another member becomes the leader (see <see cref="StalledDisk"/>).</summary>
     public bool IsMute { get; set; }
 
-    /// <summary>Another leader, or none: how late the last heartbeats were does not matter any more.</summary>
+    /// <summary>Forgets when heartbeats were sent, because the leader has changed.</summary>
     public void ForgetHeartbeats() => _heartbeatAt.Clear();
 
     public void Send(IReadOnlyList<Message> messages, long now)
@@ -49,11 +47,11 @@ internal sealed class PeerOutbox(
 
         messages = kept ?? messages;
         if (messages.Count > 0)
-            environment.Peers.Send(messages);
+            member.Environment.Peers.Send(messages);
     }
 
     /// <summary>
-    /// Answers that waited for the disk. One acknowledgement says all that those before it say, so of several to one leader the last goes.
+    /// Sends responses that waited for the disk. An acknowledgement includes those before it, so only the last one to each leader is sent.
     /// </summary>
     public void SendStored(List<Message> messages, long now)
     {
@@ -100,7 +98,7 @@ internal sealed class PeerOutbox(
         if (IsMute || (_removed is not null && _removed.Contains(message.To)))
             return false;
         if (message is Heartbeat)
-            Observe(message.To, now);
+            Observe(new(message.To), now);
         return true;
     }
 
@@ -108,22 +106,22 @@ internal sealed class PeerOutbox(
     {
         bool removed = _removed is not null && _removed.Contains(install.To);
         if (!IsMute && !removed && apply.SnapshotDemands.TryPost(install))
-            snapshots.Begin(install.To, install.Snapshot.Index);
+            snapshots.Begin(new(install.To), install.Snapshot.Index);
         else
             node.ReportSnapshot(install.To, delivered: false);
     }
 
-    private void Observe(ulong to, long now)
+    private void Observe(MemberId to, long now)
     {
         if (_heartbeatAt.TryGetValue(to, out long before) && now - before > _heartbeatTimeout)
         {
-            lateHeartbeats.Increment();
-            environment.Log.Warn(
+            member.Metrics.LateHeartbeats.Increment();
+            member.Log.Warn(
                 "leader failed to send out heartbeat on time; took too long, leader is overloaded likely from slow disk",
-                new LogField("to", to.ToString("x", CultureInfo.InvariantCulture)),
-                new LogField("heartbeat-interval", options.HeartbeatInterval),
-                new LogField("expected-duration", 2 * options.HeartbeatInterval),
-                new LogField("exceeded-duration", environment.Clock.GetElapsedTime(before + _heartbeatTimeout, now)));
+                new LogField("to", to),
+                new LogField("heartbeat-interval", member.Options.HeartbeatInterval),
+                new LogField("expected-duration", 2 * member.Options.HeartbeatInterval),
+                new LogField("exceeded-duration", member.Clock.GetElapsedTime(before + _heartbeatTimeout, now)));
         }
 
         _heartbeatAt[to] = now;

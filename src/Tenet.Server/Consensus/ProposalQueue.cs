@@ -1,4 +1,4 @@
-using Tenet.Foundation.Metrics;
+using Tenet.Foundation;
 using Tenet.Protocol.Errors;
 using Tenet.Raft;
 using Tenet.Server.Messages;
@@ -6,11 +6,11 @@ using Tenet.Server.Messages;
 namespace Tenet.Server.Consensus;
 
 /// <summary>
-/// Brings proposals to Raft in their order. While nobody leads, or a leader hands over and takes nothing, they wait here; their timeout is
-/// their own. Proposals that other members have forwarded to a leader that hands over wait too, and go on to the next one.
+/// Proposes requests in their order. They wait here while there is no leader, or while the leader transfers leadership; each has its own
+/// timeout. Proposals that other members have forwarded wait too, and go to the next leader.
 /// </summary>
 /// <remarks>Belongs to the consensus loop.</remarks>
-internal sealed class ProposalQueue(MemberOptions options, MemberEnvironment environment, RaftNode node, ConsensusInbox inbox, PendingRequests pending, Counter failed)
+internal sealed class ProposalQueue(LocalMember member, RaftNode node, ConsensusInbox inbox, PendingRequests pending)
 {
     /// <summary>Forwarded proposals that may wait; more are dropped, as Raft would drop them all.</summary>
     private const int ForwardedMax = 4_096;
@@ -27,14 +27,14 @@ internal sealed class ProposalQueue(MemberOptions options, MemberEnvironment env
 
     private readonly Queue<PendingRequest> _waiting = new();
     private readonly Queue<(Proposal Proposal, long Deadline)> _forwarded = new();
-    private readonly long _forwardedTimeout = environment.Clock.TimestampsOf(2 * options.ElectionTimeout);
+    private readonly long _forwardedTimeout = member.Clock.TimestampsOf(2 * member.Options.ElectionTimeout);
     private readonly ReadOnlyMemory<byte>[] _together = new ReadOnlyMemory<byte>[TogetherMax];
     private bool _held;
 
-    /// <summary>This member is in its cluster no more: nothing is proposed.</summary>
+    /// <summary>True if this member was removed from the cluster: nothing is proposed.</summary>
     public bool IsRemoved { get; set; }
 
-    /// <summary>The reason to wait may be over: a tick has passed, or somebody else leads.</summary>
+    /// <summary>Tries again to propose: a tick has passed, or the leader has changed.</summary>
     public void Release() => _held = false;
 
     /// <summary>Takes a proposal that another member has forwarded.</summary>
@@ -150,10 +150,10 @@ internal sealed class ProposalQueue(MemberOptions options, MemberEnvironment env
     private void Refuse(PendingRequest proposal, EtcdError error)
     {
         if (pending.Refuse(proposal.Id, error))
-            failed.Increment();
+            member.Metrics.ProposalsFailed.Increment();
     }
 
-    /// <summary>Requests that timed out while nobody took them leave the queue, so that it stays as short as the waiters are many.</summary>
+    /// <summary>Removes requests that have timed out, so that the queue is never longer than the number of waiting callers.</summary>
     private void DropFinished()
     {
         while (_waiting.TryPeek(out PendingRequest? first) && first.Task.IsCompleted)

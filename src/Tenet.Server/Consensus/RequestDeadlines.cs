@@ -1,16 +1,17 @@
+using Tenet.Foundation;
 using Tenet.Protocol.Errors;
 using Tenet.Raft;
 using Tenet.Server.Messages;
 
 namespace Tenet.Server.Consensus;
 
-/// <summary>Refuses proposals that took too long or whose callers have gone, and tells why it may be so (docs/spec/consensus.md, 5.4).</summary>
+/// <summary>Refuses proposals that took too long or whose callers have gone, with the probable reason (docs/spec/consensus.md, 5.4).</summary>
 /// <remarks>Belongs to the consensus loop.</remarks>
-internal sealed class RequestDeadlines(MemberOptions options, MemberEnvironment environment, EngineState state, PendingRequests pending, Foundation.Metrics.Counter failed)
+internal sealed class RequestDeadlines(LocalMember member, PendingRequests pending)
 {
     private readonly List<PendingRequest> _overdue = [];
-    private readonly long _timeout = environment.Clock.TimestampsOf(options.RequestTimeout);
-    private readonly long _electionTime = environment.Clock.TimestampsOf(2 * options.ElectionTimeout);
+    private readonly long _timeout = member.Clock.TimestampsOf(member.Options.RequestTimeout);
+    private readonly long _electionTime = member.Clock.TimestampsOf(2 * member.Options.ElectionTimeout);
 
     /// <summary>Refuses whoever is due.</summary>
     public void RefuseOverdue(long now, RaftNode node, ConfState members)
@@ -23,7 +24,7 @@ internal sealed class RequestDeadlines(MemberOptions options, MemberEnvironment 
         {
             EtcdError error = request.StartedAt < oldest ? TimeoutOf(request, node, members) : EtcdErrors.RequestCanceled;
             if (pending.Refuse(request.Id, error))
-                failed.Increment();
+                member.Metrics.ProposalsFailed.Increment();
         }
 
         _overdue.Clear();
@@ -43,7 +44,7 @@ internal sealed class RequestDeadlines(MemberOptions options, MemberEnvironment 
         // Nobody led all the while. etcd's proposal waits for a leader too, and its own time-out is what the caller gets.
         if (request.ProposedAt == 0)
             return EtcdErrors.ContextDeadlineExceeded;
-        long leaderSince = state.LeaderSince;
+        long leaderSince = member.State.LeaderSince;
         if (leaderSince != long.MinValue && request.StartedAt > leaderSince - _electionTime && request.StartedAt < leaderSince)
             return EtcdErrors.TimeoutDueToLeaderFail;
         if (node.Lead == 0)
@@ -64,5 +65,5 @@ internal sealed class RequestDeadlines(MemberOptions options, MemberEnvironment 
         return connected > members.Voters.Count / 2;
     }
 
-    private bool ConnectedSince(ulong member, long moment) => environment.Peers.ConnectedSince(member) < moment;
+    private bool ConnectedSince(ulong voter, long moment) => member.Environment.Peers.ConnectedSince(voter) < moment;
 }

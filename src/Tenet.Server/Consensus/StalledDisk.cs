@@ -1,18 +1,20 @@
+using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Raft;
+using Tenet.Server.Messages;
 
 namespace Tenet.Server.Consensus;
 
 /// <summary>
-/// Keeps a member whose disk does not answer from holding its cluster. Heartbeats do not wait for the disk, so such a leader would lead on
-/// while nothing proposed to it is ever applied. After an election timeout without an answer it hands over to the follower that is furthest,
-/// then to the next one; if none takes over it falls silent, so that the others elect and the check of its quorum makes it step down. A
-/// follower in that state lets no time pass and is handed nothing, so it does not come to lead.
+/// Gives leadership away if the disk does not answer. Heartbeats do not wait for the disk, so such a leader would stay while nothing that
+/// is proposed to it is ever applied. After an election timeout it transfers leadership to the follower with the longest log, then to the
+/// next one. If none takes over, it stops sending, so that the others elect a leader. A follower whose disk does not answer does not
+/// campaign.
 /// </summary>
 /// <remarks>Belongs to the consensus loop, and knows of the disk only which appends were not answered: it needs no clock of the log loop.</remarks>
-internal sealed class StalledDisk(MemberOptions options, MemberEnvironment environment, RaftNode node)
+internal sealed class StalledDisk(LocalMember member, RaftNode node)
 {
-    private readonly long _timeout = environment.Clock.TimestampsOf(options.ElectionTimeout);
+    private readonly long _timeout = member.Clock.TimestampsOf(member.Options.ElectionTimeout);
     private readonly Queue<long> _postedAt = new();
     private readonly HashSet<ulong> _tried = [];
     private long _tryAgainAt = long.MinValue;
@@ -20,7 +22,7 @@ internal sealed class StalledDisk(MemberOptions options, MemberEnvironment envir
     /// <summary>The oldest append has had no answer for longer than an election timeout.</summary>
     public bool IsStalled { get; private set; }
 
-    /// <summary>Nobody took over: nothing is to be sent any more.</summary>
+    /// <summary>True if no follower took over: nothing is sent any more.</summary>
     public bool IsMute { get; private set; }
 
     /// <summary>Work was handed to the log loop.</summary>
@@ -57,15 +59,15 @@ internal sealed class StalledDisk(MemberOptions options, MemberEnvironment envir
         if (Furthest(status) is { } follower)
         {
             _tried.Add(follower.Id);
-            environment.Log.Warn(
+            member.Log.Warn(
                 "the disk does not answer; handing over leadership",
-                new LogField("current-leader-member-id", node.Id.ToString("x")),
-                new LogField("transferee-member-id", follower.Id.ToString("x")));
+                new LogField("current-leader-member-id", member.MemberId),
+                new LogField("transferee-member-id", new MemberId(follower.Id)));
             node.TransferLeader(follower.Id);
             return;
         }
 
-        environment.Log.Warn("the disk does not answer and no follower took over; stopped sending to peers", new LogField("local-member-id", node.Id.ToString("x")));
+        member.Log.Warn("the disk does not answer and no follower took over; stopped sending to peers", member.IdField);
         IsMute = true;
     }
 
@@ -87,14 +89,14 @@ internal sealed class StalledDisk(MemberOptions options, MemberEnvironment envir
     {
         if (stalled)
         {
-            environment.Log.Warn(
+            member.Log.Warn(
                 "the write-ahead log has not been synced for an election timeout",
-                new LogField("local-member-id", node.Id.ToString("x")),
-                new LogField("election-timeout", options.ElectionTimeout));
+                member.IdField,
+                new LogField("election-timeout", member.Options.ElectionTimeout));
         }
         else
         {
-            environment.Log.Info("the write-ahead log is synced again", new LogField("local-member-id", node.Id.ToString("x")));
+            member.Log.Info("the write-ahead log is synced again", member.IdField);
         }
     }
 }

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Net;
+using Tenet.Archive;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
@@ -39,6 +40,9 @@ public record MemberEnvironment
 
     /// <summary>Looks up who founds a cluster, for <see cref="MemberOptions.DiscoverySrv"/>; null if nobody is looked up.</summary>
     public ISrvResolver? Services { get; init; }
+
+    /// <summary>Where the cluster is archived continuously; null if it is not.</summary>
+    public IArchiveStore? Archive { get; init; }
 
     /// <summary>Runs the parts of long start-up work; null leaves the choice to the member.</summary>
     public IParallelRunner? Parallel { get; init; }

@@ -1,3 +1,5 @@
+using Tenet.State.Apply;
+
 namespace Tenet.Server;
 
 /// <summary>Whether a member without a write-ahead log founds a cluster or joins one (docs/spec/consensus.md, 6.3).</summary>
@@ -134,6 +136,9 @@ public sealed record MemberOptions
     /// <summary>Size of the backend at which writes are refused, in bytes. 0 is 2 GiB; negative means no limit.</summary>
     public long QuotaBackendBytes { get; init; }
 
+    /// <summary>What counts towards <see cref="QuotaBackendBytes"/>. All members should have the same.</summary>
+    public QuotaMode QuotaMode { get; init; }
+
     /// <summary>How long a write may wait for the backend's next commit (it is durable in the log all the while).</summary>
     public TimeSpan BackendBatchInterval { get; init; } = TimeSpan.FromMilliseconds(100);
 
@@ -191,6 +196,12 @@ public sealed record MemberOptions
     /// <summary>How often the leader compares the hashes of compactions.</summary>
     public TimeSpan CompactHashCheckTime { get; init; } = TimeSpan.FromMinutes(1);
 
+    /// <summary>
+    /// If data of this member is damaged or lost, have the other members replace it by a new one that gets its data from them. A member of etcd
+    /// stops and stays down.
+    /// </summary>
+    public bool SelfHeal { get; init; } = true;
+
     /// <summary>How often an idle watcher that asked for it hears of progress.</summary>
     public TimeSpan WatchProgressNotifyInterval { get; init; } = TimeSpan.FromMinutes(10);
 
@@ -220,6 +231,18 @@ public sealed record MemberOptions
 
     /// <summary>The health service says while this member defragments that it should not be called (etcd's feature gate StopGRPCServiceOnDefrag).</summary>
     public bool StopServingOnDefragmentation { get; init; }
+
+    /// <summary>How often the leader adds to the archive (<see cref="MemberEnvironment.Archive"/>). So much may be lost if all members are.</summary>
+    public TimeSpan ArchiveInterval { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>How far back the archive can go at least. Older objects are deleted; zero keeps all.</summary>
+    public TimeSpan ArchiveRetention { get; init; } = TimeSpan.FromDays(7);
+
+    /// <summary>Time between two copies of the database in the archive. Simulations use a short one.</summary>
+    internal TimeSpan ArchiveCopyInterval { get; init; } = TimeSpan.FromDays(1);
+
+    /// <summary>Refuse all changes by clients, and let leases never end: to look at the state of a backup.</summary>
+    public bool ReadOnly { get; init; }
 
     /// <summary>Dangerous: acknowledge writes that a power cut may take back.</summary>
     public bool UnsafeNoFsync { get; init; }

@@ -14,4 +14,13 @@ public sealed class MemberStartException : Exception
         : base(message, inner)
     {
     }
+
+    /// <summary>
+    /// True if the member's data is damaged or lost and the other members can replace it: they are asked at the next start, so whoever runs the member should
+    /// start it again after a few seconds.
+    /// </summary>
+    public bool HealsOnNextStart { get; init; }
+
+    /// <summary>Set if the cause is that data is damaged or lost.</summary>
+    internal DamageReport? Damage { get; init; }
 }

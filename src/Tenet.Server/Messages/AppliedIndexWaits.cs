@@ -26,24 +26,25 @@ internal sealed class AppliedIndexWaits(LocalMember member)
         return waiter.Task;
     }
 
-    /// <summary>Waits, but not for long, until everything that is committed now has been applied.</summary>
-    /// <exception cref="RefusalException">It takes too long.</exception>
-    public async ValueTask WaitCommittedAsync(CancellationToken cancellation)
+    /// <summary>Waits until everything that is committed now has been applied, for a second at most.</summary>
+    /// <returns>A refusal if it takes too long.</returns>
+    public async ValueTask<EtcdError?> WaitCommittedAsync(CancellationToken cancellation)
     {
         ulong committed = member.State.CommittedIndex;
         if (member.State.AppliedIndex >= committed)
-            return;
+            return null;
         try
         {
             await WaitAsync(committed).WaitAsync(TimeSpan.FromSeconds(1), member.Clock, cancellation);
+            return null;
         }
         catch (TimeoutException)
         {
-            throw EtcdErrors.TimeoutWaitAppliedIndex.ToException();
+            return EtcdErrors.TimeoutWaitAppliedIndex;
         }
     }
 
-    /// <summary>Ends a wait of <see cref="WaitAsync"/> that nobody waits for any more, so that one for an index that never comes is not kept.</summary>
+    /// <summary>Removes a wait of <see cref="WaitAsync"/> whose caller has given up: an index that is never reached would keep it forever.</summary>
     public void Forget(Task wait)
     {
         lock (_lock)

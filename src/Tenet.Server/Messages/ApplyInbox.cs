@@ -3,10 +3,12 @@ using Tenet.Server.Threads;
 
 namespace Tenet.Server.Messages;
 
-/// <summary>Everything that the apply loop is told.</summary>
+/// <summary>The messages to the apply loop.</summary>
 internal sealed class ApplyInbox(WakeSignal signal)
 {
-    /// <summary>Snapshots that may wait to be made for followers; Raft hears of those beyond as failed, and asks again.</summary>
+    /// <summary>
+    /// The number of snapshots for followers that may wait to be made. Further ones are reported to Raft as failed, and it asks again.
+    /// </summary>
     public const int SnapshotDemandsMax = 16;
 
     private int _commitDone;
@@ -20,7 +22,7 @@ internal sealed class ApplyInbox(WakeSignal signal)
     /// <summary>Callers that want everything applied so far to be durable in the backend.</summary>
     public Mailbox<TaskCompletionSource> CommitDemands { get; } = new(signal);
 
-    /// <summary>Storage versions to be written down, outside any entry (docs/spec/consensus.md, 7.3).</summary>
+    /// <summary>Storage versions to be stored, outside any entry (docs/spec/consensus.md, 7.3).</summary>
     public Mailbox<string> StorageVersions { get; } = new(signal);
 
     /// <summary>The commit loop has finished a job.</summary>
@@ -32,4 +34,14 @@ internal sealed class ApplyInbox(WakeSignal signal)
 
     /// <summary>Whether a job was finished since the last call.</summary>
     public bool TakeCommitDone() => Interlocked.Exchange(ref _commitDone, 0) == 1;
+}
+
+/// <summary>What the apply loop has to apply, in this order.</summary>
+internal abstract record ApplyWork
+{
+    /// <summary>Committed entries.</summary>
+    public sealed record Entries(StorageApply Apply) : ApplyWork;
+
+    /// <summary>A leader's snapshot, which the log holds durably by now; its database lies beside the backend's file.</summary>
+    public sealed record Install(Snapshot Snapshot) : ApplyWork;
 }

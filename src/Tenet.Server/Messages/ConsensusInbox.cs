@@ -1,9 +1,11 @@
+using Tenet.Foundation;
+using Tenet.Protocol.Errors;
 using Tenet.Raft;
 using Tenet.Server.Threads;
 
 namespace Tenet.Server.Messages;
 
-/// <summary>Everything that the consensus loop is told. Other loops hold this, not the loop itself.</summary>
+/// <summary>The messages to the consensus loop. Other loops know this inbox, not the loop itself.</summary>
 internal sealed class ConsensusInbox(WakeSignal signal)
 {
     /// <summary>Proposals beyond this many in the mailbox are refused as too many requests.</summary>
@@ -29,13 +31,13 @@ internal sealed class ConsensusInbox(WakeSignal signal)
     /// <summary>Messages from other members; see <see cref="TryPost"/> and <see cref="TakeMessages"/>.</summary>
     private Mailbox<Message> Messages { get; } = new(signal, MessagesMax);
 
-    /// <summary>What the transport has to say. Lost ones are said again by the next failure; how a snapshot ended is always taken.</summary>
+    /// <summary>Reports of the transport.</summary>
     public Mailbox<PeerReport> Reports { get; } = new(signal);
 
-    /// <summary>Wishes that another member should lead.</summary>
+    /// <summary>Requests to transfer leadership.</summary>
     public Mailbox<LeaderTransferRequest> Transfers { get; } = new(signal);
 
-    /// <summary>Takes a message of another member, unless too many wait already or what they carry is too much.</summary>
+    /// <summary>Posts a message of another member. Returns false, and drops it, if too many messages or bytes wait.</summary>
     public bool TryPost(Message message)
     {
         long bytes = BytesOf(message);
@@ -82,4 +84,68 @@ internal sealed class ConsensusInbox(WakeSignal signal)
 
     /// <summary>Wakes the loop: a read waits, or the member stops.</summary>
     public void Wake() => signal.Set();
+}
+
+/// <summary>What the apply loop reports to the consensus loop.</summary>
+internal abstract record ApplyReport
+{
+    /// <summary>Entries have been handed to the state machine; their responses may be stepped.</summary>
+    public sealed record Done(StorageApply Apply) : ApplyReport;
+
+    /// <summary>
+    /// A configuration change has been applied to the membership, or refused, in which case Raft only learns that it is dealt with.
+    /// </summary>
+    /// <param name="Change">What Raft is told.</param>
+    /// <param name="Index">The entry.</param>
+    /// <param name="Waiter">Who waits for it on this member, if anybody.</param>
+    /// <param name="Refusal">Why it was refused, if it was. The waiter is told after Raft.</param>
+    /// <param name="RemovesSelf">This member is not in the cluster any more.</param>
+    public sealed record Configuration(ConfChangeV2 Change, ulong Index, PendingRequest? Waiter, EtcdError? Refusal, bool RemovesSelf = false) : ApplyReport;
+
+    /// <summary>The empty entry that opens a leader's term has been applied: everything before that term is, too.</summary>
+    public sealed record FirstOfTerm(ulong Term) : ApplyReport;
+
+    /// <summary>The state machine contains everything up to this index, so older entries need not stay in memory.</summary>
+    public sealed record Snapshot(ulong Index, ConfState ConfState) : ApplyReport;
+
+    /// <summary>A leader's snapshot has been installed: everything up to its index is applied.</summary>
+    public sealed record Installed : ApplyReport;
+}
+
+/// <summary>What the transport reports to the consensus loop.</summary>
+internal abstract record PeerReport
+{
+    /// <summary>A message to a member was dropped, or its connection broke.</summary>
+    public sealed record Unreachable(MemberId Id) : PeerReport;
+
+    /// <summary>The process of a member has ended.</summary>
+    public sealed record Ended(MemberId Id) : PeerReport;
+
+    /// <summary>The transfer of a snapshot to a member has ended.</summary>
+    public sealed record SnapshotEnded(MemberId Id, bool Delivered) : PeerReport;
+
+    /// <summary>A peer says that this member was removed from the cluster.</summary>
+    public sealed record SelfRemoved : PeerReport;
+}
+
+/// <summary>
+/// A request to make another voter the leader. The result is null when this member has seen it lead, or the reason why it does not.
+/// </summary>
+internal sealed class LeaderTransferRequest(MemberId to, long deadline, TaskCreationOptions continuations, CancellationToken cancellation)
+    : TaskCompletionSource<EtcdError?>(continuations)
+{
+    /// <summary>Who is to lead.</summary>
+    public MemberId To => to;
+
+    /// <summary>The timestamp at which the request fails.</summary>
+    public long Deadline => deadline;
+
+    /// <summary>Fires when the caller no longer waits.</summary>
+    public CancellationToken Cancellation => cancellation;
+
+    /// <summary>True if the request fails as soon as this member has lost the connection to the other one.</summary>
+    public bool NeedsConnection { get; init; }
+
+    /// <summary>When Raft was asked last, as a timestamp.</summary>
+    public long AskedAt { get; set; } = long.MinValue;
 }

@@ -1,10 +1,9 @@
+using Tenet.Foundation;
 using Tenet.Server.Telemetry;
 
 namespace Tenet.Server.Messages;
 
-/// <summary>
-/// What the loops tell everybody else: each field has one writing loop and any number of readers, who see a recent value, not an instant.
-/// </summary>
+/// <summary>What the loops publish. One loop writes each field. Readers see recent values, but not all of the same moment.</summary>
 internal sealed class EngineState
 {
     private long _lead;
@@ -21,10 +20,10 @@ internal sealed class EngineState
     public EntryTimes Times { get; } = new();
 
     /// <summary>The leader, 0 if unknown. Written by the consensus loop, as are all but the applied index.</summary>
-    public ulong Lead
+    public MemberId Lead
     {
-        get => (ulong)Volatile.Read(ref _lead);
-        set => Volatile.Write(ref _lead, (long)value);
+        get => new((ulong)Volatile.Read(ref _lead));
+        set => Volatile.Write(ref _lead, (long)value.Value);
     }
 
     public ulong Term

@@ -1,4 +1,6 @@
+using Tenet.Foundation;
 using Tenet.Foundation.Logging;
+using Tenet.Foundation.Text;
 using Tenet.Server.Telemetry;
 
 namespace Tenet.Server.Messages;
@@ -11,7 +13,7 @@ namespace Tenet.Server.Messages;
 /// <param name="clusterId">Its cluster.</param>
 /// <param name="stoppingToken">Fires when the member begins to stop.</param>
 internal sealed class LocalMember(
-    MemberOptions options, MemberEnvironment environment, MemberMetrics metrics, ulong memberId, ulong clusterId, CancellationToken stoppingToken)
+    MemberOptions options, MemberEnvironment environment, MemberMetrics metrics, MemberId memberId, ulong clusterId, CancellationToken stoppingToken)
 {
     public MemberOptions Options => options;
 
@@ -19,11 +21,17 @@ internal sealed class LocalMember(
 
     public MemberMetrics Metrics => metrics;
 
-    public ulong MemberId => memberId;
+    public MemberId MemberId => memberId;
 
     public ulong ClusterId => clusterId;
 
     public CancellationToken StoppingToken => stoppingToken;
+
+    /// <summary>The member in a log line.</summary>
+    public LogField IdField { get; } = new("local-member-id", memberId);
+
+    /// <summary>Its cluster in a log line.</summary>
+    public LogField ClusterField { get; } = new("cluster-id", HexId.Text(clusterId));
 
     /// <summary>What the loops publish.</summary>
     public EngineState State { get; } = new();
@@ -31,6 +39,19 @@ internal sealed class LocalMember(
     public ILog Log { get; } = environment.Log;
 
     public TimeProvider Clock { get; } = environment.Clock;
+
+    /// <summary>Damaged data that somebody found outside the loops; null if there is none. The corruption loop stops the member for it.</summary>
+    public CorruptionException? Damage { get; private set; }
+
+    /// <summary>Wakes the corruption loop.</summary>
+    public Action WakeCorruptionLoop { get; set; } = static () => { };
+
+    /// <summary>Reading data has shown that it is damaged: the member must not go on. Any thread.</summary>
+    public void ReportDamage(CorruptionException damage)
+    {
+        Damage = damage;
+        WakeCorruptionLoop();
+    }
 
     /// <summary>The member's monotonic time.</summary>
     public TimeSpan Now => Clock.GetElapsedTime(0);

@@ -4,7 +4,7 @@ using Tenet.Wal;
 
 namespace Tenet.Server.Messages;
 
-/// <summary>Everything that the log loop is told.</summary>
+/// <summary>The messages to the log loop.</summary>
 internal sealed class LogInbox(WakeSignal signal)
 {
     /// <summary>Work from Raft, to be made durable in this order.</summary>

@@ -8,8 +8,8 @@ using Tenet.State.Apply;
 namespace Tenet.Server.Messages;
 
 /// <summary>
-/// A proposal whose caller waits. It is in <see cref="PendingRequests"/> from before it is proposed until somebody takes it out, and
-/// only who took it out completes it.
+/// A proposal whose caller waits. It is in <see cref="PendingRequests"/> from before it is proposed until it is removed, and whoever
+/// removes it completes it.
 /// </summary>
 internal sealed class PendingRequest : IValueTaskSource<ApplyOutcome>, IThreadPoolWorkItem
 {

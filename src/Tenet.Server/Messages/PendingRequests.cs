@@ -5,8 +5,8 @@ using Tenet.State.Apply;
 namespace Tenet.Server.Messages;
 
 /// <summary>
-/// Everybody who waits for a proposal, by request identifier. Removing a request decides who completes it, so a result, a
-/// timeout and the member's stop never meet.
+/// All proposals whose callers wait, by request id. Whoever removes a request completes it, so a result, a timeout and the end of the
+/// member never complete it twice.
 /// </summary>
 internal sealed class PendingRequests
 {

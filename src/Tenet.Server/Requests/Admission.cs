@@ -5,6 +5,8 @@ using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server.Messages;
 using Tenet.State.Apply;
+using Tenet.State.Auth;
+using Tenet.State.Auth.Passwords;
 using Tenet.State.Mvcc;
 
 namespace Tenet.Server.Requests;
@@ -12,7 +14,7 @@ namespace Tenet.Server.Requests;
 /// <summary>
 /// The checks of a request before it is proposed. They come in etcd's order, as a caller who fails several of them is told of the first:
 /// <list type="number">
-/// <item>quota and form: <see cref="CheckAsync(PutRequest)"/> and its like;</item>
+/// <item>quota and arguments: the methods named <c>Check</c> and <c>CheckAsync</c>;</item>
 /// <item>load: <see cref="CheckLoad"/>;</item>
 /// <item>the caller's token and permissions: <see cref="Authorization.AdmitAsync"/>;</item>
 /// <item>size: <see cref="Encode"/>.</item>
@@ -26,6 +28,10 @@ internal sealed class Admission(LocalMember member, Quota quota, Proposals propo
     /// <summary>Entries that may be committed and not yet applied before new requests are refused.</summary>
     public const ulong ApplyLagMax = 5_000;
 
+    private static readonly EtcdError IsReadOnly = new(StatusCode.FailedPrecondition, "tenet: this member is read-only");
+
+    private static readonly EtcdError PasswordTooLong = new(StatusCode.Unknown, "bcrypt: password length exceeds 72 bytes");
+
     /// <summary>Whether a put fits and is well formed.</summary>
     public ValueTask<EtcdError?> CheckAsync(PutRequest request) =>
         quota.Allows(KvValidation.QuotaCost(request)) ? new(KvValidation.Check(request)) : RefuseForSpaceAsync();
@@ -36,6 +42,42 @@ internal sealed class Admission(LocalMember member, Quota quota, Proposals propo
 
     /// <summary>Whether a lease fits.</summary>
     public ValueTask<EtcdError?> CheckAsync(LeaseGrantRequest request) => quota.Allows(Quota.LeaseCost) ? default : RefuseForSpaceAsync();
+
+    /// <summary>Whether the member may change anything for a client. Logins and questions about users and alarms go through the log, but change nothing.</summary>
+    public static EtcdError? CheckReadOnly(MemberOptions options, InternalRaftRequest? request) =>
+        options.ReadOnly && request is not ({ Authenticate: not null } or { AuthStatus: not null } or { AuthUserGet: not null } or { AuthUserList: not null }
+            or { AuthRoleGet: not null } or { AuthRoleList: not null } or { Alarm.Action: AlarmRequest.Types.AlarmAction.Get }) ? IsReadOnly : null;
+
+    public static EtcdError? Check(RangeRequest request) => KvValidation.Check(request);
+
+    public static EtcdError? CheckStream(RangeRequest request) => KvValidation.CheckStream(request);
+
+    public static EtcdError? Check(DeleteRangeRequest request) => KvValidation.Check(request);
+
+    public static EtcdError? Check(AuthUserAddRequest request) => AuthStore.CheckLength(request);
+
+    public static EtcdError? Check(AuthRoleAddRequest request) => AuthStore.CheckLength(request);
+
+    /// <summary>bcrypt reads no more than 72 bytes of a password.</summary>
+    public static EtcdError? CheckPassword(ReadOnlySpan<byte> password) => password.Length > Bcrypt.PasswordLengthMax ? PasswordTooLong : null;
+
+    /// <summary>
+    /// The peer URLs of a member, sorted as its identifier is made of them. URLs that etcd cannot read would stop every etcd member that
+    /// applies them, now and at each restart.
+    /// </summary>
+    public static Outcome<string[]> CheckPeerUrls(IReadOnlyCollection<string> texts)
+    {
+        if (texts.Count == 0)
+            return EtcdErrors.MemberBadUrls;
+        try
+        {
+            return texts.Select(static text => EtcdUrl.Parse(text).Printed).Order(StringComparer.Ordinal).ToArray();
+        }
+        catch (FormatException)
+        {
+            return EtcdErrors.MemberBadUrls;
+        }
+    }
 
     /// <summary>An action that etcd does not know would be replicated, and stop every member that applies it.</summary>
     public static EtcdError? Check(AlarmRequest request) =>

@@ -1,3 +1,4 @@
+using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Errors;
 using Tenet.Raft;
@@ -14,7 +15,9 @@ internal sealed class Leadership(LocalMember member, MemberStore members, Consen
 {
     /// <summary>Makes another voter the leader, as leader.</summary>
     /// <returns>Null when this member has seen it lead; otherwise why it does not: etcd's error.</returns>
-    public async ValueTask<EtcdError?> MoveAsync(ulong to, CancellationToken cancellation)
+    public ValueTask<EtcdError?> MoveAsync(MemberId to, CancellationToken cancellation) => MoveAsync(to, needsConnection: false, cancellation);
+
+    private async ValueTask<EtcdError?> MoveAsync(MemberId to, bool needsConnection, CancellationToken cancellation)
     {
         if (members.Current.Find(to) is not { IsLearner: false })
             return EtcdErrors.BadLeaderTransferee;
@@ -24,10 +27,10 @@ internal sealed class Leadership(LocalMember member, MemberStore members, Consen
         long deadline = startedAt + member.Clock.TimestampsOf(member.Options.RequestTimeout);
         member.Log.Info(
             "leadership transfer starting",
-            new LogField("local-member-id", member.MemberId.ToString("x")),
-            new LogField("current-leader-member-id", member.MemberId.ToString("x")),
-            new LogField("transferee-member-id", to.ToString("x")));
-        LeaderTransferRequest request = new(to, deadline, member.Environment.Continuations, cancellation);
+            member.IdField,
+            new LogField("current-leader-member-id", member.MemberId),
+            new LogField("transferee-member-id", to));
+        LeaderTransferRequest request = new(to, deadline, member.Environment.Continuations, cancellation) { NeedsConnection = needsConnection };
         consensus.Transfers.TryPost(request);
         if (member.State.Stopping)
             request.TrySetResult(EtcdErrors.Stopped);
@@ -35,22 +38,25 @@ internal sealed class Leadership(LocalMember member, MemberStore members, Consen
             return refusal;
         member.Log.Info(
             "leadership transfer finished",
-            new LogField("local-member-id", member.MemberId.ToString("x")),
-            new LogField("old-leader-member-id", member.MemberId.ToString("x")),
-            new LogField("new-leader-member-id", to.ToString("x")),
+            member.IdField,
+            new LogField("old-leader-member-id", member.MemberId),
+            new LogField("new-leader-member-id", to),
             new LogField("took", member.Clock.GetElapsedTime(startedAt)));
         return null;
     }
 
-    /// <summary>Before the member stops: whoever has been connected longest leads on. If that cannot be, the member stops all the same.</summary>
+    /// <summary>
+    /// Before the member stops: transfers leadership to the member that has been connected longest. If that fails, the member stops all the
+    /// same, and if the other one stops too, it does so at once.
+    /// </summary>
     public async Task LeaveAsync()
     {
         if (!member.State.IsLeader)
         {
             member.Log.Info(
                 "skipped leadership transfer; local server is not leader",
-                new LogField("local-member-id", member.MemberId.ToString("x")),
-                new LogField("current-leader-member-id", member.State.Lead.ToString("x")));
+                member.IdField,
+                new LogField("current-leader-member-id", member.State.Lead));
             return;
         }
 
@@ -59,14 +65,14 @@ internal sealed class Leadership(LocalMember member, MemberStore members, Consen
         {
             member.Log.Info(
                 "skipped leadership transfer for single voting member cluster",
-                new LogField("local-member-id", member.MemberId.ToString("x")),
-                new LogField("current-leader-member-id", member.State.Lead.ToString("x")));
+                member.IdField,
+                new LogField("current-leader-member-id", member.State.Lead));
             return;
         }
 
-        EtcdError? refusal = LongestConnected(view) is { } successor ? await MoveAsync(successor, CancellationToken.None) : EtcdErrors.UnhealthyCluster;
+        EtcdError? refusal = LongestConnected(view) is { } successor ? await MoveAsync(successor, needsConnection: true, CancellationToken.None) : EtcdErrors.UnhealthyCluster;
         if (refusal is not null)
-            member.Log.Warn("leadership transfer failed", new LogField("local-member-id", member.MemberId.ToString("x")), new LogField("error", refusal.Message));
+            member.Log.Warn("leadership transfer failed", member.IdField, new LogField("error", refusal.Message));
     }
 
     /// <summary>A leader that has not ticked for three heartbeats may have been replaced without knowing (docs/spec/consensus.md, 3.3).</summary>
@@ -99,16 +105,16 @@ internal sealed class Leadership(LocalMember member, MemberStore members, Consen
         return demand.Task.WaitAsync(cancellation);
     }
 
-    private ulong? LongestConnected(ClusterView view)
+    private MemberId? LongestConnected(ClusterView view)
     {
-        ulong? longest = null;
+        MemberId? longest = null;
         long best = long.MaxValue;
         foreach (ulong voter in view.Voters)
         {
             if (voter == member.MemberId || member.Environment.Peers.ConnectedSince(voter) is not { } since || since >= best)
                 continue;
             best = since;
-            longest = voter;
+            longest = new(voter);
         }
 
         return longest;

@@ -4,24 +4,24 @@ using Tenet.Protocol.Errors;
 namespace Tenet.Server.Requests;
 
 /// <summary>
-/// Runs reads that take long on a few threads of their own. On the thread pool they would hold up whatever else waits for one of its
-/// threads: other calls, and the answers to writes. Encoding and compressing what was read takes as long, and happens there too. What is
-/// quickly done is not held up by what takes long: a read's turn comes by the time at which it arrived and by its size.
+/// Runs long reads on a few threads of their own. On the thread pool they would delay other calls and the answers to writes. Their results
+/// are encoded and compressed there too. The order depends on the time of arrival and the size, so that short reads do not wait for long
+/// ones.
 /// </summary>
 /// <param name="threadsMax">Reads carried out at once; 0 leaves them to their callers' threads.</param>
 /// <param name="clock">Tells when a read arrived.</param>
 internal sealed class LongReads(int threadsMax, TimeProvider clock)
 {
-    /// <summary>Keys from which on a read is long: less is done in about the time that it takes to hand it over.</summary>
+    /// <summary>The number of keys from which on a read is long. A shorter one takes about as long as waking another thread.</summary>
     public const long KeysMin = 2_000;
 
-    /// <summary>What a read of everything that is stored, or was, counts for: it comes after all others that have not waited for seconds.</summary>
+    /// <summary>The size of a read of the whole history, in keys. It runs after all others that have not waited for seconds.</summary>
     public const long Everything = 1_000_000;
 
-    /// <summary>Reads that may wait; what comes beyond is refused.</summary>
+    /// <summary>The number of reads that may wait. Further ones are refused.</summary>
     private const int WaitingMax = 16_384;
 
-    /// <summary>What a key counts for when turns are given: about what it costs to sort it.</summary>
+    /// <summary>The time that a key counts for in the order: about what it takes to sort it.</summary>
     private static readonly long TicksPerKey = TimeSpan.FromMicroseconds(5).Ticks;
 
     private readonly Lock _lock = new();

@@ -78,7 +78,11 @@ internal sealed class MemberRequests
             ? throw refusal.ToException()
             : Submit(request, context, await Access.AdmitAsync(request, context));
 
-    private PendingRequest Submit(InternalRaftRequest request, CallContext? context, AuthIdentity who) => Proposals.Submit(request, context, who).OrThrow();
+    private PendingRequest Submit(InternalRaftRequest request, CallContext? context, AuthIdentity who)
+    {
+        Admission.CheckReadOnly(_member.Options, request).ThrowIfRefused();
+        return Proposals.Submit(request, context, who).OrThrow();
+    }
 
     private async ValueTask<IMessage> ResultAsync(string kind, PendingRequest pending)
     {

@@ -1,3 +1,4 @@
+using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Errors;
 using Tenet.Raft;
@@ -16,8 +17,11 @@ internal sealed class ReconfigurationChecks(LocalMember local, MemberStore clust
     /// <summary>How long a connection must have stood to count.</summary>
     private static readonly TimeSpan HealthInterval = TimeSpan.FromSeconds(5);
 
-    /// <summary>How much of what the leader holds a learner must hold.</summary>
+    /// <summary>The share of the leader's log that a learner must have.</summary>
     private const double ReadyShare = 0.9;
+
+    private static readonly EtcdError NoMajorityWithout = new(StatusCode.FailedPrecondition, "no majority of the voters has been connected for five seconds without it");
+    private static readonly EtcdError StillRuns = new(StatusCode.FailedPrecondition, "the member is connected: it runs with its data");
 
     /// <exception cref="RefusalException">The member may not be added now.</exception>
     public void RequireAddable(ClusterMember member)
@@ -30,18 +34,18 @@ internal sealed class ReconfigurationChecks(LocalMember local, MemberStore clust
         // A single member that was restored from another's data may take a second one before it has ever started.
         bool first = started == 1 && voters.Count == 1;
         if (!member.IsLearner && !first && started < Quorum(voters.Count + 1))
-            throw Refused("rejecting member add request; not enough healthy members", member.Id, EtcdErrors.MemberNotEnoughStarted);
+            throw Refused("rejecting member add request; not enough healthy members", new(member.Id), EtcdErrors.MemberNotEnoughStarted);
         if (voters.Count != 1 && Connected(voters) < Quorum(voters.Count + 1))
         {
             throw Refused(
                 "rejecting member add request; local member has not been connected to majority peers, reconfigure breaks active quorum",
-                member.Id,
+                new(member.Id),
                 EtcdErrors.UnhealthyCluster);
         }
     }
 
     /// <exception cref="RefusalException">The member may not be removed now.</exception>
-    public void RequireRemovable(ulong id)
+    public void RequireRemovable(MemberId id)
     {
         if (!local.Options.StrictReconfigCheck || cluster.Current.Find(id) is { IsLearner: true })
             return;
@@ -50,7 +54,7 @@ internal sealed class ReconfigurationChecks(LocalMember local, MemberStore clust
         if (Started(staying) < Quorum(staying.Count))
             throw Refused("rejecting member remove request; not enough healthy members", id, EtcdErrors.MemberNotEnoughStarted);
 
-        // One that is down takes nothing away with it.
+        // A member that is down does not count for the quorum that is connected now.
         if (id != local.MemberId && local.Environment.Peers.ConnectedSince(id) is null)
             return;
         if (Connected(voters) - 1 < 1 + (voters.Count - 1) / 2)
@@ -65,7 +69,7 @@ internal sealed class ReconfigurationChecks(LocalMember local, MemberStore clust
     /// <param name="id">The learner.</param>
     /// <param name="status">Raft's view on the leader.</param>
     /// <exception cref="RefusalException">The learner may not have its vote now.</exception>
-    public void RequirePromotable(ulong id, RaftStatus status)
+    public void RequirePromotable(MemberId id, RaftStatus status)
     {
         PeerStatus learner = status.Progress.FirstOrDefault(peer => peer.Id == id) ?? throw EtcdErrors.MemberNotFound.ToException();
         ulong leaderMatch = status.Progress.First(peer => peer.Id == status.Id).Match;
@@ -84,6 +88,31 @@ internal sealed class ReconfigurationChecks(LocalMember local, MemberStore clust
             throw Refused("rejecting member promote request; not enough healthy members", id, EtcdErrors.MemberNotEnoughStarted);
     }
 
+    /// <summary>
+    /// A member may be replaced if it does not run, and if a majority of all voters is connected without it. That majority then has everything that was ever
+    /// acknowledged, and can decide on all steps. Cannot be switched off.
+    /// </summary>
+    /// <exception cref="RefusalException">The member may not be replaced now.</exception>
+    public void RequireReplaceable(ClusterMember member)
+    {
+        if (member.Id == local.MemberId || local.Environment.Peers.ConnectedSince(member.Id) is not null)
+            throw Refused("rejecting member replace request; the member runs", new(member.Id), StillRuns);
+        if (!HasMajorityWithout(new(member.Id)))
+            throw Refused("rejecting member replace request; not enough healthy members", new(member.Id), NoMajorityWithout);
+    }
+
+    /// <summary>
+    /// True if damaged data may stop this member, because the others can replace it: the same condition as for <see cref="RequireReplaceable"/>. Otherwise the
+    /// cluster could lose its quorum, so the member serves what can still be read.
+    /// </summary>
+    public bool CanBeReplaced => local.Options.SelfHeal && HasMajorityWithout(local.MemberId);
+
+    private bool HasMajorityWithout(MemberId id)
+    {
+        List<ClusterMember> voters = Voters();
+        return Connected(voters.FindAll(member => member.Id != id)) >= Quorum(voters.Count);
+    }
+
     private static int Quorum(int voters) => voters / 2 + 1;
 
     private static int Started(List<ClusterMember> members) => members.Count(static member => member.Name.Length > 0);
@@ -96,12 +125,12 @@ internal sealed class ReconfigurationChecks(LocalMember local, MemberStore clust
         return voters.Count(member => member.Id == local.MemberId || local.Environment.Peers.ConnectedSince(member.Id) < since);
     }
 
-    private RefusalException Refused(string line, ulong id, EtcdError error)
+    private RefusalException Refused(string line, MemberId id, EtcdError error)
     {
         local.Log.Warn(
             line,
-            new LogField("local-member-id", local.MemberId.ToString("x")),
-            new LogField("requested-member", id.ToString("x")),
+            local.IdField,
+            new LogField("requested-member", id),
             new LogField("error", error.Message));
         return error.ToException();
     }

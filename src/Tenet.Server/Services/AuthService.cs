@@ -8,7 +8,6 @@ using Tenet.Protocol.Authpb;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
-using Tenet.Server.Auth;
 using Tenet.Server.Messages;
 using Tenet.Server.Requests;
 using Tenet.Server.Telemetry;
@@ -23,8 +22,6 @@ namespace Tenet.Server.Services;
 /// </summary>
 public sealed class AuthService
 {
-    private static readonly EtcdError PasswordTooLong = new(StatusCode.Unknown, "bcrypt: password length exceeds 72 bytes");
-
     private readonly LocalMember _member;
     private readonly MemberRequests _requests;
     private readonly PasswordPool _passwords;
@@ -100,7 +97,7 @@ public sealed class AuthService
             var response = (AuthenticateResponse)await _requests.ReplicateUncheckedAsync("Authenticate", new InternalRaftRequest { Authenticate = login }, context);
             if (revision == _requests.Access.View.Revision)
             {
-                response.Token = _requests.Access.Tokens.Issue(response.Token, name, revision);
+                response.Token = _requests.Access.Tokens.Issue(response.Token, name, revision).OrThrow();
                 if (_requests.Access.Tokens.Simple is null)
                     AuthLines.Authenticated(_member.Log, name, response.Token);
                 _requests.Headers.Fill(response.Header);
@@ -114,8 +111,7 @@ public sealed class AuthService
     /// <summary>Adds a user.</summary>
     public async ValueTask<AuthUserAddResponse> UserAdd(AuthUserAddRequest request, CallContext context)
     {
-        if (AuthStore.CheckLength(request) is { } refusal)
-            throw refusal.ToException();
+        Admission.Check(request).ThrowIfRefused();
         if (request.Options is not { NoPassword: true })
         {
             await RequireRootBeforeHashingAsync(context);
@@ -187,8 +183,7 @@ public sealed class AuthService
     /// <summary>Adds a role.</summary>
     public async ValueTask<AuthRoleAddResponse> RoleAdd(AuthRoleAddRequest request, CallContext context)
     {
-        if (AuthStore.CheckLength(request) is { } refusal)
-            throw refusal.ToException();
+        Admission.Check(request).ThrowIfRefused();
         var response = await ReplicateAsync<AuthRoleAddResponse>("AuthRoleAdd", new InternalRaftRequest { AuthRoleAdd = request }, context);
         _requests.Headers.Fill(response.Header);
         return response;
@@ -283,8 +278,7 @@ public sealed class AuthService
     private async ValueTask<string> HashAsync(string name, string password, CallContext context)
     {
         byte[] bytes = ByteText.Encode(password);
-        if (bytes.Length > Bcrypt.PasswordLengthMax)
-            throw PasswordTooLong.ToException();
+        Admission.CheckPassword(bytes).ThrowIfRefused();
         // What root asks for has a turn of its own beside all places that logins come from.
         string hash = await _passwords.RunAsync(
             "", name, () => Bcrypt.Hash(bytes, _cost, RandomNumberGenerator.GetBytes(Bcrypt.SaltLength)), context.Cancellation);

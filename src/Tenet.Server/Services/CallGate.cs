@@ -1,8 +1,10 @@
 using Google.Protobuf;
+using Tenet.Foundation;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server.Messages;
+using Tenet.Server.Requests;
 using Tenet.Server.Tasks;
 using Tenet.State.Members;
 
@@ -14,6 +16,7 @@ internal sealed class CallGate(LocalMember member, MemberStore cluster, LeaderWa
     private const string ApiVersionHeader = "client-api-version";
     private const string LeaderHeader = "hasleader";
 
+    private readonly ReconfigurationChecks _checks = new(member, cluster);
     private volatile Standing? _standing;
 
     /// <summary>A unary handler behind the checks.</summary>
@@ -25,7 +28,16 @@ internal sealed class CallGate(LocalMember member, MemberStore cluster, LeaderWa
             Enter(context, "unary", request is StatusRequest or RangeRequest { Serializable: true });
             RequireLeader(context);
             long startedAt = member.Clock.GetTimestamp();
-            TResponse response = await handler(request, context);
+            TResponse response;
+            try
+            {
+                response = await handler(request, context);
+            }
+            catch (CorruptionException damage) when (_checks.CanBeReplaced)
+            {
+                throw Stopped(damage);
+            }
+
             TimeSpan took = member.Clock.GetElapsedTime(startedAt);
             if (took > member.Options.WarningUnaryRequestDuration)
                 RequestStatistics.Log(member, context, took, request, response);
@@ -38,18 +50,37 @@ internal sealed class CallGate(LocalMember member, MemberStore cluster, LeaderWa
         Enter(context, "stream", allowedForLearner);
         if (!RequireLeader(context))
         {
-            await handler(context);
+            await StreamAsync(handler(context));
             return;
         }
 
         using LeaderWatch.Condition condition = leaderWatch.Open(context.Cancellation);
         try
         {
-            await handler(new ConditionalCallContext(context, condition.Token));
+            await StreamAsync(handler(new ConditionalCallContext(context, condition.Token)));
         }
         catch (Exception) when (condition.IsLost)
         {
             throw EtcdErrors.NoLeader.ToException();
+        }
+    }
+
+    /// <summary>A call that finds damaged data stops the member. Its client is told so, and asks another one.</summary>
+    private RefusalException Stopped(CorruptionException damage)
+    {
+        member.ReportDamage(damage);
+        return EtcdErrors.Stopped.ToException();
+    }
+
+    private async Task StreamAsync(Task handling)
+    {
+        try
+        {
+            await handling;
+        }
+        catch (CorruptionException damage) when (_checks.CanBeReplaced)
+        {
+            throw Stopped(damage);
         }
     }
 

@@ -1,13 +1,15 @@
-using Google.Protobuf.Collections;
+using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
+using Tenet.Server.Apply;
 using Tenet.Server.Messages;
 using Tenet.Server.Peers;
 using Tenet.Server.Requests;
 using Tenet.Server.Tasks;
+using Tenet.State.Alarms;
 using Tenet.State.Apply;
 using Tenet.State.Members;
 using ClusterMember = Tenet.State.Members.ClusterMember;
@@ -23,23 +25,25 @@ public sealed class ClusterService
 
     private readonly LocalMember _member;
     private readonly MemberStore _members;
+    private readonly AlarmStore _alarms;
     private readonly MemberRequests _requests;
     private readonly ReconfigurationChecks _checks;
 
-    internal ClusterService(LocalMember member, MemberStore members, MemberRequests requests)
+    internal ClusterService(LocalMember member, MemberData data, MemberRequests requests)
     {
         _member = member;
-        _members = members;
+        _members = data.Members;
+        _alarms = data.Alarms;
         _requests = requests;
-        _checks = new ReconfigurationChecks(member, members);
+        _checks = new ReconfigurationChecks(member, _members);
     }
 
     /// <summary>Adds a member, which may start afterwards: as a learner, or with a vote at once.</summary>
     public async ValueTask<MemberAddResponse> MemberAdd(MemberAddRequest request, CallContext context)
     {
-        string[] urls = PeerUrls(request.PeerURLs);
+        string[] urls = Admission.CheckPeerUrls(request.PeerURLs).OrThrow();
         await _requests.Access.RequireRootAsync(context);
-        ulong id = MemberIdentity.MemberId(urls, "", _member.Clock.GetUtcNow().ToUnixTimeSeconds());
+        MemberId id = new(MemberIdentity.MemberId(urls, "", _member.Clock.GetUtcNow().ToUnixTimeSeconds()));
         ClusterMember member = new(id, urls, request.IsLearner, "", []);
         _checks.RequireAddable(member);
         if (request.IsLearner)
@@ -53,8 +57,8 @@ public sealed class ClusterService
     public async ValueTask<MemberRemoveResponse> MemberRemove(MemberRemoveRequest request, CallContext context)
     {
         await _requests.Access.RequireRootAsync(context);
-        _checks.RequireRemovable(request.ID);
-        IReadOnlyList<ClusterMember> members = await ChangeAsync(ConfChangeType.RemoveNode, request.ID, default, context);
+        _checks.RequireRemovable(new(request.ID));
+        IReadOnlyList<ClusterMember> members = await ChangeAsync(ConfChangeType.RemoveNode, new(request.ID), default, context);
         return new MemberRemoveResponse { Header = _requests.Headers.WithoutRevision(), Members = { members.Select(Listed) } };
     }
 
@@ -62,14 +66,12 @@ public sealed class ClusterService
     public async ValueTask<MemberUpdateResponse> MemberUpdate(MemberUpdateRequest request, CallContext context)
     {
         await _requests.Access.RequireRootAsync(context);
-
-        // URLs that etcd cannot read would stop every etcd member that applies them, now and at each restart.
-        string[] urls = PeerUrls(request.PeerURLs);
+        string[] urls = Admission.CheckPeerUrls(request.PeerURLs).OrThrow();
 
         // etcd up to 3.5.30 and 3.6.11 takes all that the context says of the member, so it has to say that a learner is one.
         bool isLearner = _members.Current.Find(request.ID) is { IsLearner: true };
         byte[] change = MemberJson.Write(new ClusterMember(request.ID, urls, isLearner, "", []));
-        IReadOnlyList<ClusterMember> members = await ChangeAsync(ConfChangeType.UpdateNode, request.ID, change, context);
+        IReadOnlyList<ClusterMember> members = await ChangeAsync(ConfChangeType.UpdateNode, new(request.ID), change, context);
         return new MemberUpdateResponse { Header = _requests.Headers.WithoutRevision(), Members = { members.Select(Listed) } };
     }
 
@@ -78,7 +80,7 @@ public sealed class ClusterService
     {
         await _requests.Access.RequireRootAsync(context);
         string? token = context.RequestHeader("token") ?? context.RequestHeader("authorization");
-        IReadOnlyList<ClusterMember> members = await PromoteAsync(request.ID, token, context, context.Cancellation);
+        IReadOnlyList<ClusterMember> members = await PromoteAsync(new(request.ID), token, context, context.Cancellation);
         return new MemberPromoteResponse { Header = _requests.Headers.WithoutRevision(), Members = { members.Select(Listed) } };
     }
 
@@ -97,7 +99,7 @@ public sealed class ClusterService
     /// <param name="context">The caller's call; null if another member asks.</param>
     /// <param name="cancellation">Fires when the caller no longer waits.</param>
     /// <returns>The members afterwards.</returns>
-    internal async ValueTask<IReadOnlyList<ClusterMember>> PromoteAsync(ulong id, string? token, CallContext? context, CancellationToken cancellation)
+    internal async ValueTask<IReadOnlyList<ClusterMember>> PromoteAsync(MemberId id, string? token, CallContext? context, CancellationToken cancellation)
     {
         if (context is null)
             await _requests.Access.RequireRootAsync(token, cancellation);
@@ -120,6 +122,77 @@ public sealed class ClusterService
         }
     }
 
+    /// <summary>
+    /// Replaces a member that has lost its data by a new one at the same URLs (docs/adr/0014): removes it, adds the new one, and clears its CORRUPT alarm. May
+    /// be repeated at any point. A refusal with <see cref="StatusCode.FailedPrecondition"/> says that nothing was changed.
+    /// </summary>
+    internal async ValueTask<PeerReplacement> ReplaceAsync(LostMember lost, CancellationToken cancellation)
+    {
+        if (lost.ClusterId != 0 && lost.ClusterId != _member.ClusterId)
+            throw new EtcdError(StatusCode.FailedPrecondition, "cluster ID mismatch").ToException();
+        try
+        {
+            await _requests.Reads.WaitAsync(cancellation);
+        }
+        catch (RefusalException refusal)
+        {
+            throw new EtcdError(StatusCode.FailedPrecondition, refusal.Message).ToException();
+        }
+
+        ClusterView cluster = _members.Current;
+        ClusterMember? old = lost.Id != 0 ? cluster.Find(lost.Id) : At(lost.PeerUrls);
+        if (old is not null)
+        {
+            _checks.RequireReplaceable(old);
+            _member.Log.Warn("a member has lost its data and is replaced", new LogField("replaced-member-id", new MemberId(old.Id)), new LogField("peer-urls", old.PeerUrls));
+            try
+            {
+                await ChangeAsync(ConfChangeType.RemoveNode, new(old.Id), default, null);
+            }
+            catch (RefusalException refusal) when (refusal.Error == EtcdErrors.MemberNotFound)
+            {
+                // An earlier request has removed it.
+            }
+        }
+
+        IReadOnlyList<string> urls = old?.PeerUrls ?? lost.PeerUrls;
+        ClusterMember? successor = At(urls);
+        if (successor is null && (old is not null || lost.WasAsked))
+        {
+            successor = new ClusterMember(NewId(urls), urls, old is { IsLearner: true }, "", []);
+            await ChangeAsync(successor.IsLearner ? ConfChangeType.AddLearnerNode : ConfChangeType.AddNode, new(successor.Id), MemberJson.Write(successor), null);
+        }
+
+        // One that has started already is not the one that asks.
+        if (successor is null or { Name.Length: > 0 })
+            throw EtcdErrors.MemberNotFound.ToException();
+        await ClearAlarmsOfRemovedAsync();
+        return new PeerReplacement(successor.Id, _member.ClusterId, _members.Current.Members);
+    }
+
+    /// <summary>An id depends on URLs and second. One that was added and removed within this second cannot be used again.</summary>
+    private ulong NewId(IReadOnlyList<string> urls)
+    {
+        long second = _member.Clock.GetUtcNow().ToUnixTimeSeconds();
+        while (_members.Current.WasRemoved(MemberIdentity.MemberId(urls, "", second)))
+            second++;
+        return MemberIdentity.MemberId(urls, "", second);
+    }
+
+    /// <summary>Clears the CORRUPT alarms of all members that are gone, also those that an earlier request did not get to.</summary>
+    private async ValueTask ClearAlarmsOfRemovedAsync()
+    {
+        // An alarm without a member says that no majority agrees.
+        Alarm[] cleared = [.. _alarms.All.Where(alarm => alarm is { Type: AlarmType.Corrupt, MemberId: not 0 } && _members.Current.Find(alarm.MemberId) is null)];
+        foreach (Alarm alarm in cleared)
+        {
+            AlarmRequest request = new() { Action = AlarmRequest.Types.AlarmAction.Deactivate, MemberID = alarm.MemberId, Alarm = AlarmType.Corrupt };
+            await _requests.ReplicateAsync("Alarm", new InternalRaftRequest { Alarm = request }, null);
+        }
+    }
+
+    private ClusterMember? At(IReadOnlyList<string> peerUrls) => _members.Current.Members.FirstOrDefault(member => member.PeerUrls.Intersect(peerUrls).Any());
+
     private static ListedMember Listed(ClusterMember member) => new()
     {
         ID = member.Id,
@@ -129,25 +202,10 @@ public sealed class ClusterService
         IsLearner = member.IsLearner,
     };
 
-    /// <summary>URLs as identifiers are made of them: sorted.</summary>
-    private static string[] PeerUrls(RepeatedField<string> texts)
-    {
-        if (texts.Count == 0)
-            throw EtcdErrors.MemberBadUrls.ToException();
-        try
-        {
-            return [.. texts.Select(static text => EtcdUrl.Parse(text).Printed).Order(StringComparer.Ordinal)];
-        }
-        catch (FormatException)
-        {
-            throw EtcdErrors.MemberBadUrls.ToException();
-        }
-    }
-
     /// <returns>The members afterwards; null if this member does not lead.</returns>
-    private async ValueTask<IReadOnlyList<ClusterMember>?> PromoteHereAsync(ulong id, CallContext? context, CancellationToken cancellation)
+    private async ValueTask<IReadOnlyList<ClusterMember>?> PromoteHereAsync(MemberId id, CallContext? context, CancellationToken cancellation)
     {
-        await _requests.Applied.WaitCommittedAsync(cancellation);
+        (await _requests.Applied.WaitCommittedAsync(cancellation)).ThrowIfRefused();
         RaftStatus status = await _requests.Leadership.RaftStatusAsync(cancellation);
         if (status.Progress.Count == 0)
             return null;
@@ -165,7 +223,7 @@ public sealed class ClusterService
         }
     }
 
-    private async ValueTask<IReadOnlyList<ClusterMember>?> PromoteAtAsync(ClusterMember leader, ulong id, string? token, CancellationToken cancellation)
+    private async ValueTask<IReadOnlyList<ClusterMember>?> PromoteAtAsync(ClusterMember leader, MemberId id, string? token, CancellationToken cancellation)
     {
         foreach (string url in leader.PeerUrls)
         {
@@ -208,16 +266,17 @@ public sealed class ClusterService
         error == EtcdErrors.LearnerNotReady || error == EtcdErrors.MemberNotFound || error == EtcdErrors.MemberNotLearner;
 
     /// <summary>Replicates a change and waits until Raft itself goes by it, so that the caller's next change is not refused because of this one.</summary>
-    private async ValueTask<IReadOnlyList<ClusterMember>> ChangeAsync(ConfChangeType type, ulong id, ReadOnlyMemory<byte> change, CallContext? context)
+    private async ValueTask<IReadOnlyList<ClusterMember>> ChangeAsync(ConfChangeType type, MemberId id, ReadOnlyMemory<byte> change, CallContext? context)
     {
+        Admission.CheckReadOnly(_member.Options, request: null).ThrowIfRefused();
         ApplyOutcome result = await _requests.Proposals.SubmitChangeAsync(new ConfChange(null, type, id, change), context);
         if (result.Error is { } refusal)
             throw refusal.ToException();
         _member.Log.Info(
             "applied a configuration change through raft",
-            new LogField("local-member-id", _member.MemberId.ToString("x")),
+            _member.IdField,
             new LogField("raft-conf-change", "ConfChange" + type),
-            new LogField("raft-conf-change-node-id", id.ToString("x")));
+            new LogField("raft-conf-change-node-id", id));
         return _members.Current.Members;
     }
 }

@@ -37,7 +37,7 @@ public sealed class KvService
     /// <summary>Reads keys at one revision. Whoever gets the result disposes it; writing it through its codec does.</summary>
     public async ValueTask<RangeResult> Range(RangeRequest request, CallContext context)
     {
-        KvValidation.Check(request).ThrowIfRefused();
+        Admission.Check(request).ThrowIfRefused();
         RequestTrace trace = new(_member.Clock);
         bool success = false;
         try
@@ -67,7 +67,7 @@ public sealed class KvService
     /// <summary>Reads keys at one revision, in pieces of bounded size.</summary>
     public async Task RangeStream(RangeRequest request, IResponseWriter<RangeResult> responses, CallContext context)
     {
-        KvValidation.CheckStream(request).ThrowIfRefused();
+        Admission.CheckStream(request).ThrowIfRefused();
         if (!request.Serializable)
             await _requests.Reads.WaitAsync(context.Cancellation);
 
@@ -109,7 +109,7 @@ public sealed class KvService
     /// <summary>Deletes keys.</summary>
     public async ValueTask<DeleteRangeResponse> DeleteRange(DeleteRangeRequest request, CallContext context)
     {
-        KvValidation.Check(request).ThrowIfRefused();
+        Admission.Check(request).ThrowIfRefused();
         PendingRequest pending = await _requests.SubmitAsync(new InternalRaftRequest { DeleteRange = request }, context);
         DeleteRangeResponse response = Unwrap<DeleteRangeResponse>("DeleteRange", pending, await pending.Task);
         response.Header = _requests.Headers.Fill(response.Header);
@@ -157,7 +157,7 @@ public sealed class KvService
         RequestTrace trace = Traced(pending, "check and update compact revision");
         if (request.Physical)
         {
-            // The work must be done and committed, or a crash would take it up again.
+            // Committed, so that the compaction does not start again after a crash.
             await _compaction.WhenFinished(request.Revision).WaitAsync(context.Cancellation);
             await _requests.Commits.CommitAsync().WaitAsync(context.Cancellation);
             trace.Step("physically apply compaction");

@@ -59,9 +59,10 @@ public sealed class LeaseService
         {
             while (await requests.ReadAsync(ended.Token) is { } request)
             {
-                // Taken first: whoever sees this revision knows that the lease was alive then.
+                // Created before the renewal: at this revision the lease existed.
                 ResponseHeader header = _requests.Headers.New();
-                long ttl = RenewAtOnce(request.ID) ?? await RenewAsync(request.ID, context, ended.Token);
+                LeaseId id = new(request.ID);
+                long ttl = RenewAtOnce(id) ?? await RenewAsync(id, context, ended.Token);
                 await responses.WriteAsync(new LeaseKeepAliveResponse { Header = header, ID = request.ID, TTL = ttl }, ended.Token);
             }
         }
@@ -100,7 +101,7 @@ public sealed class LeaseService
     /// <exception cref="RefusalException">This member does not count time (any more), or what is committed is not applied in time.</exception>
     internal async ValueTask<LeaseTimeToLiveResponse?> LookUpHereAsync(LeaseTimeToLiveRequest request, CancellationToken cancellation)
     {
-        await _requests.Applied.WaitCommittedAsync(cancellation);
+        (await _requests.Applied.WaitCommittedAsync(cancellation)).ThrowIfRefused();
         if (_lessor.TimeToLive(request.ID, request.Keys, _member.Now) is not { } lease)
             return null;
         if (!lease.Counted)
@@ -113,14 +114,14 @@ public sealed class LeaseService
 
     /// <summary>Renews a lease by this member's own count.</summary>
     /// <returns>The granted time to live in seconds, 0 if there is no such lease; null if this member does not count time.</returns>
-    internal async ValueTask<long?> RenewHereAsync(long id, CancellationToken cancellation)
+    internal async ValueTask<long?> RenewHereAsync(LeaseId id, CancellationToken cancellation)
     {
         if (!_member.State.IsLeader)
             return null;
         await EnsureLeadershipAsync(cancellation);
         bool waited = !_member.Options.FastLeaseKeepAlive;
         if (waited)
-            await _requests.Applied.WaitCommittedAsync(cancellation);
+            (await _requests.Applied.WaitCommittedAsync(cancellation)).ThrowIfRefused();
         while (true)
         {
             RenewOutcome outcome = _lessor.Renew(id, _member.Now);
@@ -140,14 +141,14 @@ public sealed class LeaseService
                     return 0;
                 default:
                     // It may be in an entry that is committed and not yet applied.
-                    await _requests.Applied.WaitCommittedAsync(cancellation);
+                    (await _requests.Applied.WaitCommittedAsync(cancellation)).ThrowIfRefused();
                     waited = true;
                     break;
             }
         }
     }
 
-    /// <summary>What shows which keys hang on a lease, or that one is there, is for who may read those keys.</summary>
+    /// <summary>Checks that the caller may read the keys of the leases.</summary>
     private async ValueTask<AuthIdentity> AllowKeysAsync(IReadOnlyList<long> leases, CallContext context)
     {
         if (!_requests.Access.IsOn)
@@ -164,8 +165,8 @@ public sealed class LeaseService
         return who;
     }
 
-    /// <summary>Who keeps a lease alive keeps its keys.</summary>
-    private async ValueTask AllowRenewalAsync(long lease, CallContext context)
+    /// <summary>Checks that the caller may write the keys of the lease, because a renewal keeps them alive.</summary>
+    private async ValueTask AllowRenewalAsync(LeaseId lease, CallContext context)
     {
         if (!_requests.Access.IsOn)
             return;
@@ -176,9 +177,9 @@ public sealed class LeaseService
 
     private static LeaseTimeToLiveResponse Unknown(long id) => new() { ID = id, TTL = -1 };
 
-    /// <summary>Nearly all renewals have nothing to wait for, and need neither timers nor tasks.</summary>
-    /// <returns>The granted time to live in seconds; null if it takes more than a look here, or there is no such lease.</returns>
-    private long? RenewAtOnce(long id)
+    /// <summary>Renews a lease without waiting, which needs neither timers nor tasks and is possible for nearly all renewals.</summary>
+    /// <returns>The granted time to live in seconds; null if that is not possible, or there is no such lease.</returns>
+    private long? RenewAtOnce(LeaseId id)
     {
         EngineState state = _member.State;
         bool ready = state.IsLeader && !_requests.Leadership.IsDoubtful && !_requests.Access.IsOn && !state.Stopping
@@ -191,7 +192,7 @@ public sealed class LeaseService
 
     /// <summary>Renews a lease wherever time is counted; the leader may change meanwhile.</summary>
     /// <returns>The granted time to live in seconds, 0 if there is no such lease.</returns>
-    private async ValueTask<long> RenewAsync(long id, CallContext context, CancellationToken cancellation)
+    private async ValueTask<long> RenewAsync(LeaseId id, CallContext context, CancellationToken cancellation)
     {
         using Deadline deadline = new(_member.Clock, _member.Options.RequestTimeout, cancellation, _member.StoppingToken);
         try
@@ -228,7 +229,7 @@ public sealed class LeaseService
             throw EtcdErrors.NotLeader.ToException();
     }
 
-    private async ValueTask<long?> RenewAtLeaderAsync(long id, CancellationToken cancellation)
+    private async ValueTask<long?> RenewAtLeaderAsync(LeaseId id, CancellationToken cancellation)
     {
         ClusterMember leader = await _requests.Leadership.WaitLeaderAsync(cancellation);
         foreach (string url in leader.PeerUrls)
@@ -285,6 +286,6 @@ public sealed class LeaseService
         }
     }
 
-    private static InternalRaftRequest ClearedCheckpoint(long id) =>
+    private static InternalRaftRequest ClearedCheckpoint(LeaseId id) =>
         new() { LeaseCheckpoint = new LeaseCheckpointRequest { Checkpoints = { new LeaseCheckpoint { ID = id } } } };
 }

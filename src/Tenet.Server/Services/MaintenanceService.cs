@@ -38,7 +38,7 @@ public sealed class MaintenanceService
         _defragmentation = defragmentation;
     }
 
-    /// <summary>Is told that the member should be called, or not for a while; set once, before the first call.</summary>
+    /// <summary>Called when the member starts or stops serving, for load balancers. Set once, before the first call.</summary>
     public Action<bool>? ServingChanged { get; set; }
 
     /// <summary>How the member stands; no consensus.</summary>
@@ -118,7 +118,7 @@ public sealed class MaintenanceService
         await _requests.Access.RequireRootAsync(context);
         if (!_member.State.IsLeader)
             throw EtcdErrors.NotLeader.ToException();
-        if (await _requests.Leadership.MoveAsync(request.TargetID, context.Cancellation) is { } refusal)
+        if (await _requests.Leadership.MoveAsync(new(request.TargetID), context.Cancellation) is { } refusal)
             throw refusal.ToException();
         return new MoveLeaderResponse();
     }

@@ -1,3 +1,4 @@
+using Tenet.Foundation;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
@@ -21,6 +22,7 @@ public sealed class PeerService : IPeerService
     private readonly PeerInbox _inbox;
     private readonly LeaseService _leases;
     private readonly ClusterService _cluster;
+    private readonly ReconfigurationChecks _checks;
 
     internal PeerService(LocalMember member, MemberData data, MemberRequests requests, PeerInbox inbox, LeaseService leases, ClusterService cluster)
     {
@@ -30,6 +32,7 @@ public sealed class PeerService : IPeerService
         _inbox = inbox;
         _leases = leases;
         _cluster = cluster;
+        _checks = new ReconfigurationChecks(member, data.Members);
     }
 
     /// <inheritdoc/>
@@ -54,13 +57,13 @@ public sealed class PeerService : IPeerService
     public IncomingSnapshot Receive(InstallSnapshot message) => _inbox.Receive(message);
 
     /// <inheritdoc/>
-    public void ReportUnreachable(ulong memberId) => _inbox.ReportUnreachable(memberId);
+    public void ReportUnreachable(ulong memberId) => _inbox.ReportUnreachable(new(memberId));
 
     /// <inheritdoc/>
-    public void ReportGone(ulong memberId) => _inbox.ReportGone(memberId);
+    public void ReportGone(ulong memberId) => _inbox.ReportGone(new(memberId));
 
     /// <inheritdoc/>
-    public void ReportSnapshot(ulong memberId, bool delivered) => _inbox.ReportSnapshot(memberId, delivered);
+    public void ReportSnapshot(ulong memberId, bool delivered) => _inbox.ReportSnapshot(new(memberId), delivered);
 
     /// <inheritdoc/>
     public void ReportRemoved() => _inbox.ReportRemoved();
@@ -80,12 +83,22 @@ public sealed class PeerService : IPeerService
     }
 
     /// <inheritdoc/>
-    public ValueTask<PeerHash> HashKvAsync(long revision, CancellationToken cancellation) =>
-        _requests.LongReads.RunAsync(LongReads.Everything, () => HashKv(revision), cancellation);
+    public async ValueTask<PeerHash> HashKvAsync(long revision, CancellationToken cancellation)
+    {
+        try
+        {
+            return await _requests.LongReads.RunAsync(LongReads.Everything, () => HashKv(revision), cancellation);
+        }
+        catch (CorruptionException damage) when (_checks.CanBeReplaced)
+        {
+            _member.ReportDamage(damage);
+            throw;
+        }
+    }
 
     /// <inheritdoc/>
     public async ValueTask<long> RenewLeaseAsync(long id, CancellationToken cancellation) =>
-        await _leases.RenewHereAsync(id, cancellation) ?? throw EtcdErrors.NotLeader.ToException();
+        await _leases.RenewHereAsync(new(id), cancellation) ?? throw EtcdErrors.NotLeader.ToException();
 
     /// <inheritdoc/>
     public ValueTask<LeaseTimeToLiveResponse?> GetLeaseAsync(LeaseTimeToLiveRequest request, CancellationToken cancellation) =>
@@ -93,5 +106,8 @@ public sealed class PeerService : IPeerService
 
     /// <inheritdoc/>
     public ValueTask<IReadOnlyList<ClusterMember>> PromoteAsync(ulong id, string? token, CancellationToken cancellation) =>
-        _cluster.PromoteAsync(id, token, null, cancellation);
+        _cluster.PromoteAsync(new(id), token, null, cancellation);
+
+    /// <inheritdoc/>
+    public ValueTask<PeerReplacement> ReplaceAsync(LostMember lost, CancellationToken cancellation) => _cluster.ReplaceAsync(lost, cancellation);
 }

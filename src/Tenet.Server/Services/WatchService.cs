@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Tenet.Foundation;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
@@ -63,18 +64,20 @@ public sealed class WatchService
         }
         catch (OperationCanceledException)
         {
-            // The call is over; whoever ended it says why.
+            // The call has ended, and its caller knows the reason.
         }
         catch
         {
-            // Ends the half that writes, which would wait for ever otherwise.
+            // Ends the task that writes, which would wait forever otherwise.
             _member.Metrics.StreamFailures.With("receive", "watch").Increment();
             stream.Dispose();
             throw;
         }
     }
 
-    /// <summary>Once for what was sent at once, not for each response: with a thousand watchers that would cost more than sending.</summary>
+    /// <summary>
+    /// Counts once for all responses that were sent together: with a thousand watchers, counting each would cost more than sending them.
+    /// </summary>
     private void Measure(long events, bool isControl, double seconds)
     {
         if (events > 0)
@@ -88,7 +91,9 @@ public sealed class WatchService
         }
     }
 
-    /// <summary>Asked when a watcher is created, and not again while it lives, as in etcd: who must see no more is disconnected by the operator.</summary>
+    /// <summary>
+    /// Checks the permission when a watcher is created, and not again while it exists, as in etcd. To withdraw it, disconnect the client.
+    /// </summary>
     private async ValueTask<EtcdError?> RefusalAsync(WatchCreateRequest request, CallContext context)
     {
         try
@@ -129,7 +134,7 @@ public sealed class WatchService
         {
             // The caller is gone or the member stops.
         }
-        catch (IOException)
+        catch (IOException failure) when (failure is not CorruptionException)
         {
             _member.Metrics.StreamFailures.With("send", "watch").Increment();
         }

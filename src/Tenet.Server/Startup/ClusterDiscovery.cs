@@ -1,4 +1,5 @@
 using System.Globalization;
+using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Server.Bootstrap;
 
@@ -12,7 +13,7 @@ internal sealed class ClusterDiscovery(MemberOptions options, MemberEnvironment 
 {
     private const int BackoffDoublingsMax = 8;
 
-    /// <summary>How often one looks who has come meanwhile.</summary>
+    /// <summary>Time between two checks for other founders.</summary>
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
 
     private readonly string _prefix = $"/_etcd/registry/{options.DiscoveryToken}";
@@ -21,9 +22,9 @@ internal sealed class ClusterDiscovery(MemberOptions options, MemberEnvironment 
     /// <summary>Registers this member and waits for the others.</summary>
     /// <returns>Who founds the cluster.</returns>
     /// <exception cref="MemberStartException">There is no place for this member, or the registry is not set up.</exception>
-    public async Task<IReadOnlyList<InitialMember>> JoinAsync(IDiscoveryClient client, ulong memberId)
+    public async Task<IReadOnlyList<InitialMember>> JoinAsync(IDiscoveryClient client, MemberId memberId)
     {
-        string self = $"{_prefix}/members/{memberId.ToString("x", CultureInfo.InvariantCulture)}";
+        string self = $"{_prefix}/members/{memberId}";
         string text = string.Join(',', options.AdvertisePeerUrls.Order(StringComparer.Ordinal).Select(url => $"{options.Name}={url}"));
         await CheckAsync(client, self);
         await RetryAsync("register member itself", async token =>
@@ -102,7 +103,7 @@ internal sealed class ClusterDiscovery(MemberOptions options, MemberEnvironment 
         return [.. found.Where(static record => record.Value.Contains('=')).OrderBy(static record => record.CreateRevision)];
     }
 
-    /// <summary>The service may be down while clusters are set up: one waits for it, ever longer, without end.</summary>
+    /// <summary>Repeats a request until it succeeds, with longer and longer pauses: the service may start after the members.</summary>
     private async Task<T> RetryAsync<T>(string step, Func<CancellationToken, Task<T>> ask)
     {
         while (true)

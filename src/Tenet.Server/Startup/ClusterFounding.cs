@@ -1,5 +1,7 @@
+using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Server.Peers;
+using Tenet.State.Members;
 
 namespace Tenet.Server.Startup;
 
@@ -43,7 +45,7 @@ internal sealed class ClusterFounding(MemberOptions options, MemberEnvironment e
         if (environment.Discovery is { } discovery)
         {
             environment.Log.Info("Bootstrapping cluster using v3 discovery.");
-            founders = await new ClusterDiscovery(options, environment).JoinAsync(discovery, map.Self.Id);
+            founders = await new ClusterDiscovery(options, environment).JoinAsync(discovery, new(map.Self.Id));
             if (InitialMap.HasDuplicates(founders))
                 throw new MemberStartException($"discovery cluster {InitialMap.Text(founders)} has duplicate url");
             map = InitialMap.Of(founders, options.Name, token);
@@ -52,18 +54,21 @@ internal sealed class ClusterFounding(MemberOptions options, MemberEnvironment e
         return Start(map);
     }
 
-    private static ClusterStart Start(InitialMap map) => new(map.Self.Id, map.ClusterId, map.Members, []);
+    private static ClusterStart Start(InitialMap map) => new(new MemberId(map.Self.Id), map.ClusterId, map.Members, []);
 
     /// <summary>
     /// A member whose disk was lost must not found its cluster again: it would vote as if it had never promised anything. The others know
-    /// it by its client URLs once it has started. If nobody answers, they are founding too.
+    /// it by its client URLs once it has started, or by its peer URLs if it has another id because it was replaced before. If nobody answers, they
+    /// are founding too.
     /// </summary>
     private async Task RequireNewAsync(InitialMap map)
     {
         (PeerMembership? cluster, _) = await _questions.FirstAsync(
             map.OtherUrls, options.BootstrapTimeout, static (client, url, token) => client.GetMembersAsync(url, token), null, default);
-        if (cluster?.Members.FirstOrDefault(member => member.Id == map.Self.Id) is { ClientUrls.Count: > 0 } self)
-            throw new MemberStartException($"member {self.HexId} has already been bootstrapped");
+        ClusterMember? self = cluster?.Members.FirstOrDefault(member => member.Id == map.Self.Id)
+            ?? (cluster?.ClusterId == map.ClusterId ? cluster.Members.FirstOrDefault(member => member.PeerUrls.SequenceEqual(map.Self.PeerUrls)) : null);
+        if (self is { ClientUrls.Count: > 0 })
+            throw ClusterJoin.AlreadyStarted(self, cluster!, map.OtherUrls);
     }
 
     /// <summary>What the map says of this member's URLs must be what it advertises.</summary>

@@ -1,5 +1,6 @@
-using System.Globalization;
+using Tenet.Foundation;
 using Tenet.Foundation.Logging;
+using Tenet.Foundation.Text;
 using Tenet.Protocol.Errors;
 using Tenet.Server.Peers;
 using Tenet.State.Members;
@@ -28,7 +29,7 @@ internal sealed class ClusterJoin(MemberOptions options, MemberEnvironment envir
             throw new MemberStartException("discovery URL should not be set when joining existing initial cluster");
 
         InitialMap map = InitialMap.Of(options.InitialCluster, options.Name, options.InitialClusterToken);
-        (PeerMembership cluster, ulong self) = await FindSelfAsync(map);
+        (PeerMembership cluster, MemberId self) = await FindSelfAsync(map);
         if (!await SpeaksSameVersionAsync(cluster, self))
             throw new MemberStartException("incompatible with current running cluster");
         if (cluster.Members.Count(static member => member.IsLearner) > options.MaxLearners)
@@ -36,15 +37,33 @@ internal sealed class ClusterJoin(MemberOptions options, MemberEnvironment envir
         return new ClusterStart(self, cluster.ClusterId, [], [.. cluster.Members.Where(member => member.Id != self)]);
     }
 
+    /// <summary>The cluster lists this member as one that has started before, but its data directory is empty. The text is etcd's.</summary>
+    internal static MemberStartException AlreadyStarted(ClusterMember self, PeerMembership cluster, IEnumerable<string> otherUrls)
+    {
+        string problem = $"member {self.HexId} has already been bootstrapped";
+        return new MemberStartException(problem)
+        {
+            Damage = new DamageReport
+            {
+                Damage = $"{problem}, but its data directory has no log",
+                MemberId = self.Id,
+                ClusterId = cluster.ClusterId,
+                Members = cluster.Members,
+                PeerUrls = [.. otherUrls],
+                IsEmpty = true,
+            },
+        };
+    }
+
     /// <summary>
     /// Asks one member after another until one lists this member as one that has not started yet. A list in which it has (it has a name)
     /// may be an old one: this machine's former member, which was removed since, at the same URLs. To come back as that one would be to
     /// come back without memory of its votes and of what it confirmed to have stored.
     /// </summary>
-    private async Task<(PeerMembership Cluster, ulong Self)> FindSelfAsync(InitialMap map)
+    private async Task<(PeerMembership Cluster, MemberId Self)> FindSelfAsync(InitialMap map)
     {
         MemberStartException? mismatch = null;
-        (PeerMembership Cluster, ulong Self)? started = null;
+        (ClusterMember Self, PeerMembership Cluster)? started = null;
         foreach (string url in map.OtherUrls)
         {
             (PeerMembership? cluster, _) = await _questions.FirstAsync(
@@ -57,10 +76,11 @@ internal sealed class ClusterJoin(MemberOptions options, MemberEnvironment envir
                 continue;
             try
             {
-                ulong self = await MatchAsync(map, cluster);
-                if (cluster.Members.First(member => member.Id == self).Name.Length == 0)
+                MemberId self = await MatchAsync(map, cluster);
+                ClusterMember own = cluster.Members.First(member => member.Id == self);
+                if (own.Name.Length == 0)
                     return (cluster, self);
-                started ??= (cluster, self);
+                started ??= (own, cluster);
             }
             catch (MemberStartException problem)
             {
@@ -69,20 +89,13 @@ internal sealed class ClusterJoin(MemberOptions options, MemberEnvironment envir
         }
 
         if (started is { } found)
-        {
-            environment.Log.Warn(
-                "the cluster lists this member as one that has started before, but its data directory is empty: its votes and what it stored are lost. "
-                + "If they are, remove the member from the cluster and add it again",
-                new LogField("local-member-id", found.Self.ToString("x", CultureInfo.InvariantCulture)));
-            return found;
-        }
-
+            throw AlreadyStarted(found.Self, found.Cluster, map.OtherUrls);
         throw mismatch
             ?? new MemberStartException("cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs");
     }
 
     /// <summary>Which member of the cluster this one is: every member of the one list must be in the other.</summary>
-    private async Task<ulong> MatchAsync(InitialMap map, PeerMembership cluster)
+    private async Task<MemberId> MatchAsync(InitialMap map, PeerMembership cluster)
     {
         if (cluster.Members.Count == 0)
             throw new MemberStartException("cannot fetch cluster info from peer urls: failed to get raft cluster member(s) from the given URLs");
@@ -90,7 +103,7 @@ internal sealed class ClusterJoin(MemberOptions options, MemberEnvironment envir
             throw Mismatch(cluster, "member count is unequal");
         using CancellationTokenSource timeout = new(UrlComparison.ResolveTimeout, environment.Clock);
         UrlComparison comparison = new(environment);
-        ulong self = 0;
+        MemberId self = default;
         foreach (ClusterMember existing in cluster.Members)
         {
             string? difference = null;
@@ -100,7 +113,7 @@ internal sealed class ClusterJoin(MemberOptions options, MemberEnvironment envir
                 if (difference is not null)
                     continue;
                 if (local.Name == options.Name)
-                    self = existing.Id;
+                    self = new(existing.Id);
                 break;
             }
 
@@ -122,7 +135,7 @@ internal sealed class ClusterJoin(MemberOptions options, MemberEnvironment envir
             $"&{{ID:{member.HexId} RaftAttributes:{{PeerURLs:[{string.Join(' ', member.PeerUrls)}] IsLearner:{(member.IsLearner ? "true" : "false")}}} "
             + $"Attributes:{{Name:{member.Name} ClientURLs:[{string.Join(' ', member.ClientUrls)}]}}}}");
         return new MemberStartException(
-            $"error validating peerURLs {{ClusterID:{cluster.ClusterId.ToString("x", CultureInfo.InvariantCulture)} "
+            $"error validating peerURLs {{ClusterID:{HexId.Text(cluster.ClusterId)} "
             + $"Members:[{string.Join(' ', members)}] RemovedMemberIDs:[]}}: {problem}");
     }
 
@@ -130,7 +143,7 @@ internal sealed class ClusterJoin(MemberOptions options, MemberEnvironment envir
     /// At least one other member must have decided on a cluster version that this one speaks, and none on another (docs/spec/consensus.md, 7.5).
     /// Members that do not answer do not count: one of them may be down.
     /// </summary>
-    private async Task<bool> SpeaksSameVersionAsync(PeerMembership cluster, ulong self)
+    private async Task<bool> SpeaksSameVersionAsync(PeerMembership cluster, MemberId self)
     {
         List<ClusterMember> others = [.. cluster.Members.Where(member => member.Id != self)];
         List<(ClusterMember Member, Version Cluster)> versions = new();

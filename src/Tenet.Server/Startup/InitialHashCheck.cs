@@ -1,4 +1,3 @@
-using System.Globalization;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Errors;
 using Tenet.Server.Apply;
@@ -10,9 +9,9 @@ using Tenet.State.Mvcc;
 namespace Tenet.Server.Startup;
 
 /// <summary>
-/// Before a member that has data goes on: whether its history is that of the others. One that differs while no majority is of its mind does
-/// not start, as everything that it would answer is in doubt. One that a majority agrees with starts, which etcd's would not: the member
-/// that differs must not keep the sound ones down.
+/// Compares the history of a member that restarts with that of the others. If it differs and no majority has the same hash, the member does
+/// not start, because its data may be wrong. If a majority agrees with it, it starts; etcd would not, so that one wrong member could keep
+/// the others from starting.
 /// </summary>
 internal sealed class InitialHashCheck(LocalMember member, MemberData data)
 {
@@ -22,8 +21,8 @@ internal sealed class InitialHashCheck(LocalMember member, MemberData data)
         IReadOnlyList<ClusterMember> members = data.Members.Current.Members;
         if (!member.Options.InitialCorruptCheck || member.Options.ForceNewCluster || members.All(other => other.Id == member.MemberId))
             return;
-        string self = member.MemberId.ToString("x", CultureInfo.InvariantCulture);
-        member.Log.Info("starting initial corruption check", new LogField("local-member-id", self), new LogField("timeout", member.Options.RequestTimeout));
+        string self = member.MemberId.ToString();
+        member.Log.Info("starting initial corruption check", member.IdField, new LogField("timeout", member.Options.RequestTimeout));
         Outcome<HashKvResult> outcome = data.Store.HashKv(0);
         if (outcome.IsRefused)
             throw new MemberStartException($"{self} failed to fetch hash ({outcome.Error.Message})");
@@ -32,14 +31,18 @@ internal sealed class InitialHashCheck(LocalMember member, MemberData data)
         PeerHashes peers = new(member, data.Members);
         IReadOnlyList<HashAnswer> answers = await peers.AskAsync(own.Revision, member.StoppingToken);
         foreach (HashAnswer answer in answers)
-            Log(answer, own, self);
+            Log(answer, own);
         HashVerdict verdict = HashVerdict.Of(member.MemberId, own, answers);
         if (verdict.Divergent.Count > 0 && verdict.Agreeing < members.Count / 2 + 1)
-            throw new MemberStartException($"{self} found data inconsistency with peers");
-        member.Log.Info("initial corruption checking passed; no corruption", new LogField("local-member-id", self));
+        {
+            string problem = $"{self} found data inconsistency with peers";
+            throw new MemberStartException(problem) { Damage = verdict.Divergent.Contains(member.MemberId) ? new DamageReport { Damage = problem } : null };
+        }
+
+        member.Log.Info("initial corruption checking passed; no corruption", member.IdField);
     }
 
-    private void Log(HashAnswer answer, HashKvResult own, string self)
+    private void Log(HashAnswer answer, HashKvResult own)
     {
         string? line = answer switch
         {
@@ -53,7 +56,7 @@ internal sealed class InitialHashCheck(LocalMember member, MemberData data)
             return;
         member.Log.Warn(
             line,
-            new LogField("local-member-id", self),
+            member.IdField,
             new LogField("local-member-revision", own.Revision),
             new LogField("local-member-compact-revision", own.CompactRevision),
             new LogField("local-member-hash", own.Hash),

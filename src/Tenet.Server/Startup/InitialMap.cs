@@ -1,4 +1,4 @@
-using System.Globalization;
+using Tenet.Foundation.Text;
 using Tenet.State.Members;
 
 namespace Tenet.Server.Startup;
@@ -37,7 +37,7 @@ internal sealed class InitialMap
             if (id == 0)
                 throw new MemberStartException("cannot use 0 as member id");
             if (members.Any(other => other.Id == id))
-                throw new MemberStartException($"member exists with identical ID {id.ToString("x", CultureInfo.InvariantCulture)}");
+                throw new MemberStartException($"member exists with identical ID {HexId.Text(id)}");
             members.Add(new ClusterMember(id, urls, false, member.Name, []));
         }
 

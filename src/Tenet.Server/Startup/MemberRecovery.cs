@@ -1,4 +1,3 @@
-using System.Globalization;
 using Google.Protobuf;
 using Tenet.Foundation;
 using Tenet.Foundation.Logging;
@@ -14,7 +13,7 @@ using Tenet.Wal;
 namespace Tenet.Server.Startup;
 
 /// <summary>
-/// From a directory to what a member begins with (docs/spec/storage.md, 2.15; docs/spec/consensus.md, 6.3). A directory with a log is a
+/// Recovers a member from its data directory (docs/spec/storage.md, 2.15; docs/spec/consensus.md, 6.3). A directory with a log is a
 /// restart, whatever the options say of the cluster; without one a cluster is founded or joined.
 /// </summary>
 internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment environment, IWalObserver observer)
@@ -37,6 +36,9 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
         DataDirectory.Prepare(options, environment);
         try
         {
+            MemberHealing healing = new(options, environment);
+            if (healing.Find() is { } damage)
+                return await ReplaceAsync(healing, damage);
             _snapshots.RemoveLeftovers();
             return WriteAheadLog.Exists(environment.Files, options.EffectiveWalDirectory) ? Restart() : Begin(await StartAsync());
         }
@@ -44,6 +46,14 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
         {
             throw new MemberStartException(failure.Message, failure);
         }
+    }
+
+    private async Task<RecoveredMember> ReplaceAsync(MemberHealing healing, DamageReport damage)
+    {
+        (ClusterStart start, damage) = await healing.ReplaceAsync(damage);
+        RecoveredMember member = Begin(start);
+        healing.End(damage);
+        return member;
     }
 
     private Task<ClusterStart> StartAsync()
@@ -97,7 +107,7 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
         bool existed = environment.Files.FileExists(options.BackendPath);
         string received = _snapshots.DatabasePath(from.Index);
         if (!existed && from.Index > 0 && !environment.Files.FileExists(received))
-            throw new MemberStartException($"database file ({options.BackendPath}) of the backend is missing");
+            throw Damaged($"database file ({options.BackendPath}) of the backend is missing");
 
         Backend backend = OpenBackend();
         WriteAheadLog? log = null;
@@ -121,23 +131,24 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
     private RecoveredMember Restart(WalRecovery recovery, WalSnapshot from, Backend backend)
     {
         Metadata metadata = Metadata.Parser.ParseChecked(recovery.Metadata.Span);
+        MemberId self = new(metadata.NodeID);
         bool logHoldsApplied = HoldsLastApplied(from, recovery.Entries, backend);
         LoggedMembership logged = new(_snapshots, from, environment.Log);
         ClusterView members = logged.Correct(new MemberStore(backend), recovery.Entries, logHoldsApplied ? backend.ConsistentIndex : null);
         CheckMembership(metadata, members);
-        LogStart(metadata.NodeID, metadata.ClusterID, members.ClusterVersion);
+        LogStart(self, metadata.ClusterID, members.ClusterVersion);
 
         HardState hardState = recovery.HardState;
         List<Entry> entries = recovery.Entries;
         ulong last = entries.Count > 0 ? entries[^1].Index : from.Index;
         if (!options.ForceNewCluster)
-            RequireWholeLog(metadata.NodeID, members, backend.ConsistentIndex, last);
+            RequireWholeLog(self, members, backend, last, logHoldsApplied);
         bool neverFounded = from.Index == 0 && hardState.Commit == 0 && backend.ConsistentIndex == 0 && members.Members.Count == 0;
         if (neverFounded && FoundAgain(metadata) is { } start)
             return Begin(start, recovery.Log, backend);
 
         if (options.ForceNewCluster)
-            hardState = new NewClusterForcing(metadata.NodeID, from, environment.Log).Force(recovery.Log, hardState, entries, backend.ConsistentIndex);
+            hardState = new NewClusterForcing(self, from, environment.Log).Force(recovery.Log, hardState, entries, backend.ConsistentIndex);
 
         // Only committed entries are ever applied, so what the backend holds is committed, whatever the log's last hard state knew of it. A member that did not
         // count on it could wait without end: for a follower to confirm what that follower can only get with a snapshot of all the backend holds.
@@ -145,7 +156,7 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
             hardState = hardState with { Commit = Math.Max(hardState.Commit, backend.ConsistentIndex) };
         return new RecoveredMember
         {
-            MemberId = metadata.NodeID,
+            MemberId = self,
             ClusterId = metadata.ClusterID,
             Log = recovery.Log,
             SnapshotFiles = _snapshots,
@@ -171,13 +182,24 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
     }
 
     /// <summary>
-    /// A follower may have applied what its own log does not hold yet, and gets it again. A lone voter never applies an entry before its log has it: one that
-    /// is missing was lost, and what came in its place would count as applied already.
+    /// A member applies an entry only when its log has it. So if the log lacks the last one that the database holds, it has lost entries that this member had
+    /// confirmed, and perhaps its vote: it must not vote again, and the others replace it. (A follower of etcd may have applied an entry earlier. To replace that
+    /// one does no harm.) With two voters there is no danger: the other one has everything that was confirmed, and nobody leads without its vote. Without
+    /// self-healing, a member of several starts as etcd does.
     /// </summary>
-    private void RequireWholeLog(ulong self, ClusterView members, ulong applied, ulong last)
+    private void RequireWholeLog(MemberId self, ClusterView members, Backend backend, ulong last, bool logHoldsApplied)
     {
-        if (applied > last && members.Voters is [var only] && only == self)
+        (ulong applied, ulong term) = (backend.ConsistentIndex, backend.ConsistentTerm);
+        IReadOnlyList<ulong> voters = members.Voters;
+        bool isAlone = voters.Count == 1;
+        if (logHoldsApplied || !voters.Contains(self) || !(isAlone || (options.SelfHeal && voters.Count > 2)))
+            return;
+        if (applied > last)
             throw new CorruptionException(options.EffectiveWalDirectory, 0, $"entries up to index {applied}, which the database holds", $"none after index {last}");
+
+        // etcd 3.4 and earlier does not store the term.
+        if (term != 0)
+            throw new CorruptionException(options.EffectiveWalDirectory, 0, $"the entry of term {term} at index {applied}, which the database holds", "one of another term");
     }
 
     /// <summary>
@@ -193,10 +215,9 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
         ulong found = backend.ConsistentIndex;
         if (!environment.Files.FileExists(received))
         {
-            throw new MemberStartException(
-                existed && found > 0
-                    ? $"database file ({options.BackendPath} index {found}) does not match with snapshot (index {index})"
-                    : "failed to recover v3 backend from snapshot");
+            throw Damaged(existed && found > 0
+                ? $"database file ({options.BackendPath} index {found}) does not match with snapshot (index {index})"
+                : "failed to recover v3 backend from snapshot");
         }
 
         backend.Dispose();
@@ -207,13 +228,16 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
             return taken;
         found = taken.ConsistentIndex;
         taken.Dispose();
-        throw new MemberStartException($"database file ({options.BackendPath} index {found}) does not match with snapshot (index {index})");
+        throw Damaged($"database file ({options.BackendPath} index {found}) does not match with snapshot (index {index})");
     }
+
+    private static MemberStartException Damaged(string what) => new(what) { Damage = new DamageReport { Damage = what } };
 
     private Backend OpenBackend()
     {
         try
         {
+            DiskReading.All(environment.Files, options.BackendPath);
             Backend backend = Backend.Open(environment.Files, options.BackendPath, new BackendOptions
             {
                 BatchLimit = options.BackendBatchLimit,
@@ -292,14 +316,14 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
         }
     }
 
-    private void LogStart(ulong memberId, ulong clusterId, Version? clusterVersion)
+    private void LogStart(MemberId memberId, ulong clusterId, Version? clusterVersion)
     {
-        LogField member = new("local-member-id", memberId.ToString("x", CultureInfo.InvariantCulture));
+        LogField member = new("local-member-id", memberId);
         LogField server = new("local-server-version", MemberOptions.ServerVersion);
         if (clusterVersion is null)
             environment.Log.Info("starting etcd server", member, server, new LogField("cluster-version", "to_be_decided"));
         else
             environment.Log.Info(
-                "starting etcd server", member, server, new LogField("cluster-id", clusterId.ToString("x", CultureInfo.InvariantCulture)), new LogField("cluster-version", clusterVersion.ToString(2)));
+                "starting etcd server", member, server, new LogField("cluster-id", HexId.Text(clusterId)), new LogField("cluster-version", clusterVersion.ToString(2)));
     }
 }

@@ -1,4 +1,4 @@
-using System.Globalization;
+using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Raft;
 using Tenet.Raft.Wire;
@@ -11,7 +11,7 @@ namespace Tenet.Server.Startup;
 /// Makes a cluster of one out of a member whose cluster is lost (docs/spec/consensus.md, 6.3.4): what was not committed is dropped, and
 /// committed changes that remove everybody else are appended.
 /// </summary>
-internal sealed class NewClusterForcing(ulong memberId, WalSnapshot from, ILog log)
+internal sealed class NewClusterForcing(MemberId memberId, WalSnapshot from, ILog log)
 {
     private const string DefaultPeerUrl = "http://localhost:2380";
 
@@ -34,7 +34,7 @@ internal sealed class NewClusterForcing(ulong memberId, WalSnapshot from, ILog l
         entries.AddRange(changes);
         log.Info(
             "forcing restart member",
-            new LogField("local-member-id", memberId.ToString("x", CultureInfo.InvariantCulture)),
+            new LogField("local-member-id", memberId),
             new LogField("commit-index", last));
         return hardState with { Commit = last };
     }

@@ -1,3 +1,4 @@
+using Tenet.Foundation;
 using Tenet.Raft;
 using Tenet.State.Backends;
 using Tenet.State.Members;
@@ -8,7 +9,7 @@ namespace Tenet.Server.Startup;
 /// <summary>What a member begins with: its identity, its log open for appending, its backend, and what of the log Raft has to know.</summary>
 internal sealed record RecoveredMember
 {
-    public required ulong MemberId { get; init; }
+    public required MemberId MemberId { get; init; }
 
     public required ulong ClusterId { get; init; }
 
@@ -31,3 +32,12 @@ internal sealed record RecoveredMember
     /// <summary>The members of a cluster that is being joined for the first time; empty otherwise.</summary>
     public required IReadOnlyList<ClusterMember> Remotes { get; init; }
 }
+
+/// <summary>How a member without a log starts.</summary>
+/// <param name="MemberId">Who it is.</param>
+/// <param name="ClusterId">In which cluster.</param>
+/// <param name="Founders">By ascending id, the order in which their entries must be on every member: whoever founds the cluster. Empty for
+/// one that joins.</param>
+/// <param name="Remotes">For one that joins: whom it may answer before it has applied the membership.</param>
+internal sealed record ClusterStart(
+    MemberId MemberId, ulong ClusterId, IReadOnlyList<ClusterMember> Founders, IReadOnlyList<ClusterMember> Remotes);

@@ -1,3 +1,4 @@
+using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
@@ -10,17 +11,18 @@ using Tenet.State.Mvcc;
 namespace Tenet.Server.Tasks;
 
 /// <summary>
-/// Compacts history without being asked, with etcd's timing. <em>Periodic</em>: the revision is noted ten times per period (per hour, if
-/// that is shorter); once a period has passed, the oldest note is compacted, again after each period (at most an hour), and a failure is
-/// tried again at the next note. <em>Revision</em>: every five minutes all but the newest revisions go. Only the leader compacts; the others
-/// take notes, so that a new leader goes on at once. The time to the next note counts from the end of a compaction: counted from its
-/// beginning, the tenth note would come just before the period is over, and every period would last eleven.
+/// Compacts the history automatically, at etcd's times. <em>Periodic</em>: the revision is noted ten times per period (or per hour, if that
+/// is shorter). Once a period has passed, the oldest noted revision is compacted, then again after each period (at most an hour); after a
+/// failure it is tried again at the next note. <em>Revision</em>: every five minutes all but the newest revisions are compacted. Only the
+/// leader compacts; the others note revisions too, so that a new leader can continue. The time to the next note counts from the end of a
+/// compaction. From its beginning, the tenth note would come just before the end of the period, and every period would be a tenth longer.
 /// </summary>
 internal sealed class AutoCompactionLoop : ITurn
 {
     private const int NotesPerPeriod = 10;
 
     private static readonly TimeSpan PeriodMax = TimeSpan.FromHours(1);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan RevisionInterval = TimeSpan.FromMinutes(5);
 
     private readonly MemberOptions _options;
@@ -64,9 +66,9 @@ internal sealed class AutoCompactionLoop : ITurn
             if (_options.AutoCompaction == AutoCompactionMode.Off)
                 return long.MaxValue;
 
-            // A compaction under way is looked after now and then; nothing wakes this loop for it.
+            // Nothing wakes this loop when a compaction has ended.
             if (_running is not null)
-                return _environment.Clock.GetTimestamp() + _environment.Clock.TimestampFrequency / 10;
+                return _environment.Clock.GetTimestamp() + _environment.Clock.TimestampsOf(CheckInterval);
             return _environment.Clock.TimestampsOf(_nextAt) + 1;
         }
     }
@@ -106,7 +108,7 @@ internal sealed class AutoCompactionLoop : ITurn
         }
     }
 
-    /// <summary>Takes a note, where notes are taken, and waits until it is time to look again.</summary>
+    /// <summary>Notes the revision in periodic mode, and sets the time of the next turn.</summary>
     private void Rest()
     {
         _nextAt = Now + _interval;

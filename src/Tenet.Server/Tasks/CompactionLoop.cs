@@ -1,3 +1,4 @@
+using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Text;
 using Tenet.Server.Loops;
@@ -9,8 +10,8 @@ using Tenet.State.Mvcc;
 namespace Tenet.Server.Tasks;
 
 /// <summary>
-/// Paces compactions: one step at a time, with a rest after each, so that what clients see of it stays even however much there is to
-/// drop. The revisions are unreadable from the moment the compaction was applied; this only gives their room back.
+/// Runs compactions in small steps with a rest after each, so that clients notice little, however much there is to remove. The revisions
+/// cannot be read any more once the compaction was applied; this only frees their space.
 /// </summary>
 internal sealed class CompactionLoop(LocalMember member, MvccStore store, Backend backend, WakeSignal signal, Action backendWritten) : ITurn
 {

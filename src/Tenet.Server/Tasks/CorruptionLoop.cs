@@ -1,4 +1,7 @@
+using System.Runtime.ExceptionServices;
+using Tenet.Foundation;
 using Tenet.Foundation.Logging;
+using Tenet.Foundation.Text;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server.Apply;
@@ -13,25 +16,31 @@ namespace Tenet.Server.Tasks;
 
 /// <summary>
 /// As leader, compares the members' histories by their hashes: those that compactions left behind, often and at little cost, and the whole
-/// history now and then. A member that differs gets a CORRUPT alarm, after which the cluster refuses writes until an operator has looked.
+/// history now and then. A member that differs gets a CORRUPT alarm, after which the cluster refuses requests. That member compares its history itself, and if
+/// the majority has another one, it stops and is replaced (docs/adr/0014), which ends the alarm.
 /// </summary>
 /// <remarks>
-/// Nobody is accused on one answer: a difference counts only if it is found again at once. Members that do not answer, lag, or have
-/// compacted elsewhere are passed over. The thread is its own, as a hash over everything takes as long as reading everything.
+/// A difference counts only if a second comparison finds it again. Members that do not answer, are behind, or have another compact revision
+/// are skipped. It has its own thread, because a hash over the whole history reads everything.
 /// </remarks>
 internal sealed class CorruptionLoop : ITurn
 {
-    /// <summary>How often one who seems to be ahead of its leader is looked at again before it is accused.</summary>
+    /// <summary>The number of times that a member that seems to be ahead of its leader is checked before an alarm is raised.</summary>
     private const int AheadChecks = 3;
+
+    /// <summary>The time between two comparisons of a member that the CORRUPT alarm names.</summary>
+    private static readonly TimeSpan OwnCheckInterval = TimeSpan.FromSeconds(10);
 
     private readonly LocalMember _member;
     private readonly MemberData _data;
     private readonly MemberRequests _requests;
     private readonly PeerHashes _peers;
+    private readonly ReconfigurationChecks _checks;
     private readonly WakeSignal _signal;
     private readonly long _fullInterval;
     private readonly long _compactionInterval;
     private Task? _check;
+    private long _nextOwnAt;
     private long _nextFullAt;
     private long _nextCompactionAt;
     private long _checkedRevision;
@@ -43,6 +52,7 @@ internal sealed class CorruptionLoop : ITurn
         _requests = requests;
         _signal = signal;
         _peers = new PeerHashes(member, data.Members);
+        _checks = new ReconfigurationChecks(member, data.Members);
         _fullInterval = member.Clock.TimestampsOf(member.Options.CorruptCheckTime);
         _compactionInterval = member.Options.CompactHashCheck ? member.Clock.TimestampsOf(member.Options.CompactHashCheckTime) : 0;
         long now = member.Clock.GetTimestamp();
@@ -52,24 +62,35 @@ internal sealed class CorruptionLoop : ITurn
 
     public string Name => "corruption";
 
-    public long WakeAt => _check is null ? Math.Min(_nextFullAt, _nextCompactionAt) : long.MaxValue;
+    public long WakeAt => _member.Damage is not null ? 0 : _check is not null ? long.MaxValue : Math.Min(IsAccused ? _nextOwnAt : long.MaxValue, Math.Min(_nextFullAt, _nextCompactionAt));
+
+    /// <summary>Whether the cluster says that the data of this member differs.</summary>
+    private bool IsAccused => _member.Options.SelfHeal && _data.Alarms.All.Contains(new Alarm(_member.MemberId, AlarmType.Corrupt));
 
     public bool RunTurn()
     {
+        if (_member.Damage is { } damage)
+            ExceptionDispatchInfo.Throw(damage);
         if (_check is { IsCompleted: false })
             return false;
         bool ended = TakeCheck();
         long now = _member.Clock.GetTimestamp();
+        if (now >= _nextOwnAt && IsAccused)
+        {
+            _nextOwnAt = now + _member.Clock.TimestampsOf(OwnCheckInterval);
+            return Begin(CheckOwnAsync());
+        }
+
         if (now >= _nextCompactionAt)
         {
             _nextCompactionAt = After(now, _compactionInterval);
-            return Begin(CheckCompactionsAsync);
+            return BeginAsLeader(CheckCompactionsAsync);
         }
 
         if (now < _nextFullAt)
             return ended;
         _nextFullAt = After(now, _fullInterval);
-        return Begin(CheckAllAsync);
+        return BeginAsLeader(CheckAllAsync);
     }
 
     /// <summary>Compares the hashes of the newest compaction that all members have finished and that has not been compared yet.</summary>
@@ -78,7 +99,7 @@ internal sealed class CorruptionLoop : ITurn
         HashKvResult[] hashes = [.. _data.Store.CompactionHashes.Where(hash => hash.Revision > _checkedRevision).OrderByDescending(static hash => hash.Revision)];
         if (hashes.Length == 0)
             return;
-        _member.Log.Info("starting compact hash check", new LogField("local-member-id", _member.MemberId.ToString("x")));
+        _member.Log.Info("starting compact hash check", _member.IdField);
         _member.Log.Info("finished compaction hash check", new LogField("number-of-hashes-checked", await CheckAsync(hashes)));
     }
 
@@ -137,11 +158,20 @@ internal sealed class CorruptionLoop : ITurn
         _member.Log.Info("finished peer corruption check", new LogField("number-of-peers-checked", answers.Count(static answer => answer.Hash is not null)));
     }
 
-    private bool Begin(Func<Task> check)
+    /// <summary>
+    /// Stops this member if the majority agrees on another history than its own. The alarm alone does not suffice: clients can raise it too.
+    /// </summary>
+    private async Task CheckOwnAsync()
     {
-        if (!_member.State.IsLeader || _data.Members.Current.Members.Count < 2)
-            return true;
-        _check = check();
+        if (Hash(0) is { } own && (await CompareAsync(own)).Verdict.Divergent.Contains(_member.MemberId))
+            throw new CorruptionException(_data.Backend.Path, 0, $"the history of the majority up to revision {own.Revision}", $"another one, with hash {own.Hash:x8}");
+    }
+
+    private bool BeginAsLeader(Func<Task> check) => !_member.State.IsLeader || _data.Members.Current.Members.Count < 2 || Begin(check());
+
+    private bool Begin(Task check)
+    {
+        _check = check;
         _check.GetAwaiter().UnsafeOnCompleted(_signal.Set);
         return true;
     }
@@ -155,17 +185,20 @@ internal sealed class CorruptionLoop : ITurn
         {
             case null or OperationCanceledException:
                 return true;
+            case CorruptionException when _checks.CanBeReplaced:
+                check.GetAwaiter().GetResult();
+                return true;
             case RefusalException or IOException:
                 _member.Log.Warn("failed to check hash KV", new LogField("error", check.Exception.InnerException.Message));
                 return true;
             default:
-                // Damaged data, or this member contradicts itself: it must not go on.
+                // This member contradicts itself: it must not go on.
                 check.GetAwaiter().GetResult();
                 return true;
         }
     }
 
-    /// <summary>A difference is looked at twice.</summary>
+    /// <summary>Compares twice if there is a difference.</summary>
     private async Task<(HashVerdict Verdict, IReadOnlyList<HashAnswer> Answers)> CompareAsync(HashKvResult own)
     {
         IReadOnlyList<HashAnswer> answers = await _peers.AskAsync(own.Revision, _member.StoppingToken);
@@ -196,7 +229,7 @@ internal sealed class CorruptionLoop : ITurn
                 return false;
             await Task.Delay(_member.Options.ElectionTimeout, _member.Clock, _member.StoppingToken);
             await _requests.Reads.WaitAsync(_member.StoppingToken);
-            await _requests.Applied.WaitCommittedAsync(_member.StoppingToken);
+            (await _requests.Applied.WaitCommittedAsync(_member.StoppingToken)).ThrowIfRefused();
         }
 
         return _member.State.IsLeader && (hash.Revision > _data.Store.CurrentRevision || hash.CompactRevision > _data.Store.CompactRevision);
@@ -208,11 +241,11 @@ internal sealed class CorruptionLoop : ITurn
         {
             _member.Log.Error(
                 line,
-                new LogField("leader-id", _member.MemberId.ToString("x")),
+                new LogField("leader-id", _member.MemberId),
                 new LogField("leader-revision", own.Revision),
                 new LogField("leader-compact-revision", own.CompactRevision),
                 new LogField("leader-hash", own.Hash),
-                new LogField("peer-ids", id.ToString("x")),
+                new LogField("peer-ids", HexId.Text(id)),
                 new LogField("quorum-exist", id != 0));
             if (_data.Alarms.All.Contains(new Alarm(id, AlarmType.Corrupt)))
                 continue;

@@ -1,3 +1,4 @@
+using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Text;
 using Tenet.Server.Loops;
@@ -14,19 +15,19 @@ namespace Tenet.Server.Tasks;
 /// <see cref="BackendDefragmentation"/>).
 /// </summary>
 /// <remarks>
-/// It begins when no compaction has work to do, and compactions wait for its end. It rests while a database goes to a follower, who needs it more. A
-/// leader's snapshot that is put in the file's place ends the copy, and it begins anew from the new file. Callers that ask before it begins
-/// share it. Once begun it goes on to its end though they leave, as etcd's does: tools give up after seconds, and what was done for them must not be lost.
+/// It starts when no compaction has work to do, and compactions wait for its end. It pauses while a database is sent to a follower, which is
+/// more urgent. If a leader's snapshot replaces the file, it starts again with the new one. Callers that ask before it starts share it. It
+/// continues to its end even if they stop waiting, as in etcd: tools give up after seconds, and the work would be lost.
 /// </remarks>
 internal sealed class DefragmentationLoop(LocalMember member, MvccStore store, Backend backend, WakeSignal signal) : ITurn
 {
     /// <summary>Bytes in one step: what a sync of the log may have to wait for.</summary>
     private const long StepBytes = 256 << 10;
 
-    /// <summary>The longest rest between two steps: it must end some day, also on a disk that is slow by itself.</summary>
+    /// <summary>The longest rest between two steps, so that it ends in a reasonable time even on a slow disk.</summary>
     private static readonly TimeSpan RestMax = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Time between two checks whether what is in the way has ended.</summary>
+    /// <summary>Time between two tries to start or continue.</summary>
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly Mailbox<DefragmentationDemand> _inbox = new(signal);
@@ -73,7 +74,7 @@ internal sealed class DefragmentationLoop(LocalMember member, MvccStore store, B
         }
         catch (IOException failure)
         {
-            // The old file serves on, so the member does too; the callers are told. If it does not, the next commit says so.
+            // The old file is still in use, so the member continues, and the callers get the error. If the old file is damaged too, the next commit fails.
             End(failure);
             return true;
         }
@@ -84,7 +85,7 @@ internal sealed class DefragmentationLoop(LocalMember member, MvccStore store, B
         return true;
     }
 
-    /// <summary>Doubled while the log suffers, and less by a quarter each time when it does not: as senders share a line, but with a disk.</summary>
+    /// <summary>Doubles the rest while syncs of the log are slow, and shortens it by a quarter each time when they are not.</summary>
     private long RestAfter(long step, bool slows) =>
         Math.Max(2 * step, slows ? Math.Min(2 * Math.Max(_rest, step), _restMax) : _rest - _rest / 4);
 
@@ -169,9 +170,36 @@ internal sealed class DefragmentationLoop(LocalMember member, MvccStore store, B
 
     private void Drop()
     {
-        // Whatever it lets go of takes its time here, where nobody waits for it.
+        // To release the files takes a while, and nobody waits for this thread.
         _current?.Dispose();
         _current = null;
         member.Metrics.DefragInFlight.Set(0);
+    }
+}
+
+/// <summary>A caller that waits for a defragmentation.</summary>
+internal sealed class DefragmentationDemand(TaskCreationOptions continuations, WakeSignal signal)
+{
+    private readonly TaskCompletionSource _done = new(continuations);
+    private volatile bool _isAbandoned;
+
+    /// <summary>Completes when the defragmentation is done, or fails with the error of the disk.</summary>
+    public Task Done => _done.Task;
+
+    /// <summary>True if the caller has stopped waiting.</summary>
+    public bool IsAbandoned => _isAbandoned;
+
+    public void Leave()
+    {
+        _isAbandoned = true;
+        signal.Set();
+    }
+
+    public void End(IOException? failure)
+    {
+        if (failure is null)
+            _done.TrySetResult();
+        else
+            _done.TrySetException(failure);
     }
 }

@@ -1,11 +1,12 @@
+using Tenet.Foundation;
 using Tenet.Server.Loops;
 using Tenet.Server.Messages;
 
 namespace Tenet.Server.Tasks;
 
 /// <summary>
-/// Ends the streams that were opened on the condition that there is a leader: it looks once per election timeout, and three looks
-/// in a row without a leader are enough (docs/spec/api.md, 2.1).
+/// Cancels streams that require a leader when there is none: it checks once per election timeout, and cancels them after three checks
+/// without a leader (docs/spec/api.md, 2.1).
 /// </summary>
 internal sealed class LeaderWatch(LocalMember member) : ITurn
 {

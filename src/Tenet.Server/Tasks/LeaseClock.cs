@@ -1,3 +1,4 @@
+using Tenet.Foundation;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server.Loops;
 using Tenet.Server.Messages;
@@ -21,7 +22,7 @@ internal sealed class LeaseClock(LocalMember member, Lessor lessor, Proposals pr
 
     private readonly int _expiredPerTurn = (int)(lessor.ExpiriesPerSecond * Interval.TotalSeconds);
     private readonly long _interval = member.Clock.TimestampsOf(Interval);
-    private readonly Queue<(long Id, ulong Term)> _expired = new();
+    private readonly Queue<(LeaseId Id, ulong Term)> _expired = new();
     private readonly List<Task<ApplyOutcome>> _revocations = [];
     private long _nextAt = member.Clock.GetTimestamp();
 
@@ -55,7 +56,7 @@ internal sealed class LeaseClock(LocalMember member, Lessor lessor, Proposals pr
         if (now < _nextAt)
             return worked;
         _nextAt = now + _interval;
-        if (!member.State.IsLeader)
+        if (!member.State.IsLeader || member.Options.ReadOnly)
         {
             _expired.Clear();
             return worked;
@@ -67,7 +68,7 @@ internal sealed class LeaseClock(LocalMember member, Lessor lessor, Proposals pr
         foreach (long id in lessor.ExpiredUpTo(time, _expiredPerTurn))
         {
             member.Metrics.LeaseExpired.Increment();
-            _expired.Enqueue((id, term));
+            _expired.Enqueue((new LeaseId(id), term));
         }
 
         IReadOnlyList<LeaseCheckpoint> checkpoints = lessor.DueCheckpoints(time);
@@ -82,7 +83,7 @@ internal sealed class LeaseClock(LocalMember member, Lessor lessor, Proposals pr
     {
         _revocations.RemoveAll(static revocation => revocation.IsCompleted);
         bool worked = false;
-        while (_revocations.Count < RevocationsMax && _expired.TryDequeue(out (long Id, ulong Term) expired))
+        while (_revocations.Count < RevocationsMax && _expired.TryDequeue(out (LeaseId Id, ulong Term) expired))
         {
             // One that fails is handed out again later. A leader that was deposed meanwhile revokes nothing: its successor may have renewed it.
             InternalRaftRequest revoke = new() { LeaseRevoke = new LeaseRevokeRequest { ID = expired.Id } };

@@ -1,7 +1,9 @@
 using Tenet.Server.Apply;
+using Tenet.Server.Loops;
 using Tenet.Server.Messages;
 using Tenet.Server.Requests;
 using Tenet.Server.Threads;
+using Tenet.State.Apply;
 using Tenet.Wal;
 
 namespace Tenet.Server.Tasks;
@@ -14,6 +16,8 @@ internal sealed class MemberTasks
         WakeSignal upkeepSignal = new();
         WakeSignal corruptionSignal = new();
         WakeSignal defragmentationSignal = new();
+        ReconfigurationChecks checks = new(member, data.Members);
+        member.WakeCorruptionLoop = corruptionSignal.Set;
         Leases = new LeaseClock(member, data.Lessor, requests.Proposals);
         Compaction = new CompactionLoop(member, data.Store, data.Backend, upkeepSignal, inboxes.ApplySignal.Set);
         Defragmentation = new DefragmentationLoop(member, data.Store, data.Backend, defragmentationSignal);
@@ -21,17 +25,31 @@ internal sealed class MemberTasks
         LeaderWatch = new LeaderWatch(member);
         UnlinkedFiles = new UnlinkedFiles(PurgeSignal);
         data.Backend.TakesReplaced = UnlinkedFiles.Add;
+        ArchiveLoop? archive = member.Environment.Archive is { } store ? new ArchiveLoop(member, store, data.Marks!, data.Backend) : null;
         Shells =
         [
             new("tenet defragment", defragmentationSignal, [Defragmentation]),
             new("tenet watch", inboxes.WatchSignal, [new WatchLoop(member.Environment, data.Watches)]),
             new("tenet upkeep", upkeepSignal, [Leases, Compaction, Versions, LeaderWatch, new AutoCompactionLoop(member, data.Store, requests.Proposals)]),
 
-            // A hash over everything takes its time.
-            new("tenet corruption", corruptionSignal, [new CorruptionLoop(member, data, requests, corruptionSignal)]),
+            // A hash over the whole history takes long.
+            new(
+                "tenet corruption",
+                corruptionSignal,
+                [
+                    new CorruptionLoop(member, data, requests, corruptionSignal),
+                    new ScrubLoop(member, data.Backend, () => checks.CanBeReplaced),
+                ]),
 
-            // Files that come and go: it waits for the disk, and the timers of the upkeep must not.
-            new("tenet purge", PurgeSignal, [new PurgeLoop(member.Options, member.Environment, log, UnlinkedFiles)]),
+            // It waits for the disk, which must not delay the timers of the other tasks.
+            new("tenet purge", PurgeSignal,
+            [
+                new PurgeLoop(member.Options, member.Environment, log, UnlinkedFiles, archive),
+                .. member.Options.QuotaMode == QuotaMode.InUse ? [new SpaceLoop(member, data, requests.Proposals)] : Array.Empty<ITurn>(),
+            ]),
+
+            // It waits for the store.
+            .. archive is null ? Array.Empty<LoopShell>() : [new("tenet archive", new WakeSignal(), [archive])],
         ];
     }
 
@@ -45,7 +63,7 @@ internal sealed class MemberTasks
 
     public LeaderWatch LeaderWatch { get; }
 
-    /// <summary>Files that have lost their name and leave the disk in steps.</summary>
+    /// <summary>Deleted files whose space is freed in steps.</summary>
     public UnlinkedFiles UnlinkedFiles { get; }
 
     /// <summary>Wakes the loop that prepares and removes files of the log.</summary>

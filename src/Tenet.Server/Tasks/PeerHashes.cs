@@ -25,3 +25,9 @@ internal sealed class PeerHashes(LocalMember member, MemberStore members)
         return new HashAnswer(other, hash, failure);
     }
 }
+
+/// <summary>What another member said of its history.</summary>
+/// <param name="Member">Who.</param>
+/// <param name="Hash">The answer; null if there was none.</param>
+/// <param name="Failure">Why there was none.</param>
+internal sealed record HashAnswer(ClusterMember Member, PeerHash? Hash, Exception? Failure);

@@ -1,3 +1,4 @@
+using Tenet.Foundation;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Server.Loops;
@@ -6,14 +7,14 @@ using Tenet.Wal;
 namespace Tenet.Server.Tasks;
 
 /// <summary>
-/// Keeps the number of log segments and snapshot files bounded (docs/spec/storage.md, 1.2), and the next segment ready so that the log
-/// loop need not make it. Segments that recovery may need are locked, and a locked one is not removed. What has lost its name leaves the disk in steps.
+/// Limits the number of log segments and snapshot files (docs/spec/storage.md, 1.2), and prepares the next segment, so that the log loop
+/// does not wait for it. Segments that recovery may need are locked and stay. The space of deleted segments is freed in steps.
 /// </summary>
-internal sealed class PurgeLoop(MemberOptions options, MemberEnvironment environment, WriteAheadLog log, UnlinkedFiles unlinked) : ITurn
+internal sealed class PurgeLoop(MemberOptions options, MemberEnvironment environment, WriteAheadLog log, UnlinkedFiles unlinked, ArchiveLoop? archive) : ITurn
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(30);
 
-    /// <summary>The shortest rest between two steps of a file that leaves: some disks are told of each freed block.</summary>
+    /// <summary>The shortest rest between two steps that free space: some disks are told of each freed block.</summary>
     private static readonly TimeSpan ShortenRest = TimeSpan.FromMilliseconds(5);
 
     private readonly long _shortenRest = environment.Clock.TimestampsOf(ShortenRest);
@@ -49,7 +50,7 @@ internal sealed class PurgeLoop(MemberOptions options, MemberEnvironment environ
         }
         catch (IOException failure)
         {
-            // The present segment has room yet. If the disk still refuses when that is used up, the log loop fails for good.
+            // The present segment is not full yet. If the disk still refuses when that is used up, the log loop fails for good.
             _prepareAgainAt = now + _interval;
             environment.Log.Warn("failed to preallocate a log segment", new LogField("error", failure));
         }
@@ -67,10 +68,12 @@ internal sealed class PurgeLoop(MemberOptions options, MemberEnvironment environ
         return true;
     }
 
+    private int SegmentsKept => options.MaxWalFiles == 0 ? 0 : Math.Max(options.MaxWalFiles, archive?.SegmentsNeeded ?? 0);
+
     private void PurgeSegments()
     {
         List<IFile> removed = [];
-        Purge(options.EffectiveWalDirectory, "wal", options.MaxWalFiles, needsLock: true, removed.Add);
+        Purge(options.EffectiveWalDirectory, "wal", SegmentsKept, needsLock: true, removed.Add);
         if (removed.Count == 0)
             return;
         // Before any of them gets shorter: see UnlinkedFiles.

@@ -13,7 +13,7 @@ namespace Tenet.Server.Tasks;
 /// </summary>
 internal sealed class StorageMigration(LocalMember member, MemberStore members, StorageVersions storage, ApplyInbox apply)
 {
-    /// <summary>One look. What it finds out is written down by the apply loop.</summary>
+    /// <summary>Checks the version. The apply loop stores a new one.</summary>
     public void Check()
     {
         ClusterView cluster = members.Current;
@@ -60,7 +60,7 @@ internal sealed class StorageMigration(LocalMember member, MemberStore members, 
         }
         catch (Exception failure) when (failure is CorruptionException or IOException)
         {
-            // A record may have been half written; the next look finds it whole.
+            // A record may be half written; the next check finds it complete.
             return failure.Message;
         }
     }

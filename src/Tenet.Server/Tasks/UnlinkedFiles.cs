@@ -4,16 +4,16 @@ using Tenet.Server.Threads;
 namespace Tenet.Server.Tasks;
 
 /// <summary>
-/// Files that nobody needs and that are still open: replaced databases, old segments of the log. Closing a large one frees all its space in
-/// one go, and every sync of the disk waits for that; so each is made shorter step by step before.
+/// Files that were deleted while they were open: replaced databases, old segments of the log. To close a large one frees all its space at
+/// once, and every sync of the disk waits for that, so each is shortened in steps before.
 /// </summary>
 /// <remarks>
-/// A file comes here only after the loss of its name is durable: a power cut must not bring a name back for what is shorter by then. It
-/// comes from any thread; steps belong to one loop, and <see cref="Close"/> comes after its last turn.
+/// Files are added only after their deletion is durable: after a power failure no shortened file may have its name back. Any thread may add
+/// a file; one loop calls <see cref="Step"/>, and <see cref="Close"/> is called after its last turn.
 /// </remarks>
 internal sealed class UnlinkedFiles(WakeSignal signal)
 {
-    /// <summary>Bytes that go at once: freeing them is a change of the file system, and syncs of the log wait for it.</summary>
+    /// <summary>The number of bytes that are freed at once. Syncs of the log wait for that.</summary>
     private const long StepBytes = 4 << 20;
 
     private readonly Lock _lock = new();
@@ -46,7 +46,7 @@ internal sealed class UnlinkedFiles(WakeSignal signal)
             signal.Set();
     }
 
-    /// <summary>Makes the first file shorter, or lets go of it.</summary>
+    /// <summary>Shortens the first file, or closes it.</summary>
     public void Step()
     {
         IFile? file;
@@ -63,7 +63,7 @@ internal sealed class UnlinkedFiles(WakeSignal signal)
         file.Dispose();
     }
 
-    /// <summary>Lets go of all that is left, and of what comes from now on.</summary>
+    /// <summary>Closes all files, and those that are added later.</summary>
     public void Close()
     {
         lock (_lock)
@@ -84,7 +84,7 @@ internal sealed class UnlinkedFiles(WakeSignal signal)
         }
         catch (IOException)
         {
-            // Nobody needs it: all that is lost is that it goes at once.
+            // Then all its space is freed at once.
             return false;
         }
     }

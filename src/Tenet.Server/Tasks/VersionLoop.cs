@@ -1,3 +1,4 @@
+using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Membershippb;
@@ -19,7 +20,9 @@ namespace Tenet.Server.Tasks;
 internal sealed class VersionLoop : ITurn
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
+    private readonly LocalMember _member;
     private readonly MemberOptions _options;
     private readonly MemberEnvironment _environment;
     private readonly EngineState _state;
@@ -28,9 +31,6 @@ internal sealed class VersionLoop : ITurn
     private readonly VersionSurvey _survey;
     private readonly Proposals _requests;
     private readonly WakeSignal _signal;
-    private readonly ulong _memberId;
-    private readonly ulong _clusterId;
-    private readonly CancellationToken _stopping;
     private readonly long _interval;
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task<ApplyOutcome>? _publishing;
@@ -52,6 +52,7 @@ internal sealed class VersionLoop : ITurn
         ApplyInbox apply,
         WakeSignal signal)
     {
+        _member = member;
         _options = member.Options;
         _environment = member.Environment;
         _state = member.State;
@@ -60,9 +61,6 @@ internal sealed class VersionLoop : ITurn
         _survey = new VersionSurvey(member, members);
         _requests = requests;
         _signal = signal;
-        _memberId = member.MemberId;
-        _clusterId = member.ClusterId;
-        _stopping = member.StoppingToken;
         _interval = _environment.Clock.TimestampsOf(Interval);
         _nextAt = member.Clock.GetTimestamp();
     }
@@ -74,7 +72,7 @@ internal sealed class VersionLoop : ITurn
     /// <summary>Completes when the member is known to its cluster and the cluster knows its version.</summary>
     public Task Ready => _ready.Task;
 
-    /// <summary>There may be something to do now: a leader is known, a term has begun, a version was set, this member was added.</summary>
+    /// <summary>Called when there may be something to do: a leader is known, a term has begun, a version was set, or this member was added.</summary>
     public void Wake()
     {
         Interlocked.Exchange(ref _surveyDue, 1);
@@ -142,13 +140,13 @@ internal sealed class VersionLoop : ITurn
     /// <summary>Repeated until it has succeeded: clients of the other members learn of this one by it.</summary>
     private void Publish(long now)
     {
-        if (_published || _publishing is not null || now < _publishAgainAt || _state.Lead == 0 || _members.Current.Find(_memberId) is null)
+        if (_published || _publishing is not null || now < _publishAgainAt || _state.Lead == 0 || _members.Current.Find(_member.MemberId) is null)
             return;
         _publishing = Submit(new InternalRaftRequest
         {
             ClusterMemberAttrSet = new ClusterMemberAttrSetRequest
             {
-                MemberID = _memberId,
+                MemberID = _member.MemberId,
                 MemberAttributes = new Attributes { Name = _options.Name, ClientUrls = { _options.AdvertiseClientUrls } },
             },
         });
@@ -158,10 +156,10 @@ internal sealed class VersionLoop : ITurn
     {
         if (result.Error is { } error)
         {
-            _publishAgainAt = _environment.Clock.GetTimestamp() + _environment.Clock.TimestampFrequency;
+            _publishAgainAt = _environment.Clock.GetTimestamp() + _environment.Clock.TimestampsOf(RetryInterval);
             _environment.Log.Warn(
                 "failed to publish local member to cluster through raft",
-                new LogField("local-member-id", _memberId.ToString("x")),
+                _member.IdField,
                 new LogField("local-member-attributes", AttributesText()),
                 new LogField("publish-timeout", _options.RequestTimeout),
                 new LogField("error", error.Message));
@@ -171,9 +169,9 @@ internal sealed class VersionLoop : ITurn
         _published = true;
         _environment.Log.Info(
             "published local member to cluster through raft",
-            new LogField("local-member-id", _memberId.ToString("x")),
+            _member.IdField,
             new LogField("local-member-attributes", AttributesText()),
-            new LogField("cluster-id", _clusterId.ToString("x")),
+            _member.ClusterField,
             new LogField("publish-timeout", _options.RequestTimeout));
     }
 
@@ -184,7 +182,7 @@ internal sealed class VersionLoop : ITurn
     {
         if (!_state.IsLeader || _asking is not null || _deciding is not null || !ClusterVersions.MayChange(_members.Current))
             return;
-        _asking = _survey.AskAsync(_stopping);
+        _asking = _survey.AskAsync(_member.StoppingToken);
         _asking.GetAwaiter().UnsafeOnCompleted(WakeOnly);
     }
 

@@ -1,9 +1,10 @@
+using Tenet.Foundation;
 using Tenet.Server.Loops;
 using Tenet.State.Watch;
 
 namespace Tenet.Server.Tasks;
 
-/// <summary>Serves watchers that are not at the present: catch-up from history, those whose client has read on, progress notifications.</summary>
+/// <summary>Serves watchers that are behind, watchers whose client reads again, and progress notifications.</summary>
 internal sealed class WatchLoop(MemberEnvironment environment, WatchHub hub) : ITurn
 {
     public string Name => "watch";

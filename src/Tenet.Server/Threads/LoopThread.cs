@@ -64,7 +64,13 @@ internal sealed class LoopThread(LoopShell shell, TimeProvider clock, Action<Loo
         if (time <= TimeSpan.Zero)
             return;
 
-        // Whole milliseconds are waited for, and what is cut off of them would be spent turning in circles.
+        // Rounded up to whole milliseconds: otherwise the loop would run without a pause until the time has come.
         shell.Signal.Wait(time < SleepMax ? TimeSpan.FromMilliseconds(Math.Ceiling(time.TotalMilliseconds)) : SleepMax);
     }
 }
+
+/// <summary>Turns that share a thread, and what wakes it.</summary>
+/// <param name="Name">The thread's name.</param>
+/// <param name="Signal">Wakes it.</param>
+/// <param name="Turns">The turns, in the order in which they run.</param>
+internal sealed record LoopShell(string Name, WakeSignal Signal, IReadOnlyList<ITurn> Turns);

@@ -1,8 +1,8 @@
 namespace Tenet.Server.Threads;
 
 /// <summary>
-/// What one loop is told, in order, by any thread. Posting takes a short lock and allocates nothing once the lists have grown; the loop
-/// takes everything at once, so one turn covers many messages.
+/// Messages of any thread to one loop, in order. Posting takes a short lock and allocates nothing once the lists have grown. The loop takes
+/// all messages at once, so one turn handles many.
 /// </summary>
 internal sealed class Mailbox<T>(WakeSignal owner, int capacity = int.MaxValue)
 {

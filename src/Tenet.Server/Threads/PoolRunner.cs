@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using Tenet.State.Mvcc;
 
 namespace Tenet.Server.Threads;
@@ -9,5 +10,15 @@ internal sealed class PoolRunner : IParallelRunner
 
     public int Parallelism => Environment.ProcessorCount;
 
-    public void Run(int count, Action<int> job) => Parallel.For(0, count, job);
+    public void Run(int count, Action<int> job)
+    {
+        try
+        {
+            Parallel.For(0, count, job);
+        }
+        catch (AggregateException failures)
+        {
+            ExceptionDispatchInfo.Throw(failures.InnerExceptions[0]);
+        }
+    }
 }

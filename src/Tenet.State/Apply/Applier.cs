@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Google.Protobuf;
 using Tenet.Foundation;
 using Tenet.Protocol.Errors;
@@ -73,22 +74,27 @@ public sealed class Applier
     public bool IsNew(ulong index) => index > _backend.ConsistentIndex;
 
     /// <summary>Applies a normal entry.</summary>
-    /// <param name="index">The entry's index.</param>
-    /// <param name="term">The entry's term.</param>
+    /// <param name="entry">The entry.</param>
     /// <param name="request">The request from <see cref="EntryDecoder"/>; null for an empty entry.</param>
     /// <param name="hasWaiter">True if a client of this member waits for the response. Otherwise the results of reads are left out.</param>
     /// <param name="now">The member's monotonic time, at which the time to live of a new lease starts on a leader.</param>
     /// <exception cref="UnsupportedEntryException">This version cannot apply the request; the member must stop.</exception>
-    public ApplyOutcome Apply(ulong index, ulong term, InternalRaftRequest? request, bool hasWaiter, TimeSpan now)
+    public ApplyOutcome Apply(EntryId entry, InternalRaftRequest? request, bool hasWaiter, TimeSpan now)
     {
-        bool isNew = IsNew(index);
+        bool isNew = IsNew(entry.Index);
         ApplyOutcome outcome = default;
         if (request is not null)
-            outcome = ApplyMembership(index, request, isNew) ?? (isNew ? ApplyRequest(index, request, hasWaiter, now) : default);
+            outcome = ApplyMembership(entry.Index, request, isNew) ?? (isNew ? ApplyRequest(entry.Index, request, hasWaiter, now) : default);
         if (isNew)
-            _backend.SetConsistentIndex(index, term);
+            _backend.SetLastApplied(entry);
         return outcome;
     }
+
+    /// <summary>Applies a normal entry.</summary>
+    [Obsolete("Use the form with an EntryId.")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public ApplyOutcome Apply(ulong index, ulong term, InternalRaftRequest? request, bool hasWaiter, TimeSpan now) =>
+        Apply(new EntryId(term, index), request, hasWaiter, now);
 
     /// <summary>
     /// Puts a leader's snapshot in the place of the whole state: keys and their index, leases, alarms, members, users and roles. Everything
@@ -169,16 +175,21 @@ public sealed class Applier
     /// Null if the change was applied, otherwise the reason. Check <see cref="IsNew"/> before: a change whose effects are in the backend
     /// already is not passed to Raft, because its configuration then comes from the backend's members.
     /// </returns>
-    public EtcdError? ApplyChange(ulong index, ulong term, MemberChange change)
+    public EtcdError? ApplyChange(EntryId entry, MemberChange change)
     {
-        if (!IsNew(index))
+        if (!IsNew(entry.Index))
             return null;
         EtcdError? error = MembershipRules.Validate(_members.Current, change, _options.LearnersMax);
         if (error is null)
             _members.Apply(change);
-        _backend.SetConsistentIndex(index, term);
+        _backend.SetLastApplied(entry);
         return error;
     }
+
+    /// <summary>Applies a configuration change.</summary>
+    [Obsolete("Use the form with an EntryId.")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public EtcdError? ApplyChange(ulong index, ulong term, MemberChange change) => ApplyChange(new EntryId(term, index), change);
 
     /// <summary>Stores Raft's configuration with the next commit, for older versions that read it.</summary>
     public void RecordConfiguration(
@@ -330,7 +341,7 @@ public sealed class Applier
 
     private ApplyOutcome Grant(LeaseGrantRequest request, TimeSpan now)
     {
-        EtcdError? error = _lessor.Grant(request.ID, request.TTL, now, out long granted);
+        EtcdError? error = _lessor.Grant(new(request.ID), request.TTL, now, out long granted);
         return error is null
             ? new ApplyOutcome(new LeaseGrantResponse { Header = Header(), ID = request.ID, TTL = granted })
             : new ApplyOutcome(Error: error);
@@ -357,7 +368,7 @@ public sealed class Applier
     private ApplyOutcome Checkpoint(LeaseCheckpointRequest request, TimeSpan now)
     {
         foreach (LeaseCheckpoint checkpoint in request.Checkpoints)
-            _lessor.Checkpoint(checkpoint.ID, checkpoint.RemainingTTL, now);
+            _lessor.Checkpoint(new(checkpoint.ID), checkpoint.RemainingTTL, now);
         return new ApplyOutcome(new LeaseCheckpointResponse { Header = Header() });
     }
 

@@ -118,14 +118,14 @@ public static class EntryDecoder
         field = default;
         while (!data.IsEmpty)
         {
-            if (!TryReadVarint(ref data, out ulong tag))
+            if (!Varint.TryRead(ref data, out ulong tag))
                 return false;
 
             int length;
             switch (tag & 7)
             {
                 case VarintType:
-                    if (!TryReadVarint(ref data, out _))
+                    if (!Varint.TryRead(ref data, out _))
                         return false;
                     continue;
                 case Fixed64Type:
@@ -135,7 +135,7 @@ public static class EntryDecoder
                     length = sizeof(uint);
                     break;
                 case LengthDelimitedType:
-                    if (!TryReadVarint(ref data, out ulong written) || written > (ulong)data.Length)
+                    if (!Varint.TryRead(ref data, out ulong written) || written > (ulong)data.Length)
                         return false;
                     length = (int)written;
                     break;
@@ -155,14 +155,5 @@ public static class EntryDecoder
         }
 
         return false;
-    }
-
-    private static bool TryReadVarint(ref ReadOnlySpan<byte> data, out ulong value)
-    {
-        int length = 0;
-        if (!Varint.TryRead(data, ref length, out value))
-            return false;
-        data = data[length..];
-        return true;
     }
 }

@@ -5,7 +5,8 @@ namespace Tenet.State.Apply;
 /// <summary>The maximum size of the database (docs/spec/api.md, 2.6). Any thread.</summary>
 /// <param name="backend">The backend.</param>
 /// <param name="configuredBytes">The configured size: 0 for <see cref="DefaultBytes"/>, negative for no limit.</param>
-public sealed class Quota(Backend backend, long configuredBytes)
+/// <param name="mode">What counts.</param>
+public sealed class Quota(Backend backend, long configuredBytes, QuotaMode mode)
 {
     /// <summary>The default maximum size.</summary>
     public const long DefaultBytes = 2L << 30;
@@ -13,9 +14,21 @@ public sealed class Quota(Backend backend, long configuredBytes)
     /// <summary>The cost of a lease.</summary>
     public const long LeaseCost = 64;
 
+    /// <summary>Creates a quota for the size of the file.</summary>
+    public Quota(Backend backend, long configuredBytes)
+        : this(backend, configuredBytes, QuotaMode.File)
+    {
+    }
+
     /// <summary>The maximum size in bytes; negative for no limit.</summary>
     public long Bytes { get; } = configuredBytes == 0 ? DefaultBytes : configuredBytes;
 
+    /// <summary>The size that counts now, in bytes.</summary>
+    public long UsedBytes => mode == QuotaMode.InUse ? backend.SizeInUse : backend.Size;
+
+    /// <summary>True if a tenth of the quota is free, so that an alarm that is cleared now is not raised again soon.</summary>
+    public bool HasSpace => Bytes < 0 || UsedBytes < Bytes - (Bytes / 10);
+
     /// <summary>True if a request with this cost is within the quota.</summary>
-    public bool Allows(long cost) => Bytes < 0 || cost == 0 || backend.Size + cost < Bytes;
+    public bool Allows(long cost) => Bytes < 0 || cost == 0 || UsedBytes + cost < Bytes;
 }

@@ -59,10 +59,9 @@ public sealed partial class Backend
                 BoltDatabase database = BoltDatabase.Open(_files, _path, BoltOptionsOf(_options));
                 _committed.CloseDatabaseWithIt(TakesReplaced);
                 CommittedState next = new(database);
-                ulong index = ReadMeta(next, MetaKeys.ConsistentIndex);
-                ulong term = ReadMeta(next, MetaKeys.Term);
+                EntryId lastApplied = ReadLastApplied(next);
                 CommittedState? previous = null;
-                atOnce(() => previous = Exchange(database, next, index, term));
+                atOnce(() => previous = Exchange(database, next, lastApplied));
                 Invariant.That(previous != null, $"the file was replaced and reads were not told");
                 previous.Release();
             }
@@ -74,7 +73,7 @@ public sealed partial class Backend
         }
     }
 
-    private CommittedState Exchange(BoltDatabase database, CommittedState next, ulong index, ulong term)
+    private CommittedState Exchange(BoltDatabase database, CommittedState next, EntryId lastApplied)
     {
         lock (_gate)
         {
@@ -87,9 +86,8 @@ public sealed partial class Backend
             if (_sealed is { } dropped)
                 dropped.IsCommitted = true;
             Volatile.Write(ref _sealed, null);
-            ConsistentIndex = index;
-            ConsistentTerm = term;
-            Volatile.Write(ref _committedIndex, index);
+            _lastApplied = lastApplied;
+            Volatile.Write(ref _committedIndex, lastApplied.Index);
             return previous;
         }
     }

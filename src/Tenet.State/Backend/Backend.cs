@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using Tenet.Bolt;
 using Tenet.Foundation;
 using Tenet.Foundation.Checksums;
@@ -30,6 +31,7 @@ public sealed partial class Backend : IDisposable
     private WriteBatch _open = new();
     private SealedBatch? _sealed;
     private Exception? _failure;
+    private EntryId _lastApplied;
     private ulong _committedIndex;
     private int _sendsUnderWay;
     private bool _disposed;
@@ -41,8 +43,7 @@ public sealed partial class Backend : IDisposable
         _options = options;
         _database = database;
         _committed = new CommittedState(database);
-        ConsistentIndex = ReadMeta(_committed, MetaKeys.ConsistentIndex);
-        ConsistentTerm = ReadMeta(_committed, MetaKeys.Term);
+        _lastApplied = ReadLastApplied(_committed);
         _committedIndex = ConsistentIndex;
     }
 
@@ -50,10 +51,10 @@ public sealed partial class Backend : IDisposable
     public string Path => _path;
 
     /// <summary>The index of the last applied entry whose effects are written, but possibly not committed; 0 if there is none.</summary>
-    public ulong ConsistentIndex { get; private set; }
+    public ulong ConsistentIndex => _lastApplied.Index;
 
     /// <summary>The term of that entry.</summary>
-    public ulong ConsistentTerm { get; private set; }
+    public ulong ConsistentTerm => _lastApplied.Term;
 
     /// <summary>The consistent index that is durable in the file. Recovery does not need log entries up to it.</summary>
     public ulong CommittedIndex => Volatile.Read(ref _committedIndex);
@@ -76,6 +77,9 @@ public sealed partial class Backend : IDisposable
 
     /// <summary>The size of the file without its free pages, in bytes.</summary>
     public long SizeInUse => Volatile.Read(ref _database).SizeInUse;
+
+    /// <inheritdoc cref="BoltDatabase.VerifyAgain"/>
+    public void VerifyAgain() => Volatile.Read(ref _database).VerifyAgain();
 
     /// <summary>The duration of each part of the last commit. For the committing thread only.</summary>
     public BoltCommitTimes LastCommit => Volatile.Read(ref _database).LastCommit;
@@ -148,14 +152,16 @@ public sealed partial class Backend : IDisposable
     /// <summary>
     /// Sets the last entry whose effects are in the batch. Its index and term are committed together with them (docs/spec/storage.md, 5.3).
     /// </summary>
-    public void SetConsistentIndex(ulong index, ulong term)
+    public void SetLastApplied(EntryId entry)
     {
         lock (_gate)
-        {
-            ConsistentIndex = index;
-            ConsistentTerm = term;
-        }
+            _lastApplied = entry;
     }
+
+    /// <inheritdoc cref="SetLastApplied"/>
+    [Obsolete("Use SetLastApplied.")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public void SetConsistentIndex(ulong index, ulong term) => SetLastApplied(new EntryId(term, index));
 
     /// <summary>Sets the configuration as JSON, which is committed with the batch.</summary>
     public void SetConfState(ReadOnlyMemory<byte> json) => Put(Bucket.Meta, MetaKeys.ConfState, json.Span);
@@ -171,7 +177,7 @@ public sealed partial class Backend : IDisposable
         {
             if (_sealed != null || (_open.Operations == 0 && !(force && ConsistentIndex != CommittedIndex)))
                 return null;
-            _sealed = new SealedBatch(_open.View(), _open.Operations, ConsistentIndex, ConsistentTerm);
+            _sealed = new SealedBatch(_open.View(), _open.Operations, _lastApplied);
             _open = new WriteBatch(expected: _sealed.View.LogCount);
             return _sealed;
         }
@@ -199,6 +205,16 @@ public sealed partial class Backend : IDisposable
             if (Seal(force: true) is { } batch)
                 CommitNeedsGate(batch);
         }
+    }
+
+    /// <summary>
+    /// Takes pages that no reader needs any more out of <see cref="SizeInUse"/>. The next commit does the same; this writes nothing. Waits for
+    /// a commit that is under way.
+    /// </summary>
+    public void ReleasePages()
+    {
+        lock (_commitGate)
+            _database.BeginWrite().Dispose();
     }
 
     /// <summary>Opens a consistent view of everything written so far.</summary>
@@ -340,6 +356,8 @@ public sealed partial class Backend : IDisposable
             write.CreateBucketIfMissing(BucketNames.Of((Bucket)i));
         write.Commit();
     }
+
+    private EntryId ReadLastApplied(CommittedState committed) => new(ReadMeta(committed, MetaKeys.Term), ReadMeta(committed, MetaKeys.ConsistentIndex));
 
     private ulong ReadMeta(CommittedState committed, ReadOnlySpan<byte> key)
     {

@@ -5,9 +5,9 @@ using Tenet.State.Mvcc;
 namespace Tenet.State.Backends;
 
 /// <summary>
-/// A defragmentation under way (docs/spec/storage.md, 6.8, without its standstill). <see cref="Step"/> copies a view of the file into another
-/// one, and then, round by round, what batches have changed meanwhile, each round from a newer view. Once what is missing is little,
-/// <see cref="Switch"/> copies that too between two commits and gives the copy the file's name.
+/// A defragmentation (docs/spec/storage.md, 6.8, without its pause). <see cref="Step"/> copies a view of the file into another one, and
+/// then, in rounds, what batches have changed meanwhile, each round from a newer view. When little is missing, <see cref="Switch"/> copies
+/// that between two commits and gives the copy the name of the file.
 /// </summary>
 /// <remarks>
 /// <para>
@@ -15,7 +15,7 @@ namespace Tenet.State.Backends;
 /// synced, so at the switch nothing is left to be made durable but the name. Until the rename the old file stands under its name with all
 /// that was committed, and so does the new one from then on; what lies beside them after a crash is removed at the next opening.
 /// </para>
-/// <para>Disposing it before the switch leaves everything as it was. After it, it lets go of the old file, which may take a while: nobody waits for it.</para>
+/// <para>Disposing it before the switch changes nothing. After the switch it closes the old file, which may take a while.</para>
 /// </remarks>
 public sealed class BackendDefragmentation : IDisposable
 {

@@ -17,10 +17,18 @@ public sealed class BackendImage : IDisposable
         _read = read;
         _transaction = read.Committed;
         Length = _transaction.ImageLength;
-        if (_transaction.Bucket(BucketNames.Of(Bucket.Meta)) is { } meta
-            && meta.TryGet(MetaKeys.ConsistentIndex, out ReadOnlySpan<byte> index) && index.Length == sizeof(ulong))
+        try
         {
-            ConsistentIndex = BinaryPrimitives.ReadUInt64BigEndian(index);
+            if (_transaction.Bucket(BucketNames.Of(Bucket.Meta)) is { } meta
+                && meta.TryGet(MetaKeys.ConsistentIndex, out ReadOnlySpan<byte> index) && index.Length == sizeof(ulong))
+            {
+                ConsistentIndex = BinaryPrimitives.ReadUInt64BigEndian(index);
+            }
+        }
+        catch
+        {
+            Dispose();
+            throw;
         }
     }
 
@@ -29,6 +37,15 @@ public sealed class BackendImage : IDisposable
 
     /// <summary>The consistent index in the image; 0 if none.</summary>
     public ulong ConsistentIndex { get; }
+
+    /// <summary>The revision of the last record in the image; 0 if there is none.</summary>
+    /// <exception cref="Foundation.CorruptionException">The record is damaged. The image can still be copied.</exception>
+    public long Revision =>
+        _transaction.Bucket(BucketNames.Of(Bucket.Key))?.Cursor() is { } records && records.Last() && Mvcc.Revision.TryRead(records.Key, out Mvcc.Revision last, out _) ? last.Main : 0;
+
+    /// <summary>Reads all pages in use and verifies their checksums, also of those that were verified before.</summary>
+    /// <exception cref="Foundation.CorruptionException">A page is damaged.</exception>
+    public void Verify() => _transaction.Verify();
 
     /// <summary>Copies the next bytes.</summary>
     /// <returns>Bytes copied; 0 after the last.</returns>

@@ -1,14 +1,16 @@
+using Tenet.Foundation;
+
 namespace Tenet.State.Backends;
 
 /// <summary>A batch that accepts no more writes and is being committed. Readers see it until its commit is visible.</summary>
 public sealed class SealedBatch
 {
-    internal SealedBatch(BatchView view, int operations, ulong consistentIndex, ulong consistentTerm)
+    internal SealedBatch(BatchView view, int operations, EntryId lastApplied)
     {
         View = view;
         Operations = operations;
-        ConsistentIndex = consistentIndex;
-        ConsistentTerm = consistentTerm;
+        ConsistentIndex = lastApplied.Index;
+        ConsistentTerm = lastApplied.Term;
     }
 
     /// <summary>The index of the last applied entry in the batch; 0 if it is unknown.</summary>

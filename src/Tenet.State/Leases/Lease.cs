@@ -1,12 +1,12 @@
 namespace Tenet.State.Leases;
 
 /// <summary>A lease in the lessor. Its mutable state is protected by the lessor's lock.</summary>
-internal sealed class Lease(long id, long ttlSeconds)
+internal sealed class Lease(LeaseId id, long ttlSeconds)
 {
     /// <summary>An expiry that is never reached. It is used on members that do not measure time.</summary>
     public static readonly TimeSpan Never = TimeSpan.MaxValue;
 
-    public long Id { get; } = id;
+    public LeaseId Id { get; } = id;
 
     public long TtlSeconds { get; } = ttlSeconds;
 

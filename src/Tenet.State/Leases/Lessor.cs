@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using Google.Protobuf;
 using Tenet.Foundation;
 using Tenet.Protocol.Calls;
@@ -42,10 +43,10 @@ public sealed class Lessor : ILeaseAttachments
     private Dictionary<ReadOnlyMemory<byte>, long> _leaseByKey = new(KeyBytes.Instance);
     private Dictionary<ReadOnlyMemory<byte>, long>.AlternateLookup<ReadOnlySpan<byte>> _leaseByKeyBytes;
     private readonly SortedSet<Lease> _due = new(Comparer<Lease>.Create(
-        static (x, y) => x.OfferAt != y.OfferAt ? x.OfferAt.CompareTo(y.OfferAt) : x.Id.CompareTo(y.Id)));
+        static (x, y) => x.OfferAt != y.OfferAt ? x.OfferAt.CompareTo(y.OfferAt) : x.Id.Value.CompareTo(y.Id)));
 
     private readonly SortedSet<Lease> _checkpointDue = new(Comparer<Lease>.Create(
-        static (x, y) => x.CheckpointAt != y.CheckpointAt ? x.CheckpointAt.CompareTo(y.CheckpointAt) : x.Id.CompareTo(y.Id)));
+        static (x, y) => x.CheckpointAt != y.CheckpointAt ? x.CheckpointAt.CompareTo(y.CheckpointAt) : x.Id.Value.CompareTo(y.Id)));
 
     private bool _primary;
 
@@ -95,7 +96,7 @@ public sealed class Lessor : ILeaseAttachments
     /// <param name="now">The member's monotonic time.</param>
     /// <param name="grantedSeconds">The granted time to live.</param>
     /// <returns>Null, or the error: the ID is 0 or exists, or the time to live is above <see cref="TtlMaxSeconds"/>.</returns>
-    public EtcdError? Grant(long id, long ttlSeconds, TimeSpan now, out long grantedSeconds)
+    public EtcdError? Grant(LeaseId id, long ttlSeconds, TimeSpan now, out long grantedSeconds)
     {
         grantedSeconds = 0;
         if (id == 0)
@@ -116,6 +117,11 @@ public sealed class Lessor : ILeaseAttachments
         grantedSeconds = lease.TtlSeconds;
         return null;
     }
+
+    /// <summary>Grants a lease.</summary>
+    [Obsolete("Use the form with a LeaseId.")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public EtcdError? Grant(long id, long ttlSeconds, TimeSpan now, out long grantedSeconds) => Grant(new LeaseId(id), ttlSeconds, now, out grantedSeconds);
 
     /// <summary>
     /// Removes a lease after the caller has deleted its keys in the same entry; apply thread. Returns false if it does not exist.
@@ -147,7 +153,7 @@ public sealed class Lessor : ILeaseAttachments
     /// <summary>
     /// Stores the remaining time of a lease; apply thread. An unknown lease is ignored, because it may have been revoked.
     /// </summary>
-    public void Checkpoint(long id, long remainingSeconds, TimeSpan now)
+    public void Checkpoint(LeaseId id, long remainingSeconds, TimeSpan now)
     {
         Lease? lease;
         lock (_lock)
@@ -162,6 +168,11 @@ public sealed class Lessor : ILeaseAttachments
         if (ClusterStoresCheckpoints || _options.PersistCheckpoints)
             Store(lease);
     }
+
+    /// <summary>Stores the remaining time of a lease.</summary>
+    [Obsolete("Use the form with a LeaseId.")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public void Checkpoint(long id, long remainingSeconds, TimeSpan now) => Checkpoint(new LeaseId(id), remainingSeconds, now);
 
     /// <summary>Renews a lease.</summary>
     public RenewOutcome Renew(long id, TimeSpan now)
@@ -400,7 +411,7 @@ public sealed class Lessor : ILeaseAttachments
         while (cursor.MoveNext())
         {
             LeaseRecord record = Read(cursor.Value);
-            _leases[record.ID] = new Lease(record.ID, Math.Max(record.TTL, _options.TtlMinSeconds)) { CheckpointSeconds = record.RemainingTTL };
+            _leases[record.ID] = new Lease(new LeaseId(record.ID), Math.Max(record.TTL, _options.TtlMinSeconds)) { CheckpointSeconds = record.RemainingTTL };
         }
     }
 

@@ -1,3 +1,5 @@
+using Tenet.Foundation;
+
 namespace Tenet.State.Members;
 
 /// <summary>A member of the cluster, as all members know it.</summary>
@@ -9,7 +11,7 @@ namespace Tenet.State.Members;
 public sealed record ClusterMember(ulong Id, IReadOnlyList<string> PeerUrls, bool IsLearner, string Name, IReadOnlyList<string> ClientUrls)
 {
     /// <summary>The member ID as etcd prints it: lower-case hexadecimal without leading zeros.</summary>
-    public string HexId => Id.ToString("x", System.Globalization.CultureInfo.InvariantCulture);
+    public string HexId => new MemberId(Id).ToString();
 
     /// <summary>True if both have the same values.</summary>
     public bool SameAs(ClusterMember other) =>

@@ -1,6 +1,6 @@
-using System.Globalization;
 using System.Text;
 using Tenet.Foundation;
+using Tenet.Foundation.Text;
 using Tenet.State.Backends;
 
 namespace Tenet.State.Members;
@@ -109,12 +109,12 @@ public sealed class MemberStore
     private static ulong Id(ReadOnlySpan<byte> key, string where)
     {
         string text = Encoding.UTF8.GetString(key);
-        return ulong.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong id)
+        return HexId.TryParse(text, out ulong id)
             ? id
             : throw new CorruptionException(where, 0, "a member id in hexadecimal", text);
     }
 
-    private static byte[] Key(ulong id) => Encoding.UTF8.GetBytes(id.ToString("x", CultureInfo.InvariantCulture));
+    private static byte[] Key(ulong id) => Encoding.UTF8.GetBytes(HexId.Text(id));
 
     /// <returns>True if anything has changed.</returns>
     private bool SetCurrent(ClusterView next, bool persist)

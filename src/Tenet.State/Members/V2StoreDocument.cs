@@ -1,6 +1,6 @@
-using System.Globalization;
 using System.Text.Json;
 using Tenet.Foundation;
+using Tenet.Foundation.Text;
 
 namespace Tenet.State.Members;
 
@@ -70,7 +70,7 @@ public static class V2StoreDocument
         return new ClusterMember(id, peerUrls, isLearner, name, clientUrls);
     }
 
-    private static ulong Id(string hex, string where) => ulong.TryParse(hex, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong id)
+    private static ulong Id(string hex, string where) => HexId.TryParse(hex, out ulong id)
         ? id
         : throw new CorruptionException(where, 0, "a member id in hexadecimal", hex);
 
@@ -108,7 +108,7 @@ public static class V2StoreDocument
             return;
         json.Name("removed_members");
         BeginDirectory(json, "/0/removed_members");
-        IEnumerable<string> ids = cluster.Removed.Select(static id => id.ToString("x", CultureInfo.InvariantCulture));
+        IEnumerable<string> ids = cluster.Removed.Select(HexId.Text);
         foreach (string id in ids.Order(StringComparer.Ordinal))
             WriteLeaf(json, id, $"/0/removed_members/{id}", "");
         EndDirectory(json);

@@ -109,7 +109,7 @@ internal sealed class HistoryRestore(Backend backend, IParallelRunner runner)
             {
                 ref readonly RestoredRecord record = ref part.InKeyOrder(i);
                 ReadOnlySpan<byte> key = part.KeyOf(record);
-                Index.Restore(key, record.Revision, record.IsTombstone, record.CreateRevision, record.Version);
+                Index.Restore(key, record.Version, record.IsTombstone);
                 if (record.Lease != 0 && !record.IsTombstone)
                     _leases[key.ToArray()] = record.Lease;
                 else if (_leases.Count > 0)

@@ -15,27 +15,25 @@ internal static class KeyValueRecord
     private const byte ValueTag = 0x2a;
     private const byte LeaseTag = 0x30;
 
-    public static int SizeOf(int keyLength, long createRevision, long modRevision, long version, int valueLength, long lease) =>
-        SizeOfBytes(keyLength) + SizeOfNumber(createRevision) + SizeOfNumber(modRevision) + SizeOfNumber(version) + SizeOfBytes(valueLength)
-        + SizeOfNumber(lease);
+    public static int SizeOf(in KeyValueFields fields) =>
+        SizeOfBytes(fields.Key.Length) + SizeOfNumber(fields.CreateRevision) + SizeOfNumber(fields.ModRevision) + SizeOfNumber(fields.Version)
+        + SizeOfBytes(fields.Value.Length) + SizeOfNumber(fields.Lease);
 
     /// <summary>Encodes into a span of exactly <see cref="SizeOf"/> bytes.</summary>
-    public static void Write(
-        Span<byte> target, ReadOnlySpan<byte> key, long createRevision, long modRevision, long version, ReadOnlySpan<byte> value, long lease)
+    public static void Write(Span<byte> target, in KeyValueFields fields)
     {
-        int at = WriteBytes(target, 0, KeyTag, key);
-        at = WriteNumber(target, at, CreateTag, createRevision);
-        at = WriteNumber(target, at, ModTag, modRevision);
-        at = WriteNumber(target, at, VersionTag, version);
-        at = WriteBytes(target, at, ValueTag, value);
-        WriteNumber(target, at, LeaseTag, lease);
+        int at = WriteBytes(target, 0, KeyTag, fields.Key);
+        at = WriteNumber(target, at, CreateTag, fields.CreateRevision);
+        at = WriteNumber(target, at, ModTag, fields.ModRevision);
+        at = WriteNumber(target, at, VersionTag, fields.Version);
+        at = WriteBytes(target, at, ValueTag, fields.Value);
+        WriteNumber(target, at, LeaseTag, fields.Lease);
     }
 
-    public static byte[] Encode(
-        ReadOnlySpan<byte> key, long createRevision, long modRevision, long version, ReadOnlySpan<byte> value, long lease)
+    public static byte[] Encode(in KeyValueFields fields)
     {
-        var record = new byte[SizeOf(key.Length, createRevision, modRevision, version, value.Length, lease)];
-        Write(record, key, createRevision, modRevision, version, value, lease);
+        var record = new byte[SizeOf(fields)];
+        Write(record, fields);
         return record;
     }
 
@@ -46,7 +44,7 @@ internal static class KeyValueRecord
     public static byte[] EncodeDeletion(ReadOnlySpan<byte> key, long modRevision, out int storedLength)
     {
         storedLength = SizeOfBytes(key.Length);
-        return Encode(key, 0, modRevision, 0, [], 0);
+        return Encode(new KeyValueFields { Key = key, ModRevision = modRevision });
     }
 
     /// <summary>Gets the offset of the key's bytes in a record with a key.</summary>
@@ -157,4 +155,15 @@ internal static class KeyValueRecord
         target[at++] = tag;
         return at + Varint.Write(target[at..], (ulong)number);
     }
+}
+
+/// <summary>The fields of a record. Those of a decoded one refer to its bytes.</summary>
+internal ref struct KeyValueFields
+{
+    public ReadOnlySpan<byte> Key;
+    public ReadOnlySpan<byte> Value;
+    public long CreateRevision;
+    public long ModRevision;
+    public long Version;
+    public long Lease;
 }

@@ -39,7 +39,7 @@ public sealed partial class MvccStore
 
         try
         {
-            return HashKvResult.Of(HashHistory(index, read, revision, compact), compact, revision);
+            return HashKvResult.Of(HashHistory(index, read, compact, revision), compact, revision);
         }
         finally
         {
@@ -48,7 +48,7 @@ public sealed partial class MvccStore
         }
     }
 
-    private uint HashHistory(KeyIndex index, BackendRead read, long revision, long compact)
+    private uint HashHistory(KeyIndex index, BackendRead read, long compact, long revision)
     {
         // Of what was compacted, the records that still count at the revision are hashed. Where none does, etcd hashes whatever is left there,
         // which is what the compaction keeps once it is finished: a compaction under way must not show in the hash.

@@ -47,7 +47,7 @@ public sealed partial class MvccStore
         // Stored records are canonical, whoever wrote them; one that were not would not begin with its key.
         byte[] record = stored[..Math.Min(stored.Length, KeyValueRecord.KeyOffset(fields.Key.Length) + fields.Key.Length)].EndsWith(fields.Key)
             ? stored.ToArray()
-            : KeyValueRecord.Encode(fields.Key, fields.CreateRevision, fields.ModRevision, fields.Version, fields.Value, fields.Lease);
+            : KeyValueRecord.Encode(fields);
         return MvccEvent.Put(revision, record, fields.Key.Length, fields.CreateRevision);
     }
 }

@@ -25,7 +25,15 @@ public sealed partial class MvccStore
 
         bool isNew = before == default;
         long created = isNew ? revision.Main : before.CreateRevision;
-        byte[] record = KeyValueRecord.Encode(key, created, revision.Main, isNew ? 1 : before.Version + 1, value, lease);
+        byte[] record = KeyValueRecord.Encode(new KeyValueFields
+        {
+            Key = key,
+            Value = value,
+            CreateRevision = created,
+            ModRevision = revision.Main,
+            Version = isNew ? 1 : before.Version + 1,
+            Lease = lease,
+        });
         _backend.PutRecord(new StoredRevision(revision, IsTombstone: false), record);
         MvccEvent put = MvccEvent.Put(revision, record, key.Length, created);
         long attached = _leases.LeaseOf(key);

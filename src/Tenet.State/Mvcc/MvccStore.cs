@@ -112,7 +112,7 @@ public sealed partial class MvccStore : IDisposable
         _indexLock.EnterReadLock();
         try
         {
-            ReadView view = new(_pins, _index, _currentRevision, _compactRevision, _backend.OpenRead());
+            ReadView view = new(_pins, _backend.OpenRead()) { Index = _index, CurrentRevision = _currentRevision, CompactRevision = _compactRevision };
             _pins.Add(view.CurrentRevision);
             return view;
         }

@@ -206,17 +206,22 @@ internal sealed class RangeReader(MvccStore store)
     // Without the lease, which the index does not know (docs/spec/api.md, 2.2: so does etcd 3.7, unlike 3.6).
     private static void AddKey(RangeResult result, RangeFindings findings, int index)
     {
-        ReadOnlySpan<byte> key = findings.KeyAt(index);
         ref readonly RangeFindings.Details details = ref findings.DetailsAt(index);
-        long modified = findings.RevisionAt(index).Main;
-        Span<byte> target = result.AddSpace(KeyValueRecord.SizeOf(key.Length, details.CreateRevision, modified, details.Version, 0, 0));
-        KeyValueRecord.Write(target, key, details.CreateRevision, modified, details.Version, [], 0);
+        Add(result, new KeyValueFields
+        {
+            Key = findings.KeyAt(index),
+            CreateRevision = details.CreateRevision,
+            ModRevision = findings.RevisionAt(index).Main,
+            Version = details.Version,
+        });
     }
 
     private static void AddWithoutValue(RangeResult result, ReadOnlySpan<byte> record)
     {
-        KeyValueRecord.TryRead(record, out KeyValueFields kv);
-        Span<byte> target = result.AddSpace(KeyValueRecord.SizeOf(kv.Key.Length, kv.CreateRevision, kv.ModRevision, kv.Version, 0, kv.Lease));
-        KeyValueRecord.Write(target, kv.Key, kv.CreateRevision, kv.ModRevision, kv.Version, [], kv.Lease);
+        KeyValueRecord.TryRead(record, out KeyValueFields fields);
+        fields.Value = [];
+        Add(result, fields);
     }
+
+    private static void Add(RangeResult result, in KeyValueFields fields) => KeyValueRecord.Write(result.AddSpace(KeyValueRecord.SizeOf(fields)), fields);
 }

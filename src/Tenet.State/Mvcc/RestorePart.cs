@@ -1,6 +1,7 @@
 using System.Buffers;
 using Tenet.Foundation;
 using Tenet.State.Backends;
+using Tenet.State.Mvcc.Index;
 
 namespace Tenet.State.Mvcc;
 
@@ -49,7 +50,7 @@ internal sealed class RestorePart(long from, long end)
             if (_recordsEnd == _records.Length)
                 Array.Resize(ref _records, _recordsEnd * 2);
             _records[_recordsEnd++] = new RestoredRecord(
-                revision, tombstone, fields.CreateRevision, fields.Version, fields.Lease, AddKey(fields.Key), fields.Key.Length);
+                new KeyVersion(revision, fields.CreateRevision, fields.Version), tombstone, fields.Lease, AddKey(fields.Key), fields.Key.Length);
             LastRevision = revision.Main;
         }
 
@@ -95,3 +96,7 @@ internal sealed class RestorePart(long from, long end)
         return offset;
     }
 }
+
+/// <summary>The parts of a stored record that the index needs.</summary>
+internal readonly record struct RestoredRecord(
+    KeyVersion Version, bool IsTombstone, long Lease, int KeyOffset, int KeyLength);

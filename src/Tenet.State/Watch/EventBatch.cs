@@ -26,14 +26,12 @@ internal sealed class EventBatch
     /// <param name="watcher">The watcher with its filters.</param>
     /// <param name="from">The first revision.</param>
     /// <param name="to">The last revision.</param>
-    /// <param name="bytes">The size of the events without previous values.</param>
-    public ArraySegment<WatchEvent> For(Watcher watcher, long from, long to, out long bytes)
+    public EventRun For(Watcher watcher, long from, long to)
     {
         Filtered filtered = Filter((watcher.DropsPuts ? DropPuts : 0) | (watcher.DropsDeletes ? DropDeletes : 0));
         int start = FirstAfter(filtered.Events, from - 1);
         int end = FirstAfter(filtered.Events, to);
-        bytes = filtered.BytesBefore[end] - filtered.BytesBefore[start];
-        return new ArraySegment<WatchEvent>(filtered.Events, start, end - start);
+        return new EventRun(new ArraySegment<WatchEvent>(filtered.Events, start, end - start), filtered.BytesBefore[end] - filtered.BytesBefore[start]);
     }
 
     private Filtered Filter(int filter)
@@ -68,4 +66,12 @@ internal sealed class EventBatch
     }
 
     private sealed record Filtered(WatchEvent[] Events, long[] BytesBefore);
+}
+
+/// <summary>Events in a row.</summary>
+/// <param name="Events">The events.</param>
+/// <param name="Bytes">Their size without previous values.</param>
+internal readonly record struct EventRun(ArraySegment<WatchEvent> Events, long Bytes)
+{
+    public bool IsEmpty => Events.Count == 0;
 }

@@ -20,3 +20,15 @@ internal interface IWatchHistory
     /// <summary>Gets the encoded KeyValue of a key at a revision; false if the key did not exist or the revision is compacted.</summary>
     bool TryGetAt(ReadOnlySpan<byte> key, long revision, out ReadOnlyMemory<byte> keyValue);
 }
+
+/// <summary>The history of a <see cref="MvccStore"/>.</summary>
+internal sealed class StoreHistory(MvccStore store) : IWatchHistory
+{
+    public long CurrentRevision => store.CurrentRevision;
+
+    public long CompactRevision => store.CompactRevision;
+
+    public Outcome<HistoryPage> ReadHistory(long fromRevision, long maxBytes) => store.ReadHistory(fromRevision, maxBytes);
+
+    public bool TryGetAt(ReadOnlySpan<byte> key, long revision, out ReadOnlyMemory<byte> keyValue) => store.TryGetAt(key, revision, out keyValue);
+}

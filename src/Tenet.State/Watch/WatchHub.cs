@@ -15,7 +15,7 @@ namespace Tenet.State.Watch;
 /// <para>
 /// A <em>synced</em> watcher is served from each write as it happens; writes find their watchers through a <see cref="RangeIndex{T}"/>, and
 /// all watchers of one range share the events of a response. An <em>unsynced</em> one is served from history by <see cref="RunCatchUp"/>,
-/// together with all others that are about as far. A watcher whose stream has no room becomes a <em>victim</em>: it is sent nothing and
+/// together with all others that are about as far. A watcher whose stream is full becomes a <em>victim</em>: it is sent nothing and
 /// remembers nothing but the revision it has come to, and turns unsynced when its client has read on. So a slow client costs its bounded
 /// queue and no more.
 /// </para>
@@ -51,7 +51,7 @@ public sealed class WatchHub : IMvccObserver
     private long _nextProgress = long.MaxValue;
     private int _watchers;
     private int _victims;
-    private volatile bool _roomArrived;
+    private volatile bool _spaceArrived;
 
     /// <summary>Creates the hub of a store. All later writes must be passed to <see cref="Written"/>.</summary>
     public WatchHub(MvccStore store, WatchHubOptions options)
@@ -78,7 +78,7 @@ public sealed class WatchHub : IMvccObserver
     }
 
     /// <summary>True if <see cref="RetryVictims"/> has work to do.</summary>
-    public bool HasRetriableVictims => _roomArrived;
+    public bool HasRetriableVictims => _spaceArrived;
 
     /// <summary>The current numbers for metrics.</summary>
     public WatchStatistics Statistics
@@ -226,13 +226,13 @@ public sealed class WatchHub : IMvccObserver
     /// <summary>Makes victims unsynced if their streams have space again.</summary>
     public void RetryVictims()
     {
-        _roomArrived = false;
+        _spaceArrived = false;
         lock (_lock)
         {
             for (int i = _streamsWithVictims.Count - 1; i >= 0; i--)
             {
                 WatchStream stream = _streamsWithVictims[i];
-                if (!stream.HasRoom)
+                if (!stream.HasSpace)
                     continue;
                 _streamsWithVictims.RemoveAt(i);
                 _victims -= stream.Victims.Count;
@@ -283,7 +283,7 @@ public sealed class WatchHub : IMvccObserver
             }
 
             Watcher watcher = RegisterNeedsLock(stream, request, key, end);
-            stream.Answer(new WatchReply(watcher.Id, _revision) { Created = true });
+            stream.Answer(new WatchReply { WatchId = watcher.Id, Revision = _revision, Created = true });
             unsynced = request.StartRevision != 0 && request.StartRevision <= _revision;
             watcher.NextRevision = request.StartRevision == 0 ? _revision + 1 : request.StartRevision;
             if (unsynced)
@@ -312,7 +312,7 @@ public sealed class WatchHub : IMvccObserver
             if (stream.Victims.Count == 0)
                 _streamsWithVictims.Remove(stream);
             stream.AllowWatchers(stream.Watchers.Count);
-            stream.Answer(new WatchReply(id, _revision) { Canceled = true });
+            stream.Answer(new WatchReply { WatchId = id, Revision = _revision, Canceled = true });
         }
     }
 
@@ -327,7 +327,7 @@ public sealed class WatchHub : IMvccObserver
             }
 
             if (stream.Watchers.Count > 0)
-                stream.Answer(new WatchReply(NoWatcher, _revision));
+                stream.Answer(new WatchReply { WatchId = NoWatcher, Revision = _revision });
         }
     }
 
@@ -356,9 +356,9 @@ public sealed class WatchHub : IMvccObserver
     }
 
     /// <summary>A stream has space again, so its victims can continue.</summary>
-    internal void RoomArrived()
+    internal void SpaceArrived()
     {
-        _roomArrived = true;
+        _spaceArrived = true;
         Options.WorkArrived();
     }
 
@@ -374,7 +374,7 @@ public sealed class WatchHub : IMvccObserver
     }
 
     private void RefuseNeedsLock(WatchStream stream, string reason) =>
-        stream.Answer(new WatchReply(NoWatcher, _revision) { Created = true, Canceled = true, CancelReason = reason });
+        stream.Answer(new WatchReply { WatchId = NoWatcher, Revision = _revision, Created = true, Canceled = true, CancelReason = reason });
 
     private static string? Refusal(WatchStream stream, WatchCreateRequest request, byte[] key, byte[]? end)
     {
@@ -468,8 +468,8 @@ public sealed class WatchHub : IMvccObserver
             Watcher watcher = range.Synced[i];
             if (watcher.NextRevision > revision)
                 continue;
-            ArraySegment<WatchEvent> events = range.Written.For(watcher, revision, revision, out long bytes);
-            if (events.Count == 0 || TryDeliverNeedsLock(watcher, events, bytes, revision))
+            EventRun events = range.Written.For(watcher, revision, revision);
+            if (events.IsEmpty || TryDeliverNeedsLock(watcher, events, revision))
                 continue;
             range.RemoveSynced(watcher);
             watcher.NextRevision = revision;
@@ -477,12 +477,14 @@ public sealed class WatchHub : IMvccObserver
         }
     }
 
-    private static bool TryDeliverNeedsLock(Watcher watcher, ArraySegment<WatchEvent> events, long bytes, long headerRevision)
+    private static bool TryDeliverNeedsLock(Watcher watcher, EventRun events, long headerRevision)
     {
-        WatchReply reply = new(watcher.Id, headerRevision)
+        WatchReply reply = new()
         {
-            Events = events,
-            EventBytes = bytes,
+            WatchId = watcher.Id,
+            Revision = headerRevision,
+            Events = events.Events,
+            EventBytes = events.Bytes,
             WithPrevious = watcher.WithPrevious,
             MayBeFragmented = watcher.MayBeFragmented,
         };
@@ -572,8 +574,8 @@ public sealed class WatchHub : IMvccObserver
         while (watcher.NextRevision <= end)
         {
             long last = Math.Min(end, watcher.NextRevision + RevisionsPerReplyMax - 1);
-            ArraySegment<WatchEvent> events = watcher.Range.Found!.For(watcher, watcher.NextRevision, last, out long bytes);
-            if (events.Count > 0 && !TryDeliverNeedsLock(watcher, events, bytes, present))
+            EventRun events = watcher.Range.Found!.For(watcher, watcher.NextRevision, last);
+            if (!events.IsEmpty && !TryDeliverNeedsLock(watcher, events, present))
             {
                 AddVictimNeedsLock(watcher);
                 return;
@@ -591,7 +593,7 @@ public sealed class WatchHub : IMvccObserver
     private static void CancelCompactedNeedsLock(Watcher watcher, long compacted)
     {
         watcher.State = WatcherState.Compacted;
-        watcher.Stream.Answer(new WatchReply(watcher.Id, 0) { Canceled = true, CompactRevision = compacted });
+        watcher.Stream.Answer(new WatchReply { WatchId = watcher.Id, Canceled = true, CompactRevision = compacted });
     }
 
     private void NotifyProgressNeedsLock(WatchStream stream)
@@ -601,7 +603,7 @@ public sealed class WatchHub : IMvccObserver
             if (!watcher.NotifiesProgress)
                 continue;
             if (!watcher.HadEvents && IsUpToDateNeedsLock(watcher))
-                stream.Notify(new WatchReply(watcher.Id, _revision));
+                stream.Notify(new WatchReply { WatchId = watcher.Id, Revision = _revision });
             watcher.HadEvents = false;
         }
     }

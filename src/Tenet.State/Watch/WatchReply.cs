@@ -9,17 +9,11 @@ namespace Tenet.State.Watch;
 /// </summary>
 public readonly record struct WatchReply
 {
-    internal WatchReply(long watchId, long revision)
-    {
-        WatchId = watchId;
-        Revision = revision;
-    }
-
     /// <summary>The watch ID; −1 for none.</summary>
-    public long WatchId { get; }
+    public long WatchId { get; internal init; }
 
     /// <summary>The store revision for the header; 0 in a response that cancels a watcher because its history is compacted.</summary>
-    public long Revision { get; }
+    public long Revision { get; internal init; }
 
     /// <summary>The cluster ID for the header.</summary>
     public ulong ClusterId { get; internal init; }

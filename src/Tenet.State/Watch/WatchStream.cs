@@ -29,10 +29,10 @@ public sealed class WatchStream : IDisposable, IValueTaskSource<bool>
     private readonly Lock _queueLock = new();
     private readonly Queue<WatchReply> _queue = new();
     private ManualResetValueTaskSourceCore<bool> _arrival;
-    private TaskCompletionSource? _requestRoom;
+    private TaskCompletionSource? _requestSpace;
     private bool _waiting;
     private bool _closed;
-    private bool _tellsRoom;
+    private bool _tellsSpace;
     private int _answersQueued;
     private int _eventRepliesQueued;
     private int _eventsQueued;
@@ -112,9 +112,9 @@ public sealed class WatchStream : IDisposable, IValueTaskSource<bool>
         {
             if (_closed || _answersQueued < AnswersQueuedMax)
                 return ValueTask.CompletedTask;
-            _requestRoom ??= new TaskCompletionSource(
+            _requestSpace ??= new TaskCompletionSource(
                 _hub.Options.CompleteOnPool ? TaskCreationOptions.RunContinuationsAsynchronously : TaskCreationOptions.None);
-            return new ValueTask(_requestRoom.Task);
+            return new ValueTask(_requestSpace.Task);
         }
     }
 
@@ -169,17 +169,17 @@ public sealed class WatchStream : IDisposable, IValueTaskSource<bool>
     public void Dispose()
     {
         _hub.Close(this);
-        TaskCompletionSource? room;
+        TaskCompletionSource? space;
         lock (_queueLock)
         {
             _closed = true;
             _queue.Clear();
             _eventsQueued = 0;
-            room = _requestRoom;
+            space = _requestSpace;
             SignalNeedsLock(false);
         }
 
-        room?.TrySetResult();
+        space?.TrySetResult();
         _hub.ContinueWaiters();
     }
 
@@ -225,7 +225,7 @@ public sealed class WatchStream : IDisposable, IValueTaskSource<bool>
     }
 
     /// <summary>
-    /// Queues events. Returns false if there is no space; <see cref="WatchHub.RoomArrived"/> is then called when there is.
+    /// Queues events. Returns false if there is no space; <see cref="WatchHub.SpaceArrived"/> is then called when there is.
     /// </summary>
     internal bool TryQueue(in WatchReply reply)
     {
@@ -236,7 +236,7 @@ public sealed class WatchStream : IDisposable, IValueTaskSource<bool>
             bool fits = _eventRepliesQueued < _eventRepliesMax && _bytesQueued + reply.EventBytes <= _hub.Options.QueuedBytesMax;
             if (!fits && _eventRepliesQueued > 0)
             {
-                _tellsRoom = true;
+                _tellsSpace = true;
                 return false;
             }
 
@@ -249,24 +249,24 @@ public sealed class WatchStream : IDisposable, IValueTaskSource<bool>
     }
 
     /// <summary>True if the queue has enough space for victims to try again.</summary>
-    internal bool HasRoom
+    internal bool HasSpace
     {
         get
         {
             lock (_queueLock)
-                return HasRoomNeedsLock;
+                return HasSpaceNeedsLock;
         }
     }
 
     /// <summary>Ends the wait of the writer.</summary>
     internal void Continue(bool result) => _arrival.SetResult(result);
 
-    private bool HasRoomNeedsLock => _eventRepliesQueued <= _eventRepliesMax / 4 && _bytesQueued <= _hub.Options.QueuedBytesMax / 2;
+    private bool HasSpaceNeedsLock => _eventRepliesQueued <= _eventRepliesMax / 4 && _bytesQueued <= _hub.Options.QueuedBytesMax / 2;
 
     private bool TryDequeue(out WatchReply reply)
     {
-        bool roomArrived = false;
-        TaskCompletionSource? requestRoom = null;
+        bool spaceArrived = false;
+        TaskCompletionSource? requestSpace = null;
         lock (_queueLock)
         {
             if (!_queue.TryDequeue(out reply))
@@ -274,24 +274,24 @@ public sealed class WatchStream : IDisposable, IValueTaskSource<bool>
             if (reply.IsAnswer)
             {
                 if (--_answersQueued < AnswersQueuedMax)
-                    (requestRoom, _requestRoom) = (_requestRoom, null);
+                    (requestSpace, _requestSpace) = (_requestSpace, null);
             }
             else
             {
                 _eventRepliesQueued--;
                 _eventsQueued -= reply.EventCount;
                 _bytesQueued -= reply.EventBytes;
-                if (_tellsRoom && HasRoomNeedsLock)
+                if (_tellsSpace && HasSpaceNeedsLock)
                 {
-                    _tellsRoom = false;
-                    roomArrived = true;
+                    _tellsSpace = false;
+                    spaceArrived = true;
                 }
             }
         }
 
-        requestRoom?.TrySetResult();
-        if (roomArrived)
-            _hub.RoomArrived();
+        requestSpace?.TrySetResult();
+        if (spaceArrived)
+            _hub.SpaceArrived();
         return true;
     }
 

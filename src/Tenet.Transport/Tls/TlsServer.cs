@@ -19,7 +19,7 @@ public sealed class TlsServer
     private const int PendingMax = 1024;
 
     private readonly TlsSettings _settings;
-    private readonly TlsDoor _door;
+    private readonly TlsDoor _callers;
     private readonly ILog _log;
     private readonly TimeProvider _clock;
     private readonly KeyPairFiles _pair;
@@ -39,7 +39,7 @@ public sealed class TlsServer
     {
         TlsChecks.Check(settings);
         _settings = settings;
-        _door = door;
+        _callers = door;
         _log = log;
         _clock = clock ?? TimeProvider.System;
         _pair = new KeyPairFiles(settings.CertFile, settings.KeyFile);
@@ -105,7 +105,7 @@ public sealed class TlsServer
         CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
         CipherSuitesPolicy = _suites,
         EnabledSslProtocols = TlsProtocols.Versions(_settings),
-        ApplicationProtocols = _door == TlsDoor.Peers ? [SslApplicationProtocol.Http11] : [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11],
+        ApplicationProtocols = _callers == TlsDoor.Peers ? [SslApplicationProtocol.Http11] : [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11],
         // A resumed session would not contain the certificate.
         AllowTlsResume = !DemandsCertificate,
         RemoteCertificateValidationCallback = (_, certificate, chain, _) => !DemandsCertificate || Verify(caller, certificate as X509Certificate2, chain),
@@ -148,7 +148,7 @@ public sealed class TlsServer
     {
         if (caller.Leaf is null)
             return null;
-        bool mustFit = _door == TlsDoor.Metrics || (_door == TlsDoor.Peers && !_settings.SkipClientSanVerification);
+        bool mustFit = _callers == TlsDoor.Metrics || (_callers == TlsDoor.Peers && !_settings.SkipClientSanVerification);
         if (mustFit && from is IPEndPoint { Address: { } address } && await CallerNames.ProblemAsync(caller.Leaf, address, cancellation) is { } problem)
             return problem;
         if (_settings.CrlFile.Length == 0)
@@ -161,7 +161,7 @@ public sealed class TlsServer
     {
         if (!_log.IsEnabled(level))
             return;
-        string text = $"rejected connection on {(_door == TlsDoor.Peers ? "peer" : "client")} endpoint";
+        string text = $"rejected connection on {(_callers == TlsDoor.Peers ? "peer" : "client")} endpoint";
         LogField from = new("remote-addr", connection.RemoteEndPoint?.ToString() ?? "@");
         LogField name = new("server-name", serverName);
         LogField error = new("error", problem);

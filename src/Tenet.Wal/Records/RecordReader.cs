@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Tenet.Foundation;
+using Tenet.Foundation.Binary;
 using Tenet.Foundation.Checksums;
 using Tenet.Wal.Segments;
 
@@ -87,12 +88,12 @@ internal sealed class RecordReader(IReadOnlyList<Segment> segments)
         record = default;
         long recordBytes = (long)(header & 0x00ff_ffff_ffff_ffff);
         int padding = (long)header < 0 ? (int)(header >> 56) & 7 : 0;
-        long room = Segment.Length - Offset - FrameHeaderBytes;
-        if (recordBytes + padding > room)
+        long left = Segment.Length - Offset - FrameHeaderBytes;
+        if (recordBytes + padding > left)
         {
             int ready = Fill(FrameHeaderBytes + RecordHeaderBytesMax);
             ThrowIfLengthIsWrong(_piece.AsSpan(_start, ready)[FrameHeaderBytes..], recordBytes);
-            return Torn($"a record of {recordBytes} bytes with {room} left in the file (max entry size limit exceeded)");
+            return Torn($"a record of {recordBytes} bytes with {left} left in the file (max entry size limit exceeded)");
         }
 
         int bodyBytes = checked((int)(recordBytes + padding));
@@ -236,18 +237,11 @@ internal sealed class RecordReader(IReadOnlyList<Segment> segments)
             throw new CorruptionException(Segment.Path, Offset, $"a frame of {bytes} bytes, as its record says", $"{recordBytes} bytes");
     }
 
+    /// <summary>Reads a number of at most 32 bits without a zero byte.</summary>
     private static bool TryNonZeroVarint(ReadOnlySpan<byte> bytes, ref int position, out ulong value)
     {
-        value = 0;
-        for (int shift = 0; shift < 35 && position < bytes.Length && bytes[position] != 0; shift += 7)
-        {
-            byte next = bytes[position++];
-            value |= (ulong)(next & 0x7f) << shift;
-            if (next < 0x80)
-                return true;
-        }
-
-        return false;
+        int start = position;
+        return Varint.TryRead(bytes, ref position, out value) && position - start <= Varint.SizeOf(uint.MaxValue) && !bytes[start..position].Contains((byte)0);
     }
 
     private bool Torn(string reason)
@@ -282,7 +276,7 @@ internal sealed class RecordReader(IReadOnlyList<Segment> segments)
         int size = (int)Math.Min(left, Math.Max(needed, PieceBytes));
         byte[] piece = _pieceIsKept || _piece.Length < size ? GC.AllocateUninitializedArray<byte>(size) : _piece;
         _piece.AsSpan(_start, ready).CopyTo(piece);
-        int read = Segment.File.Read(piece.AsSpan(ready, size - ready), Offset + ready);
+        int read = Read(piece.AsSpan(ready, size - ready), Offset + ready);
         if (piece != _piece)
             _pieceIsKept = false;
         _piece = piece;
@@ -290,4 +284,30 @@ internal sealed class RecordReader(IReadOnlyList<Segment> segments)
         _end = ready + read;
         return _end;
     }
+
+    /// <summary>Reads from the file. What the disk cannot deliver is lost, as if it was damaged.</summary>
+    private int Read(Span<byte> piece, long offset)
+    {
+        try
+        {
+            return Segment.File.Read(piece, offset);
+        }
+        catch (IOException failure)
+        {
+            throw new CorruptionException(Segment.Path, offset, "data that can be read", failure.Message);
+        }
+    }
+}
+
+/// <summary>The reason why reading ended.</summary>
+internal enum ReadEnd
+{
+    /// <summary>Reading has not ended.</summary>
+    None,
+
+    /// <summary>All segments were read.</summary>
+    Finished,
+
+    /// <summary>A record is incomplete, as after a power failure during a write (etcd: unexpected EOF).</summary>
+    Torn,
 }

@@ -3,7 +3,7 @@ namespace Tenet.Client.Tests.Servers;
 /// <summary>Which program answers a test's calls.</summary>
 public enum ServerKind
 {
-    /// <summary>A member in this process.</summary>
+    /// <summary>A member in this process, or a process of it where .NET is older than 10.</summary>
     Tenet,
 
     /// <summary>A process of etcd 3.5.30.</summary>
@@ -23,7 +23,11 @@ internal abstract class TestServer : IAsyncDisposable
 
     public static async Task<TestServer> StartAsync(ServerKind kind)
     {
+#if NET10_0_OR_GREATER
         TestServer server = kind == ServerKind.Tenet ? new TenetServer() : new EtcdServer();
+#else
+        TestServer server = new EtcdServer(kind == ServerKind.Tenet ? Path.Combine(SourceTree.Root, "artifacts", "bin", "tenet", "release", "tenet") : "etcd");
+#endif
         try
         {
             await server.StartAsync();

@@ -3,6 +3,7 @@ using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Tenet.Foundation;
 using Tenet.Foundation.Randomness;
+using Tenet.Foundation.Text;
 using Tenet.Peer;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Framing;

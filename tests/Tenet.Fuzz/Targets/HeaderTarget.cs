@@ -1,6 +1,6 @@
 using System.Text;
 using Tenet.Foundation.Randomness;
-using Tenet.Rpc.Http2;
+using Tenet.Protocol.Http2;
 using Tenet.TestSupport.Http2;
 using Tenet.TestSupport.Mutation;
 

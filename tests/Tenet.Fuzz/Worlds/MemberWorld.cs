@@ -71,7 +71,7 @@ internal sealed class MemberWorld : IDisposable
             Random = new SeededRandom(1),
             WalSegmentBytes = 1 << 20,
         });
-        await member.Ready.WaitAsync(FrameConnection.Patience);
+        await member.Ready.WaitAsync(FrameConnection.MaxWait);
         IReadOnlyList<Method> methods = ServiceMethods.Of(member);
         GrpcServer server = await GrpcServer.StartAsync(new GrpcServerOptions
         {

@@ -40,7 +40,7 @@ public sealed class BootstrapTests
         foreach (ServerBinary program in new[] { Binaries.NewEtcd, Binaries.Subject })
         {
             forgetful.Binary = program;
-            forgetful.Launch(cluster.InitialCluster, "new");
+            forgetful.Launch(cluster.InitialCluster, "new", program.IsEtcd ? [] : ["--self-heal=false"]);
             Assert.Equal(1, await forgetful.Program.EndsAsync());
             Assert.Contains($"member {forgetful.Id:x} has already been bootstrapped", forgetful.Program.Log);
         }

@@ -38,6 +38,9 @@ internal sealed record ClusterSettings
     /// <summary>Whether members reach each other through relays, whose links can be cut and delayed.</summary>
     public bool Relays { get; init; }
 
+    /// <summary>The address of the archive, which is written five times a second; null: none.</summary>
+    public string? BackupUrl { get; init; }
+
     /// <summary>Enough entries for a snapshot come within a moment, and a member that was away needs one.</summary>
     public static ClusterSettings SmallSnapshots { get; } = new() { SnapshotCount = 50, CatchUpEntries = 20 };
 
@@ -61,6 +64,12 @@ internal sealed record ClusterSettings
             if (binary.IsEtcd)
                 yield return "--experimental-compact-hash-check-enabled";
             yield return $"{binary.Renamed("compact-hash-check-time")}={Text(interval.TotalMilliseconds)}ms";
+        }
+
+        if (BackupUrl is not null)
+        {
+            yield return $"--backup-url={BackupUrl}";
+            yield return "--backup-interval=200ms";
         }
 
         if (InitialCorruptCheck)

@@ -53,6 +53,31 @@ public sealed class CorruptionTests
             await RepairAsync(cluster, damaged, where);
         });
 
+    [InteropFact]
+    [Trait("Run", "Long")]
+    public Task The_member_whose_data_differ_is_replaced_and_the_alarm_ends() =>
+        Cluster.RunAsync(ClusterSettings.SmallSnapshots with { CorruptCheckTime = Pace }, Composition.Programs(Composition.TTT), async cluster =>
+        {
+            ClusterMember damaged = cluster.Members[2];
+            ulong before = damaged.Id;
+            await Services.FillAsync(cluster.Members[1], "kept", 120);
+            await cluster.ConvergedAsync();
+            await Cluster.StopAsync(damaged);
+            FlipBit(damaged, null);
+            damaged.MayFail = true;
+            await damaged.RestartAsync(LookFirst(damaged.Binary, false));
+            await Eventually.TrueAsync("the member has another id", async complaint =>
+            {
+                MemberListResponse list = (await cluster.Members[0].Client.MembersAsync()).Value;
+                return list.Members.Any(member => member.Name == damaged.Name && member.ID != before) || complaint.Note(list.ToString());
+            });
+            await Eventually.TrueAsync("there is no alarm", async complaint =>
+                await cluster.EtcdctlAsync("alarm", "list") is var alarms && alarms.Length == 0 || complaint.Note(alarms));
+            await Eventually.TrueAsync("it serves", async _ => (await damaged.Client.MembersAsync()).Status == 0);
+            await Services.WorkThroughAllAsync(cluster, "replaced");
+            await cluster.ConvergedAsync();
+        });
+
     /// <summary>
     /// Changes a bit of the last value while the member is stopped; it does not start if it looks, and does if it may not look. Where the
     /// bit is.
@@ -66,11 +91,11 @@ public sealed class CorruptionTests
         byte[] where = FlipBit(damaged, null);
 
         damaged.MayFail = true;
-        damaged.Launch(cluster.InitialCluster, "existing", LookFirst(damaged.Binary, true));
+        damaged.Launch(cluster.InitialCluster, "existing", [LookFirst(damaged.Binary, true), .. WaitForOperator(damaged.Binary)]);
         Assert.Equal(1, await damaged.Program.EndsAsync());
         Assert.Contains($"{damaged.Id:x} found data inconsistency with peers", damaged.Program.Log);
 
-        await damaged.RestartAsync(LookFirst(damaged.Binary, false));
+        await damaged.RestartAsync([LookFirst(damaged.Binary, false), .. WaitForOperator(damaged.Binary)]);
         await cluster.LeaderAsync();
         return where;
     }
@@ -140,6 +165,9 @@ public sealed class CorruptionTests
         write.Commit();
         return found;
     }
+
+    /// <summary>As etcd does: wait for an operator.</summary>
+    private static string[] WaitForOperator(ServerBinary binary) => binary.IsEtcd ? [] : ["--self-heal=false"];
 
     /// <summary>Whether a member compares its data with the others' before it goes on; on by default in Tenet.</summary>
     private static string LookFirst(ServerBinary binary, bool look) =>

@@ -13,7 +13,7 @@ namespace Tenet.Interop.Tests.Clusters;
 internal sealed class FollowingWatch : IAsyncDisposable
 {
     /// <summary>Silence after which it looks elsewhere: a paused or isolated member says nothing.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(2);
 
     private readonly Cluster _cluster;
     private readonly SeededRandom _random;
@@ -66,7 +66,7 @@ internal sealed class FollowingWatch : IAsyncDisposable
                 {
                     CreateRequest = new() { Key = ByteString.CopyFromUtf8(ClusterLoad.Prefix), RangeEnd = ByteString.CopyFromUtf8("load0"), StartRevision = _last + 1 },
                 });
-                while (await watch.ReadAsync().WaitAsync(Patience, _stop.Token) is { } response)
+                while (await watch.ReadAsync().WaitAsync(MaxWait, _stop.Token) is { } response)
                     Note(response, member);
             }
             catch (Exception failure) when (failure is HttpRequestException or IOException or OperationCanceledException or TimeoutException)

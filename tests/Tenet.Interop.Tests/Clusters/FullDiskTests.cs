@@ -2,10 +2,10 @@ using Tenet.Interop.Tests.Processes;
 
 namespace Tenet.Interop.Tests.Clusters;
 
-/// <summary>A member without room on its disk stops; it does not go on as if it had written. The others go on, and with room it comes back.</summary>
+/// <summary>A member without space on its disk stops; it does not go on as if it had written. The others go on, and with space it comes back.</summary>
 public sealed class FullDiskTests
 {
-    /// <summary>Room for the preallocated log and a few megabytes of data.</summary>
+    /// <summary>Space for the preallocated log and a few megabytes of data.</summary>
     private const int Megabytes = 200;
 
     [SmallDiskFact]

@@ -19,7 +19,7 @@ internal sealed class SmallDisk : IAsyncDisposable
         return mounted.ExitCode == 0 ? new SmallDisk(path) : throw new InvalidOperationException(mounted.Errors);
     }
 
-    /// <summary>Takes all the room that is left.</summary>
+    /// <summary>Takes all the space that is left.</summary>
     public void Fill()
     {
         using FileStream filler = new(Filler, FileMode.Create, FileAccess.Write, FileShare.None, bufferSize: 0);
@@ -33,7 +33,7 @@ internal sealed class SmallDisk : IAsyncDisposable
             }
             catch (IOException)
             {
-                // No room for a block of this size; perhaps for a smaller one.
+                // No space for a block of this size; perhaps for a smaller one.
             }
         }
     }

@@ -62,14 +62,14 @@ internal sealed class RpcPlayer(ServerProcess server, EtcdClient? through = null
         using HttpRequestMessage request = GrpcClient.Request(exchange.Path, new ByteArrayContent(body.ToArray()));
         if (exchange.User.Length > 0)
             request.Headers.TryAddWithoutValidation("token", Learned.Tokens.GetValueOrDefault(exchange.User, exchange.User));
-        using CancellationTokenSource patience = new(TimeSpan.FromSeconds(15));
-        using HttpResponseMessage response = await (through ?? server.Client).Grpc.Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, patience.Token);
+        using CancellationTokenSource timeout = new(TimeSpan.FromSeconds(15));
+        using HttpResponseMessage response = await (through ?? server.Client).Grpc.Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, timeout.Token);
         List<string> lines = [];
-        await using Stream stream = await response.Content.ReadAsStreamAsync(patience.Token);
+        await using Stream stream = await response.Content.ReadAsStreamAsync(timeout.Token);
         byte[] prefix = new byte[5];
         while (lines.Count < exchange.Messages)
         {
-            if (await stream.ReadAtLeastAsync(prefix, prefix.Length, throwOnEndOfStream: false, patience.Token) == 0)
+            if (await stream.ReadAtLeastAsync(prefix, prefix.Length, throwOnEndOfStream: false, timeout.Token) == 0)
             {
                 (int status, string text) = GrpcClient.StatusOf(response);
                 lines.Add($"{status} {text}");
@@ -77,7 +77,7 @@ internal sealed class RpcPlayer(ServerProcess server, EtcdClient? through = null
             }
 
             byte[] bytes = new byte[BinaryPrimitives.ReadInt32BigEndian(prefix.AsSpan(1))];
-            await stream.ReadExactlyAsync(bytes, patience.Token);
+            await stream.ReadExactlyAsync(bytes, timeout.Token);
             IMessage answer = method.OutputType.Parser.ParseFrom(bytes);
             Learn(requests[0], answer);
 

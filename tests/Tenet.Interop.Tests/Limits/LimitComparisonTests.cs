@@ -120,7 +120,7 @@ public sealed class LimitComparisonTests
         connection.Send(FrameConnection.Frame(FrameConnection.Data, 0, stream, GrpcClient.Frame(create)));
     }
 
-    /// <summary>What the server says next: so many farewells and resets, or frames of one kind.</summary>
+    /// <summary>What the server says next: so many GOAWAY and RST_STREAM frames, or frames of one kind.</summary>
     private static string Told(FrameConnection connection, int count, byte? kind = null)
     {
         List<string> told = [];

@@ -5,9 +5,16 @@ namespace Tenet.Interop.Tests.Offline;
 /// <summary>Runs tenetutl.</summary>
 internal static class Tenetutl
 {
-    private static readonly ServerBinary Program = Binaries.Built("tenetutl");
+    /// <summary>It has credentials for the object store of the tests, and finds <c>tenet</c> on its path.</summary>
+    public static ServerBinary Program { get; } = Binaries.Built("tenetutl") with
+    {
+        Variables = new Dictionary<string, string>(ObjectStore.Variables())
+        {
+            ["PATH"] = $"{Path.GetDirectoryName(Binaries.Built("tenet").Path)}:{Environment.GetEnvironmentVariable("PATH")}",
+        },
+    };
 
-    public static Task<ToolResult> RunAsync(params string[] words) => Tool.RunAsync(Program.FileName, [.. Program.Prefix, .. words]);
+    public static Task<ToolResult> RunAsync(params string[] words) => Tool.RunAsync(Program.FileName, [.. Program.Prefix, .. words], environment: Program.Variables);
 
     /// <summary>What it writes; it must succeed.</summary>
     public static async Task<string> OutputAsync(params string[] words)

@@ -13,7 +13,7 @@ namespace Tenet.Interop.Tests.OtherClients;
 /// Other people's HTTP/2, plain, over TLS and over a unix socket. What Debian does not have is looked for in the directory that
 /// TENET_OTHER_CLIENTS names: <c>node_modules</c> with @grpc/grpc-js, and <c>etcdctl</c> of another version.
 /// </summary>
-public sealed class ClientTests(ClientTests.Doors doors) : IClassFixture<ClientTests.Doors>
+public sealed class ClientTests(ClientTests.Listeners listeners) : IClassFixture<ClientTests.Listeners>
 {
     private const string Steps = """
         put: true
@@ -34,7 +34,7 @@ public sealed class ClientTests(ClientTests.Doors doors) : IClassFixture<ClientT
 
     private static string GrpcJs => Path.Combine(Elsewhere, "node_modules", "@grpc", "grpc-js");
 
-    public enum Door
+    public enum Listener
     {
         Plain,
         Tls,
@@ -42,77 +42,77 @@ public sealed class ClientTests(ClientTests.Doors doors) : IClassFixture<ClientT
     }
 
     [ClientTheory("/usr/bin/python3", "/usr/lib/python3/dist-packages/grpc")]
-    [InlineData(Door.Plain)]
-    [InlineData(Door.Tls)]
-    [InlineData(Door.Unix)]
-    public async Task Grpc_core_by_python(Door door) => await StepsAsync(door, "/usr/bin/python3", Script("grpc_core.py"));
+    [InlineData(Listener.Plain)]
+    [InlineData(Listener.Tls)]
+    [InlineData(Listener.Unix)]
+    public async Task Grpc_core_by_python(Listener listener) => await StepsAsync(listener, "/usr/bin/python3", Script("grpc_core.py"));
 
     [ClientTheory("/usr/bin/node", "@grpc/grpc-js")]
-    [InlineData(Door.Plain)]
-    [InlineData(Door.Tls)]
-    [InlineData(Door.Unix)]
-    public async Task Grpc_js(Door door) => await StepsAsync(door, "/usr/bin/node", Script("grpc_js.js"), GrpcJs);
+    [InlineData(Listener.Plain)]
+    [InlineData(Listener.Tls)]
+    [InlineData(Listener.Unix)]
+    public async Task Grpc_js(Listener listener) => await StepsAsync(listener, "/usr/bin/node", Script("grpc_js.js"), GrpcJs);
 
     [ClientTheory("/usr/bin/curl")]
-    [InlineData(Door.Plain)]
-    [InlineData(Door.Tls)]
-    [InlineData(Door.Unix)]
-    public async Task Curl(Door door)
+    [InlineData(Listener.Plain)]
+    [InlineData(Listener.Tls)]
+    [InlineData(Listener.Unix)]
+    public async Task Curl(Listener listener)
     {
-        string[] way = door switch
+        string[] way = listener switch
         {
-            Door.Tls => ["--http2", "--cacert", doors.Authority],
-            Door.Unix => ["--http2-prior-knowledge", "--unix-socket", doors.Socket],
+            Listener.Tls => ["--http2", "--cacert", listeners.Authority],
+            Listener.Unix => ["--http2-prior-knowledge", "--unix-socket", listeners.Socket],
             _ => ["--http2-prior-knowledge"],
         };
-        ToolResult told = await Tool.RunAsync("/usr/bin/curl", ["-sS", "-o", "/dev/null", "-D", "-", .. way, .. Headers, "--data-binary", $"@{doors.Body}", doors.Uri(door) + HeaderBlock.Range]);
+        ToolResult told = await Tool.RunAsync("/usr/bin/curl", ["-sS", "-o", "/dev/null", "-D", "-", .. way, .. Headers, "--data-binary", $"@{listeners.Body}", listeners.Uri(listener) + HeaderBlock.Range]);
         Assert.True(told.ExitCode == 0, told.Errors);
         Assert.StartsWith("HTTP/2 200", told.Output, StringComparison.Ordinal);
         Assert.Contains("grpc-status: 0", told.Output, StringComparison.Ordinal);
     }
 
     [ClientTheory("/usr/bin/nghttp")]
-    [InlineData(Door.Plain)]
-    [InlineData(Door.Tls)]
-    public async Task Nghttp(Door door)
+    [InlineData(Listener.Plain)]
+    [InlineData(Listener.Tls)]
+    public async Task Nghttp(Listener listener)
     {
-        ToolResult told = await Tool.RunAsync("/usr/bin/nghttp", ["-v", "--no-verify-peer", .. Headers, "-d", doors.Body, doors.Uri(door) + HeaderBlock.Range]);
+        ToolResult told = await Tool.RunAsync("/usr/bin/nghttp", ["-v", "--no-verify-peer", .. Headers, "-d", listeners.Body, listeners.Uri(listener) + HeaderBlock.Range]);
         Assert.True(told.ExitCode == 0, told.Errors);
         Assert.Contains("grpc-status: 0", told.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("RST_STREAM", told.Output, StringComparison.Ordinal);
     }
 
     [ClientTheory("/usr/bin/h2load")]
-    [InlineData(Door.Plain)]
-    [InlineData(Door.Tls)]
-    [InlineData(Door.Unix)]
-    public async Task H2load(Door door)
+    [InlineData(Listener.Plain)]
+    [InlineData(Listener.Tls)]
+    [InlineData(Listener.Unix)]
+    public async Task H2load(Listener listener)
     {
-        string[] way = door == Door.Unix ? ["-B", $"unix:{doors.Socket}"] : [];
-        ToolResult told = await Tool.RunAsync("/usr/bin/h2load", ["-n", "3000", "-c", "10", "-m", "50", .. way, .. Headers, "-d", doors.Body, doors.Uri(door) + HeaderBlock.Range]);
+        string[] way = listener == Listener.Unix ? ["-B", $"unix:{listeners.Socket}"] : [];
+        ToolResult told = await Tool.RunAsync("/usr/bin/h2load", ["-n", "3000", "-c", "10", "-m", "50", .. way, .. Headers, "-d", listeners.Body, listeners.Uri(listener) + HeaderBlock.Range]);
         Assert.True(told.ExitCode == 0, told.Errors);
         Assert.Contains("3000 succeeded, 0 failed, 0 errored, 0 timeout", told.Output, StringComparison.Ordinal);
         Assert.Contains("status codes: 3000 2xx", told.Output, StringComparison.Ordinal);
     }
 
     [InteropTheory]
-    [InlineData(Door.Plain)]
-    [InlineData(Door.Tls)]
-    [InlineData(Door.Unix)]
-    public async Task Http_client_of_dotnet(Door door)
+    [InlineData(Listener.Plain)]
+    [InlineData(Listener.Tls)]
+    [InlineData(Listener.Unix)]
+    public async Task Http_client_of_dotnet(Listener listener)
     {
         using SocketsHttpHandler handler = new() { UseProxy = false };
-        using X509Certificate2 authority = X509CertificateLoader.LoadCertificateFromFile(doors.Authority);
+        using X509Certificate2 authority = X509CertificateLoader.LoadCertificateFromFile(listeners.Authority);
         handler.SslOptions = new SslClientAuthenticationOptions
         {
             CertificateChainPolicy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, CustomTrustStore = { authority }, RevocationMode = X509RevocationMode.NoCheck },
         };
-        if (door == Door.Unix)
+        if (listener == Listener.Unix)
         {
             handler.ConnectCallback = async (_, cancellation) =>
             {
                 Socket socket = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-                await socket.ConnectAsync(new UnixDomainSocketEndPoint(doors.Socket), cancellation);
+                await socket.ConnectAsync(new UnixDomainSocketEndPoint(listeners.Socket), cancellation);
                 return new NetworkStream(socket, ownsSocket: true);
             };
         }
@@ -121,51 +121,51 @@ public sealed class ClientTests(ClientTests.Doors doors) : IClassFixture<ClientT
         await Task.WhenAll(Enumerable.Range(0, 100).Select(async _ =>
         {
             using ByteArrayContent content = new(Http2Caller.SmallRange.ToArray()) { Headers = { { "content-type", "application/grpc" } } };
-            using HttpResponseMessage response = await client.PostAsync(new Uri(doors.Uri(door) + HeaderBlock.Range), content);
+            using HttpResponseMessage response = await client.PostAsync(new Uri(listeners.Uri(listener) + HeaderBlock.Range), content);
             await response.Content.LoadIntoBufferAsync();
             Assert.Equal(["0"], response.TrailingHeaders.GetValues("grpc-status"));
         }));
     }
 
     [InteropTheory]
-    [InlineData(Door.Plain)]
-    [InlineData(Door.Tls)]
-    [InlineData(Door.Unix)]
-    public async Task Etcdctl_of_this_version(Door door) => await EtcdctlAsync(Binaries.Etcdctl, door);
+    [InlineData(Listener.Plain)]
+    [InlineData(Listener.Tls)]
+    [InlineData(Listener.Unix)]
+    public async Task Etcdctl_of_this_version(Listener listener) => await EtcdctlAsync(Binaries.Etcdctl, listener);
 
     [ClientTheory("etcdctl")]
-    [InlineData(Door.Plain)]
-    [InlineData(Door.Tls)]
-    [InlineData(Door.Unix)]
-    public async Task Etcdctl_of_another_version(Door door) => await EtcdctlAsync(Path.Combine(Elsewhere, "etcdctl"), door);
+    [InlineData(Listener.Plain)]
+    [InlineData(Listener.Tls)]
+    [InlineData(Listener.Unix)]
+    public async Task Etcdctl_of_another_version(Listener listener) => await EtcdctlAsync(Path.Combine(Elsewhere, "etcdctl"), listener);
 
     private static string Script(string name) => Path.Combine(AppContext.BaseDirectory, "OtherClients", name);
 
-    private async Task StepsAsync(Door door, string program, params string[] arguments)
+    private async Task StepsAsync(Listener listener, string program, params string[] arguments)
     {
-        string target = door == Door.Unix ? $"unix:{doors.Socket}" : new Uri(doors.Uri(door)).Authority;
-        ToolResult told = await Tool.RunAsync(program, [.. arguments, target, .. door == Door.Tls ? [doors.Authority] : Array.Empty<string>()]);
+        string target = listener == Listener.Unix ? $"unix:{listeners.Socket}" : new Uri(listeners.Uri(listener)).Authority;
+        ToolResult told = await Tool.RunAsync(program, [.. arguments, target, .. listener == Listener.Tls ? [listeners.Authority] : Array.Empty<string>()]);
         Assert.True(told.Output == Steps, told.Output + told.Errors);
         Assert.True(told.ExitCode == 0, told.Errors);
     }
 
-    private async Task EtcdctlAsync(string etcdctl, Door door)
+    private async Task EtcdctlAsync(string etcdctl, Listener listener)
     {
-        string[] way = door switch
+        string[] way = listener switch
         {
-            Door.Tls => ["--cacert", doors.Authority, "--endpoints", doors.Uri(door)],
-            Door.Unix => ["--endpoints", $"unix://{doors.Socket}"],
-            _ => ["--endpoints", doors.Uri(door)],
+            Listener.Tls => ["--cacert", listeners.Authority, "--endpoints", listeners.Uri(listener)],
+            Listener.Unix => ["--endpoints", $"unix://{listeners.Socket}"],
+            _ => ["--endpoints", listeners.Uri(listener)],
         };
         Dictionary<string, string> third = new() { ["ETCDCTL_API"] = "3" };
-        ToolResult put = await Tool.RunAsync(etcdctl, [.. way, "put", $"ctl{door}", "value"], environment: third);
+        ToolResult put = await Tool.RunAsync(etcdctl, [.. way, "put", $"ctl{listener}", "value"], environment: third);
         Assert.Equal(("OK\n", 0), (put.Output, put.ExitCode));
-        ToolResult got = await Tool.RunAsync(etcdctl, [.. way, "get", $"ctl{door}", "--print-value-only"], environment: third);
+        ToolResult got = await Tool.RunAsync(etcdctl, [.. way, "get", $"ctl{listener}", "--print-value-only"], environment: third);
         Assert.Equal(("value\n", 0), (got.Output, got.ExitCode));
     }
 
-    /// <summary>One member with a door of each kind.</summary>
-    public sealed class Doors : IAsyncLifetime
+    /// <summary>One member with a listener of each kind.</summary>
+    public sealed class Listeners : IAsyncLifetime
     {
         private readonly Scratch _scratch = new();
         private readonly int _plain = Ports.Next();
@@ -179,7 +179,7 @@ public sealed class ClientTests(ClientTests.Doors doors) : IClassFixture<ClientT
         /// <summary>A request in a file.</summary>
         public string Body => _scratch["request"];
 
-        public string Uri(Door door) => door == Door.Tls ? $"https://127.0.0.1:{Text(_tls)}" : $"http://127.0.0.1:{Text(_plain)}";
+        public string Uri(Listener listener) => listener == Listener.Tls ? $"https://127.0.0.1:{Text(_tls)}" : $"http://127.0.0.1:{Text(_plain)}";
 
         public async Task InitializeAsync()
         {
@@ -190,7 +190,7 @@ public sealed class ClientTests(ClientTests.Doors doors) : IClassFixture<ClientT
             Authority = authority.File;
             TestPair pair = authority.Issue("server", "server", "127.0.0.1", "localhost");
             _server = await ServerProcess.StartAsync(
-                Binaries.Subject, _scratch["data"], "--listen-client-urls", $"{Uri(Door.Plain)},{Uri(Door.Tls)},unix://{Socket}", "--cert-file", pair.CertFile, "--key-file", pair.KeyFile);
+                Binaries.Subject, _scratch["data"], "--listen-client-urls", $"{Uri(Listener.Plain)},{Uri(Listener.Tls)},unix://{Socket}", "--cert-file", pair.CertFile, "--key-file", pair.KeyFile);
         }
 
         public async Task DisposeAsync()

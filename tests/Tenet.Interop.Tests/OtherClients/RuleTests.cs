@@ -13,8 +13,8 @@ public sealed class RuleTests
         await using ServerProcess etcd = await ServerProcess.StartAsync(Binaries.NewEtcd, scratch["etcd"]);
         await using ServerProcess subject = await ServerProcess.StartAsync(Binaries.Subject, scratch["subject"]);
         string[][] broken = await Task.WhenAll(BrokenAsync(etcd), BrokenAsync(subject));
-        Assert.Equal([], broken[0]);
-        Assert.Equal([], broken[1]);
+        Assert.True(broken[0].Length == 0, $"etcd:\n{string.Join('\n', broken[0])}");
+        Assert.True(broken[1].Length == 0, string.Join('\n', broken[1]));
     }
 
     private static async Task<string[]> BrokenAsync(ServerProcess server)

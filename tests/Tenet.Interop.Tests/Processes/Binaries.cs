@@ -45,6 +45,9 @@ internal sealed record ServerBinary(string Name, string Path, string FileName, s
 
     public static ServerBinary Native(string name, string path) => new(name, path, path, [], false);
 
+    /// <summary>Variables that it gets besides those of the tests.</summary>
+    public IReadOnlyDictionary<string, string>? Variables { get; init; }
+
     /// <summary>A flag that etcd 3.5 has only in an experimental form.</summary>
     public string Renamed(string flag) => IsEtcd ? $"--experimental-{flag}" : $"--{flag}";
 

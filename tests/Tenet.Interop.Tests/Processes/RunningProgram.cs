@@ -47,12 +47,13 @@ internal sealed class RunningProgram : IAsyncDisposable
         }
     }
 
-    public static RunningProgram Start(ServerBinary binary, IEnumerable<string> flags) => new(binary, Tool.Start(binary.FileName, [.. binary.Prefix, .. flags]));
+    public static RunningProgram Start(ServerBinary binary, IEnumerable<string> flags) => new(binary, Tool.Start(binary.FileName, [.. binary.Prefix, .. flags], binary.Variables));
 
     /// <summary>Waits until the program serves. It fails if the program ends or takes too long.</summary>
-    public async Task ServesAsync()
+    /// <param name="more">Time that it may take besides.</param>
+    public async Task ServesAsync(TimeSpan more = default)
     {
-        if (await Task.WhenAny(Ready, Exit, Task.Delay(Limit)) == Ready)
+        if (await Task.WhenAny(Ready, Exit, Task.Delay(Limit + more)) == Ready)
             return;
         string what = HasExited ? $"ended with exit code {_process.ExitCode}" : "did not get ready";
         if (!HasExited)

@@ -6,7 +6,7 @@ namespace Tenet.Interop.Tests.Proxy;
 public sealed class LeasingProxyTests
 {
     /// <summary>A login counts as dialling, and owners may be slow to hand back.</summary>
-    private static readonly string[] Patience = ["--command-timeout", "20s", "--dial-timeout", "20s"];
+    private static readonly string[] MaxWait = ["--command-timeout", "20s", "--dial-timeout", "20s"];
 
     [InteropFact]
     [Trait("Run", "Long")]
@@ -26,7 +26,7 @@ public sealed class LeasingProxyTests
                 await RunAsync(owner, "put", key, "1");
                 await OwnAsync(owner, server, key, "1");
                 // Nobody was asked, so only memory still has what was there before.
-                Assert.Equal("OK\n", (await Tool.RunAsync(Binaries.Etcdctl, ["--endpoints", server.Endpoint, .. Patience, "put", key, "unasked"])).Output);
+                Assert.Equal("OK\n", (await Tool.RunAsync(Binaries.Etcdctl, ["--endpoints", server.Endpoint, .. MaxWait, "put", key, "unasked"])).Output);
                 Assert.Equal("1\n", await ReadAsync(owner, key));
 
                 Assert.Equal("OK\n", await RunAsync(writer, "put", key, "2"));
@@ -57,15 +57,15 @@ public sealed class LeasingProxyTests
         await OwnAsync(ours, server, "secret", "1");
         foreach (string line in new[] { "user add root:pw", "role add root", "user grant-role root root", "auth enable" })
         {
-            ToolResult done = await Tool.RunAsync(Binaries.Etcdctl, ["--endpoints", server.Endpoint, .. Patience, .. line.Split(' ')]);
+            ToolResult done = await Tool.RunAsync(Binaries.Etcdctl, ["--endpoints", server.Endpoint, .. MaxWait, .. line.Split(' ')]);
             Assert.True(done.ExitCode == 0, done.Errors);
         }
 
-        using CancellationTokenSource patience = new(TimeSpan.FromSeconds(30));
+        using CancellationTokenSource timeout = new(TimeSpan.FromSeconds(30));
         ToolResult read;
         do
         {
-            Assert.False(patience.IsCancellationRequested, "what may not be read is answered from memory");
+            Assert.False(timeout.IsCancellationRequested, "what may not be read is answered from memory");
             read = await ours.EtcdctlAsync("get", "secret");
         }
         while (read.ExitCode == 0);
@@ -81,19 +81,19 @@ public sealed class LeasingProxyTests
     /// <summary>Reads a key until the proxy owns it: a proxy leaves a key alone for some time after it has handed it back.</summary>
     private static async Task OwnAsync(ProxyProgram proxy, ServerProcess server, string key, string value)
     {
-        using CancellationTokenSource patience = new(TimeSpan.FromSeconds(60));
+        using CancellationTokenSource timeout = new(TimeSpan.FromSeconds(60));
         do
         {
-            Assert.False(patience.IsCancellationRequested, $"{key} is not owned\n{proxy.Log}");
+            Assert.False(timeout.IsCancellationRequested, $"{key} is not owned\n{proxy.Log}");
             Assert.Equal(value, (await ReadAsync(proxy, key)).TrimEnd('\n'));
         }
-        while ((await Tool.RunAsync(Binaries.Etcdctl, ["--endpoints", server.Endpoint, .. Patience, "get", "own/" + key, "--keys-only"])).Output.Length == 0);
+        while ((await Tool.RunAsync(Binaries.Etcdctl, ["--endpoints", server.Endpoint, .. MaxWait, "get", "own/" + key, "--keys-only"])).Output.Length == 0);
     }
 
     private static Task<string> ReadAsync(ProxyProgram proxy, string key) => RunAsync(proxy, "get", key, "--print-value-only");
 
     private static async Task<string> TxnAsync(ProxyProgram proxy, string text) =>
-        (await Tool.RunAsync(Binaries.Etcdctl, ["--endpoints", proxy.Endpoint, .. Patience, "txn"], text)).Output;
+        (await Tool.RunAsync(Binaries.Etcdctl, ["--endpoints", proxy.Endpoint, .. MaxWait, "txn"], text)).Output;
 
     private static async Task<string> RunAsync(ProxyProgram proxy, params string[] arguments)
     {

@@ -115,10 +115,10 @@ public sealed partial class ProxyProgramTests
         await using ProxyProgram gateway = await ProxyProgram.StartAsync(Binaries.Subject, "gateway", "--endpoints", url);
         await using ProxyProgram proxy = await ProxyProgram.StartAsync(
             Binaries.Subject, "grpc-proxy", "--endpoints", gateway.Endpoint, "--endpoints-auto-sync-interval", "50ms", "--experimental-enable-grpc-logging", "--debug");
-        using CancellationTokenSource patience = new(TimeSpan.FromSeconds(30));
+        using CancellationTokenSource timeout = new(TimeSpan.FromSeconds(30));
         while (!proxy.Log.Contains($"\"msg\":\"set etcd endpoints by autoSync\",\"endpoints\":[\"{url}\"]", StringComparison.Ordinal))
         {
-            Assert.False(patience.IsCancellationRequested, proxy.Log);
+            Assert.False(timeout.IsCancellationRequested, proxy.Log);
             await Task.Delay(10);
         }
 

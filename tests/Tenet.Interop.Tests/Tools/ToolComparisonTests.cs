@@ -11,8 +11,8 @@ namespace Tenet.Interop.Tests.Tools;
 /// </summary>
 public sealed class ToolComparisonTests(ITestOutputHelper output)
 {
-    // Each player keeps a tool and a server busy.
-    private static readonly int PlayersMax = Math.Max(2, Environment.ProcessorCount);
+    // Half of the time a player waits, for a time limit or an election.
+    private static readonly int PlayersMax = 2 * Math.Max(2, Environment.ProcessorCount);
 
     [InteropFact]
     public Task The_tools_print_and_end_alike_for_keys_and_transactions() => CompareAsync(static scene => scene.Name is "kv" or "txn");

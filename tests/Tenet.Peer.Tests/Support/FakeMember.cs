@@ -44,6 +44,8 @@ internal sealed class FakeMember(ulong memberId) : IPeerService
 
     public Func<LeaseTimeToLiveRequest, LeaseTimeToLiveResponse?> Lease { get; set; } = static _ => null;
 
+    public Func<LostMember, PeerReplacement> Replace { get; set; } = static _ => throw EtcdErrors.MemberNotFound.ToException();
+
     public Func<ulong, IReadOnlyList<ClusterMember>> Promote { get; set; } = static _ => throw EtcdErrors.MemberNotFound.ToException();
 
     public Func<bool> Downgrade { get; set; } = static () => false;
@@ -78,6 +80,8 @@ internal sealed class FakeMember(ulong memberId) : IPeerService
     public ValueTask<long> RenewLeaseAsync(long id, CancellationToken cancellation) => ValueTask.FromResult(Renew(id));
 
     public ValueTask<LeaseTimeToLiveResponse?> GetLeaseAsync(LeaseTimeToLiveRequest request, CancellationToken cancellation) => ValueTask.FromResult(Lease(request));
+
+    public ValueTask<PeerReplacement> ReplaceAsync(LostMember lost, CancellationToken cancellation) => ValueTask.FromResult(Replace(lost));
 
     public ValueTask<IReadOnlyList<ClusterMember>> PromoteAsync(ulong id, string? token, CancellationToken cancellation) => ValueTask.FromResult(Promote(id));
 }

@@ -20,9 +20,9 @@ public sealed class TcpGatewayTests
         b.Dispose();
         Assert.Equal(["a", "a", "a"], await AskAsync(gateway, 3));
         using NamingServer again = new("b", b.EndPoint.Port);
-        using CancellationTokenSource patience = new(ProxyBed.Patience);
+        using CancellationTokenSource timeout = new(ProxyBed.MaxWait);
         while ((await AskAsync(gateway, 2)).Order().ToArray() is not ["a", "b"])
-            patience.Token.ThrowIfCancellationRequested();
+            timeout.Token.ThrowIfCancellationRequested();
         await Eventually.TrueAsync("no connection is left", () => gateway.ConnectionCount == 0);
     }
 
@@ -40,13 +40,13 @@ public sealed class TcpGatewayTests
         Random.Shared.NextBytes(request);
         Task sending = SendAndEndAsync(client, request);
         using MemoryStream received = new();
-        await accepted.GetStream().CopyToAsync(received).WaitAsync(ProxyBed.Patience);
+        await accepted.GetStream().CopyToAsync(received).WaitAsync(ProxyBed.MaxWait);
         await sending;
         Assert.Equal(request, received.ToArray());
         await accepted.GetStream().WriteAsync("answer"u8.ToArray());
         accepted.Close();
         using StreamReader answer = new(stream);
-        Assert.Equal("answer", await answer.ReadToEndAsync().WaitAsync(ProxyBed.Patience));
+        Assert.Equal("answer", await answer.ReadToEndAsync().WaitAsync(ProxyBed.MaxWait));
         await Eventually.TrueAsync("no connection is left", () => gateway.ConnectionCount == 0);
     }
 
@@ -99,7 +99,7 @@ public sealed class TcpGatewayTests
     {
         try
         {
-            return await client.GetStream().ReadAsync(new byte[1]).AsTask().WaitAsync(ProxyBed.Patience) == 0;
+            return await client.GetStream().ReadAsync(new byte[1]).AsTask().WaitAsync(ProxyBed.MaxWait) == 0;
         }
         catch (IOException)
         {
@@ -115,7 +115,7 @@ public sealed class TcpGatewayTests
             using TcpClient client = new();
             await client.ConnectAsync(gateway.ListenAddress);
             using StreamReader reader = new(client.GetStream());
-            answers[i] = await reader.ReadToEndAsync().WaitAsync(ProxyBed.Patience);
+            answers[i] = await reader.ReadToEndAsync().WaitAsync(ProxyBed.MaxWait);
         }
 
         return answers;

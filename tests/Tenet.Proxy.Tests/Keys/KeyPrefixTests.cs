@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Tenet.Client.Prefixes;
 using Tenet.Proxy.Keys;
 
 namespace Tenet.Proxy.Tests.Keys;

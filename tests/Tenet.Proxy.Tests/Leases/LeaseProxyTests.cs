@@ -42,7 +42,7 @@ public sealed class LeaseProxyTests
         await call.WriteAsync(new LeaseKeepAliveRequest { ID = lease.ID });
         Assert.Equal((lease.ID, 0), await ReadAsync(call));
         await call.CompleteAsync();
-        Assert.Null(await call.ReadAsync().AsTask().WaitAsync(Patience));
+        Assert.Null(await call.ReadAsync().AsTask().WaitAsync(MaxWait));
     }
 
     [Fact]
@@ -80,7 +80,7 @@ public sealed class LeaseProxyTests
 
     private static async Task<(long Id, long Ttl)> ReadAsync(IDuplexCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call)
     {
-        LeaseKeepAliveResponse response = await call.ReadAsync().AsTask().WaitAsync(Patience) ?? throw new InvalidOperationException("the stream has ended");
+        LeaseKeepAliveResponse response = await call.ReadAsync().AsTask().WaitAsync(MaxWait) ?? throw new InvalidOperationException("the stream has ended");
         return (response.ID, response.TTL);
     }
 }

@@ -21,7 +21,7 @@ internal sealed class ProxyBed : IAsyncDisposable
         Client = new Channel(proxy.Urls[0]);
     }
 
-    public static TimeSpan Patience { get; } = TimeSpan.FromSeconds(30);
+    public static TimeSpan MaxWait { get; } = TimeSpan.FromSeconds(30);
 
     public TenetMember Member { get; }
 

@@ -15,7 +15,7 @@ internal sealed class WatchCaller(Channel channel, CallOptions? options = null) 
 
     public Task SendAsync(WatchRequest request) => _call.WriteAsync(request);
 
-    public async Task<WatchResponse> ReadAsync() => await _call.ReadAsync().AsTask().WaitAsync(ProxyBed.Patience) ?? throw new InvalidOperationException("the stream has ended");
+    public async Task<WatchResponse> ReadAsync() => await _call.ReadAsync().AsTask().WaitAsync(ProxyBed.MaxWait) ?? throw new InvalidOperationException("the stream has ended");
 
     /// <summary>Begins to watch; the answer.</summary>
     public async Task<WatchResponse> WatchAsync(string key, long start = 0, Action<WatchCreateRequest>? more = null)

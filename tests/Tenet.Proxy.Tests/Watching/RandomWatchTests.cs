@@ -50,7 +50,7 @@ public sealed class RandomWatchTests
         }
 
         end.SetResult(history[^1].Revision);
-        await Task.WhenAll(watching).WaitAsync(Patience);
+        await Task.WhenAll(watching).WaitAsync(MaxWait);
         Assert.InRange(bed.Proxy.WatchCount, Keys, Watchers);
         foreach (WatchCaller caller in callers)
             await caller.DisposeAsync();

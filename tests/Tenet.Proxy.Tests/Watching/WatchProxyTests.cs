@@ -160,11 +160,11 @@ public sealed class WatchProxyTests
         await caller.WatchAsync("b");
         await bed.PutAsync("c", "1");
         WatchResponse progress;
-        using CancellationTokenSource patience = new(Patience);
+        using CancellationTokenSource timeout = new(MaxWait);
         Task<WatchResponse> reading = caller.ReadAsync();
         while (await Task.WhenAny(reading, Task.Delay(20)) != reading)
         {
-            patience.Token.ThrowIfCancellationRequested();
+            timeout.Token.ThrowIfCancellationRequested();
             await caller.SendAsync(new WatchRequest { ProgressRequest = new WatchProgressRequest() });
         }
 

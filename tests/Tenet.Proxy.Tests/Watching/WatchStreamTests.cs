@@ -1,11 +1,11 @@
 using Tenet.Client;
+using Tenet.Client.Prefixes;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Proxy.Calls;
-using Tenet.Proxy.Keys;
 using Tenet.Proxy.Tests.Support;
 using Tenet.Proxy.Watching;
 
@@ -30,7 +30,7 @@ public sealed class WatchStreamTests
                 await Task.Yield();
         }
 
-        RefusalException refusal = await Assert.ThrowsAsync<RefusalException>(() => serving.WaitAsync(ProxyBed.Patience));
+        RefusalException refusal = await Assert.ThrowsAsync<RefusalException>(() => serving.WaitAsync(ProxyBed.MaxWait));
         Assert.Equal(StatusCode.Unavailable, refusal.Error.Code);
     }
 

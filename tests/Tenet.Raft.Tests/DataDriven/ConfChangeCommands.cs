@@ -1,6 +1,7 @@
 using System.Text;
 using Tenet.Foundation;
 using Tenet.Raft.Membership;
+using Tenet.Raft.Tracking;
 
 namespace Tenet.Raft.Tests.DataDriven;
 

@@ -20,12 +20,12 @@ public class StopTests
         }));
         using GrpcClient client = new(server.Uri);
         Task<GrpcResult> call = client.PutAsync();
-        await entered.Task.WaitAsync(TestServer.Patience);
-        Task stopping = server.Server.StopAsync(TestServer.Patience);
+        await entered.Task.WaitAsync(TestServer.MaxWait);
+        Task stopping = server.Server.StopAsync(TestServer.MaxWait);
         Assert.False(stopping.IsCompleted);
         leave.SetResult();
         (await call).IsOk();
-        await stopping.WaitAsync(TestServer.Patience);
+        await stopping.WaitAsync(TestServer.MaxWait);
     }
 
     [Fact]
@@ -42,9 +42,9 @@ public class StopTests
         }));
         using GrpcClient client = new(server.Uri);
         Task<GrpcResult> call = client.PutAsync();
-        await entered.Task.WaitAsync(TestServer.Patience);
-        await server.Server.StopAsync(TimeSpan.FromMilliseconds(50)).WaitAsync(TestServer.Patience);
-        await canceled.Task.WaitAsync(TestServer.Patience);
+        await entered.Task.WaitAsync(TestServer.MaxWait);
+        await server.Server.StopAsync(TimeSpan.FromMilliseconds(50)).WaitAsync(TestServer.MaxWait);
+        await canceled.Task.WaitAsync(TestServer.MaxWait);
         await Assert.ThrowsAnyAsync<HttpRequestException>(() => call);
     }
 
@@ -56,10 +56,10 @@ public class StopTests
         using GrpcStream stream = await client.OpenAsync("/etcdserverpb.Watch/Watch");
         await stream.SendAsync(new WatchRequest { CreateRequest = new WatchCreateRequest() });
         Assert.NotNull(await stream.ReadAsync<WatchResponse>());
-        Task stopping = server.Server.StopAsync(TestServer.Patience);
+        Task stopping = server.Server.StopAsync(TestServer.MaxWait);
         GrpcResult result = await stream.EndAsync();
         Assert.Equal((StatusCode.Unavailable, "etcdserver: server stopped"), (result.Code, result.Message));
-        await stopping.WaitAsync(TestServer.Patience);
+        await stopping.WaitAsync(TestServer.MaxWait);
     }
 
     [Fact]
@@ -78,10 +78,10 @@ public class StopTests
 
         using GrpcStream patient = await client.OpenAsync("/etcdserverpb.Watch/Watch");
         Assert.NotNull(await patient.ReadAsync<WatchResponse>());
-        Task stopping = server.Server.StopAsync(TestServer.Patience);
+        Task stopping = server.Server.StopAsync(TestServer.MaxWait);
         GrpcResult result = await patient.EndAsync();
         Assert.Equal((StatusCode.Unavailable, "etcdserver: server stopped"), (result.Code, result.Message));
-        await stopping.WaitAsync(TestServer.Patience);
+        await stopping.WaitAsync(TestServer.MaxWait);
     }
 
     [Fact]
@@ -98,7 +98,7 @@ public class StopTests
 
         Assert.All(idle, connection => Assert.NotNull(connection.ReadFrame(RawConnection.Settings)));
 
-        await server.Server.StopAsync(TestServer.Patience).WaitAsync(TestServer.Patience);
+        await server.Server.StopAsync(TestServer.MaxWait).WaitAsync(TestServer.MaxWait);
         Assert.All(silent, connection => Assert.Equal("", connection.ReadToEnd()));
         Assert.All(idle, connection =>
         {
@@ -116,7 +116,7 @@ public class StopTests
     public async Task Stopping_twice_is_stopping_once()
     {
         await using TestServer server = await TestServer.StartAsync(TestServer.Put());
-        await Task.WhenAll(server.Server.StopAsync(TestServer.Patience), server.Server.StopAsync(TimeSpan.Zero));
+        await Task.WhenAll(server.Server.StopAsync(TestServer.MaxWait), server.Server.StopAsync(TimeSpan.Zero));
         await server.Server.DisposeAsync();
     }
 }

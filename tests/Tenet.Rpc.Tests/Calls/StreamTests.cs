@@ -113,9 +113,9 @@ public class StreamTests
         Task sending = stream.SendAsync(broken);
         GrpcResult result = await stream.EndAsync();
         Assert.Equal((code, message), (result.Code, result.Message));
-        // The connection has room for others.
+        // The connection serves others.
         (await client.PutAsync()).IsOk();
-        await sending.ContinueWith(static sent => _ = sent.Exception, TaskScheduler.Default).WaitAsync(TestServer.Patience);
+        await sending.ContinueWith(static sent => _ = sent.Exception, TaskScheduler.Default).WaitAsync(TestServer.MaxWait);
     }
 
     [Fact]
@@ -143,7 +143,7 @@ public class StreamTests
         Assert.NotNull(raw.ReadFrame(RawConnection.Data));
         raw.SendFrame(RawConnection.Reset, 0, 1, [0, 0, 0, 8]);
 
-        Assert.True(await canceled.Task.WaitAsync(TestServer.Patience));
+        Assert.True(await canceled.Task.WaitAsync(TestServer.MaxWait));
         await Eventually.TrueAsync("the end is counted",
             () => server.Page().Contains("grpc_code=\"Canceled\",grpc_method=\"Watch\",grpc_service=\"etcdserverpb.Watch\",grpc_type=\"bidi_stream\"} 1\n", StringComparison.Ordinal));
         // The connection and the server carry on.
@@ -170,7 +170,7 @@ public class StreamTests
                 "the call is counted", () => server.Page().Contains("started_total{grpc_method=\"Put\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"} 1", StringComparison.Ordinal));
         }
 
-        await canceled.Task.WaitAsync(TestServer.Patience);
+        await canceled.Task.WaitAsync(TestServer.MaxWait);
     }
 
     [Fact]

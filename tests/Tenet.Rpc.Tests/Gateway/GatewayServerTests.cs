@@ -145,7 +145,7 @@ public class GatewayServerTests : IAsyncLifetime
         Assert.Contains("{\"result\":{\"watch_id\":\"2\",\"created\":true}}\n", await connection.ReadUntilAsync("\"2\",\"created\":true}}\n\r\n"), StringComparison.Ordinal);
         Assert.False(_left.Task.IsCompleted);
         connection.Dispose();
-        await _left.Task.WaitAsync(TestServer.Patience);
+        await _left.Task.WaitAsync(TestServer.MaxWait);
     }
 
     [Fact]
@@ -205,7 +205,7 @@ public class GatewayServerTests : IAsyncLifetime
         }
 
         await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, CancellationToken.None);
-        await _left.Task.WaitAsync(TestServer.Patience);
+        await _left.Task.WaitAsync(TestServer.MaxWait);
     }
 
     [Fact]
@@ -226,7 +226,7 @@ public class GatewayServerTests : IAsyncLifetime
         using RawConnection connection = new(_server.Uri);
         connection.Send("POST /v3/watch HTTP/1.1\r\nHost: x\r\nContent-Length: 33\r\n\r\n{\"create_request\":{\"watch_id\":1}}"u8);
         await connection.ReadUntilAsync("created");
-        Task stopping = _server.Server.StopAsync(TestServer.Patience);
+        Task stopping = _server.Server.StopAsync(TestServer.MaxWait);
         Assert.Contains("{\"error\":{\"code\":14,\"message\":\"etcdserver: server stopped\"}}\n", await connection.ReadUntilAsync("stopped\"}}\n"), StringComparison.Ordinal);
         connection.Dispose();
         await stopping;
@@ -247,7 +247,7 @@ public class GatewayServerTests : IAsyncLifetime
             for (int n = random.Next(12); n >= 0; n--)
                 body.Append(pieces[random.Next(pieces.Length)]);
             using ByteArrayContent content = new(Encoding.Latin1.GetBytes(body.ToString()));
-            using HttpResponseMessage answer = await _http.PostAsync(new Uri(_server.Uri, "/v3/kv/put"), content).WaitAsync(TestServer.Patience);
+            using HttpResponseMessage answer = await _http.PostAsync(new Uri(_server.Uri, "/v3/kv/put"), content).WaitAsync(TestServer.MaxWait);
             Assert.True(answer.StatusCode is HttpStatusCode.OK or HttpStatusCode.BadRequest, $"{answer.StatusCode} to {body}");
         }
     }
@@ -257,7 +257,7 @@ public class GatewayServerTests : IAsyncLifetime
         using HttpRequestMessage request = new(HttpMethod.Post, new Uri(_server.Uri, path)) { Content = new ByteArrayContent(Encoding.UTF8.GetBytes(body)) };
         foreach ((string name, string value) in headers)
             request.Headers.TryAddWithoutValidation(name, value);
-        return await _http.SendAsync(request).WaitAsync(TestServer.Patience);
+        return await _http.SendAsync(request).WaitAsync(TestServer.MaxWait);
     }
 
     private static void SendChunk(RawConnection connection, string text) =>
@@ -266,7 +266,7 @@ public class GatewayServerTests : IAsyncLifetime
     private static async Task<string> ReceiveAsync(ClientWebSocket socket)
     {
         byte[] buffer = new byte[1000];
-        WebSocketReceiveResult received = await socket.ReceiveAsync(buffer, CancellationToken.None).WaitAsync(TestServer.Patience);
+        WebSocketReceiveResult received = await socket.ReceiveAsync(buffer, CancellationToken.None).WaitAsync(TestServer.MaxWait);
         return Encoding.UTF8.GetString(buffer, 0, received.Count);
     }
 }

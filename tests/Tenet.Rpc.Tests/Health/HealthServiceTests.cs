@@ -43,9 +43,9 @@ public class HealthServiceTests
             Assert.Equal(serving ? ServingStatus.Serving : ServingStatus.NotServing, (await stream.ReadAsync<HealthCheckResponse>())!.Status);
         }
 
-        Task stopping = server.Server.StopAsync(TestServer.Patience);
+        Task stopping = server.Server.StopAsync(TestServer.MaxWait);
         Assert.Equal(StatusCode.Unavailable, (await stream.EndAsync()).Code);
-        await stopping.WaitAsync(TestServer.Patience);
+        await stopping.WaitAsync(TestServer.MaxWait);
     }
 
     [Fact]

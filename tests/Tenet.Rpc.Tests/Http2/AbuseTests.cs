@@ -64,7 +64,7 @@ public sealed class AbuseTests
             (await other.PutAsync()).IsOk();
         Assert.InRange(GC.GetTotalMemory(forceFullCollection: true) - before, long.MinValue, 64 * Mebibyte);
         Assert.Equal(ErrorCode.EnhanceYourCalm, caller.Goodbye?.Code);
-        await flooding.WaitAsync(TestServer.Patience);
+        await flooding.WaitAsync(TestServer.MaxWait);
         (await other.PutAsync()).IsOk();
         Assert.Empty(server.Log.Lines);
     }
@@ -157,7 +157,7 @@ public sealed class AbuseTests
         Assert.Equal(ErrorCode.FlowControl, caller.Goodbye?.Code ?? caller[1].Reset);
         Assert.InRange(GC.GetTotalMemory(forceFullCollection: true) - before, long.MinValue, 16 * Mebibyte);
         caller.Dispose();
-        await flooding.WaitAsync(TestServer.Patience);
+        await flooding.WaitAsync(TestServer.MaxWait);
         (await other.PutAsync()).IsOk();
     }
 

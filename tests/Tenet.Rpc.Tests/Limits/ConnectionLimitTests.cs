@@ -126,7 +126,7 @@ public class ConnectionLimitTests
         Assert.InRange(GC.GetTotalMemory(forceFullCollection: true) - before, long.MinValue, 32 << 20);
         await stopped.CancelAsync();
         raw.Dispose();
-        await flooding.WaitAsync(TestServer.Patience);
+        await flooding.WaitAsync(TestServer.MaxWait);
     }
 
     [Theory]

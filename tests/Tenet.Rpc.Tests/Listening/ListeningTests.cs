@@ -52,10 +52,10 @@ public class ListeningTests
         using (RawConnection raw = new(server.Uri))
         {
             raw.Send("GET /endless HTTP/1.1\r\nHost: x\r\n\r\n"u8);
-            await begun.Task.WaitAsync(TestServer.Patience);
+            await begun.Task.WaitAsync(TestServer.MaxWait);
         }
 
-        await ended.Task.WaitAsync(TestServer.Patience);
+        await ended.Task.WaitAsync(TestServer.MaxWait);
     }
 
     [Theory]

@@ -14,7 +14,7 @@ internal sealed class RawConnection : IDisposable
 
     public RawConnection(Uri uri)
     {
-        _tcp = new TcpClient(uri.Host, uri.Port) { NoDelay = true, ReceiveTimeout = (int)TestServer.Patience.TotalMilliseconds };
+        _tcp = new TcpClient(uri.Host, uri.Port) { NoDelay = true, ReceiveTimeout = (int)TestServer.MaxWait.TotalMilliseconds };
         _stream = _tcp.GetStream();
     }
 

@@ -18,7 +18,7 @@ internal sealed class TestServer : IAsyncDisposable
         Uri = new Uri(server.Urls[0]);
     }
 
-    public static TimeSpan Patience { get; } = TimeSpan.FromSeconds(20);
+    public static TimeSpan MaxWait { get; } = TimeSpan.FromSeconds(20);
 
     public GrpcServer Server { get; }
 

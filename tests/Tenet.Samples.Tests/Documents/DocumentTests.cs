@@ -1,38 +1,48 @@
 using System.Reflection;
+using System.Text.RegularExpressions;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
+using Tenet.Samples.Tests.Packages;
 
 namespace Tenet.Samples.Tests.Documents;
 
 /// <summary>What the documents show in C# compiles against today's libraries.</summary>
-public sealed class DocumentTests
+public sealed partial class DocumentTests
 {
-    private const string Fence = "```";
-
-    private static readonly MetadataReference[] _libraries =
-        [.. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator).Select(static path => MetadataReference.CreateFromFile(path))];
-
     [Theory]
     [InlineData("README.md", 1)]
-    [InlineData("docs/client-guide.md", 9)]
+    [InlineData("docs/client-guide.md", 11)]
     [InlineData("docs/embedding.md", 3)]
     [InlineData("src/Tenet.Client/README.md", 4)]
+    [InlineData("src/Tenet.DistributedLock/README.md", 2)]
     [InlineData("src/Tenet.Extensions.Configuration/README.md", 1)]
     [InlineData("src/Tenet.Extensions.Hosting/README.md", 2)]
     [InlineData("src/Tenet.Hosting/README.md", 1)]
+    [InlineData("src/Tenet.Orleans/README.md", 2)]
     [InlineData("src/Tenet.Proxy/README.md", 1)]
+    [InlineData("src/Tenet.Testing/README.md", 1)]
     public void Its_csharp_compiles(string document, int snippets)
     {
-        string[] found = [.. Snippets(File.ReadAllLines(Path.Combine(SourceTree.Root, document)))];
+        string[] found = Document.Blocks(document, "csharp");
         Assert.Equal(snippets, found.Length);
         foreach (string snippet in found)
             Assert.Empty(Errors(snippet));
     }
 
+    [Theory]
+    [InlineData("README.md")]
+    [InlineData("docs/getting-started.md")]
+    [InlineData("docs/recipes.md")]
+    public void It_names_the_version_that_is_built_here(string document)
+    {
+        string[] versions = [.. VersionOfPackage().Matches(File.ReadAllText(Path.Combine(SourceTree.Root, document))).Select(static match => match.Groups[1].Value).Distinct()];
+        Assert.Equal([PackageFeed.Released], versions);
+    }
+
     [Fact]
     public async Task The_first_example_prints_what_it_says_and_ends()
     {
-        string snippet = Snippets(File.ReadAllLines(Path.Combine(SourceTree.Root, "README.md"))).First();
+        string snippet = Document.Blocks("README.md", "csharp")[0];
         using MemoryStream assembly = new();
         Assert.True(Compile(Program(snippet)).Emit(assembly).Success);
         await using StringWriter output = new();
@@ -45,20 +55,13 @@ public sealed class DocumentTests
     public void A_snippet_that_names_what_there_is_not_is_noticed() =>
         Assert.Contains(Errors("await client.Kv.ForgetAsync(\"greeting\");"), static error => error.Contains("'ForgetAsync'", StringComparison.Ordinal));
 
-    private static IEnumerable<string> Snippets(string[] lines)
-    {
-        for (int begin = Array.IndexOf(lines, Fence + "csharp"); begin >= 0; begin = Array.IndexOf(lines, Fence + "csharp", begin))
-        {
-            int end = Array.IndexOf(lines, Fence, begin);
-            yield return string.Join('\n', lines[(begin + 1)..end]);
-            begin = end;
-        }
-    }
+    [GeneratedRegex("""[Tt]enet[\w.]*(?:@| --version )([\d.]+\d)""")]
+    private static partial Regex VersionOfPackage();
 
     private static CSharpCompilation Compile(string program) => CSharpCompilation.Create(
         "Snippet",
         [CSharpSyntaxTree.ParseText(program)],
-        _libraries,
+        Document.Libraries,
         new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary, nullableContextOptions: NullableContextOptions.Enable));
 
     /// <summary>A program of a snippet. What it takes for the console is the writer that it is given.</summary>
@@ -90,6 +93,7 @@ public sealed class DocumentTests
         using System.Threading;
         using System.Threading.Tasks;
         using Google.Protobuf;
+        using Medallion.Threading;
         using Microsoft.AspNetCore.DataProtection;
         using Microsoft.Extensions.Configuration;
         using Microsoft.Extensions.DependencyInjection;
@@ -104,6 +108,8 @@ public sealed class DocumentTests
         using Tenet.Hosting.Testing;
         using Tenet.Protocol.Etcdserverpb;
         using Tenet.Proxy;
+        using Tenet.Testing;
+        using Xunit;
 
         {{(IsClass(snippet) ? snippet : "")}}
 
@@ -127,5 +133,5 @@ public sealed class DocumentTests
         }
         """;
 
-    private static bool IsClass(string snippet) => snippet.StartsWith("sealed class ", StringComparison.Ordinal);
+    private static bool IsClass(string snippet) => snippet.Split('{')[0].Contains("sealed class ", StringComparison.Ordinal);
 }

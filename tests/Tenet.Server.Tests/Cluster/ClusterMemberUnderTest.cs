@@ -1,3 +1,5 @@
+using Tenet.Foundation;
+using Tenet.Foundation.Files;
 using Tenet.Foundation.Files.Simulation;
 using Tenet.Foundation.Randomness;
 using Tenet.Server.Loops;
@@ -17,6 +19,9 @@ internal sealed class ClusterMemberUnderTest(TestCluster cluster, string name, M
 
     public SimFileSystem Disk { get; set; } = new();
 
+    /// <summary>What the member sees of its disk, if that is not all of it.</summary>
+    public Func<SimFileSystem, IFileSystem> Files { get; set; } = static disk => disk;
+
     public RecordingLog Log { get; private set; } = new();
 
     public Member? Member { get; private set; }
@@ -35,25 +40,46 @@ internal sealed class ClusterMemberUnderTest(TestCluster cluster, string name, M
 
     public Member Running => Member ?? throw new InvalidOperationException($"{name} does not run");
 
+    /// <summary>Starts the member. While it asks the others, they run.</summary>
     public void Start()
     {
         _lives++;
         Failure = null;
         Log = new RecordingLog();
-        Member member = Member.OpenAsync(Options, new MemberEnvironment
+        Task<Member> opening = Member.OpenAsync(Options, new MemberEnvironment
         {
-            Files = Disk,
+            Archive = cluster.Archive,
+            Files = Files(Disk),
             Clock = cluster.Clock,
             Log = Log,
             Random = new SeededRandom(cluster.Seed + _lives * 31 + (ulong)name[^1]),
             CompleteOnPool = false,
             BackendLockTimeout = TimeSpan.Zero,
             Peers = cluster.Network.NewPort(),
-        }).GetAwaiter().GetResult();
+        });
+        cluster.RunUntil(() => opening.IsCompleted, "its start");
+        Member member = opening.GetAwaiter().GetResult();
         Member = member;
         Id = member.Peers.MemberId;
         _turns = member.Turns;
     }
+
+    /// <summary>Starts the member again and again until the others have replaced it.</summary>
+    public void StartHealing() => cluster.RunUntil(
+        () =>
+        {
+            try
+            {
+                Start();
+                return true;
+            }
+            catch (MemberStartException waits) when (waits.HealsOnNextStart)
+            {
+                cluster.RunFor(TimeSpan.FromSeconds(2));
+                return false;
+            }
+        },
+        "it is replaced");
 
     /// <summary>Runs each turn once.</summary>
     public bool RunTurns()
@@ -67,10 +93,10 @@ internal sealed class ClusterMemberUnderTest(TestCluster cluster, string name, M
             {
                 worked |= turn.RunTurn();
             }
-            catch (MemberRemovedException removed)
+            catch (Exception failure) when (failure is MemberRemovedException or CorruptionException)
             {
-                Failure = removed;
-                Member!.Fail(removed);
+                Failure = failure;
+                Member!.Fail(failure);
                 Forget();
                 return true;
             }

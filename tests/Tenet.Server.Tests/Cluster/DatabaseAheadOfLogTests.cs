@@ -8,7 +8,7 @@ namespace Tenet.Server.Tests.Cluster;
 
 /// <summary>
 /// A member whose database got further than its log: etcd applies entries while it still saves them, a database may be copied from a sound member, and with
-/// <c>--unsafe-no-fsync</c> the log may lose its end.
+/// <c>--unsafe-no-fsync</c> the log may lose its end. Without self-healing, which replaces such a member, it follows the others.
 /// </summary>
 public sealed class DatabaseAheadOfLogTests
 {
@@ -64,6 +64,7 @@ public sealed class DatabaseAheadOfLogTests
 
     private static void Follow(TestCluster cluster, ClusterMemberUnderTest member, ClusterMemberUnderTest leader)
     {
+        member.Options = member.Options with { SelfHeal = false };
         member.Start();
         cluster.Network.Connects = static (_, _) => true;
         cluster.Put(leader, "x", "after");

@@ -14,10 +14,10 @@ public sealed class LeadershipTests
         TestCluster cluster = TestCluster.Started();
         ClusterMemberUnderTest first = cluster.Leader;
         ClusterMemberUnderTest second = cluster.FollowerOf(first);
-        Assert.Null(cluster.Run(first.Running.Engine.Requests.Leadership.MoveAsync(second.Id, CancellationToken.None)));
+        Assert.Null(cluster.Run(first.Running.Engine.Requests.Leadership.MoveAsync(new(second.Id), CancellationToken.None)));
         Assert.Same(second, cluster.Leader);
         cluster.Put(first, "a", "1");
-        Assert.Null(cluster.Run(second.Running.Engine.Requests.Leadership.MoveAsync(first.Id, CancellationToken.None)));
+        Assert.Null(cluster.Run(second.Running.Engine.Requests.Leadership.MoveAsync(new(first.Id), CancellationToken.None)));
         Assert.Same(first, cluster.Leader);
         Assert.Equal("1", cluster.Get(second, "a"));
     }
@@ -45,10 +45,10 @@ public sealed class LeadershipTests
         TestCluster cluster = TestCluster.Started();
         ClusterMemberUnderTest leader = cluster.Leader;
         ClusterMemberUnderTest follower = cluster.FollowerOf(leader);
-        Assert.Equal(EtcdErrors.NotLeader, cluster.Run(follower.Running.Engine.Requests.Leadership.MoveAsync(leader.Id, CancellationToken.None)));
-        Assert.Equal(EtcdErrors.BadLeaderTransferee, cluster.Run(leader.Running.Engine.Requests.Leadership.MoveAsync(12345, CancellationToken.None)));
+        Assert.Equal(EtcdErrors.NotLeader, cluster.Run(follower.Running.Engine.Requests.Leadership.MoveAsync(new(leader.Id), CancellationToken.None)));
+        Assert.Equal(EtcdErrors.BadLeaderTransferee, cluster.Run(leader.Running.Engine.Requests.Leadership.MoveAsync(new(12345), CancellationToken.None)));
         follower.CutPower(new SeededRandom(1));
-        Assert.Equal(EtcdErrors.TimeoutLeaderTransfer, cluster.Run(leader.Running.Engine.Requests.Leadership.MoveAsync(follower.Id, CancellationToken.None)));
+        Assert.Equal(EtcdErrors.TimeoutLeaderTransfer, cluster.Run(leader.Running.Engine.Requests.Leadership.MoveAsync(new(follower.Id), CancellationToken.None)));
         Assert.Same(leader, cluster.Leader);
         cluster.Put(leader, "still", "here");
     }
@@ -62,7 +62,7 @@ public sealed class LeadershipTests
         ClusterMemberUnderTest third = cluster.FollowerOf(leader, 1);
         int lost = 0;
         cluster.Network.Loses = message => message is TimeoutNow && lost++ == 0;
-        Task<EtcdError?> move = leader.Running.Engine.Requests.Leadership.MoveAsync(heir.Id, CancellationToken.None).AsTask();
+        Task<EtcdError?> move = leader.Running.Engine.Requests.Leadership.MoveAsync(new(heir.Id), CancellationToken.None).AsTask();
         cluster.RunUntil(() => lost == 1);
         Task<PutResponse>[] puts =
         [
@@ -149,7 +149,7 @@ public sealed class LeadershipTests
         stalled.Stalled = ["log"];
         cluster.PutMany(leader, 30);
         cluster.RunFor(TimeSpan.FromSeconds(3));
-        Assert.Equal(EtcdErrors.TimeoutLeaderTransfer, cluster.Run(leader.Running.Engine.Requests.Leadership.MoveAsync(stalled.Id, CancellationToken.None)));
+        Assert.Equal(EtcdErrors.TimeoutLeaderTransfer, cluster.Run(leader.Running.Engine.Requests.Leadership.MoveAsync(new(stalled.Id), CancellationToken.None)));
         cluster.Put(leader, "a", "1");
         stalled.Stalled = [];
         cluster.Settle();
@@ -205,7 +205,7 @@ public sealed class LeadershipTests
         TestCluster cluster = TestCluster.Started();
         ClusterMemberUnderTest old = cluster.Leader;
         ulong term = old.State.Term;
-        Assert.Null(cluster.Run(old.Running.Engine.Requests.Leadership.MoveAsync(cluster.FollowerOf(old).Id, CancellationToken.None)));
+        Assert.Null(cluster.Run(old.Running.Engine.Requests.Leadership.MoveAsync(new(cluster.FollowerOf(old).Id), CancellationToken.None)));
         InternalRaftRequest revoke = new() { LeaseRevoke = new LeaseRevokeRequest { ID = 7 } };
         Messages.PendingRequest? pending = old.Running.Engine.Requests.Proposals.Submit(revoke, null, leaderTerm: term).Response;
         Assert.Equal(EtcdErrors.NotLeader, cluster.Run(pending!.Task).Error);

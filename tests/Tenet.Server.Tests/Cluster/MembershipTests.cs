@@ -145,7 +145,7 @@ public sealed class MembershipTests
         // Two of the founders are gone: without the newcomer's vote there would be no majority of four.
         cluster.FollowerOf(leader).CutPower(new SeededRandom(1));
         cluster.Put(newcomer, "through", "it");
-        Assert.Null(cluster.Run(leader.Running.Engine.Requests.Leadership.MoveAsync(newcomer.Id, CancellationToken.None)));
+        Assert.Null(cluster.Run(leader.Running.Engine.Requests.Leadership.MoveAsync(new(newcomer.Id), CancellationToken.None)));
         Assert.True(newcomer.State.IsLeader);
         Assert.Equal("it", cluster.Get(newcomer, "through"));
     }

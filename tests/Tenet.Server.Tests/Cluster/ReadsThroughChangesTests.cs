@@ -42,7 +42,7 @@ public sealed class ReadsThroughChangesTests
         cluster.Put(leader, "x", "old");
         cluster.Settle();
 
-        // Behind a commit that does not end the leader has room for one more entry: it applies the removal, and not yet the put after it.
+        // While a commit does not end, the leader can apply one more entry: it applies the removal, and not yet the put after it.
         leader.Stalled = ["commit"];
         Backend backend = leader.Running.Engine.Data.Backend;
         do

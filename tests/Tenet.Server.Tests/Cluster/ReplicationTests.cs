@@ -2,6 +2,7 @@ using Tenet.Foundation.Randomness;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server.Tests.Support;
+using Tenet.State.Apply;
 
 namespace Tenet.Server.Tests.Cluster;
 
@@ -81,7 +82,7 @@ public sealed class ReplicationTests
 
         cluster.RunFor(TimeSpan.FromSeconds(1));
 
-        // Who has room takes writes until the full member is asked itself: its alarm is the cluster's.
+        // Members with space accept writes until the full member gets one: its alarm holds for the whole cluster.
         Assert.Equal(EtcdErrors.NoSpace, Refused(cluster, small, "k"));
         cluster.Settle();
         foreach (ClusterMemberUnderTest member in cluster.Members)
@@ -97,6 +98,28 @@ public sealed class ReplicationTests
         cluster.Run(other.Running.Maintenance.Alarm(Disarm(small.Running.Status.MemberId), cluster.Call));
         cluster.Put(other, "k", "v");
         Assert.Equal("v", cluster.Get(small, "k"));
+    }
+
+    [Fact]
+    public void After_a_compaction_each_member_clears_its_own_alarm_if_the_quota_counts_what_is_in_use()
+    {
+        TestCluster cluster = TestCluster.Started(configure: static options => options with { QuotaBackendBytes = 400_000, QuotaMode = QuotaMode.InUse });
+        for (int i = 0; i < 300; i++)
+        {
+            if (Record.Exception(() => cluster.Put(cluster.Leader, "k", new string('x', 3_000))) is not null)
+                break;
+        }
+
+        cluster.RunFor(TimeSpan.FromSeconds(1));
+        foreach (ClusterMemberUnderTest member in cluster.Members)
+            Assert.Equal(EtcdErrors.NoSpace, Refused(cluster, member, "k"));
+        cluster.Settle();
+        Assert.Equal(3, cluster.Leader.Running.Engine.Data.Alarms.All.Count);
+
+        cluster.Run(cluster.Leader.Running.Kv.Compact(new CompactionRequest { Revision = cluster.Leader.Running.Engine.Data.Store.CurrentRevision }, cluster.Call));
+        cluster.RunFor(TimeSpan.FromSeconds(10));
+        Assert.All(cluster.Members, static member => Assert.Empty(member.Running.Status.Alarms));
+        cluster.Put(cluster.Members[1], "k", "v");
     }
 
     private static EtcdError Refused(TestCluster cluster, ClusterMemberUnderTest member, string key) =>

@@ -1,5 +1,6 @@
 using System.Text;
 using Google.Protobuf;
+using Tenet.Archive;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
 using Tenet.Server.Tests.Support;
@@ -34,6 +35,9 @@ internal sealed class TestCluster
     public VirtualClock Clock { get; } = new();
 
     public TestNetwork Network { get; }
+
+    /// <summary>The archive of all members, for those that start after it is set.</summary>
+    public IArchiveStore? Archive { get; set; }
 
     public List<ClusterMemberUnderTest> Members { get; } = [];
 

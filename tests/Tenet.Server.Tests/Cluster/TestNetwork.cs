@@ -26,6 +26,9 @@ internal sealed class TestNetwork(TimeProvider clock)
     /// <summary>Snapshots go without the membership as a version 2 store, as leaders of etcd from 3.8 on send them.</summary>
     public bool LeavesDocumentsOut { get; set; }
 
+    /// <summary>The other members are those of etcd, which cannot replace one.</summary>
+    public bool IsOfEtcd { get; set; }
+
     /// <summary>Snapshots that have arrived.</summary>
     public int SnapshotsDelivered { get; private set; }
 
@@ -50,7 +53,7 @@ internal sealed class TestNetwork(TimeProvider clock)
             Port? sender = _ports.GetValueOrDefault(from);
             if (Reach(from, message.To) is not { } receiver)
                 sender?.Local.ReportUnreachable(message.To);
-            else if (receiver.Receive(message) == "cannot process message from removed member")
+            else if (Introduce(from, receiver).Receive(message) == "cannot process message from removed member")
                 sender?.Local.ReportRemoved();
         }
 
@@ -93,6 +96,14 @@ internal sealed class TestNetwork(TimeProvider clock)
         return true;
     }
 
+    /// <summary>Peers say where they are, so one that does not know its cluster yet can answer.</summary>
+    private IPeerService Introduce(ulong from, IPeerService receiver)
+    {
+        if (receiver.Members.Members.Count == 0)
+            _ports[receiver.MemberId].Meet(from);
+        return receiver;
+    }
+
     private IPeerService? Reach(ulong from, ulong to) =>
         _ports.TryGetValue(from, out Port? sender) && sender.Knows(to) && _ports.TryGetValue(to, out Port? receiver) && Connects(from, to) ? receiver.Local : null;
 
@@ -106,6 +117,8 @@ internal sealed class TestNetwork(TimeProvider clock)
         public IPeerClient Client => new Questions(network);
 
         public bool Knows(ulong member) => _since.ContainsKey(member);
+
+        public void Meet(ulong member) => _since.TryAdd(member, clock.GetTimestamp());
 
         public void Start(IPeerService local)
         {
@@ -170,7 +183,10 @@ internal sealed class TestNetwork(TimeProvider clock)
         public Task<IReadOnlyList<ClusterMember>> PromoteAsync(string url, ulong id, string? token, CancellationToken cancellation) =>
             At(url).PromoteAsync(id, token, cancellation).AsTask();
 
+        public Task<PeerReplacement> ReplaceAsync(string url, LostMember lost, CancellationToken cancellation) =>
+            network.IsOfEtcd ? Task.FromException<PeerReplacement>(new NotSupportedException()) : At(url).ReplaceAsync(lost, cancellation).AsTask();
+
         private IPeerService At(string url) =>
-            network._ports.Values.FirstOrDefault(port => port.Local.AdvertisedUrls.Contains(url))?.Local ?? throw new PeerRequestException($"{url}: nobody is there");
+            network._ports.Values.FirstOrDefault(port => port.Local.AdvertisedUrls.Contains(url))?.Local ?? throw new PeerRequestException($"{url}: nobody is there") { IsUnsent = true };
     }
 }

@@ -25,6 +25,9 @@ public sealed class PlantedBugTests
     [InlineData(nameof(RemovedLeaderAnswersAlone), 14UL)]
     [InlineData(nameof(ReadBeforeApplied), 121UL)]
     [InlineData(nameof(DoubledProposal), 2UL)]
+    [InlineData(nameof(ArchivedBeforeDurable), 5UL)]
+    [InlineData(nameof(GapAtNewWriter), 5UL)]
+    [InlineData(nameof(LeaseMissingFromBase), 5UL)]
     public void A_planted_bug_is_found_by_the_checker_whose_business_it_is(string name, ulong first)
     {
         (Func<PlantedBug> plant, string checker) = PlantedBugs.All[name];

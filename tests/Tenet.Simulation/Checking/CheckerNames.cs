@@ -14,6 +14,7 @@ internal static class CheckerNames
     public const string Linearizability = "linearizability";
     public const string Watch = "watch";
     public const string Leases = "leases";
+    public const string Archive = "archive";
 
     /// <summary>No member ends or refuses to start unless its disk failed or it was removed.</summary>
     public const string Running = "members run";

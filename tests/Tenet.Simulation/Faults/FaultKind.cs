@@ -26,4 +26,5 @@ internal enum FaultKind
     Defragment,
     LeaderTransfer,
     MembershipChange,
+    LostDisk,
 }

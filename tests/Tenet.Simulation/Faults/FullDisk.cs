@@ -3,7 +3,7 @@ using Tenet.Simulation.Worlds;
 
 namespace Tenet.Simulation.Faults;
 
-/// <summary>A disk has little room left, for a while.</summary>
+/// <summary>A disk has little space left, for a while.</summary>
 internal sealed class FullDisk(World world, SeededRandom random) : Fault(world, random, FaultKind.FullDisk, TimeSpan.FromSeconds(8))
 {
     protected override void Strike()

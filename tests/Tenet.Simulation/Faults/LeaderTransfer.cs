@@ -13,6 +13,6 @@ internal sealed class LeaderTransfer(World world, SeededRandom random) : Fault(w
         Tell(leader, $"hands over to {next.Name}");
         World.Operator.Do(
             leader,
-            async (member, call) => await member.Engine.Requests.Leadership.MoveAsync(next.MemberId, call.Cancellation) is { } refusal ? throw refusal.ToException() : "moved");
+            async (member, call) => await member.Engine.Requests.Leadership.MoveAsync(new(next.MemberId), call.Cancellation) is { } refusal ? throw refusal.ToException() : "moved");
     }
 }

@@ -20,6 +20,9 @@ internal static class PlantedBugs
             [nameof(ReadWithoutRound)] = (static () => new ReadWithoutRound(), CheckerNames.Linearizability),
             [nameof(RemovedLeaderAnswersAlone)] = (static () => new RemovedLeaderAnswersAlone(), CheckerNames.Linearizability),
             [nameof(ReadBeforeApplied)] = (static () => new ReadBeforeApplied(), CheckerNames.Linearizability),
+            [nameof(ArchivedBeforeDurable)] = (static () => new ArchivedBeforeDurable(), CheckerNames.Archive),
+            [nameof(GapAtNewWriter)] = (static () => new GapAtNewWriter(), CheckerNames.Archive),
+            [nameof(LeaseMissingFromBase)] = (static () => new LeaseMissingFromBase(), CheckerNames.Archive),
             [nameof(DoubledProposal)] = (static () => new DoubledProposal(), CheckerNames.Linearizability),
         };
 }

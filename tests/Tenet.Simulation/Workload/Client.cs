@@ -16,7 +16,7 @@ namespace Tenet.Simulation.Workload;
 /// </summary>
 internal sealed class Client(World world, ClientPort port, SeededRandom random, int number)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(3);
 
     private readonly List<long> _leases = [];
     private readonly string _name = $"c{number}";
@@ -159,7 +159,7 @@ internal sealed class Client(World world, ClientPort port, SeededRandom random, 
         int index = random.Next(_leases.Count);
         if (what > 1)
         {
-            await RecordAsync(new LeaseKeepAliveRequest { ID = _leases[index] }, (target, request, arrived) => KeepAlive.CallAsync(world, port, target, Patience, request, arrived));
+            await RecordAsync(new LeaseKeepAliveRequest { ID = _leases[index] }, (target, request, arrived) => KeepAlive.CallAsync(world, port, target, MaxWait, request, arrived));
             return;
         }
 
@@ -190,7 +190,7 @@ internal sealed class Client(World world, ClientPort port, SeededRandom random, 
         where TResponse : class, IMessage =>
         RecordAsync(
             request,
-            (target, sent, arrived) => port.CallAsync(target, Patience, async (member, call) =>
+            (target, sent, arrived) => port.CallAsync(target, MaxWait, async (member, call) =>
             {
                 arrived();
                 return convert(await method(member, sent, call));

@@ -94,11 +94,11 @@ internal sealed class ClientStream<TRequest, TReply, TMessage>(
         // Now and then the client's window is full: the member has to wait.
         if (!port.IsSlow)
             return default;
-        TaskCompletionSource room = new();
-        cancellation.UnsafeRegister(static (source, token) => ((TaskCompletionSource)source!).TrySetCanceled(token), room);
+        TaskCompletionSource space = new();
+        cancellation.UnsafeRegister(static (source, token) => ((TaskCompletionSource)source!).TrySetCanceled(token), space);
         SimProcess server = _server!;
-        world.After(TimeSpan.TicksPerMillisecond * 300, () => server.Run(() => room.TrySetResult()));
-        return new(room.Task);
+        world.After(TimeSpan.TicksPerMillisecond * 300, () => server.Run(() => space.TrySetResult()));
+        return new(space.Task);
     }
 
     private async Task InvokeAsync(Member member, Func<Member, ClientStream<TRequest, TReply, TMessage>, CallContext, Task> method) =>

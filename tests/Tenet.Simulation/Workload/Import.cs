@@ -15,7 +15,7 @@ internal sealed class Import(World world, ClientPort port, SeededRandom random, 
 {
     private const int TogetherMax = 1_000;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
 
     private static readonly InlineContext Inline = new();
 
@@ -46,7 +46,7 @@ internal sealed class Import(World world, ClientPort port, SeededRandom random, 
         (PutResponse? Response, EtcdError? Error)[] answers;
         try
         {
-            answers = await port.CallAsync(target, Patience, (member, call) =>
+            answers = await port.CallAsync(target, MaxWait, (member, call) =>
             {
                 foreach (Operation operation in operations)
                     target.Reached(operation);

@@ -9,7 +9,7 @@ internal static class KeepAlive
 {
     /// <exception cref="RefusalException">The member refuses.</exception>
     /// <exception cref="CallLostException">There is no answer.</exception>
-    public static async Task<LeaseKeepAliveResponse> CallAsync(World world, ClientPort port, SimMember target, TimeSpan patience, LeaseKeepAliveRequest request, Action arrived)
+    public static async Task<LeaseKeepAliveResponse> CallAsync(World world, ClientPort port, SimMember target, TimeSpan timeout, LeaseKeepAliveRequest request, Action arrived)
     {
         TaskCompletionSource<LeaseKeepAliveResponse> answer = new();
         ClientStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse, LeaseKeepAliveResponse> stream = new(
@@ -18,7 +18,7 @@ internal static class KeepAlive
             static response => response,
             response => answer.TrySetResult(response),
             error => answer.TrySetException(error is null ? new CallLostException("the connection broke", reached: true) : error.ToException()));
-        world.After(patience, () => world.Clients.Within(() => answer.TrySetException(new CallLostException("deadline exceeded", reached: true))));
+        world.After(timeout, () => world.Clients.Within(() => answer.TrySetException(new CallLostException("deadline exceeded", reached: true))));
         stream.Open(target, (member, own, call) =>
         {
             arrived();

@@ -8,7 +8,7 @@ namespace Tenet.Simulation.Workload;
 /// <summary>Somebody with etcdctl: asks members for things and accepts whatever comes of it.</summary>
 internal sealed class Operator(World world, ClientPort port)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
 
     /// <summary>Asks and does not wait.</summary>
     public void Do<T>(SimMember member, Func<Member, CallContext, Task<T>> method, Action<T>? then = null)
@@ -22,7 +22,7 @@ internal sealed class Operator(World world, ClientPort port)
     {
         try
         {
-            T result = await port.CallAsync(member, Patience, method);
+            T result = await port.CallAsync(member, MaxWait, method);
             world.Trace.Add(world.Now, TraceKind.Client, "op", member.Index, 0, result);
             return result;
         }

@@ -63,7 +63,7 @@ internal sealed class SimNetwork
     /// <summary>Since when both directions have worked and the other process has been there, in the world's time; null if they do not.</summary>
     public long? UpSince(SimMember from, SimMember to)
     {
-        if (IsCut(from, to) || IsCut(to, from) || to.Process is not { IsOver: false } process)
+        if (IsCut(from, to) || IsCut(to, from) || to.Process is not { IsOver: false, Member: not null } process)
             return null;
         return Math.Max(Math.Max(_links[from.Index, to.Index].UpSince, _links[to.Index, from.Index].UpSince), process.StartedAt);
     }
@@ -144,12 +144,12 @@ internal sealed class SimNetwork
             return;
         process.Run(() =>
         {
-            // The door of the real transport refuses other clusters; who a message is for is the member's own business.
+            // As the real transport does: other clusters are refused here. The member itself checks whom a message is for.
             if (local.ClusterId != cluster)
                 return;
             Message message = RaftCodec.ReadMessage(bytes);
 
-            // The door judges by who sends, not by whom the message comes from: a proposal is passed on in its proposer's name.
+            // What counts is the sender, not the message's `from`: a proposal that is passed on keeps the proposer's name.
             if (local.Members.WasRemoved(from.Transport.Local!.MemberId))
             {
                 _world.After(Delay(), () =>

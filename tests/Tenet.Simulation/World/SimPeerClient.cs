@@ -6,7 +6,7 @@ using Tenet.State.Members;
 
 namespace Tenet.Simulation.Worlds;
 
-/// <summary>Questions of one process to others. A cut link answers nothing, ever: the caller's patience ends the wait.</summary>
+/// <summary>Questions of one process to others. A cut link answers nothing, ever: the caller gives up after its timeout.</summary>
 internal sealed class SimPeerClient(SimProcess process) : IPeerClient
 {
     public Task<PeerMembership> GetMembersAsync(string url, CancellationToken cancellation) =>
@@ -40,6 +40,9 @@ internal sealed class SimPeerClient(SimProcess process) : IPeerClient
     public Task<IReadOnlyList<ClusterMember>> PromoteAsync(string url, ulong id, string? token, CancellationToken cancellation) =>
         AskAsync(url, (local, ended) => local.PromoteAsync(id, token, ended).AsTask(), cancellation);
 
+    public Task<PeerReplacement> ReplaceAsync(string url, LostMember lost, CancellationToken cancellation) =>
+        AskAsync(url, (local, ended) => local.ReplaceAsync(lost, ended).AsTask(), cancellation);
+
     private Task<T> AskAsync<T>(string url, Func<IPeerService, CancellationToken, Task<T>> question, CancellationToken cancellation)
     {
         World world = process.World;
@@ -48,7 +51,7 @@ internal sealed class SimPeerClient(SimProcess process) : IPeerClient
         cancellation.UnsafeRegister(static (source, token) => ((TaskCompletionSource<T>)source!).TrySetCanceled(token), answer);
         world.Trace.Add(world.Now, TraceKind.Question, process.Machine.Name, target?.Index ?? -1, 0, typeof(T).Name);
         if (target is null)
-            answer.TrySetException(new PeerRequestException($"{url}: no such host"));
+            answer.TrySetException(new PeerRequestException($"{url}: no such host") { IsUnsent = true });
         else
             world.After(world.Network.Delay(), () => Arrive(url, target, question, answer, cancellation));
         return answer.Task;
@@ -61,7 +64,7 @@ internal sealed class SimPeerClient(SimProcess process) : IPeerClient
             return;
         if (target.Process is not { IsOver: false, Member: not null } other || other.Transport.Local is not { } local)
         {
-            Return(target, () => answer.TrySetException(new PeerRequestException($"{url}: connection refused")));
+            Return(target, () => answer.TrySetException(new PeerRequestException($"{url}: connection refused") { IsUnsent = true }));
             return;
         }
 

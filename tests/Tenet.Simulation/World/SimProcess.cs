@@ -166,6 +166,10 @@ internal sealed class SimProcess
         bool excused = failure switch
         {
             CorruptionException => false,
+
+            // Nothing here damages data, and what a power cut leaves is to be read. So damage is a fault of the member, also if the others could replace it.
+            MemberStartException { HealsOnNextStart: true, InnerException: CorruptionException or MemberStartException { Damage: { IsEmpty: false } } } => false,
+            MemberStartException { HealsOnNextStart: true } => World.Plan.Faults.Contains(Faults.FaultKind.LostDisk),
             IOException or MemberStartException { InnerException: IOException } => DiskFailed,
             MemberStartException start => World.IsExcused(Machine, start),
             MemberRemovedException => World.Plan.Faults.Contains(Faults.FaultKind.MembershipChange),

@@ -1,5 +1,7 @@
 using Google.Protobuf;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Foundation.Randomness;
+using Tenet.Simulation.Checking;
 using Tenet.Simulation.Faults;
 using Tenet.Simulation.Workload;
 
@@ -11,6 +13,9 @@ internal sealed partial class World
     private static readonly TimeSpan FoundingMax = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan LeasesMax = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan HealingMax = TimeSpan.FromSeconds(60);
+
+    /// <summary>A lost disk gets a minute to be mounted before the others replace its member.</summary>
+    private static readonly TimeSpan MountMax = TimeSpan.FromSeconds(60);
 
     /// <summary>The newest revision that any client has heard of.</summary>
     public long HighestRevision { get; private set; }
@@ -96,6 +101,7 @@ internal sealed partial class World
         RunUntil(Now + TimeSpan.TicksPerSecond * 3);
         Load.FinishWatches(revision);
         RequireEqualHashes();
+        CheckArchive();
         Phase("end");
         Checker?.Finish([.. _members.Where(static member => member.IsRunning).Select(static member => member.Member!)]);
     }
@@ -105,7 +111,7 @@ internal sealed partial class World
     {
         if (Plan.Faults.Contains(FaultKind.MembershipChange))
             Require(HealingMax, "settled membership", Repeated(() => new Reconciliation(this).RunAsync(Leader() ?? _members[0])));
-        Require(HealingMax, "time at which all are up", () => _members.TrueForAll(static member => !member.IsWanted || member.IsRunning));
+        Require(Plan.Faults.Contains(FaultKind.LostDisk) ? MountMax + HealingMax : HealingMax, "time at which all are up", () => _members.TrueForAll(static member => !member.IsWanted || member.IsRunning));
     }
 
     /// <summary>
@@ -219,9 +225,23 @@ internal sealed partial class World
         }
     }
 
-    private void Require(TimeSpan patience, string what, Func<bool> condition)
+    private void CheckArchive()
     {
-        if (!RunUntil(Now + patience.Ticks, condition))
-            throw new SimulationFailedException($"there is no {what} after {patience.TotalSeconds:F0} s");
+        if (Archive is null || Checker is null)
+            return;
+        Phase("archive");
+        Archive.IsFaulty = false;
+        ArchiveChecker archive = new(Archive, Checker.Reference, new SeededRandom(Plan.Seed));
+        long end = Now + HealingMax.Ticks;
+        while (Now < end && !archive.IsComplete())
+            RunUntil(Now + TimeSpan.TicksPerSecond);
+        Archive.CutPower();
+        archive.Check();
+    }
+
+    private void Require(TimeSpan timeout, string what, Func<bool> condition)
+    {
+        if (!RunUntil(Now + timeout.Ticks, condition))
+            throw new SimulationFailedException($"there is no {what} after {timeout.TotalSeconds:F0} s");
     }
 }

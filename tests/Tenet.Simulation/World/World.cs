@@ -33,6 +33,8 @@ internal sealed partial class World
             Checker = new ClusterChecker(() => Time, new CheckerOptions { ElectionTimeout = plan.Settings.Options.ElectionTimeout, ClockRateMax = 1 + DriftMaxPerMillion / 1e6 });
         History = Checker?.History ?? new History();
         Trace = new Trace(EventsKept, echo);
+        if (plan.WithArchive)
+            Archive = new SimArchive(this, new SeededRandom(plan.Seed));
         _seeds = new SeededRandom(plan.Seed ^ 0x5851f42d4c957f2d);
         _schedule = _seeds.Fork();
         Clients = new SimContext(this);
@@ -79,6 +81,9 @@ internal sealed partial class World
 
     /// <summary>What clients do and are told.</summary>
     public History History { get; }
+
+    /// <summary>The archive of the cluster; null if it has none.</summary>
+    public SimArchive? Archive { get; }
 
     /// <summary>Turns that did something.</summary>
     public long Turns { get; private set; }
@@ -133,6 +138,7 @@ internal sealed partial class World
     private MemberEnvironment PlainEnvironment(SimProcess process) => new()
     {
         Files = process.Machine.Disk,
+        Archive = Archive,
         Clock = process.Machine.Clock,
         Log = new SimLog(this, process.Machine.Name),
         Random = _seeds.Fork(),
@@ -171,7 +177,7 @@ internal sealed partial class World
 
     /// <summary>Whether a start may fail like that: one that joins finds nobody to ask, one that was removed is not let in again.</summary>
     public bool IsExcused(SimMember member, MemberStartException failure) =>
-        Plan.Faults.Contains(FaultKind.MembershipChange)
+        (Plan.Faults.Contains(FaultKind.MembershipChange) || Plan.Faults.Contains(FaultKind.LostDisk))
         && (member.Options.InitialClusterState == InitialClusterState.Existing || failure.Message.Contains("permanently removed", StringComparison.Ordinal));
 
     /// <summary>A member that clients know of.</summary>
@@ -325,5 +331,8 @@ internal sealed partial class World
         InitialClusterToken = string.Create(CultureInfo.InvariantCulture, $"world-{Plan.Seed}"),
         AdvertisePeerUrls = [SimMember.UrlOf(index)],
         AdvertiseClientUrls = [$"http://10.0.0.{index + 1}:2379"],
+        ArchiveInterval = TimeSpan.FromSeconds(2),
+        ArchiveCopyInterval = TimeSpan.FromSeconds(5 + Plan.Seed % 20),
+        ArchiveRetention = TimeSpan.FromSeconds(Plan.Seed % 3 == 0 ? 30 : 0),
     };
 }

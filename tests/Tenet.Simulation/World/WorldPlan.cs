@@ -41,6 +41,9 @@ internal sealed record WorldPlan
 
     public required int Watchers { get; init; }
 
+    /// <summary>Whether the cluster has an archive.</summary>
+    public bool WithArchive { get; init; }
+
     public bool WithChecks { get; init; } = true;
 
     public static WorldPlan Draw(ulong seed)
@@ -57,7 +60,7 @@ internal sealed record WorldPlan
             Members = members,
             Clients = random.Next(2, 6),
             FaultPhase = faultPhase,
-            Faults = DrawFaults(random),
+            Faults = DrawFaults(random, seed),
             Intensity = intensity,
             Network = new LinkQuality(
                 unit * random.Next(1, wide ? 200 : 20),
@@ -71,12 +74,13 @@ internal sealed record WorldPlan
             ClientPause = TimeSpan.FromMilliseconds(random.Next(5, 200)),
             Keys = random.Next(2, 9),
             Watchers = random.Next(4),
+            WithArchive = random.Chance(0.3),
         };
     }
 
     public override string ToString() => string.Create(
         CultureInfo.InvariantCulture,
-        $"seed {Seed}: {Members} members, {Clients} clients on {Keys} keys, {FaultPhase.TotalSeconds:F0} s, intensity {Intensity:F2}, faults: {string.Join(", ", Faults)}; "
+        $"seed {Seed}: {Members} members, {Clients} clients on {Keys} keys, {FaultPhase.TotalSeconds:F0} s, intensity {Intensity:F2}, faults: {string.Join(", ", Faults)}{(WithArchive ? ", with an archive" : "")}; "
         + $"imports: {string.Join(", ", Imports.Select(static import => $"{import.Count} at {import.At.TotalSeconds:F1} s"))}; {Settings}; "
         + $"network {Network.DelayMin / 10_000.0:F1}-{Network.DelayMax / 10_000.0:F1} ms, disk {DiskTime.Min / 10_000.0:F1}-{DiskTime.Max / 10_000.0:F1} ms");
 
@@ -98,16 +102,19 @@ internal sealed record WorldPlan
     }
 
     /// <summary>A few kinds, so that most pairs come together in some runs and few runs are a thunderstorm.</summary>
-    private static List<FaultKind> DrawFaults(SeededRandom random)
+    private static List<FaultKind> DrawFaults(SeededRandom random, ulong seed)
     {
         double share = random.Next(5) switch { 0 => 0, 1 => 0.1, 2 or 3 => 0.3, _ => 0.6 };
         List<FaultKind> drawn = new();
         foreach (FaultKind kind in Enum.GetValues<FaultKind>())
         {
-            if (random.Chance(share))
+            if (kind != FaultKind.LostDisk && random.Chance(share))
                 drawn.Add(kind);
         }
 
+        // Drawn apart, so that older seeds go on meaning the same in everything else.
+        if (!drawn.Contains(FaultKind.MembershipChange) && new SeededRandom(~seed).Chance(0.2))
+            drawn.Add(FaultKind.LostDisk);
         return drawn;
     }
 }

@@ -24,7 +24,7 @@ public sealed class ApplierTests : IDisposable
     {
         _state.Put("k", "v");
         Assert.Equal(EtcdErrors.LeaseNotFound, _state.Put("k", "w", lease: 7).Error);
-        _state.Applier.Apply(3, 5, null, false, _state.Now);
+        _state.Applier.Apply(new(5, 3), null, false, _state.Now);
         Assert.Equal((3UL, 5UL), (_state.Backend.ConsistentIndex, _state.Backend.ConsistentTerm));
         _state.Backend.CommitNow();
         Assert.Equal("0000000000000003", _state.Stored(Bucket.Meta, "consistent_index"u8));
@@ -39,7 +39,7 @@ public sealed class ApplierTests : IDisposable
         _state = _state.Reopen();
         long revision = _state.Store.CurrentRevision;
         InternalRaftRequest put = new() { Put = new PutRequest { Key = ByteString.CopyFromUtf8("k"), Value = ByteString.CopyFromUtf8("1") } };
-        Assert.Equal(default, _state.Applier.Apply(1, 2, put, true, _state.Now));
+        Assert.Equal(default, _state.Applier.Apply(new(2, 1), put, true, _state.Now));
         Assert.Equal(("2", revision), (_state.Get("k"), _state.Store.CurrentRevision));
         Assert.False(_state.Applier.IsNew(2));
         Assert.True(_state.Applier.IsNew(3));
@@ -48,10 +48,10 @@ public sealed class ApplierTests : IDisposable
     [Fact]
     public void Membership_facts_of_stored_entries_are_taken_over_into_memory_only()
     {
-        _state.Applier.ApplyChange(1, 1, Changes.Add(0xa, "http://a"));
-        _state.Backend.SetConsistentIndex(9, 2);
-        _state.Applier.Apply(2, 2, Attributes(0xa, "name"), false, _state.Now);
-        _state.Applier.Apply(3, 2, Version("3.5.0"), false, _state.Now);
+        _state.Applier.ApplyChange(new(1, 1), Changes.Add(0xa, "http://a"));
+        _state.Backend.SetLastApplied(new(2, 9));
+        _state.Applier.Apply(new(2, 2), Attributes(0xa, "name"), false, _state.Now);
+        _state.Applier.Apply(new(2, 3), Version("3.5.0"), false, _state.Now);
         Assert.Equal("name", _state.Members.Current.Find(0xa)!.Name);
         Assert.Equal(new Version(3, 5, 0), _state.Members.Current.ClusterVersion);
         Assert.Null(_state.Stored(Bucket.Cluster, "clusterVersion"u8));
@@ -61,7 +61,7 @@ public sealed class ApplierTests : IDisposable
     [Fact]
     public void Entries_of_a_3_5_member_set_name_and_cluster_version()
     {
-        _state.Applier.ApplyChange(1, 1, Changes.Add(0x2e1259d415f2a040, "http://127.0.0.1:23800"));
+        _state.Applier.ApplyChange(new(1, 1), Changes.Add(0x2e1259d415f2a040, "http://127.0.0.1:23800"));
         byte[] attributes = new Request
         {
             ID = 5,
@@ -70,8 +70,8 @@ public sealed class ApplierTests : IDisposable
             Val = """{"name":"n1","clientURLs":["http://127.0.0.1:23790"]}""",
         }.ToByteArray();
         byte[] version = new Request { ID = 6, Method = "PUT", Path = "/0/version", Val = "3.5.0" }.ToByteArray();
-        _state.Applier.Apply(2, 2, EntryDecoder.Decode(attributes, 2), false, _state.Now);
-        ApplyOutcome outcome = _state.Applier.Apply(3, 2, EntryDecoder.Decode(version, 3), false, _state.Now);
+        _state.Applier.Apply(new(2, 2), EntryDecoder.Decode(attributes, 2), false, _state.Now);
+        ApplyOutcome outcome = _state.Applier.Apply(new(2, 3), EntryDecoder.Decode(version, 3), false, _state.Now);
         Assert.Equal(ApplyEffects.ClusterVersionSet, outcome.Effects);
         Assert.Equal(
             """{"id":3319814642761637952,"peerURLs":["http://127.0.0.1:23800"],"name":"n1","clientURLs":["http://127.0.0.1:23790"]}""",
@@ -203,7 +203,7 @@ public sealed class ApplierTests : IDisposable
     public void A_request_without_content_stops_the_member_and_the_version_test_does_not()
     {
         InternalRaftRequest empty = new() { Header = new RequestHeader { ID = 5 } };
-        UnsupportedEntryException failure = Assert.Throws<UnsupportedEntryException>(() => _state.Applier.Apply(8, 2, empty, false, _state.Now));
+        UnsupportedEntryException failure = Assert.Throws<UnsupportedEntryException>(() => _state.Applier.Apply(new(2, 8), empty, false, _state.Now));
         Assert.Equal("entry 8 cannot be applied: it carries no request that this version knows", failure.Message);
         Assert.Null(_state.Apply(new InternalRaftRequest { DowngradeVersionTest = new DowngradeVersionTestRequest { Ver = "3.6.0" } }).Error);
     }
@@ -215,7 +215,7 @@ public sealed class ApplierTests : IDisposable
     [InlineData("")]
     [InlineData("three")]
     public void A_cluster_version_that_this_member_cannot_speak_stops_it(string version) =>
-        Assert.Throws<UnsupportedEntryException>(() => _state.Applier.Apply(1, 2, Version(version), false, _state.Now));
+        Assert.Throws<UnsupportedEntryException>(() => _state.Applier.Apply(new(2, 1), Version(version), false, _state.Now));
 
     [Fact]
     public void A_cluster_version_that_goes_down_asks_for_a_snapshot()
@@ -239,11 +239,11 @@ public sealed class ApplierTests : IDisposable
     [Fact]
     public void Attributes_of_a_removed_member_are_ignored_and_of_a_stranger_break_an_invariant()
     {
-        _state.Applier.ApplyChange(1, 1, Changes.Add(0xa, "http://a"));
-        _state.Applier.ApplyChange(2, 1, Changes.Remove(0xa));
-        _state.Applier.Apply(3, 1, Attributes(0xa, "gone"), false, _state.Now);
+        _state.Applier.ApplyChange(new(1, 1), Changes.Add(0xa, "http://a"));
+        _state.Applier.ApplyChange(new(1, 2), Changes.Remove(0xa));
+        _state.Applier.Apply(new(1, 3), Attributes(0xa, "gone"), false, _state.Now);
         Assert.Null(_state.Stored(Bucket.Members, "a"u8));
-        InvariantException failure = Assert.Throws<InvariantException>(() => _state.Applier.Apply(4, 1, Attributes(0xb, "?"), false, _state.Now));
+        InvariantException failure = Assert.Throws<InvariantException>(() => _state.Applier.Apply(new(1, 4), Attributes(0xb, "?"), false, _state.Now));
         Assert.Contains("failed to update; member unknown", failure.Message, StringComparison.Ordinal);
     }
 

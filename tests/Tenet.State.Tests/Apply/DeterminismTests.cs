@@ -51,14 +51,14 @@ public sealed class DeterminismTests
         StateFixture state = new();
         List<string> answers = new();
         List<string?> refusals = new();
-        state.Applier.ApplyChange(1, 1, Changes.Add(1, "http://a"));
+        state.Applier.ApplyChange(new(1, 1), Changes.Add(1, "http://a"));
         if (!restarts)
             state.Lessor.Promote(state.Now, TimeSpan.FromSeconds(1));
         for (int i = 0; i < log.Count; i++)
         {
             ulong index = (ulong)i + 2;
             state.Now += TimeSpan.FromMilliseconds(random.Next(5000));
-            ApplyOutcome outcome = state.Applier.Apply(index, 2, EntryDecoder.Decode(log[i], index), hasWaiter: random.Chance(waiters), state.Now);
+            ApplyOutcome outcome = state.Applier.Apply(new(2, index), EntryDecoder.Decode(log[i], index), hasWaiter: random.Chance(waiters), state.Now);
             answers.Add($"{index}: {outcome.Error?.Message} {outcome.Response}");
             refusals.Add(outcome.Error?.Message);
             if (random.Chance(0.05))
@@ -72,7 +72,7 @@ public sealed class DeterminismTests
 
             // What is in the log and in the backend alike comes again.
             for (int again = Math.Max(0, i - 20); again <= i; again++)
-                state.Applier.Apply((ulong)again + 2, 2, EntryDecoder.Decode(log[again], (ulong)again + 2), hasWaiter: false, state.Now);
+                state.Applier.Apply(new(2, (ulong)again + 2), EntryDecoder.Decode(log[again], (ulong)again + 2), hasWaiter: false, state.Now);
         }
 
         while (state.Store.HasCompactionWork)

@@ -411,7 +411,7 @@ public sealed class InstallTests
     internal static StateFixture Begin(LessorOptions? lessor = null)
     {
         StateFixture state = new(lessor: lessor);
-        state.Applier.ApplyChange(1, 1, Changes.Add(1, "http://a"));
+        state.Applier.ApplyChange(new(1, 1), Changes.Add(1, "http://a"));
         state.Apply(null, index: 2);
         return state;
     }

@@ -73,9 +73,9 @@ internal sealed class StateFixture : IDisposable
         return new StateFixture(_quotaBytes, _lessorOptions, _files) { Now = Now };
     }
 
-    public ApplyOutcome Apply(InternalRaftRequest request, bool hasWaiter = true) => Applier.Apply(++Index, 2, request, hasWaiter, Now);
+    public ApplyOutcome Apply(InternalRaftRequest request, bool hasWaiter = true) => Applier.Apply(new(2, ++Index), request, hasWaiter, Now);
 
-    public ApplyOutcome Apply(InternalRaftRequest? request, ulong index) => Applier.Apply(Index = index, 2, request, hasWaiter: true, Now);
+    public ApplyOutcome Apply(InternalRaftRequest? request, ulong index) => Applier.Apply(new(2, Index = index), request, hasWaiter: true, Now);
 
     public ApplyOutcome Put(string key, string value, long lease = 0) => Apply(new InternalRaftRequest
     {

@@ -69,10 +69,10 @@ public class BackendTests
         using (Backend backend = Backend.Open(files, Path, new BackendOptions()))
         {
             Assert.Equal((0ul, 0ul), (backend.ConsistentIndex, backend.ConsistentTerm));
-            backend.SetConsistentIndex(5, 2);
+            backend.SetLastApplied(new(2, 5));
             Put(backend, "a", "at 5");
             SealedBatch batch = backend.Seal()!;
-            backend.SetConsistentIndex(6, 2);
+            backend.SetLastApplied(new(2, 6));
             Put(backend, "a", "at 6");
             Assert.Equal(0ul, backend.CommittedIndex);
             backend.Commit(batch);
@@ -83,7 +83,7 @@ public class BackendTests
         {
             Assert.Equal((5ul, 2ul, 5ul), (backend.ConsistentIndex, backend.ConsistentTerm, backend.CommittedIndex));
             Assert.Equal("at 5", Get(backend, "a"));
-            backend.SetConsistentIndex(9, 3);
+            backend.SetLastApplied(new(3, 9));
             Assert.Null(backend.Seal());
             backend.CommitNow();
             Assert.Equal(9ul, backend.CommittedIndex);
@@ -98,7 +98,7 @@ public class BackendTests
     {
         using Backend backend = Open();
         uint empty = backend.Hash();
-        backend.SetConsistentIndex(5, 2);
+        backend.SetLastApplied(new(2, 5));
         backend.Put(Bucket.Meta, MetaKeys.StorageVersion, "3.7.0"u8);
         backend.CommitNow();
         Assert.Equal(empty, backend.Hash());
@@ -116,7 +116,7 @@ public class BackendTests
     {
         using Backend backend = Open();
         Put(backend, "a", "1");
-        backend.SetConsistentIndex(3, 1);
+        backend.SetLastApplied(new(1, 3));
         backend.CommitNow();
         using BackendImage image = backend.OpenImage();
         Put(backend, "a", "2");
@@ -140,7 +140,7 @@ public class BackendTests
         using Backend backend = Open();
         for (int i = 0; i < 500; i++)
             Put(backend, $"key{i}", new string('x', 2000));
-        backend.SetConsistentIndex(7, 1);
+        backend.SetLastApplied(new(1, 7));
         backend.CommitNow();
         for (int i = 0; i < 490; i++)
             backend.Delete(Bucket.Cluster, Encoding.UTF8.GetBytes($"key{i}"));

@@ -51,7 +51,7 @@ public class CrashTests
     private static void Apply(StoreFixture store, int entry, ulong seed)
     {
         SeededRandom random = new(seed * 1000 + (ulong)entry);
-        store.Backend.SetConsistentIndex((ulong)entry, 1);
+        store.Backend.SetLastApplied(new(1, (ulong)entry));
         string key = $"k{random.Next(12)}";
         switch (random.Next(10))
         {

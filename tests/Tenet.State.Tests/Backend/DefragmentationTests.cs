@@ -72,7 +72,7 @@ public class DefragmentationTests
         void Change(StoreFixture one)
         {
             SeededRandom own = new(seed * 100_000 + entry);
-            one.Backend.SetConsistentIndex(entry, 1);
+            one.Backend.SetLastApplied(new(1, entry));
             byte[] name = Encoding.UTF8.GetBytes($"member{own.Next(20)}");
             switch (own.Next(10))
             {
@@ -272,7 +272,7 @@ public class DefragmentationTests
 
     private static void Apply(StoreFixture store, ulong entry)
     {
-        store.Backend.SetConsistentIndex(entry, 1);
+        store.Backend.SetLastApplied(new(1, entry));
         if (entry % 5 == 0)
             store.Delete($"k{entry % 7}");
         else

@@ -56,12 +56,12 @@ public sealed class LessorTests : IDisposable
     {
         Lessor lessor = _state.Lessor;
         _state.Grant(1, 100);
-        lessor.Checkpoint(1, 30, _state.Now);
+        lessor.Checkpoint(new(1), 30, _state.Now);
         lessor.Promote(_state.Now, Second);
         Assert.Equal(100, lessor.Renew(1, _state.Now).TtlSeconds);
 
         // A checkpoint that was on its way when the client renewed.
-        lessor.Checkpoint(1, 30, _state.Now);
+        lessor.Checkpoint(new(1), 30, _state.Now);
         lessor.Promote(_state.Now, Second);
         Assert.Empty(lessor.ExpiredUpTo(_state.Now + TimeSpan.FromSeconds(100) - TimeSpan.FromMilliseconds(1), 10));
         Assert.Equal([1], lessor.ExpiredUpTo(_state.Now + TimeSpan.FromSeconds(100), 10));

@@ -87,7 +87,7 @@ public sealed class MemberStoreTests : IDisposable
     {
         Change(Changes.Add(1, "http://a"));
         Change(Changes.Remove(1));
-        Assert.Null(_state.Applier.ApplyChange(1, 1, Changes.Add(1, "http://a")));
+        Assert.Null(_state.Applier.ApplyChange(new(1, 1), Changes.Add(1, "http://a")));
         Assert.Empty(_state.Members.Current.Members);
     }
 
@@ -101,7 +101,7 @@ public sealed class MemberStoreTests : IDisposable
     [Fact]
     public void The_configuration_is_stored_with_the_next_commit()
     {
-        _state.Applier.ApplyChange(1, 1, Changes.Add(1, "http://a"));
+        _state.Applier.ApplyChange(new(1, 1), Changes.Add(1, "http://a"));
         _state.Applier.RecordConfiguration([1], [], [], [], autoLeave: false);
         _state.Backend.CommitNow();
         Assert.Equal("""{"voters":[1],"auto_leave":false}""", Stored(Bucket.Meta, "confState"));
@@ -121,7 +121,7 @@ public sealed class MemberStoreTests : IDisposable
         Assert.Contains("of the db file", failure.File, StringComparison.Ordinal);
     }
 
-    private EtcdError? Change(MemberChange change) => _state.Applier.ApplyChange(++_index, 1, change);
+    private EtcdError? Change(MemberChange change) => _state.Applier.ApplyChange(new(1, ++_index), change);
 
     private string? Stored(Bucket bucket, string key) =>
         _state.Stored(bucket, Encoding.UTF8.GetBytes(key)) is { } hex ? Encoding.UTF8.GetString(Convert.FromHexString(hex)) : null;

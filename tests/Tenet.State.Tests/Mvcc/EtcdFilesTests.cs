@@ -45,7 +45,7 @@ public sealed class EtcdFilesTests : IDisposable
             for (int i = 0; i < 300; i++)
                 store.Put($"key{i % 50:d3}", new string('v', i));
             store.Compact(200);
-            store.Backend.SetConsistentIndex(300, 2);
+            store.Backend.SetLastApplied(new(2, 300));
             store.Backend.CommitNow();
             store.Delete("key000", "key010");
             store.Backend.CommitNow();

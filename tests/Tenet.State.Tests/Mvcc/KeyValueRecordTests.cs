@@ -22,8 +22,15 @@ public class KeyValueRecordTests
                 Value = RandomBytes(random),
                 Lease = RandomNumber(random),
             };
-            byte[] record = KeyValueRecord.Encode(
-                message.Key.Span, message.CreateRevision, message.ModRevision, message.Version, message.Value.Span, message.Lease);
+            byte[] record = KeyValueRecord.Encode(new KeyValueFields
+            {
+                Key = message.Key.Span,
+                CreateRevision = message.CreateRevision,
+                ModRevision = message.ModRevision,
+                Version = message.Version,
+                Value = message.Value.Span,
+                Lease = message.Lease,
+            });
             Assert.Equal(message.ToByteArray(), record);
             Assert.True(KeyValueRecord.TryRead(record, out KeyValueFields fields));
             Assert.Equal(message.Key.Span, fields.Key);
@@ -37,7 +44,15 @@ public class KeyValueRecordTests
     [Fact]
     public void Bytes_that_are_no_message_are_refused_wherever_they_end()
     {
-        byte[] record = KeyValueRecord.Encode("some key"u8, 5, 300, 70000, "some value"u8, 12345);
+        byte[] record = KeyValueRecord.Encode(new KeyValueFields
+        {
+            Key = "some key"u8,
+            CreateRevision = 5,
+            ModRevision = 300,
+            Version = 70000,
+            Value = "some value"u8,
+            Lease = 12345,
+        });
         SeededRandom random = new(1);
         for (int length = 0; length < record.Length; length++)
         {

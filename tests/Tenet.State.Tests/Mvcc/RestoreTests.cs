@@ -106,7 +106,7 @@ public class RestoreTests
         foreach (long revision in revisions)
         {
             new Revision(revision, 0).Write(key);
-            store.Backend.Put(Bucket.Key, key, KeyValueRecord.Encode("k"u8, 2, revision, 1, "v"u8, 0));
+            store.Backend.Put(Bucket.Key, key, KeyValueRecord.Encode(new KeyValueFields { Key = "k"u8, CreateRevision = 2, ModRevision = revision, Version = 1, Value = "v"u8 }));
         }
 
         using StoreFixture restored = store.Reopen();

@@ -97,8 +97,10 @@ public sealed class WatchBytesTests
             }
         }
 
-        WatchReply reply = new(message.WatchId, message.Header.Revision)
+        WatchReply reply = new()
         {
+            WatchId = message.WatchId,
+            Revision = message.Header.Revision,
             ClusterId = message.Header.ClusterId,
             MemberId = message.Header.MemberId,
             RaftTerm = message.Header.RaftTerm,

@@ -409,10 +409,10 @@ public sealed class WatchStreamTests
             stream.Handle(Create("k"));
         Assert.True(stream.WaitForRequestRoomAsync().AsTask().IsCompleted);
         stream.Handle(Create("k"));
-        Task room = stream.WaitForRequestRoomAsync().AsTask();
-        Assert.False(room.IsCompleted);
+        Task space = stream.WaitForRequestRoomAsync().AsTask();
+        Assert.False(space.IsCompleted);
         Assert.True(stream.TryTake(out _));
-        await room;
+        await space;
     }
 
     [Fact]

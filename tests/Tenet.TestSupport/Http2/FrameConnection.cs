@@ -12,7 +12,7 @@ internal sealed class FrameConnection : IDisposable
 {
     public const byte Data = 0, Headers = 1, Reset = 3, Settings = 4, Ping = 6, GoAway = 7, WindowUpdate = 8, Continuation = 9;
 
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
 
     private const byte EndStream = 1;
     private const byte EndHeaders = 4;
@@ -23,7 +23,7 @@ internal sealed class FrameConnection : IDisposable
 
     public FrameConnection(Uri uri)
     {
-        _tcp = new TcpClient(uri.Host, uri.Port) { NoDelay = true, ReceiveTimeout = (int)Patience.TotalMilliseconds };
+        _tcp = new TcpClient(uri.Host, uri.Port) { NoDelay = true, ReceiveTimeout = (int)MaxWait.TotalMilliseconds };
         _stream = _tcp.GetStream();
         Send("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8);
         Send(Frame(Settings, 0, 0, [0, 1, 0, 0, 0, 0, 0, 4, 0x7f, 0xff, 0xff, 0xff]));

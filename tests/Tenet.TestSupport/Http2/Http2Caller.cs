@@ -15,7 +15,7 @@ internal sealed class Http2Caller : IDisposable
     public const int DefaultWindow = 65_535;
 
     /// <summary>Longer than anything takes that happens at all.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(20);
 
     private readonly Stream _stream;
     private readonly HeaderReader _headers = new();
@@ -60,7 +60,7 @@ internal sealed class Http2Caller : IDisposable
     /// <summary>The payloads of pings that were answered.</summary>
     public List<ulong> PingsAnswered { get; } = [];
 
-    /// <summary>The server's farewell: why, and what it says beside.</summary>
+    /// <summary>The server's GOAWAY: its code and text.</summary>
     public (ErrorCode Code, uint LastStream, string Text)? Goodbye { get; private set; }
 
     /// <summary>Whether the server has closed the connection.</summary>
@@ -260,8 +260,8 @@ internal sealed class Http2Caller : IDisposable
         {
             // Some systems would take tens of megabytes ahead of who reads them.
             ReceiveBufferSize = 2 * 1024 * 1024,
-            ReceiveTimeout = (int)Patience.TotalMilliseconds,
-            SendTimeout = (int)Patience.TotalMilliseconds,
+            ReceiveTimeout = (int)MaxWait.TotalMilliseconds,
+            SendTimeout = (int)MaxWait.TotalMilliseconds,
         };
         if (!isUnix)
             socket.NoDelay = true;

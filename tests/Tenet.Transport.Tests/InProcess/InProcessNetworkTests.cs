@@ -9,7 +9,7 @@ public sealed class InProcessNetworkTests
 {
     private const int Port = 2379;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
 
     private readonly InProcessNetwork _network = new();
     private readonly InProcessHost _one;
@@ -58,7 +58,7 @@ public sealed class InProcessNetworkTests
         await using Stream within = _one.Connect("192.0.2.1", Port);
         Task<int> waiting = across.ReadAsync(new byte[1]).AsTask();
         _network.Partition([[_one.Address], [_two.Address]]);
-        await Assert.ThrowsAsync<ConnectionResetException>(() => waiting.WaitAsync(Patience));
+        await Assert.ThrowsAsync<ConnectionResetException>(() => waiting.WaitAsync(MaxWait));
         await Assert.ThrowsAnyAsync<IOException>(async () => await across.WriteAsync(new byte[1]));
         Refused(SocketError.HostUnreachable);
         await within.WriteAsync(new byte[1]);
@@ -104,7 +104,7 @@ public sealed class InProcessNetworkTests
             accepted.Transport.Input.AdvanceTo(read.Buffer.End);
         }
 
-        await writing.WaitAsync(Patience);
+        await writing.WaitAsync(MaxWait);
         await caller.DisposeAsync();
         Assert.True((await accepted.Transport.Input.ReadAsync()).IsCompleted);
     }

@@ -61,6 +61,9 @@ public sealed class DatabaseDamageTests
         // The first child's key becomes a smaller one: still in order, but not the first key of the child.
         int start = page.Bytes.Span.IndexOf(page.Item(0).Key.Span);
         files.FlipBit(Path, (long)branch * PageSize(files) + start + 7, 1);
+
+        // A page without the mark of a checksum is one that etcd has written.
+        files.FlipBit(Path, (long)(branch + 1) * PageSize(files) - 8, 0);
         Assert.Equal(0, (await ToolRun.Of(files, "bbolt", "check", Path)).ExitCode);
         Finding finding = files.Examine().Only();
         Assert.Equal((Severity.Warning, (long?)branch * PageSize(files)), (finding.Severity, finding.Offset));

@@ -46,6 +46,26 @@ public sealed class SnapshotDamageTests
         Assert.Equal((Severity.Warning, old), (finding.Severity, finding.File));
     }
 
+    [Fact]
+    public void Damaged_data_that_was_set_aside_is_told_with_its_story()
+    {
+        SimFileSystem files = SampleMember.Stopped();
+        string copy = $"{SampleMember.Directory.Root}/member.damaged-20261221T130000Z";
+        files.CreateDirectory(copy);
+        byte[] report =
+            """
+            {"damage": "/data/member/snap/db is corrupt at offset 4096", "found-at": "2026-12-21T12:59:58+00:00", "member-id": "ab", "peer-urls": [], "empty": false, "set-aside-as": ""}
+            """u8.ToArray();
+        files.WriteAll($"{copy}/damaged.json", report);
+        Finding finding = files.Examine().Only();
+        Assert.Equal((Severity.Warning, copy), (finding.Severity, finding.File));
+        Assert.Equal("damaged data of member ab, found at 2026-12-21 12:59:58 UTC and set aside: /data/member/snap/db is corrupt at offset 4096", finding.Found);
+
+        files.DeleteDirectory(copy);
+        files.WriteAll($"{SampleMember.Directory.Root}/damaged.json", report);
+        Assert.Equal((Severity.Error, "the data of this member cannot be used: /data/member/snap/db is corrupt at offset 4096"), (files.Examine().Only().Severity, files.Examine().Only().Found));
+    }
+
     [Theory]
     [InlineData("tmp123")]
     [InlineData("db.tmp.7")]

@@ -126,14 +126,14 @@ internal sealed class SampleMember : IDisposable
         bool promotes = type == ConfChangeType.AddNode && Members.Current.Find(member.Id) is not null;
         byte[] context = type == ConfChangeType.RemoveNode ? [] : promotes ? MemberJson.WritePromotion(member.Id) : MemberJson.Write(member);
         Save(new Entry(Term, Index + 1, EntryType.ConfChange, RaftCodec.ToBytes(new ConfChange(1, type, member.Id, context))));
-        Assert.Null(_applier.ApplyChange(Index, Term, new MemberChange((MemberChangeKind)type, member.Id, context)));
+        Assert.Null(_applier.ApplyChange(new(Term, Index), new MemberChange((MemberChangeKind)type, member.Id, context)));
     }
 
     /// <summary>Appends an entry and applies it.</summary>
     public void Append(InternalRaftRequest? request)
     {
         Save(new Entry(Term, Index + 1, EntryType.Normal, request?.ToByteArray() ?? []));
-        _applier.Apply(Index, Term, request, hasWaiter: true, TimeSpan.FromHours(1));
+        _applier.Apply(new(Term, Index), request, hasWaiter: true, TimeSpan.FromHours(1));
     }
 
     /// <summary>Appends an entry that is not applied.</summary>

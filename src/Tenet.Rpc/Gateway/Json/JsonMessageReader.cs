@@ -146,7 +146,7 @@ internal static class JsonMessageReader
     private static bool TryWriteBase64(ReadOnlySpan<byte> text, FieldShape field, WireBuffer output)
     {
         int start = output.Begin(field.Number);
-        if (!LenientBase64.TryDecode(text, output.Room((text.Length + 3) / 4 * 3), out int length))
+        if (!LenientBase64.TryDecode(text, output.GetSpan((text.Length + 3) / 4 * 3), out int length))
             return false;
         output.Advance(length);
         output.End(start);

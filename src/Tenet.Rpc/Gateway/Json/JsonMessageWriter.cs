@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Text;
 using Google.Protobuf.Reflection;
 using Tenet.Foundation;
+using Tenet.Foundation.Binary;
 
 namespace Tenet.Rpc.Gateway.Json;
 
@@ -122,7 +123,7 @@ internal sealed class JsonMessageWriter(JsonOutput output) : IBufferWriter<byte>
 
         ReadOnlySpan<byte> staged = Staged;
         int at = 0;
-        if (!TryReadVarint(staged, ref at, out ulong tag) || !TryReadVarint(staged, ref at, out ulong value))
+        if (!Varint.TryRead(staged, ref at, out ulong tag) || !Varint.TryRead(staged, ref at, out ulong value))
             return false;
         FieldShape? found = _frame.Shape.Find((uint)(tag >> 3));
         Invariant.That(found is not null && tag % 8 is 0 or 2, $"a message of type {_frame.Shape.Name} holds an unknown field");
@@ -198,7 +199,7 @@ internal sealed class JsonMessageWriter(JsonOutput output) : IBufferWriter<byte>
         while (bytes.Length > 0)
         {
             ReadOnlySpan<byte> part = bytes[..Math.Min(bytes.Length, 3 * GroupsAtOnce)];
-            Base64.EncodeToUtf8(part, output.Room((part.Length + 2) / 3 * 4), out _, out int written);
+            Base64.EncodeToUtf8(part, output.GetSpan((part.Length + 2) / 3 * 4), out _, out int written);
             output.Advance(written);
             bytes = bytes[part.Length..];
         }
@@ -254,7 +255,7 @@ internal sealed class JsonMessageWriter(JsonOutput output) : IBufferWriter<byte>
                 break;
             default:
                 output.Write((byte)'"');
-                Utf8Formatter.TryFormat(value, output.Room(20), out int written);
+                Utf8Formatter.TryFormat(value, output.GetSpan(20), out int written);
                 output.Advance(written);
                 output.Write((byte)'"');
                 break;
@@ -263,21 +264,7 @@ internal sealed class JsonMessageWriter(JsonOutput output) : IBufferWriter<byte>
 
     private void WriteNumber(long number)
     {
-        Utf8Formatter.TryFormat(number, output.Room(20), out int written);
+        Utf8Formatter.TryFormat(number, output.GetSpan(20), out int written);
         output.Advance(written);
-    }
-
-    private static bool TryReadVarint(ReadOnlySpan<byte> bytes, ref int at, out ulong value)
-    {
-        value = 0;
-        for (int shift = 0; at < bytes.Length; shift += 7)
-        {
-            byte one = bytes[at++];
-            value |= (ulong)(one & 0x7f) << shift;
-            if (one < 0x80)
-                return true;
-        }
-
-        return false;
     }
 }

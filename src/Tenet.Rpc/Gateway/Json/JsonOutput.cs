@@ -20,9 +20,9 @@ internal sealed class JsonOutput : IDisposable
     {
         while (bytes.Length > 0)
         {
-            Span<byte> room = Room(1);
-            int part = Math.Min(room.Length, bytes.Length);
-            bytes[..part].CopyTo(room);
+            Span<byte> free = GetSpan(1);
+            int part = Math.Min(free.Length, bytes.Length);
+            bytes[..part].CopyTo(free);
             Advance(part);
             bytes = bytes[part..];
         }
@@ -30,12 +30,12 @@ internal sealed class JsonOutput : IDisposable
 
     public void Write(byte one)
     {
-        Room(1)[0] = one;
+        GetSpan(1)[0] = one;
         Advance(1);
     }
 
-    /// <summary>Room for at least so many bytes, which must be few.</summary>
-    public Span<byte> Room(int bytes)
+    /// <summary>Free space of at least so many bytes, which must be few.</summary>
+    public Span<byte> GetSpan(int bytes)
     {
         if (_last.Length - _used < bytes)
         {
@@ -69,7 +69,7 @@ internal sealed class JsonOutput : IDisposable
         Length = 0;
     }
 
-    /// <summary>Sends everything at the pace of whoever takes it, and is empty then. Pieces that have left are free at once.</summary>
+    /// <summary>Sends everything as fast as the caller reads, and is empty afterwards. Memory is released piece by piece.</summary>
     public async ValueTask SendToAsync(PipeWriter writer, CancellationToken cancellation)
     {
         while (_full.Count > 0)

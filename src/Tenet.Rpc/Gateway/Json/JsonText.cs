@@ -51,7 +51,7 @@ internal ref struct JsonText(ReadOnlySpan<byte> text)
         return true;
     }
 
-    /// <summary>Reads a string; what comes back lies in the text itself if it has no escapes.</summary>
+    /// <summary>Reads a string. Without escapes, the result is a part of the text itself.</summary>
     public ReadOnlySpan<byte> ReadString()
     {
         ReadOnlySpan<byte> rest = _text[(At + 1)..];

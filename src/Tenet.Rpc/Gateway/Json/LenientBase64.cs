@@ -6,7 +6,7 @@ namespace Tenet.Rpc.Gateway.Json;
 /// <summary>Base64 as gateways take it: either alphabet, with padding or without, line ends ignored.</summary>
 internal static class LenientBase64
 {
-    /// <summary>Decodes into <paramref name="output"/>, which has room for three bytes for every four characters begun.</summary>
+    /// <summary>Decodes into <paramref name="output"/>, which has space for three bytes for every four characters begun.</summary>
     public static bool TryDecode(ReadOnlySpan<byte> text, Span<byte> output, out int written)
     {
         // What most callers send. (The library skips more white space than is allowed here, so that goes the long way.)

@@ -1,11 +1,11 @@
 using System.Buffers;
+using Tenet.Foundation.Binary;
 
 namespace Tenet.Rpc.Gateway.Json;
 
 /// <summary>A protobuf message in the making. Dispose it to give its memory back.</summary>
 internal sealed class WireBuffer : IDisposable
 {
-    private const int VarintBytesMax = 10;
     private const int LengthDelimited = 2;
 
     private byte[] _bytes = ArrayPool<byte>.Shared.Rent(1024);
@@ -21,8 +21,8 @@ internal sealed class WireBuffer : IDisposable
         _bytes = [];
     }
 
-    /// <summary>Room for at least so many bytes; <see cref="Advance"/> tells how many were used.</summary>
-    public Span<byte> Room(int bytes)
+    /// <summary>Free space of at least so many bytes; <see cref="Advance"/> tells how many were used.</summary>
+    public Span<byte> GetSpan(int bytes)
     {
         if (_bytes.Length - Length < bytes)
         {
@@ -47,7 +47,7 @@ internal sealed class WireBuffer : IDisposable
     {
         WriteVarint(((ulong)field << 3) | LengthDelimited);
         WriteVarint((ulong)value.Length);
-        value.CopyTo(Room(value.Length));
+        value.CopyTo(GetSpan(value.Length));
         Length += value.Length;
     }
 
@@ -63,22 +63,13 @@ internal sealed class WireBuffer : IDisposable
     public void End(int start)
     {
         int content = Length - start;
-        Span<byte> length = stackalloc byte[VarintBytesMax];
-        length = length[..Encode(length, (ulong)content)];
-        Room(length.Length);
+        Span<byte> length = stackalloc byte[Varint.BytesMax];
+        length = length[..Varint.Write(length, (ulong)content)];
+        GetSpan(length.Length);
         _bytes.AsSpan(start, content).CopyTo(_bytes.AsSpan(start + length.Length));
         length.CopyTo(_bytes.AsSpan(start));
         Length += length.Length;
     }
 
-    private void WriteVarint(ulong value) => Length += Encode(Room(VarintBytesMax), value);
-
-    private static int Encode(Span<byte> target, ulong value)
-    {
-        int at = 0;
-        for (; value >= 0x80; value >>= 7)
-            target[at++] = (byte)(value | 0x80);
-        target[at++] = (byte)value;
-        return at;
-    }
+    private void WriteVarint(ulong value) => Length += Varint.Write(GetSpan(Varint.BytesMax), value);
 }

@@ -37,4 +37,11 @@ public interface IPeerClient
     /// <param name="cancellation">Ends the wait.</param>
     /// <returns>The members afterwards.</returns>
     Task<IReadOnlyList<ClusterMember>> PromoteAsync(string url, ulong id, string? token, CancellationToken cancellation);
+
+    /// <summary>
+    /// Asks that a member which has lost its data is replaced by a new one at the same URLs. Refused while that could cost the cluster its quorum, and with
+    /// <see cref="EtcdErrors.MemberNotFound"/> if the member was removed from the cluster.
+    /// </summary>
+    /// <exception cref="NotSupportedException">The member there is one of etcd, which cannot do it.</exception>
+    Task<PeerReplacement> ReplaceAsync(string url, LostMember lost, CancellationToken cancellation) => Task.FromException<PeerReplacement>(new NotSupportedException());
 }

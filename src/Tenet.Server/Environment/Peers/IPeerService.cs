@@ -68,4 +68,7 @@ public interface IPeerService
     /// <summary>Gives a learner its vote, as leader.</summary>
     /// <returns>The members afterwards.</returns>
     ValueTask<IReadOnlyList<ClusterMember>> PromoteAsync(ulong id, string? token, CancellationToken cancellation);
+
+    /// <summary>Replaces a member that has lost its data by a new one at the same URLs.</summary>
+    ValueTask<PeerReplacement> ReplaceAsync(LostMember lost, CancellationToken cancellation) => ValueTask.FromException<PeerReplacement>(new NotSupportedException());
 }

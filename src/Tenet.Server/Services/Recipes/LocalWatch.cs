@@ -42,7 +42,7 @@ internal sealed class LocalWatch : IRequestReader<WatchRequest>, IResponseWriter
         }
         catch (RefusalException) when (watch._finished || call.Cancellation.IsCancellationRequested)
         {
-            // It ended because it should.
+            // The watch was ended on purpose.
         }
 
         if (!watch._finished)

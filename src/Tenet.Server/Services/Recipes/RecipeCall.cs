@@ -5,6 +5,7 @@ using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Mvccpb;
+using Tenet.Protocol.Wire;
 using Tenet.Server.Messages;
 using Tenet.State.Mvcc;
 
@@ -47,7 +48,7 @@ internal sealed class RecipeCall(LocalMember member, KvService kv, LeaseService 
         return new RangeRequest
         {
             Key = prefix,
-            RangeEnd = EndOf(prefix),
+            RangeEnd = PrefixRange.EndOf(prefix),
             Limit = 1,
             SortOrder = RangeRequest.Types.SortOrder.Ascend,
             SortTarget = RangeRequest.Types.SortTarget.Create,
@@ -75,7 +76,7 @@ internal sealed class RecipeCall(LocalMember member, KvService kv, LeaseService 
     public ValueTask WatchNameAsync(ByteString name, long fromRevision, Func<WatchResponse, ValueTask<bool>> take)
     {
         ByteString prefix = Prefix(name);
-        return WatchAsync(new WatchCreateRequest { Key = prefix, RangeEnd = EndOf(prefix), StartRevision = fromRevision }, take);
+        return WatchAsync(new WatchCreateRequest { Key = prefix, RangeEnd = PrefixRange.EndOf(prefix), StartRevision = fromRevision }, take);
     }
 
     /// <summary>
@@ -88,7 +89,7 @@ internal sealed class RecipeCall(LocalMember member, KvService kv, LeaseService 
         RangeRequest youngest = new()
         {
             Key = prefix,
-            RangeEnd = EndOf(prefix),
+            RangeEnd = PrefixRange.EndOf(prefix),
             Limit = 1,
             SortOrder = RangeRequest.Types.SortOrder.Descend,
             SortTarget = RangeRequest.Types.SortTarget.Create,
@@ -104,7 +105,8 @@ internal sealed class RecipeCall(LocalMember member, KvService kv, LeaseService 
     }
 
     /// <summary>
-    /// Carries out what a call that ends early leaves behind it, though its caller has gone. If that is refused, the lease will see to it.
+    /// Runs an operation that cleans up after a call that has ended early, although its caller has gone. If it is refused, the lease will
+    /// end and delete the key.
     /// </summary>
     public async ValueTask CleanUpAsync(Func<RecipeCall, ValueTask> work)
     {
@@ -131,14 +133,6 @@ internal sealed class RecipeCall(LocalMember member, KvService kv, LeaseService 
             });
         if (refusal is not null)
             throw refusal.ToException();
-    }
-
-    /// <summary>The first key beyond all that begin with a prefix, which ends with a slash.</summary>
-    private static ByteString EndOf(ByteString prefix)
-    {
-        byte[] end = prefix.ToByteArray();
-        end[^1]++;
-        return UnsafeByteOperations.UnsafeWrap(end);
     }
 
     private static ByteString Append(ByteString name, string text)

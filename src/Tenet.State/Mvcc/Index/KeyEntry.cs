@@ -28,12 +28,12 @@ internal struct KeyEntry
     private readonly PackedRevision Packed => new(_main, _sub);
 
     /// <summary>Initialises the entry with the first record found while the index is rebuilt, or with the first put of a new key.</summary>
-    public void Begin(Revision revision, long created, long version, bool deleted)
+    public void Begin(in KeyVersion first, bool deleted)
     {
-        _main = revision.Main;
-        _sub = checked((int)revision.Sub);
-        _created = created;
-        _version = deleted ? ~version : version;
+        _main = first.Modified.Main;
+        _sub = checked((int)first.Modified.Sub);
+        _created = first.CreateRevision;
+        _version = deleted ? ~first.Version : first.Version;
         History = null;
     }
 
@@ -174,4 +174,26 @@ internal struct KeyEntry
 
         return false;
     }
+}
+
+/// <summary>The state of a key at a revision.</summary>
+internal readonly record struct KeyVersion(Revision Modified, long CreateRevision, long Version);
+
+/// <summary>The effect of a compaction on a key.</summary>
+internal readonly struct CompactionChoice
+{
+    /// <summary>True if a revision at or before that of the compaction is kept.</summary>
+    public bool HasKept { get; init; }
+
+    /// <summary>That revision.</summary>
+    public Revision Kept { get; init; }
+
+    /// <summary>True if the kept revision is a deletion. The compaction keeps it, but the hash excludes it.</summary>
+    public bool KeptEndsGeneration { get; init; }
+
+    /// <summary>The number of oldest revisions to drop.</summary>
+    public int Drop { get; init; }
+
+    /// <summary>True if nothing of the key remains.</summary>
+    public bool RemoveKey { get; init; }
 }

@@ -79,3 +79,17 @@ internal sealed class KeyHistory
     /// <param name="Version">The version of the deletion.</param>
     internal readonly record struct EndedGeneration(int End, long Created, long Version);
 }
+
+/// <summary>A revision in 16 bytes: a transaction never has more changes than an int can count.</summary>
+internal readonly struct PackedRevision(long main, int sub)
+{
+    public readonly long Main = main;
+    public readonly int Sub = sub;
+
+    public PackedRevision(Revision revision)
+        : this(revision.Main, checked((int)revision.Sub))
+    {
+    }
+
+    public Revision Unpack() => new(Main, Sub);
+}

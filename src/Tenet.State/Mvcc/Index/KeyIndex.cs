@@ -34,7 +34,7 @@ internal sealed class KeyIndex
         KeyVersion before = default;
         if (!existed)
         {
-            entry.Begin(revision, revision.Main, 1, deleted: false);
+            entry.Begin(new KeyVersion(revision, revision.Main, 1), deleted: false);
             AddLive(1);
             return before;
         }
@@ -58,14 +58,15 @@ internal sealed class KeyIndex
     }
 
     /// <summary>Adds a stored record (docs/spec/storage.md, 6.4, step 3). Records must be added in the order of their revisions.</summary>
-    public void Restore(ReadOnlySpan<byte> key, Revision revision, bool deleted, long created, long version)
+    public void Restore(ReadOnlySpan<byte> key, in KeyVersion version, bool deleted)
     {
+        Revision revision = version.Modified;
         LatestRevision = Math.Max(LatestRevision, revision.Main);
         ref KeyEntry entry = ref FindOrInsert(key, out bool existed);
         if (!existed)
         {
             // If a deletion comes first, a compaction has removed the puts before it.
-            entry.Begin(revision, deleted ? 0 : created, deleted ? 1 : version, deleted);
+            entry.Begin(deleted ? new KeyVersion(revision, 0, 1) : version, deleted);
             AddLive(deleted ? 0 : 1);
             return;
         }
@@ -312,7 +313,7 @@ internal sealed class KeyIndex
             _root = branch.ChildAt(0);
     }
 
-    // Joins a child that has become small with a neighbour, if both fit in one node with room to spare.
+    // Joins a child that has become small with a neighbour, if one node holds both with space to spare.
     private static bool TryMerge(IndexBranch parent, int slot)
     {
         if (SizeOf(parent.ChildAt(slot)) >= MergeBelow || parent.Count == 1)

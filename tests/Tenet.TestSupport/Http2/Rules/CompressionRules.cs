@@ -38,7 +38,7 @@ internal static class CompressionRules
             c.ReadToEnd(1);
             c.Headers(3, new HeaderBlock().TableSize(0).TableSize(4096).Raw(Call).Indexed(Newest));
         }, Broken),
-        new("7541 4.4", "the oldest go when room is needed, and no more than must", static c =>
+        new("7541 4.4", "the oldest go when space is needed, and no more than must", static c =>
         {
             // 64 entries of 64 bytes fill the table; one more puts out the first.
             HeaderBlock block = HeaderBlock.Call(path: null);

@@ -153,9 +153,9 @@ internal static class FrameRules
         new("9113 6.7", "a ping of a stream", static c => c.Frame(FrameType.Ping, 0, 1, new byte[8]), "goodbye Protocol"),
         new("9113 6.7", "a ping of seven bytes", static c => c.Frame(FrameType.Ping, 0, 0, new byte[7]), "goodbye FrameSize"),
 
-        new("9113 6.8", "a farewell of a stream", static c => c.Frame(FrameType.Goodbye, 0, 1, new byte[8]), "goodbye Protocol"),
-        new("9113 6.8", "a farewell cut off", static c => c.Frame(FrameType.Goodbye, 0, 0, new byte[7]), "goodbye FrameSize"),
-        new("9113 6.8", "a farewell amid a request", static c =>
+        new("9113 6.8", "GOAWAY on a stream", static c => c.Frame(FrameType.Goodbye, 0, 1, new byte[8]), "goodbye Protocol"),
+        new("9113 6.8", "GOAWAY cut off", static c => c.Frame(FrameType.Goodbye, 0, 0, new byte[7]), "goodbye FrameSize"),
+        new("9113 6.8", "GOAWAY amid a request", static c =>
         {
             c.Headers(1, HeaderBlock.Call());
             c.Frame(FrameType.Goodbye, 0, 0, [.. new byte[8], .. "done"u8]);

@@ -1,0 +1,102 @@
+using Tenet.Client;
+using Tenet.Client.Calls;
+using Tenet.Client.Calls.Methods;
+using Tenet.CommandLine;
+using Tenet.Ctl.Connection;
+using Tenet.Protocol.Errors;
+using Tenet.Protocol.Etcdserverpb;
+
+namespace Tenet.Ctl.Members;
+
+/// <summary>The members of a cluster, and the status of each one that answers.</summary>
+internal sealed class ClusterSurvey
+{
+    private readonly Dictionary<ulong, MemberAnswer> _answers = [];
+
+    private ClusterSurvey(MemberListResponse list) => List = list;
+
+    public MemberListResponse List { get; }
+
+    public IEnumerable<Member> Members => List.Members;
+
+    public IEnumerable<Member> Voters => Members.Where(static member => !member.IsLearner);
+
+    /// <summary>The leader; 0 if nobody names one.</summary>
+    public ulong Leader => _answers.Values.Select(static answer => answer.Status?.Leader ?? 0).FirstOrDefault(static leader => leader != 0);
+
+    /// <summary>The newest entry that a member knows to be committed.</summary>
+    public ulong CommittedIndex => _answers.Values.Max(static answer => answer.Status?.RaftIndex) ?? 0;
+
+    /// <summary>Asks for the members, and then each of them, at its client URLs and at the session's endpoints.</summary>
+    /// <param name="session">The session.</param>
+    /// <param name="client">A client for the cluster that writes no warnings.</param>
+    /// <param name="anonymous">The same without a user, for learners: they do not know the tokens that others have given.</param>
+    /// <param name="linearizable">True for the members that the cluster agrees on, false for those that any member knows.</param>
+    /// <exception cref="CallException">The list of members could not be read.</exception>
+    public static async Task<ClusterSurvey> TakeAsync(Session session, TenetClient client, TenetClient anonymous, bool linearizable)
+    {
+        ClusterSurvey survey = new(await client.Invoker.UnaryAsync(ClusterMethods.MemberList, new MemberListRequest { Linearizable = linearizable }, session.Bounded));
+        IEnumerable<(string Url, Member? Owner)> named = survey.Members.SelectMany(static member => member.ClientURLs.Select(url => (url, (Member?)member)));
+        IEnumerable<(string Url, Member? Owner)> places = named.Concat(session.Addresses.Select(static address => (address, (Member?)null)));
+        MemberAnswer?[] answers = await Task.WhenAll(places.DistinctBy(static place => place.Url).Select(place =>
+            AskAsync((place.Owner is { IsLearner: true } ? anonymous : client).Invoker, place.Url, place.Owner, session.Bounded)));
+        foreach (MemberAnswer? answer in answers)
+        {
+            if (answer is not null)
+                survey._answers.TryAdd(answer.MemberId, answer);
+        }
+
+        return survey;
+    }
+
+    /// <summary>The answer of a member; null if it gave none, or does not know the leader that others name.</summary>
+    public MemberAnswer? AnswerOf(Member member) =>
+        _answers.GetValueOrDefault(member.ID) is { } answer && (answer.Status is not { Leader: 0 } || Leader == 0) ? answer : null;
+
+    /// <summary>Refuses a change after which fewer than a majority of the voters would answer.</summary>
+    /// <param name="voters">The voters after the change.</param>
+    /// <param name="change">The change, as the subject of "needs".</param>
+    /// <exception cref="CommandException">Too few answer. The message names the others.</exception>
+    public void RequireQuorum(IEnumerable<Member> voters, string change)
+    {
+        Member[] all = [.. voters];
+        int healthy = all.Count(member => AnswerOf(member) is not null);
+        int quorum = (all.Length / 2) + 1;
+        if (healthy < quorum)
+            throw new CommandException(ExitCode.Error, $"{change} needs {quorum} healthy voting members of {all.Length}, and has {healthy}. {DescribeMissing(all)}");
+    }
+
+    /// <summary>Says who of these members does not answer, and where.</summary>
+    public string DescribeMissing(IEnumerable<Member> members)
+    {
+        string missing = string.Join(", ", members.Where(member => AnswerOf(member) is null).Select(static member =>
+            $"{NameOf(member)} ({TerminalText.Safe(string.Join(", ", member.ClientURLs.DefaultIfEmpty("not started")))})"));
+        return missing.Length > 0 ? $"No answer from {missing}" : "All members answer";
+    }
+
+    /// <summary>The name of a member, or its ID if it has not started yet.</summary>
+    public static string NameOf(Member member) => TerminalText.Safe(member.Name.Length > 0 ? member.Name : member.ID.ToString("x"));
+
+    private static async Task<MemberAnswer?> AskAsync(ClientInvoker calls, string url, Member? owner, CallOptions options)
+    {
+        try
+        {
+            StatusResponse status = await calls.At(url).UnaryAsync(MaintenanceMethods.Status, new StatusRequest(), options);
+            return new(status.Header.MemberId, url, status);
+        }
+        catch (CallException refusal) when (owner is { IsLearner: true } && refusal.Message == EtcdErrors.UserNameIsEmpty.Message)
+        {
+            return new(owner.ID, url, null);
+        }
+        catch (Exception exception) when (exception is CallException or FormatException)
+        {
+            return null;
+        }
+    }
+}
+
+/// <summary>What a member says when it is asked.</summary>
+/// <param name="MemberId">The member.</param>
+/// <param name="Url">The address at which it answers.</param>
+/// <param name="Status">Its status; null if it is a learner that says nothing without a user.</param>
+internal sealed record MemberAnswer(ulong MemberId, string Url, StatusResponse? Status);

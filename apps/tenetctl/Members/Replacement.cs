@@ -1,0 +1,273 @@
+using System.Diagnostics;
+using Tenet.Client;
+using Tenet.Client.Calls;
+using Tenet.Client.Calls.Methods;
+using Tenet.CommandLine;
+using Tenet.Ctl.Connection;
+using Tenet.Ctl.Output;
+using Tenet.Protocol.Errors;
+using Tenet.Protocol.Etcdserverpb;
+
+namespace Tenet.Ctl.Members;
+
+/// <summary>
+/// Replaces a member. What to do next follows only from the members that the cluster has, so the same command continues after an interruption.
+/// </summary>
+internal sealed class Replacement(Session session, string old, string[] peerUrls, string givenName, CancellationToken interrupted) : IAsyncDisposable
+{
+    /// <summary>A learner with at most this many entries to apply has caught up; a busy cluster always has some.</summary>
+    private const ulong LagMax = 5_000;
+
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+
+    /// <summary>Members count as connected after five seconds; until then, changes are refused.</summary>
+    private static readonly TimeSpan ConnectingMax = TimeSpan.FromSeconds(15);
+
+    private readonly TenetClient _client = session.AnotherClient();
+    private readonly TenetClient _anonymous = session.AnonymousClient();
+    private readonly OutputWriter _steps = session.Display.Format == OutputFormat.Simple ? session.Console.Out : session.Console.Error;
+
+    /// <summary>Takes all steps that are missing.</summary>
+    /// <returns>The members afterwards.</returns>
+    /// <exception cref="CommandException">The replacement is impossible, or would cost the quorum.</exception>
+    /// <exception cref="CallException">A request failed.</exception>
+    /// <exception cref="OperationCanceledException">The user has interrupted the command.</exception>
+    public async Task<MemberListResponse> RunAsync()
+    {
+        ClusterSurvey survey = await FirstSurveyAsync();
+        Member? joining = survey.Members.FirstOrDefault(member => member.PeerURLs.Order(StringComparer.Ordinal).SequenceEqual(peerUrls));
+        Member? leaving = Find(survey.Members.Where(member => member != joining));
+
+        // A member whose data is lost can be replaced at its own address.
+        if (leaving is null && joining is { IsLearner: false } && survey.AnswerOf(joining) is null && Find([joining]) is { } lost)
+            (leaving, joining) = (lost, null);
+        if (leaving is null && joining is { IsLearner: false })
+        {
+            Say($"Nothing to do: member {joining.ID:x} has these peer URLs and is a voting member");
+            return survey.List;
+        }
+
+        Check(survey, leaving, joining);
+
+        if (joining is null)
+        {
+            bool isGone = survey.AnswerOf(leaving!) is null;
+            if (isGone)
+                await RemoveAsync(leaving!);
+            joining = await AddAsync(survey, leaving!, isGone);
+            leaving = isGone ? null : leaving;
+        }
+        else if (joining.Name.Length == 0)
+        {
+            SayHowToStart(joining, survey.Members, leaving);
+        }
+
+        if (joining.IsLearner)
+            await PromoteAsync(joining);
+        if (leaving is not null)
+            await RemoveAsync(leaving);
+        return await _client.Invoker.UnaryAsync(ClusterMethods.MemberList, new MemberListRequest { Linearizable = true }, session.Bounded);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _client.DisposeAsync();
+        await _anonymous.DisposeAsync();
+    }
+
+    private void Check(ClusterSurvey survey, Member? leaving, Member? joining)
+    {
+        if (leaving is null && joining is null)
+        {
+            throw new CommandException(ExitCode.Error, $"no member has the name or ID {TerminalText.Safe(old)}, and none has these peer URLs. If the old member has been removed, "
+                + "add the new one with `member add --learner`, and run this command again");
+        }
+
+        if (leaving is { IsLearner: true })
+            throw new CommandException(ExitCode.Error, $"{ClusterSurvey.NameOf(leaving)} is a learner. Remove it with `member remove`, and add another one");
+
+        // By default a cluster takes only one learner. The old member must not be removed if the new one cannot be added.
+        if (joining is null && survey.AnswerOf(leaving!) is null && survey.Members.FirstOrDefault(static member => member.IsLearner) is { } learner)
+            throw new CommandException(ExitCode.Error, $"{ClusterSurvey.NameOf(learner)} is a learner, and the new member has to be one first. Promote or remove the other one before");
+
+        // An interrupted replacement leaves one voter more than before. Without it, these may be the URLs of a member that has nothing to do with it.
+        if (leaving is not null && joining is { IsLearner: false } && survey.Voters.Count() % 2 != 0)
+        {
+            throw new CommandException(ExitCode.Error, $"{ClusterSurvey.NameOf(joining)} has these peer URLs, and is a voting member already. "
+                + $"To have one member less, use `member remove {leaving.ID:x}`");
+        }
+    }
+
+    /// <summary>The old member among these: by its name, or else by its ID.</summary>
+    private Member? Find(IEnumerable<Member> members)
+    {
+        Member[] named = [.. members.Where(member => member.Name == old)];
+        if (named.Length > 1)
+            throw new CommandException(ExitCode.Error, $"{named.Length} members have the name {TerminalText.Safe(old)}. Use an ID: {string.Join(" or ", named.Select(static member => member.ID.ToString("x")))}");
+        return named.FirstOrDefault() ?? (MemberIdentifier.TryParse(old, out _) is { } id ? members.FirstOrDefault(member => member.ID == id) : null);
+    }
+
+    private async Task<ClusterSurvey> FirstSurveyAsync()
+    {
+        const string Subject = "a replacement";
+        ClusterSurvey survey;
+        try
+        {
+            survey = await SurveyAsync();
+        }
+        catch (CallException)
+        {
+            // Without a quorum the members do not agree on who they are, but each one knows who is missing. With one, they have just lost their leader.
+            survey = await SurveyAsync(linearizable: false);
+            survey.RequireQuorum(survey.Voters, Subject);
+            survey = await SurveyAsync();
+        }
+
+        survey.RequireQuorum(survey.Voters, Subject);
+        return survey;
+    }
+
+    private Task<ClusterSurvey> SurveyAsync(bool linearizable = true) => ClusterSurvey.TakeAsync(session, _client, _anonymous, linearizable).WaitAsync(interrupted);
+
+    private async Task<Member> AddAsync(ClusterSurvey survey, Member leaving, bool isGone)
+    {
+        MemberAddResponse added;
+        try
+        {
+            // Between the removal of the old member and this, an interruption has to wait: the same command could not continue.
+            MemberAddRequest request = new() { IsLearner = true, PeerURLs = { peerUrls } };
+            added = await ChangeAsync(ClusterMethods.MemberAdd, request, isGone ? CancellationToken.None : interrupted);
+        }
+        catch (CallException refusal) when (isGone)
+        {
+            throw new CommandException(ExitCode.Error, $"{CallErrors.Text(refusal)}. The old member has been removed already. "
+                + $"Add the new one with `member add {ClusterSurvey.NameOf(leaving)} --learner --peer-urls={string.Join(',', peerUrls)}`, and run this command again", refusal);
+        }
+        catch (CallException refusal) when (refusal.Message == EtcdErrors.UnhealthyCluster.Message)
+        {
+            throw new CommandException(ExitCode.Error, $"{refusal.Message}. {survey.DescribeMissing(survey.Voters)}", refusal);
+        }
+
+        Say($"Member {added.Member.ID:x} added as learner to cluster {added.Header.ClusterId:x}");
+        SayHowToStart(added.Member, added.Members, leaving);
+        return added.Member;
+    }
+
+    private void SayHowToStart(Member joining, IEnumerable<Member> members, Member? leaving)
+    {
+        string name = givenName.Length > 0 ? givenName : FreeName(leaving?.Name ?? old, members);
+        _steps.Line();
+        MemberReports.WriteSettings(_steps, joining, members, name, string.Join(',', peerUrls));
+        _steps.Line();
+        Say("Start the new member with these settings and an empty data directory");
+    }
+
+    /// <summary>The name, or if another member has it, the same with another number.</summary>
+    private static string FreeName(string name, IEnumerable<Member> members)
+    {
+        HashSet<string> taken = [.. members.Select(static member => member.Name)];
+        string stem = name.TrimEnd("0123456789".ToCharArray());
+        for (int number = 1; taken.Contains(name); number++)
+            name = $"{stem}{number}";
+        return name;
+    }
+
+    private async Task PromoteAsync(Member joining)
+    {
+        using ProgressLine progress = new(session.Console);
+        while (true)
+        {
+            try
+            {
+                ClusterSurvey survey = await SurveyAsync(linearizable: false);
+                Member? now = survey.Members.FirstOrDefault(member => member.ID == joining.ID);
+                if (now is { IsLearner: false })
+                    return;
+                if (now is null && (await SurveyAsync(linearizable: true)).Members.All(member => member.ID != joining.ID))
+                    throw new CommandException(ExitCode.Error, "the new member has been removed");
+                if (now is not null && HasCaughtUp(survey, now, progress))
+                {
+                    MemberPromoteResponse promoted = await _client.Invoker.UnaryAsync(ClusterMethods.MemberPromote, new MemberPromoteRequest { ID = joining.ID }, session.Bounded);
+                    progress.Dispose();
+                    Say($"Member {joining.ID:x} promoted in cluster {promoted.Header.ClusterId:x}");
+                    return;
+                }
+            }
+            catch (CallException refusal) when (refusal.Code is StatusCode.Unavailable or StatusCode.DeadlineExceeded || refusal.Message == EtcdErrors.LearnerNotReady.Message)
+            {
+                progress.Show(CallErrors.Text(refusal));
+            }
+
+            await Task.Delay(Pause, interrupted);
+        }
+    }
+
+    private static bool HasCaughtUp(ClusterSurvey survey, Member joining, ProgressLine progress)
+    {
+        if (survey.AnswerOf(joining) is not { } answer)
+        {
+            progress.Show(joining.ClientURLs.Count == 0 ? "waiting for the new member to start" : $"waiting for an answer from {TerminalText.Safe(string.Join(", ", joining.ClientURLs))}");
+            return false;
+        }
+
+        // Without a status, the leader alone knows, and refuses the promotion of a learner that is behind.
+        if (answer.Status is not { } status || status.RaftAppliedIndex + LagMax >= survey.CommittedIndex)
+            return true;
+        progress.Show($"the new member has {status.RaftAppliedIndex:N0} of {survey.CommittedIndex:N0} entries");
+        return false;
+    }
+
+    private async Task RemoveAsync(Member leaving)
+    {
+        ClusterSurvey survey = await SurveyAsync();
+        Member[] staying = [.. survey.Voters.Where(member => member.ID != leaving.ID)];
+        survey.RequireQuorum(staying, $"the cluster without {ClusterSurvey.NameOf(leaving)}");
+        MemberAnswer[] others = [.. staying.Select(survey.AnswerOf).OfType<MemberAnswer>()];
+        if (survey.Leader == leaving.ID && survey.AnswerOf(leaving) is { } leader)
+            await HandOverAsync(leader, others[0].MemberId);
+
+        // The old member stops as soon as it is removed, and may be the only endpoint that the user has named.
+        _client.Invoker.UseEndpoints([.. others.Select(static other => other.Url)]);
+        MemberRemoveResponse removed = await ChangeAsync(ClusterMethods.MemberRemove, new MemberRemoveRequest { ID = leaving.ID }, interrupted);
+        Say($"Member {leaving.ID:x} removed from cluster {removed.Header.ClusterId:x}");
+    }
+
+    /// <summary>Without it, the cluster would be without a leader until an election timeout has passed.</summary>
+    private async Task HandOverAsync(MemberAnswer leader, ulong successor)
+    {
+        try
+        {
+            await _client.Invoker.At(leader.Url).UnaryAsync(MaintenanceMethods.MoveLeader, new MoveLeaderRequest { TargetID = successor }, session.Bounded);
+        }
+        catch (CallException)
+        {
+            // The removal works without it.
+        }
+    }
+
+    /// <summary>Changes the membership. Repeats what is refused because a member has not been connected for long enough.</summary>
+    private async Task<TResponse> ChangeAsync<TRequest, TResponse>(ClientMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellation)
+        where TRequest : class
+        where TResponse : class
+    {
+        long startedAt = Stopwatch.GetTimestamp();
+        while (true)
+        {
+            try
+            {
+                // The answer tells whether the change was made, so an interruption waits for it.
+                return await _client.Invoker.UnaryAsync(method, request, session.Bounded, CancellationToken.None);
+            }
+            catch (CallException refusal) when (refusal.Message == EtcdErrors.UnhealthyCluster.Message && Stopwatch.GetElapsedTime(startedAt) < ConnectingMax)
+            {
+                await Task.Delay(Pause, cancellation);
+            }
+        }
+    }
+
+    private void Say(string line)
+    {
+        _steps.Line(line);
+        _steps.Flush();
+    }
+}

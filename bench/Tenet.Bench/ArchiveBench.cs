@@ -1,0 +1,86 @@
+using System.Diagnostics;
+using System.Globalization;
+using Tenet.Bench.Cluster;
+
+namespace Tenet.Bench;
+
+/// <summary>
+/// Two clusters with many keys take puts at an even pace, one of them with a continuous archive. Its members are killed and their disks deleted; then its
+/// data is restored from the archive, and for comparison from a snapshot file by etcdutl.
+/// </summary>
+internal sealed class ArchiveBench(BenchOptions options, ServerProgram tenet, ServerProgram etcd)
+{
+    private const int PutsPerSecond = 2_000;
+    private const string Without = "without archive";
+    private const string With = "with archive";
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(10);
+
+    private readonly ResultTable _table = new([Without, With]);
+
+    public async Task<string> RunAsync()
+    {
+        string archive = DataDirectory.Fresh(options.Directory, "archive");
+        Directory.CreateDirectory(archive);
+        string snapshot = Path.Combine(options.Directory, "archive.snapshot");
+        await MeasureAsync(Without, [], static _ => Task.CompletedTask);
+        long written = 0;
+        await MeasureAsync(With, ["--backup-url", $"file://{archive}"], async leader =>
+        {
+            Run(etcd.Client, "snapshot", "save", snapshot, "--endpoints", BenchServer.Url(leader.Port));
+            using MemberCalls calls = new(leader.Port);
+            written = (await calls.StatusAsync(MaxWait))!.Header.Revision;
+        });
+
+        long restored = Restore(With, "restored from the archive in", new(options.TenetUtl), ["backup", "restore", "--backup-url", $"file://{archive}", "--initial-cluster-token", "restored"]);
+        Restore(Without, "restored from a snapshot file by etcdutl in", new(Path.Combine(Path.GetDirectoryName(etcd.Server.Path)!, "etcdutl")), ["snapshot", "restore", snapshot]);
+        _table.Add(With, "writes lost, in seconds of writing", "s", (written - restored) / (double)PutsPerSecond, 0, moreIsBetter: false);
+        _table.Add(Without, "size of the snapshot file", "MB", new FileInfo(snapshot).Length / 1e6, 0, moreIsBetter: false);
+        Directory.Delete(archive, recursive: true);
+        File.Delete(snapshot);
+        return _table.Render();
+    }
+
+    private async Task MeasureAsync(string name, string[] flags, Func<BenchServer, Task> end)
+    {
+        string data = DataDirectory.Fresh(options.Directory, "archived");
+        using (BenchCluster cluster = await BenchCluster.StartAsync(tenet, data, ["--quota-backend-bytes", "8589934592", .. flags]))
+        {
+            BenchServer server = cluster.Members[await cluster.WaitInSyncAsync()];
+            await Scenarios.FillAsync(server.Port, options.Scale.LargeKeys);
+            using PacedPuts puts = new(server.Port, PutsPerSecond, options.Scale.Keys);
+            await Task.Delay(options.Scale.Rest);
+            TimeSpan before = server.ProcessorTime;
+            TimeSpan[] taken = await puts.DuringAsync(() => Task.Delay(name == With ? options.Scale.Measured : TimeSpan.FromSeconds(Math.Min(options.Scale.Measured.TotalSeconds, 120))));
+            string what = string.Create(CultureInfo.InvariantCulture, $"{options.Scale.LargeKeys:#,0} keys, {PutsPerSecond:#,0} puts/s");
+            _table.Add(name, $"{what}: median", "ms", taken[taken.Length / 2].TotalMilliseconds, 0, moreIsBetter: false);
+            _table.Add(name, $"{what}: p99", "ms", taken[(int)(taken.Length * 0.99)].TotalMilliseconds, 1.1, moreIsBetter: false);
+            _table.Add(name, $"{what}: processor time of each on the leader", "µs", (server.ProcessorTime - before).TotalMicroseconds / taken.Length, 0, moreIsBetter: false);
+            await end(server);
+            foreach (BenchServer member in cluster.Members)
+                member.Kill();
+            await puts.StopAsync();
+        }
+
+        Directory.Delete(data, recursive: true);
+    }
+
+    /// <returns>The restored revision, if the program says it.</returns>
+    private long Restore(string name, string what, Executable program, string[] arguments)
+    {
+        string data = Path.Combine(options.Directory, "restored");
+        long began = Stopwatch.GetTimestamp();
+        string output = Run(program, [.. arguments, "--data-dir", data]);
+        _table.Add(name, what, "s", Stopwatch.GetElapsedTime(began).TotalSeconds, 0, moreIsBetter: false);
+        Directory.Delete(data, recursive: true);
+        string? line = output.Split('\n').FirstOrDefault(static line => line.StartsWith("restored revision ", StringComparison.Ordinal));
+        return line is null ? 0 : long.Parse(line.Split(' ')[2], CultureInfo.InvariantCulture);
+    }
+
+    private static string Run(Executable program, params string[] arguments)
+    {
+        using Process process = program.Start(arguments, silent: true);
+        string output = process.StandardOutput.ReadToEnd();
+        process.WaitForExit();
+        return process.ExitCode == 0 ? output : throw new InvalidOperationException($"{program.Path} {arguments[0]} ended with {process.ExitCode}");
+    }
+}

@@ -1,0 +1,106 @@
+using System.Diagnostics;
+using System.Globalization;
+using Tenet.Bench.Cluster;
+using Tenet.Protocol.Etcdserverpb;
+
+namespace Tenet.Bench;
+
+/// <summary>
+/// What takes longer the larger a database is, while puts come in: a new member gets it, it is defragmented, and a member that was killed starts
+/// with it. For docs/operations/sizing.md.
+/// </summary>
+internal sealed class SizeBench(BenchOptions options, ServerProgram program, ResultTable table)
+{
+    private const int PutsPerSecond = 1_000;
+    private const int Keys = 10_000;
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(30);
+
+    private string _what = "";
+
+    public async Task RunAsync()
+    {
+        string data = DataDirectory.Fresh(options.Directory, "size");
+        string peerUrl = BenchServer.Url(BenchServer.FreePort());
+        string[] flags =
+        [
+            "--name", "first", "--listen-peer-urls", peerUrl, "--initial-advertise-peer-urls", peerUrl, "--initial-cluster", $"first={peerUrl}", "--quota-backend-bytes", "68719476736",
+        ];
+        using (BenchServer server = BenchServer.Start(program, data, BenchServer.FreePort(), flags))
+        {
+            await server.WaitHealthyAsync();
+            long began = Stopwatch.GetTimestamp();
+            await DefragmentationBench.FillAsync(server.Port, options.Megabytes);
+            TimeSpan filling = Stopwatch.GetElapsedTime(began);
+            using MemberCalls calls = new(server.Port);
+            long size = (await calls.StatusAsync(MaxWait))?.DbSize ?? 0;
+            _what = string.Create(CultureInfo.InvariantCulture, $"{size / 1e9:0.0} GB");
+            Note("time to store it", "s", filling.TotalSeconds);
+            using PacedPuts puts = new(server.Port, PutsPerSecond, Keys);
+            await Task.Delay(options.Scale.WarmUp);
+            NoteWait("alone", await puts.DuringAsync(() => Task.Delay(options.Scale.Measured)));
+            NoteMemory("memory", server);
+            if (options.WantsScenario("join"))
+                NoteWait("while a new member gets it", await puts.DuringAsync(() => JoinAsync(calls, $"first={peerUrl}")));
+            if (options.WantsScenario("defrag"))
+                NoteWait("during a defragmentation", await puts.DuringAsync(() => MeasureAsync("defragmentation", () => DefragmentAsync(calls))));
+            await puts.StopAsync();
+            server.Kill();
+        }
+
+        using (BenchServer server = BenchServer.Start(program, data, BenchServer.FreePort(), flags))
+        {
+            Note("killed, start to the first answer", "s", (await server.WaitHealthyAsync()).TotalSeconds);
+            await Task.Delay(options.Scale.Rest);
+            NoteMemory("memory after the start", server);
+        }
+
+        Directory.Delete(data, recursive: true);
+    }
+
+    /// <summary>Adds a learner, which gets the whole database, and removes its data again.</summary>
+    private async Task JoinAsync(MemberCalls calls, string cluster)
+    {
+        string data = DataDirectory.Fresh(options.Directory, "size-second");
+        string peerUrl = BenchServer.Url(BenchServer.FreePort());
+        MemberAddRequest request = new() { IsLearner = true, PeerURLs = { peerUrl } };
+        ulong wanted = (await calls.StatusAsync(MaxWait))?.RaftIndex ?? 0;
+        MemberAddResponse added = await calls.CallAsync("/etcdserverpb.Cluster/MemberAdd", request, MemberAddResponse.Parser, MaxWait)
+            ?? throw new InvalidOperationException($"{program.Name} did not add a member");
+        using (BenchServer second = BenchServer.Start(program, data, BenchServer.FreePort(),
+            ["--name", "second", "--listen-peer-urls", peerUrl, "--initial-advertise-peer-urls", peerUrl, "--initial-cluster", $"{cluster},second={peerUrl}", "--initial-cluster-state", "existing"]))
+        {
+            using MemberCalls learner = new(second.Port);
+            await MeasureAsync("time until a new member has it", async () =>
+            {
+                while (!((await learner.StatusAsync(MaxWait))?.RaftAppliedIndex >= wanted))
+                    await Task.Delay(20);
+            });
+        }
+
+        await calls.CallAsync("/etcdserverpb.Cluster/MemberRemove", new MemberRemoveRequest { ID = added.Member.ID }, MemberRemoveResponse.Parser, MaxWait);
+        Directory.Delete(data, recursive: true);
+    }
+
+    private async Task DefragmentAsync(MemberCalls calls)
+    {
+        if (!await calls.TryDefragmentAsync(MaxWait))
+            throw new InvalidOperationException($"{program.Name} did not defragment");
+    }
+
+    private async Task MeasureAsync(string metric, Func<Task> work)
+    {
+        long began = Stopwatch.GetTimestamp();
+        await work();
+        Note(metric, "s", Stopwatch.GetElapsedTime(began).TotalSeconds);
+    }
+
+    private void NoteWait(string when, TimeSpan[] ordered) => Note($"p99 of {PutsPerSecond:#,0} puts/s {when}", "ms", ordered[(int)(ordered.Length * 0.99)].TotalMilliseconds);
+
+    private void NoteMemory(string metric, BenchServer server)
+    {
+        Note(metric, "MiB", server.ResidentMebibytes);
+        Note($"{metric}, not mapped from files", "MiB", server.AnonymousMebibytes);
+    }
+
+    private void Note(string metric, string unit, double value) => table.Add(program.Name, $"{_what}: {metric}", unit, value, 0, moreIsBetter: false);
+}

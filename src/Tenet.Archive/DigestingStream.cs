@@ -1,0 +1,29 @@
+using System.Security.Cryptography;
+using Tenet.Foundation;
+
+namespace Tenet.Archive;
+
+/// <summary>Passes bytes on and computes their digest.</summary>
+internal sealed class DigestingStream(Stream target) : SequentialStream
+{
+    private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+
+    public override bool CanWrite => true;
+
+    public byte[] Digest() => _hash.GetHashAndReset();
+
+    public override void Write(ReadOnlySpan<byte> buffer)
+    {
+        _hash.AppendData(buffer);
+        target.Write(buffer);
+    }
+
+    public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
+
+    protected override void Dispose(bool disposing)
+    {
+        if (disposing)
+            _hash.Dispose();
+        base.Dispose(disposing);
+    }
+}

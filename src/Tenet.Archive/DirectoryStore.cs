@@ -1,0 +1,169 @@
+using System.Collections.Concurrent;
+using Tenet.Foundation.Files;
+using Tenet.Foundation;
+
+namespace Tenet.Archive;
+
+/// <summary>An archive in a directory, for example on a network file system.</summary>
+/// <param name="files">The file system.</param>
+/// <param name="directory">
+/// The directory. It must exist: if it were created, and its file system is not mounted, the archive would fill another disk.
+/// </param>
+public sealed class DirectoryStore(IFileSystem files, string directory) : IArchiveStore
+{
+    /// <summary>Objects that are being written have this suffix. What a crash leaves of them is not listed.</summary>
+    private const string Writing = ".writing";
+
+    /// <summary>Directories in which nothing is left of an object that was not finished.</summary>
+    private readonly ConcurrentDictionary<string, bool> _tidy = new();
+
+    /// <inheritdoc/>
+    public string Place => directory;
+
+    /// <inheritdoc/>
+    public IReadOnlyList<string> List(string prefix, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(prefix);
+        RequireDirectory();
+        List<string> names = [];
+        Add(prefix[..(prefix.LastIndexOf('/') + 1)], prefix, names, cancellation);
+        names.Sort(StringComparer.Ordinal);
+        return names;
+    }
+
+    /// <inheritdoc/>
+    public Stream Read(string name, CancellationToken cancellation) => new FileContent(files.Open(PathOf(name), FileOpenMode.Existing, FileAccess.Read));
+
+    /// <inheritdoc/>
+    public void Write(string name, Action<Stream> content, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(content);
+        string path = PathOf(name);
+        string parent = Path.GetDirectoryName(path)!;
+        RequireDirectory();
+        DurableDirectory.Create(files, parent);
+        Tidy(parent);
+        try
+        {
+            using (FileContent file = new(files.Open(path + Writing, FileOpenMode.CreateNew, FileAccess.ReadWrite)))
+            {
+                content(file);
+
+                // The content must be durable before the name.
+                file.Sync();
+            }
+
+            cancellation.ThrowIfCancellationRequested();
+            files.Rename(path + Writing, path);
+            files.SyncDirectory(parent);
+        }
+        catch
+        {
+            TryDelete(parent, path + Writing);
+            throw;
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Delete(string name, CancellationToken cancellation)
+    {
+        string path = PathOf(name);
+        files.DeleteFile(path);
+
+        // Otherwise a power cut could undo this deletion, but not later ones.
+        if (files.DirectoryExists(Path.GetDirectoryName(path)!))
+            files.SyncDirectory(Path.GetDirectoryName(path)!);
+    }
+
+    private void RequireDirectory()
+    {
+        if (!files.DirectoryExists(directory))
+            throw new IOException($"{directory} does not exist: create it, or mount its file system");
+    }
+
+    /// <summary>
+    /// Deletes what an end in the middle of a write has left. Should another member be writing there, its write fails, and it tries again.
+    /// </summary>
+    private void Tidy(string parent)
+    {
+        if (!_tidy.TryAdd(parent, true))
+            return;
+        foreach (string name in files.List(parent).Where(static name => name.EndsWith(Writing, StringComparison.Ordinal)))
+            files.DeleteFile($"{parent}/{name}");
+    }
+
+    private string PathOf(string name) => $"{directory.TrimEnd('/')}/{name}";
+
+    private void Add(string parent, string prefix, List<string> names, CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        string path = PathOf(parent).TrimEnd('/');
+        if (!files.DirectoryExists(path))
+            return;
+        bool hasDirectories = parent.Count(static letter => letter == '/') < ObjectName.Directories;
+        foreach (string name in files.List(path))
+        {
+            string full = parent + name;
+            if (hasDirectories && files.DirectoryExists(PathOf(full)))
+            {
+                if (full.StartsWith(prefix, StringComparison.Ordinal) || prefix.StartsWith(full + '/', StringComparison.Ordinal))
+                    Add(full + '/', prefix, names, cancellation);
+            }
+            else if (full.StartsWith(prefix, StringComparison.Ordinal) && !full.EndsWith(Writing, StringComparison.Ordinal))
+            {
+                names.Add(full);
+            }
+        }
+    }
+
+    private void TryDelete(string parent, string path)
+    {
+        try
+        {
+            files.DeleteFile(path);
+        }
+        catch (IOException)
+        {
+            // The failure before this one is the one to report. The next write deletes the file.
+            _tidy.TryRemove(parent, out _);
+        }
+    }
+
+    /// <summary>A file from its beginning to its end, or a new one that grows.</summary>
+    private sealed class FileContent(IFile file) : SequentialStream
+    {
+        public override bool CanRead => true;
+
+        public override bool CanWrite => true;
+
+        public override long Length => file.Length;
+
+        public override long Position { get; set; }
+
+        public void Sync() => file.Sync();
+
+        public override int Read(Span<byte> buffer)
+        {
+            int read = file.Read(buffer, Position);
+            Position += read;
+            return read;
+        }
+
+        public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
+
+        public override void Write(ReadOnlySpan<byte> buffer)
+        {
+            file.Write(buffer, Position);
+            Position += buffer.Length;
+        }
+
+        public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
+
+        protected override void Dispose(bool disposing)
+        {
+            if (disposing)
+                file.Dispose();
+            base.Dispose(disposing);
+        }
+    }
+}

@@ -1,0 +1,60 @@
+using System.Buffers.Binary;
+using Tenet.Foundation;
+using Tenet.Foundation.Checksums;
+
+namespace Tenet.Bolt.Pages;
+
+/// <summary>
+/// The checksum at the end of a page, if its content leaves space for it (docs/spec/storage.md, 4.1). bbolt neither writes nor reads it: it fills
+/// the rest of a page with zeros.
+/// </summary>
+internal static class PageChecksum
+{
+    public const int Bytes = 8;
+
+    private const uint Mark = 0x6b436e54;
+
+    public static void Write(Span<byte> end, uint checksum)
+    {
+        BinaryPrimitives.WriteUInt32LittleEndian(end, Mark);
+        BinaryPrimitives.WriteUInt32LittleEndian(end[sizeof(uint)..], checksum);
+    }
+
+    /// <summary>Checks a page with its continuation pages, if it has a checksum.</summary>
+    /// <exception cref="CorruptionException">The page has changed since it was written.</exception>
+    public static void Verify(ReadOnlySpan<byte> page, string path, long offset)
+    {
+        ReadOnlySpan<byte> end = page[^Bytes..];
+        if (BinaryPrimitives.ReadUInt32LittleEndian(end) != Mark)
+            return;
+        uint stored = BinaryPrimitives.ReadUInt32LittleEndian(end[sizeof(uint)..]);
+        uint computed = Crc32C.Compute(page[..^Bytes]);
+        // Content that reaches so far may look like a checksum.
+        if (stored != computed && !EndsWithin(page, Bytes))
+            throw new CorruptionException(path, offset, $"a page with the checksum {stored:x8}", $"{computed:x8}");
+    }
+
+    /// <summary>True if the content of the page ends in its last bytes.</summary>
+    private static bool EndsWithin(ReadOnlySpan<byte> page, int last)
+    {
+        PageHeader header = PageHeader.Read(page);
+        long end = PageHeader.Bytes;
+        if (header.Flags == PageFlags.Freelist)
+        {
+            end += header.Count < FreelistPage.CountInBody
+                ? sizeof(ulong) * header.Count
+                : sizeof(ulong) + sizeof(ulong) * (long)Math.Min(BinaryPrimitives.ReadUInt64LittleEndian(page[PageHeader.Bytes..]), int.MaxValue);
+        }
+        else if (header.Count > 0 && PageHeader.Bytes + header.Count * PageView.ElementBytes <= page.Length)
+        {
+            // The data of the last element is the last in the page.
+            end += (header.Count - 1) * PageView.ElementBytes;
+            ReadOnlySpan<byte> element = page.Slice((int)end, PageView.ElementBytes);
+            bool isLeaf = header.Flags == PageFlags.Leaf;
+            end += BinaryPrimitives.ReadUInt32LittleEndian(element[(isLeaf ? 4 : 0)..]) + (long)BinaryPrimitives.ReadUInt32LittleEndian(element[(isLeaf ? 8 : 4)..]);
+            end += isLeaf ? BinaryPrimitives.ReadUInt32LittleEndian(element[12..]) : 0;
+        }
+
+        return end > page.Length - last && end <= page.Length;
+    }
+}

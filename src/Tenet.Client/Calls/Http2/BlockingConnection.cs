@@ -1,0 +1,86 @@
+using System.Net;
+using System.Net.Sockets;
+using Tenet.Foundation;
+
+namespace Tenet.Client.Calls.Http2;
+
+/// <summary>
+/// A connection whose asynchronous reads block. Code that awaits them stays on its own thread, which the system wakes directly. Otherwise a
+/// thread of the runtime would be woken first, and then one of the pool.
+/// </summary>
+internal sealed class BlockingConnection : SequentialStream
+{
+    /// <summary>The system's buffer has space for as much whenever it says that it can be written to. A record of TLS is shorter.</summary>
+    private const int BytesAtOnceMax = 20_000;
+
+    private readonly Socket _socket;
+    private readonly NetworkStream _stream;
+    private readonly CancellationTokenRegistration _limit;
+
+    private BlockingConnection(Socket socket, CancellationTokenRegistration limit) => (_socket, _stream, _limit) = (socket, new NetworkStream(socket, ownsSocket: true), limit);
+
+    public override bool CanRead => true;
+
+    public override bool CanWrite => true;
+
+    /// <summary>Connects, and blocks until then. An asynchronous method of the socket would change it so that all later reads take longer.</summary>
+    /// <param name="endPoint">Where to connect.</param>
+    /// <param name="limit">Closes the connection, whatever it is used for then: nothing else ends an operation that blocks.</param>
+    /// <exception cref="SocketException">There is no answer.</exception>
+    public static BlockingConnection Open(EndPoint endPoint, CancellationToken limit)
+    {
+        Socket socket = endPoint is IPEndPoint ? Dialer.TcpSocket(endPoint.AddressFamily) : new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Unspecified);
+        CancellationTokenRegistration registration = limit.UnsafeRegister(static socket => ((Socket)socket!).Dispose(), socket);
+        try
+        {
+            socket.Connect(endPoint);
+            return new BlockingConnection(socket, registration);
+        }
+        catch
+        {
+            registration.Dispose();
+            socket.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Nothing is held back. The method of the base class would continue on a thread of the pool, which later reads would block.</summary>
+    public override Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        try
+        {
+            return new(_stream.Read(buffer.Span));
+        }
+        catch (IOException failure)
+        {
+            return ValueTask.FromException<int>(failure);
+        }
+    }
+
+    /// <summary>
+    /// Sends from this thread, or from one of the pool if that might block: the server may wait until its responses are read, by this thread.
+    /// </summary>
+    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        try
+        {
+            if (buffer.Length > BytesAtOnceMax || !_socket.Poll(TimeSpan.Zero, SelectMode.SelectWrite))
+                return new(Task.Run(() => _stream.Write(buffer.Span), CancellationToken.None));
+            _stream.Write(buffer.Span);
+            return default;
+        }
+        catch (Exception failure) when (failure is IOException or SocketException)
+        {
+            return ValueTask.FromException(failure);
+        }
+    }
+
+    protected override void Dispose(bool disposing)
+    {
+        _limit.Dispose();
+        _stream.Dispose();
+        base.Dispose(disposing);
+    }
+}

@@ -1,0 +1,94 @@
+using System.Net.Security;
+
+namespace Tenet.Client.Calls.Http2;
+
+/// <summary>
+/// Opens a <see cref="UnaryConnection"/> for a client that makes many calls, and again after it has ended. Until it is open, and whenever it cannot be
+/// opened, calls go through HttpClient, which also tells what is wrong.
+/// </summary>
+internal sealed class DirectConnection(Dialer dialer, Uri root, ChannelOptions options, SslClientAuthenticationOptions tls) : IDisposable
+{
+    /// <summary>A program that makes fewer calls has no use for a second connection.</summary>
+    private const int CallsBefore = 100;
+
+    private volatile UnaryConnection? _connection;
+    private volatile bool _isDisposed;
+    private int _calls;
+
+    public bool IsOpen => _connection is { IsOpen: true };
+
+    /// <summary>The connection, if it is open.</summary>
+    public UnaryConnection? Get()
+    {
+        if (_connection is { IsOpen: true } open)
+            return open;
+        if (dialer.HasConnected && Interlocked.Increment(ref _calls) == CallsBefore)
+            new Thread(() => _ = RunAsync()) { IsBackground = true, Name = "Tenet.Client" }.UnsafeStart();
+        return null;
+    }
+
+    public void Dispose()
+    {
+        _isDisposed = true;
+        _connection?.Dispose();
+    }
+
+    private async Task RunAsync()
+    {
+        Stream? stream = null;
+        using CancellationTokenSource limit = new(options.DialTimeout);
+        try
+        {
+            stream = await dialer.ConnectAgainAsync(limit.Token).ConfigureAwait(false);
+            if (root.Scheme == Uri.UriSchemeHttps && stream is not SslStream)
+                stream = await SecuredAsync(stream, limit.Token).ConfigureAwait(false);
+            UnaryConnection connection = new(stream, options, dialer.CanBlock, opened =>
+            {
+                limit.CancelAfter(Timeout.InfiniteTimeSpan);
+                _connection = opened;
+
+                // Here too: if a caller does not return, neither does what follows.
+                Volatile.Write(ref _calls, 0);
+                if (_isDisposed)
+                    opened.Dispose();
+            });
+            using (limit.Token.UnsafeRegister(static connection => ((UnaryConnection)connection!).Dispose(), connection))
+                await connection.RunAsync().ConfigureAwait(false);
+        }
+        catch (Exception)
+        {
+            // Tried again after as many calls.
+            stream?.Dispose();
+        }
+        finally
+        {
+            Volatile.Write(ref _calls, 0);
+        }
+    }
+
+    private async Task<Stream> SecuredAsync(Stream stream, CancellationToken cancellation)
+    {
+        SslStream secured = new(stream);
+        await secured.AuthenticateAsClientAsync(
+            new SslClientAuthenticationOptions
+            {
+                AllowRenegotiation = tls.AllowRenegotiation,
+                AllowTlsResume = tls.AllowTlsResume,
+                ApplicationProtocols = [SslApplicationProtocol.Http2],
+                CertificateChainPolicy = tls.CertificateChainPolicy,
+                CertificateRevocationCheckMode = tls.CertificateRevocationCheckMode,
+                CipherSuitesPolicy = tls.CipherSuitesPolicy,
+                ClientCertificateContext = tls.ClientCertificateContext,
+                ClientCertificates = tls.ClientCertificates,
+                EnabledSslProtocols = tls.EnabledSslProtocols,
+                EncryptionPolicy = tls.EncryptionPolicy,
+                LocalCertificateSelectionCallback = tls.LocalCertificateSelectionCallback,
+                RemoteCertificateValidationCallback = tls.RemoteCertificateValidationCallback,
+                TargetHost = root.IdnHost,
+            },
+            cancellation).ConfigureAwait(false);
+        if (secured.NegotiatedApplicationProtocol != SslApplicationProtocol.Http2)
+            throw new IOException("the server does not speak HTTP/2");
+        return secured;
+    }
+}

@@ -1,0 +1,56 @@
+using System.Collections.Concurrent;
+using System.Text;
+using Tenet.Protocol.Framing;
+
+namespace Tenet.Client.Calls.Http2;
+
+/// <summary>The header blocks of requests to one endpoint. One is made for each method and serves until the timeout or the token changes.</summary>
+internal sealed class RequestHeads(Uri root)
+{
+    private readonly ConcurrentDictionary<string, Head> _heads = new(StringComparer.Ordinal);
+
+    public byte[] For(string path, TimeSpan? timeout, string? token)
+    {
+        if (!_heads.TryGetValue(path, out Head? head) || head.Timeout != timeout || head.Token != token)
+            _heads[path] = head = new Head(timeout, token, [.. Fields(path, timeout, token)]);
+        return TraceContext.Current is { } trace ? [.. head.Block, .. Field("traceparent", trace.Parent), .. trace.State is null ? [] : Field("tracestate", trace.State)] : head.Block;
+    }
+
+    private List<byte> Fields(string path, TimeSpan? timeout, string? token)
+    {
+        string host = root.HostNameType == UriHostNameType.IPv6 ? $"[{root.IdnHost}]" : root.IdnHost;
+        List<byte> block =
+        [
+            0x83, // :method: POST
+            (byte)(root.Scheme == Uri.UriSchemeHttps ? 0x87 : 0x86), // :scheme
+            .. Field(":path", path),
+            .. Field(":authority", root.IsDefaultPort ? host : $"{host}:{root.Port}"),
+            .. Field("te", "trailers"),
+            .. Field("content-type", CallContentType.Plain),
+            .. Field("user-agent", CallMetadata.UserAgent),
+            .. Field(CallMetadata.ApiVersionName, CallMetadata.ApiVersion),
+        ];
+        if (timeout is { } limit)
+            block.AddRange(Field("grpc-timeout", CallTimeout.Format(limit)));
+        if (token is not null)
+            block.AddRange(Field(CallMetadata.TokenName, token));
+        return block;
+    }
+
+    /// <summary>A field that the server does not remember (RFC 7541, 6.2.2).</summary>
+    private static byte[] Field(string name, string value) => [0, .. Text(name), .. Text(value)];
+
+    private static byte[] Text(string text)
+    {
+        byte[] bytes = Encoding.UTF8.GetBytes(text);
+        if (bytes.Length < 0x7f)
+            return [(byte)bytes.Length, .. bytes];
+        List<byte> length = [0x7f];
+        int rest = bytes.Length - 0x7f;
+        for (; rest >= 0x80; rest >>= 7)
+            length.Add((byte)(rest | 0x80));
+        return [.. length, (byte)rest, .. bytes];
+    }
+
+    private sealed record Head(TimeSpan? Timeout, string? Token, byte[] Block);
+}

@@ -1,0 +1,124 @@
+using System.Diagnostics;
+
+namespace Tenet.Client.Calls.Http2;
+
+/// <content>
+/// Where callers continue after their calls have ended. While the thread that reads has time, they continue there one after another, and their
+/// next requests go out together. So no thread of the pool has to be woken, which would also look for further work for a while afterwards. If
+/// the callers keep that thread busy, they continue on the pool.
+/// </content>
+internal sealed partial class UnaryConnection
+{
+    /// <summary>The longest time that callers may keep the responses of others waiting.</summary>
+    private static readonly long BusyMax = Stopwatch.Frequency / 4_000;
+
+    /// <summary>After this time a caller that does not come back is taken for one that blocks, perhaps until another call ends.</summary>
+    private static readonly TimeSpan BlockedAfter = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>The number of calls that continue on the pool before it is tried again on the thread that reads.</summary>
+    private const int CallsOnPool = 100;
+
+    private readonly Queue<UnaryExchange> _ended = new();
+    private readonly Timer? _watch;
+    private bool _isWatched;
+    private int _onPool;
+
+    /// <summary>The same after a caller has blocked the thread that reads. It grows each time, as some programs always do that.</summary>
+    private int _onPoolAfterBlocking = 1_000;
+
+    /// <summary>The thread that reads; 0 if that may change with each read.</summary>
+    private int _reader;
+
+    /// <summary>Odd while callers run on the thread that reads.</summary>
+    private long _turn, _turnSeen;
+
+    /// <summary>Lets the callers continue whose calls have ended.</summary>
+    /// <param name="waited">How long the last read has waited.</param>
+    /// <returns>False if another thread reads by now.</returns>
+    private bool ContinueCallers(long waited)
+    {
+        if (_ended.Count == 0)
+            return true;
+        if (_watch is null || _onPool > 0)
+        {
+            _onPool -= _ended.Count;
+            ContinueOnPool();
+            return true;
+        }
+
+        long began = Stopwatch.GetTimestamp();
+        lock (_lock)
+        {
+            _turn++;
+            if (!_isWatched && !_hasEnded)
+                _isWatched = _watch.Change(BlockedAfter, BlockedAfter);
+        }
+
+        while (true)
+        {
+            UnaryExchange? exchange;
+            lock (_lock)
+            {
+                if (_reader != Environment.CurrentManagedThreadId)
+                    return false;
+                if (!_ended.TryDequeue(out exchange))
+                {
+                    _turn++;
+                    break;
+                }
+            }
+
+            exchange.SucceedHere();
+        }
+
+        if (Stopwatch.GetTimestamp() - began > Math.Min(waited, BusyMax))
+            _onPool = CallsOnPool;
+        Write();
+        return true;
+    }
+
+    private void ContinueOnPool()
+    {
+        UnaryExchange[] ended;
+        lock (_lock)
+        {
+            ended = [.. _ended];
+            _ended.Clear();
+        }
+
+        foreach (UnaryExchange exchange in ended)
+            exchange.Succeed();
+    }
+
+    /// <summary>Lets another thread read if a caller blocks this one.</summary>
+    private void Watch()
+    {
+        lock (_lock)
+        {
+            if (_hasEnded)
+                return;
+            if (_turn != _turnSeen)
+            {
+                _turnSeen = _turn;
+                return;
+            }
+
+            if (_turn % 2 == 0)
+            {
+                _isWatched = false;
+                _watch!.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+                return;
+            }
+
+            _turn++;
+            (_reader, _onPool) = (0, _onPoolAfterBlocking);
+            _onPoolAfterBlocking = Math.Min(10 * _onPoolAfterBlocking, int.MaxValue / 100);
+        }
+
+        ContinueOnPool();
+        Write();
+        StartReading();
+    }
+
+    private void StartReading() => new Thread(() => _ = ReadAsync()) { IsBackground = true, Name = "Tenet.Client" }.UnsafeStart();
+}

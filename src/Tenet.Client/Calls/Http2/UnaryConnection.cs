@@ -1,0 +1,214 @@
+using Tenet.Protocol.Http2;
+
+namespace Tenet.Client.Calls.Http2;
+
+/// <summary>
+/// An HTTP/2 connection for calls with one request and one response, at a fraction of what HttpClient takes for each: all requests that are ready
+/// go out with one write, and headers that repeat are neither encoded nor decoded again.
+/// It takes only what it can send at once. Everything else is for HttpClient: <see cref="TryStart"/> returns null.
+/// </summary>
+internal sealed partial class UnaryConnection : IThreadPoolWorkItem, IDisposable
+{
+    /// <summary>What HTTP/2 allows for a frame and for a window as long as nobody has said otherwise.</summary>
+    private const int FrameBytesMax = 16 * 1024, WindowBytes = 65_535;
+    private const int WaitingBytesMax = 1024 * 1024;
+
+    /// <summary>A ping is sent after so many ticks without a frame from the server. More ticks notice sooner that a call gets no answer after a long silence.</summary>
+    private const int QuietTicksMax = 4;
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<int, UnaryExchange> _exchanges = [];
+    private readonly Stream _stream;
+    private readonly Timer? _pings;
+    private readonly TimeSpan _pingTimeout;
+    private readonly bool _pingsWithoutCalls;
+    private readonly int _bodyBytesMax;
+    private byte[] _output = new byte[8 * 1024];
+    private byte[] _written = new byte[8 * 1024];
+    private int _outputBytes;
+    private bool _isWriting;
+    private int _readsBefore;
+    private int _quietTicks;
+    private int _nextStream = 1;
+    private long _window = WindowBytes;
+    private long _windowOfStream = WindowBytes;
+    private uint _exchangesMax = uint.MaxValue;
+    private bool _isClosing;
+    private bool _hasEnded;
+
+    /// <param name="stream">A new connection to the server.</param>
+    /// <param name="options">Settings of the connection.</param>
+    /// <param name="hasThread">True if reads block, so that there is a thread for them.</param>
+    /// <param name="opened">Called when the server has told its limits. From then on there can be calls.</param>
+    public UnaryConnection(Stream stream, ChannelOptions options, bool hasThread, Action<UnaryConnection> opened)
+    {
+        (_stream, _opened) = (stream, opened);
+        (_pingTimeout, _pingsWithoutCalls, _bodyBytesMax) = (options.KeepAliveTimeout, options.KeepAliveWithoutCalls, options.ReceiveBytesMax);
+        if (options.KeepAliveTime != Timeout.InfiniteTimeSpan)
+            _pings = new Timer(static connection => ((UnaryConnection)connection!).Ping(), this, options.KeepAliveTime / QuietTicksMax, options.KeepAliveTime / QuietTicksMax);
+        if (hasThread)
+            _watch = new Timer(static connection => ((UnaryConnection)connection!).Watch(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    }
+
+    /// <summary>True until the server or the network ends the connection.</summary>
+    public bool IsOpen => !Volatile.Read(ref _isClosing);
+
+    /// <summary>Sends a request, or returns null if it would have to wait.</summary>
+    /// <param name="head">Its header block.</param>
+    /// <param name="body">Its whole body.</param>
+    public UnaryExchange? TryStart(ReadOnlySpan<byte> head, ReadOnlySpan<byte> body)
+    {
+        UnaryExchange exchange;
+        bool writes = false, alone = false;
+        lock (_lock)
+        {
+            if (_isClosing || body.Length > Math.Min(FrameBytesMax, Math.Min(_window, _windowOfStream)) || head.Length > FrameBytesMax
+                || _exchanges.Count >= _exchangesMax || _outputBytes > WaitingBytesMax)
+                return null;
+            exchange = new UnaryExchange(this, _nextStream);
+            _nextStream += 2;
+
+            // That was the last number: later calls need another connection.
+            _isClosing = _nextStream > int.MaxValue - 2;
+            _window -= body.Length;
+            _exchanges.Add(exchange.Stream, exchange);
+            Append(FrameType.Headers, EndHeaders, exchange.Stream, head);
+            Append(FrameType.Data, EndStream, exchange.Stream, body);
+            if (_reader != Environment.CurrentManagedThreadId)
+                (writes, alone) = (BeginsToWrite(), _exchanges.Count == 1);
+        }
+
+        // On the thread that reads, requests go out when all callers there have had their turn. Elsewhere a single request goes out at once, and
+        // others together with those whose callers are about to run.
+        if (writes && alone)
+            _ = WriteAsync();
+        else if (writes)
+            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        return exchange;
+    }
+
+    /// <summary>Ends an exchange, unless it has ended already, and tells the server.</summary>
+    /// <param name="exchange">The exchange.</param>
+    /// <param name="failure">How it fails; null if what has come of the response is to be read.</param>
+    public void Cancel(UnaryExchange exchange, Exception? failure)
+    {
+        lock (_lock)
+        {
+            if (!_exchanges.Remove(exchange.Stream))
+                return;
+            Span<byte> code = [0, 0, 0, (byte)Http2Error.Cancel];
+            Append(FrameType.ResetStream, 0, exchange.Stream, code);
+        }
+
+        Write();
+        if (failure is null)
+            exchange.Succeed();
+        else
+            exchange.Fail(failure);
+    }
+
+    public void Dispose() => End(new ObjectDisposedException(nameof(UnaryConnection)));
+
+    void IThreadPoolWorkItem.Execute() => _ = WriteAsync();
+
+    private void Write()
+    {
+        bool writes;
+        lock (_lock)
+            writes = BeginsToWrite();
+        if (writes)
+            _ = WriteAsync();
+    }
+
+    /// <summary>True for the one who has to call <see cref="WriteAsync"/>. Under the lock.</summary>
+    private bool BeginsToWrite()
+    {
+        if (_isWriting || _outputBytes == 0)
+            return false;
+        return _isWriting = true;
+    }
+
+    private async Task WriteAsync()
+    {
+        try
+        {
+            while (true)
+            {
+                int bytes;
+                lock (_lock)
+                {
+                    if (_outputBytes == 0)
+                    {
+                        _isWriting = false;
+                        return;
+                    }
+
+                    (_output, _written, bytes, _outputBytes) = (_written, _output, _outputBytes, 0);
+                }
+
+                await _stream.WriteAsync(_written.AsMemory(0, bytes)).ConfigureAwait(false);
+            }
+        }
+        catch (Exception failure)
+        {
+            End(failure);
+        }
+    }
+
+    /// <summary>Adds a frame to what goes out. Under the lock.</summary>
+    private void Append(FrameType type, byte flags, int stream, ReadOnlySpan<byte> payload)
+    {
+        int end = _outputBytes + FrameHeadBytes + payload.Length;
+        if (end > _output.Length)
+            Array.Resize(ref _output, Math.Max(end, 2 * _output.Length));
+        WriteFrame(_output.AsSpan(_outputBytes), type, flags, stream, payload);
+        _outputBytes = end;
+    }
+
+    /// <summary>Ends the connection and all its calls.</summary>
+    private void End(Exception failure)
+    {
+        ContinueOnPool();
+        UnaryExchange[] left;
+        lock (_lock)
+        {
+            if (_hasEnded)
+                return;
+            (_isClosing, _hasEnded) = (true, true);
+            left = [.. _exchanges.Values];
+            _exchanges.Clear();
+        }
+
+        _pings?.Dispose();
+        _watch?.Dispose();
+        _stream.Dispose();
+        foreach (UnaryExchange exchange in left)
+            exchange.Fail(_goAway is { } code and not Http2Error.None ? new HttpProtocolException((long)code, "the server has closed the connection", failure) : failure);
+    }
+
+    /// <summary>Asks whether the server is there if nothing has come for a while.</summary>
+    private void Ping()
+    {
+        int reads = Volatile.Read(ref _reads);
+        lock (_lock)
+        {
+            _quietTicks = reads == _readsBefore ? _quietTicks + 1 : 0;
+            _readsBefore = reads;
+            if (_quietTicks < QuietTicksMax || (_exchanges.Count == 0 && !_pingsWithoutCalls))
+                return;
+            _quietTicks = 0;
+            Append(FrameType.Ping, 0, 0, stackalloc byte[8]);
+        }
+
+        Write();
+        _ = CheckAsync(reads);
+    }
+
+    /// <summary>After the ping something must come: its answer at least.</summary>
+    private async Task CheckAsync(int reads)
+    {
+        await Task.Delay(_pingTimeout).ConfigureAwait(false);
+        if (Volatile.Read(ref _reads) == reads)
+            End(new IOException("no answer to a ping", new TimeoutException()));
+    }
+}

@@ -1,0 +1,66 @@
+using System.Buffers;
+using System.Threading.Tasks.Sources;
+
+namespace Tenet.Client.Calls.Http2;
+
+/// <summary>One call of a <see cref="UnaryConnection"/>, from its request to the end of its response.</summary>
+internal sealed class UnaryExchange(UnaryConnection connection, int stream) : IValueTaskSource
+{
+    // Continuations run on the pool: the thread that reads the connection must not wait for callers.
+    private ManualResetValueTaskSourceCore<bool> _end = new() { RunContinuationsAsynchronously = true };
+
+    public int Stream => stream;
+
+    /// <summary>
+    /// What came of the body, in an array from the shared pool, or in an empty one. Only an exchange that succeeded may return it: after a
+    /// cancellation, the thread that reads may still write to it.
+    /// </summary>
+    public byte[] Body { get; private set; } = [];
+
+    public int BodyBytes { get; private set; }
+
+    /// <summary>Headers and trailers; null if they say that all is well.</summary>
+    public HttpResponseMessage? Response { get; set; }
+
+    /// <summary>True once the headers of the response have come.</summary>
+    public bool HasHead { get; set; }
+
+    /// <summary>Completes when the response is whole, or fails with what ended it.</summary>
+    public ValueTask EndAsync() => new(this, _end.Version);
+
+    /// <summary>Gives up the call.</summary>
+    public void Cancel() => connection.Cancel(this, new OperationCanceledException());
+
+    public void Append(ReadOnlySpan<byte> data)
+    {
+        if (BodyBytes + data.Length > Body.Length)
+        {
+            byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(BodyBytes + data.Length, (int)Math.Min(2L * Body.Length, Array.MaxLength)));
+            Body.AsSpan(0, BodyBytes).CopyTo(larger);
+            if (Body.Length > 0)
+                ArrayPool<byte>.Shared.Return(Body);
+            Body = larger;
+        }
+
+        data.CopyTo(Body.AsSpan(BodyBytes));
+        BodyBytes += data.Length;
+    }
+
+    /// <summary>Succeeds, and lets the caller continue on this thread.</summary>
+    public void SucceedHere()
+    {
+        _end.RunContinuationsAsynchronously = false;
+        _end.SetResult(true);
+    }
+
+    public void Succeed() => _end.SetResult(true);
+
+    public void Fail(Exception failure) => _end.SetException(failure);
+
+    void IValueTaskSource.GetResult(short token) => _end.GetResult(token);
+
+    ValueTaskSourceStatus IValueTaskSource.GetStatus(short token) => _end.GetStatus(token);
+
+    void IValueTaskSource.OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
+        _end.OnCompleted(continuation, state, token, flags);
+}

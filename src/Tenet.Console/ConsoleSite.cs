@@ -1,0 +1,129 @@
+using System.Collections.Concurrent;
+using System.Collections.Frozen;
+using System.IO.Compression;
+using System.Net;
+using System.Text;
+
+namespace Tenet.WebConsole;
+
+/// <summary>
+/// Serves the files of the console, and decides which requests of its page go on to the JSON gateway. Requests of other programs are none of
+/// its business.
+/// </summary>
+/// <param name="mode">What the console may do.</param>
+/// <param name="authenticationIsOn">Whether users have to sign in at the moment. If not, the console is only for callers on the same machine.</param>
+internal sealed class ConsoleSite(ConsoleMode mode, Func<bool> authenticationIsOn)
+{
+    /// <summary>
+    /// The header in each request of the page. Browsers let a page of another site send it only if the server allows that, and no server does.
+    /// </summary>
+    public const string Header = "Tenet-Console";
+
+    /// <summary>Files and data of the console are below this path; the page itself is at <c>/</c>.</summary>
+    public const string Root = "/console/";
+
+    /// <summary>The samples for the charts.</summary>
+    public const string Samples = Root + "samples";
+
+    private const string Page = "index.html";
+    private const string OtherMembers = Root + "at/";
+
+    /// <summary>The calls of the gateway that change nothing.</summary>
+    private static readonly FrozenSet<string> Reads = FrozenSet.Create(
+        StringComparer.Ordinal,
+        "/v3/kv/range", "/v3/watch", "/v3/lease/timetolive", "/v3/lease/leases", "/v3/cluster/member/list", "/v3/maintenance/status", "/v3/maintenance/hashkv",
+        "/v3/maintenance/snapshot", "/v3/auth/status", "/v3/auth/authenticate", "/v3/auth/user/get", "/v3/auth/user/list", "/v3/auth/role/get", "/v3/auth/role/list");
+
+    private readonly ConcurrentDictionary<string, ConsoleReply> _files = new(StringComparer.Ordinal);
+
+    /// <summary>Headers of every answer of the console: nothing from other hosts, no script or style in the page, no frame around it.</summary>
+    public static IReadOnlyList<KeyValuePair<string, string>> Headers { get; } =
+    [
+        new("Content-Security-Policy", "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob:; connect-src 'self'; "
+            + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'"),
+        new("X-Frame-Options", "DENY"),
+        new("X-Content-Type-Options", "nosniff"),
+        new("Referrer-Policy", "no-referrer"),
+        new("Cross-Origin-Opener-Policy", "same-origin"),
+        new("Cross-Origin-Resource-Policy", "same-origin"),
+        new("Cache-Control", "no-cache"),
+    ];
+
+    /// <summary>The page names all its modules, so a browser loads them at once instead of one after another as they import each other.</summary>
+    private static string Modules => string.Concat(typeof(ConsoleSite).Assembly.GetManifestResourceNames()
+        .Where(static name => name.EndsWith(".js", StringComparison.Ordinal))
+        .Select(static name => $"<link rel=\"modulepreload\" href=\"console/{name}\">"));
+
+    /// <summary>Answers a request for the page or a file of it, and refuses calls that the page may not make. Null: the request goes on.</summary>
+    public ConsoleReply? Answer(in ConsoleRequest request)
+    {
+        bool isFile = request.Path.StartsWith(Root, StringComparison.Ordinal);
+        bool isPage = request.Path == "/" && request.Method == "GET" && request.Accept.Contains("text/html", StringComparison.OrdinalIgnoreCase);
+        if (mode == ConsoleMode.Off || !(isFile || isPage || request.IsFromPage))
+            return null;
+        if (!authenticationIsOn() && !(request.IsLocal && IsLoopback(request.Host)))
+        {
+            return ConsoleReply.Text(403, "The console needs no sign-in while authentication is off, so it is only served to browsers on the same machine, at http://localhost or http://127.0.0.1. "
+                + "Enable authentication, or run \"tenetctl console\" on your own machine.");
+        }
+
+        if (isPage)
+            return File(Page);
+        if (isFile && !request.IsFromPage)
+            return request.Method is "GET" or "HEAD" ? File(request.Path[Root.Length..]) : null;
+        string call = CallOf(request.Path, out _);
+        return mode == ConsoleMode.Read && call.StartsWith("/v3", StringComparison.Ordinal) && !Reads.Contains(call)
+            ? ConsoleReply.Refusal(403, 7, "This console is read-only. To change data, start tenet with --console=write, or tenetctl console with --write.")
+            : null;
+    }
+
+    /// <summary>Whether a call changes nothing, so that it can be sent again.</summary>
+    public static bool IsRead(string call) => Reads.Contains(call);
+
+    /// <summary>The call that a path stands for, and the id of the member that is to answer it: <c>/console/at/ID/v3/…</c>. The id is empty for this member.</summary>
+    public static string CallOf(string path, out string member)
+    {
+        member = "";
+        if (!path.StartsWith(OtherMembers, StringComparison.Ordinal) || path.IndexOf('/', OtherMembers.Length) is not (> 0 and var slash))
+            return path;
+        member = path[OtherMembers.Length..slash];
+        return path[slash..];
+    }
+
+    /// <summary>A page of another site can give its own name the address of this machine (DNS rebinding), but not one of these names.</summary>
+    private static bool IsLoopback(string host)
+    {
+        string name = host.EndsWith(']') ? host : host.LastIndexOf(':') is var colon and >= 0 ? host[..colon] : host;
+        return name.Equals("localhost", StringComparison.OrdinalIgnoreCase) || (IPAddress.TryParse(name.Trim('[', ']'), out IPAddress? address) && IPAddress.IsLoopback(address));
+    }
+
+    /// <summary>Names that do not exist are not kept: anybody can ask for any number of them.</summary>
+    private ConsoleReply? File(string name)
+    {
+        if (!_files.TryGetValue(name, out ConsoleReply? file) && (file = Load(name)) is not null)
+            _files[name] = file;
+        return file;
+    }
+
+    /// <summary>Compresses a file when it is first asked for, which takes milliseconds.</summary>
+    private ConsoleReply? Load(string name)
+    {
+        using Stream? file = name.Length == 0 ? null : typeof(ConsoleSite).Assembly.GetManifestResourceStream(name);
+        if (file is null)
+            return null;
+        using StreamReader reader = new(file);
+        string text = reader.ReadToEnd().Replace("{{mode}}", mode == ConsoleMode.Write ? "write" : "read", StringComparison.Ordinal).Replace("{{modules}}", Modules, StringComparison.Ordinal);
+        using MemoryStream compressed = new();
+        using (GZipStream gzip = new(compressed, CompressionLevel.Optimal))
+            gzip.Write(Encoding.UTF8.GetBytes(text));
+        return new ConsoleReply(200, ContentTypeOf(name), compressed.ToArray(), IsGzip: true);
+    }
+
+    private static string ContentTypeOf(string name) => Path.GetExtension(name) switch
+    {
+        ".html" => "text/html; charset=utf-8",
+        ".css" => "text/css; charset=utf-8",
+        ".js" => "text/javascript; charset=utf-8",
+        _ => "image/svg+xml",
+    };
+}

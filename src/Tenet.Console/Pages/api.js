@@ -1,0 +1,113 @@
+// Calls of the JSON gateway. The token of a signed-in user is only kept here, so it ends with the tab.
+
+let token = '';
+
+/** Who has signed in; empty if nobody has. */
+export let user = '';
+
+export async function signIn(name, password) {
+  token = (await call('auth/authenticate', { name, password })).token;
+  user = name;
+}
+
+/** Permissions of a role: { type, from, end } in bytes. The end is empty for one key, and "\0" for the end of all keys. */
+export const permissionsOf = role => (role.perm ?? []).map(({ permType = 'READ', key = '', range_end = '' }) => ({ type: permType, from: atob(key), end: atob(range_end) }));
+
+/** An answer that says no. Its code is that of gRPC. */
+export class Refusal extends Error {
+  constructor(message, code) {
+    super(message);
+    this.code = code;
+  }
+}
+
+export const codes = { invalid: 3, notFound: 5, denied: 7, outOfRange: 11, unavailable: 14, unauthenticated: 16 };
+
+/** The samples for charts; null where nobody keeps them. */
+export async function samples() {
+  const response = await fetch('/console/samples', { headers: { 'Tenet-Console': '1' } });
+  return response.ok ? response.json() : null;
+}
+
+async function post(method, request, signal) {
+  const headers = { 'Content-Type': 'application/json', 'Tenet-Console': '1' };
+  if (token) headers.Authorization = token;
+  let response;
+  try {
+    response = await fetch(method.startsWith('/') ? method : '/v3/' + method, { method: 'POST', headers, body: JSON.stringify(request), signal });
+  } catch (failure) {
+    if (signal?.aborted) throw failure;
+    throw new Refusal('The member does not answer.', codes.unavailable);
+  }
+  if (response.ok) return response;
+  const text = await response.text();
+  let refusal;
+  try {
+    const answer = JSON.parse(text);
+    refusal = new Refusal((answer.message || answer.error?.message || answer.error || text).replace(/^etcdserver: /, ''), answer.code);
+  } catch {
+    refusal = new Refusal(text.trim() || `The member answered with status ${response.status}.`, 0);
+  }
+  refusal.needsSignIn = refusal.code === codes.unauthenticated || /invalid auth token|user name is empty|revision of auth store is old/.test(refusal.message);
+  if (refusal.needsSignIn) dispatchEvent(new CustomEvent('sign-in-needed'));
+  throw refusal;
+}
+
+export const call = async (method, request = {}, signal = undefined) => (await post(method, request, signal)).json();
+
+/** Calls another member, by way of this one. */
+export const callAt = (id, method, request = {}, signal = undefined) => call(`/console/at/${id}/v3/${method}`, request, signal);
+
+/** The answers of a stream, one after another, until it ends or is aborted. */
+export async function* stream(method, request, signal) {
+  const reader = (await post(method, request, signal)).body.pipeThrough(new TextDecoderStream()).getReader();
+  let rest = '';
+  try {
+    for (;;) {
+      const { done, value } = await reader.read();
+      if (done) return;
+      const lines = (rest + value).split('\n');
+      rest = lines.pop();
+      for (const line of lines) {
+        if (!line) continue;
+        const answer = JSON.parse(line);
+        if (answer.error) throw new Refusal(answer.error.message, answer.error.code ?? answer.error.grpc_code);
+        yield answer.result;
+      }
+    }
+  } finally {
+    // Whoever stops reading gives the connection back. A browser has six.
+    reader.cancel().catch(() => {});
+  }
+}
+
+/** A stored key as the console uses it. */
+export const record = kv => ({
+  key: atob(kv.key),
+  value: atob(kv.value ?? ''),
+  created: Number(kv.create_revision ?? 0),
+  revision: Number(kv.mod_revision ?? 0),
+  version: Number(kv.version ?? 0),
+  lease: kv.lease && kv.lease !== '0' ? kv.lease : '',
+});
+
+/** Reads keys. Keys and ends of ranges are bytes. */
+export async function range(key, { end, signal, ...options } = {}) {
+  const answer = await call('kv/range', { key: btoa(key || '\0'), ...(end && { range_end: btoa(end) }), ...options }, signal);
+  return { records: (answer.kvs ?? []).map(record), count: Number(answer.count ?? 0), more: answer.more === true, revision: Number(answer.header.revision) };
+}
+
+/** The key as it is, or as it was at a revision; null if it did not exist. */
+export const read = async (key, revision = 0, signal = undefined) => (await range(key, { revision, signal })).records[0] ?? null;
+
+/** Carries out operations if all comparisons hold. Returns the revision after it, or 0 if they did not hold. */
+export async function transact(compare, success) {
+  const { succeeded, header } = await call('kv/txn', { compare, success });
+  return succeeded ? Number(header.revision) : 0;
+}
+
+export const isUnchanged = (key, revision) => ({ key: btoa(key), target: 'MOD', result: 'EQUAL', mod_revision: String(revision) });
+
+export const put = (key, value, options = {}) => ({ request_put: { key: btoa(key), value: btoa(value), ...options } });
+
+export const remove = key => ({ request_delete_range: { key: btoa(key) } });

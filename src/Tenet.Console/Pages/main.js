@@ -1,0 +1,86 @@
+import { call, codes, user } from './api.js';
+import { number } from './bytes.js';
+import { ask, h, icon } from './dom.js';
+import { openSignIn } from './sign-in.js';
+
+const sections = [
+  ['keys', 'Keys', () => import('./keys.js')],
+  ['live', 'Live', () => import('./live.js')],
+  ['cluster', 'Cluster', () => import('./cluster.js')],
+  ['leases', 'Leases', () => import('./leases.js')],
+  ['users', 'Users', () => import('./users.js')],
+];
+
+const views = new Map();
+let current;
+
+const nav = h('nav', { 'aria-label': 'Sections' }, sections.map(([name, title], i) =>
+  h('a', { href: `#${name}`, title: `${title} (${i + 1})`, 'data-section': name }, icon(name), h('span', {}, title))));
+const member = h('div', { class: 'member', title: 'The member that serves this page' });
+const main = h('main', { id: 'main' });
+document.body.prepend(
+  h('header', { class: 'rail' }, h('a', { class: 'brand', href: '#keys' }, h('img', { src: 'console/icon.svg', alt: '' }), h('span', {}, 'Tenet')), nav, member),
+  main);
+
+/** Shows what the part of the address after # names: a section, and after a slash what is open in it. */
+async function navigate() {
+  const [, name, rest = ''] = /^#(\w+)(?:\/(.*))?$/s.exec(location.hash) ?? [];
+  const section = sections.find(one => one[0] === name) ?? sections[0];
+  if (!views.has(section[0])) views.set(section[0], section[2]().then(module => module.create()));
+  const view = await views.get(section[0]);
+  if (current !== view) {
+    current?.hide?.();
+    main.replaceChildren(view.element);
+    current = view;
+    document.title = `${section[1]} · Tenet`;
+  }
+  for (const link of nav.children) link.toggleAttribute('aria-current', link.dataset.section === section[0]);
+  view.show(rest);
+}
+
+/** Asks the member how it is, and tells the views its revision. */
+async function look() {
+  try {
+    const status = await call('maintenance/status');
+    const revision = Number(status.header.revision);
+    const problem = status.leader === '0' || !status.leader ? 'no leader' : status.errors?.length ? status.errors.join(', ') : '';
+    member.replaceChildren(
+      h('span', { class: problem ? 'dot bad' : 'dot good' }), h('strong', {}, problem || 'Healthy'),
+      h('small', {}, `revision ${number(revision)}`), h('small', {}, `version ${status.version}`),
+      user && h('small', {}, `signed in as ${user}`),
+      document.documentElement.dataset.mode === 'read' && h('small', { class: 'badge' }, 'read-only') || '');
+    dispatchEvent(new CustomEvent('revision', { detail: revision }));
+  } catch (failure) {
+    // etcd tells only root how it is.
+    const isWell = failure.code === codes.denied && user;
+    member.replaceChildren(h('span', { class: isWell ? 'dot good' : 'dot bad' }),
+      h('strong', {}, isWell ? 'Connected' : failure.code === codes.unavailable ? 'No answer' : failure.message), isWell ? h('small', {}, `signed in as ${user}`) : '');
+  }
+}
+
+const help = () => ask({
+  title: 'Keyboard shortcuts',
+  body: [h('dl', { class: 'shortcuts' }, [
+    [`1 – ${sections.length}`, 'Go to a section'], ['/', 'Go to the search'], ['↑ ↓ ← →', 'Move, open and close folders'], ['Enter', 'Open a key'], ['n', 'New key'], ['e', 'Edit the value'],
+    ['h', 'Show the history, or the value'], ['Delete', 'Delete the key'], ['r', 'Read again'], ['Ctrl Enter', 'Save'], ['Esc', 'Leave a field, an editor or a key'], ['?', 'This list'],
+  ].map(([keys, what]) => [h('dt', {}, h('kbd', {}, keys)), h('dd', {}, what)]))],
+});
+
+addEventListener('keydown', event => {
+  if (event.ctrlKey || event.metaKey || event.altKey || document.querySelector('dialog[open], :popover-open')) return;
+  if (event.target.closest('input, textarea, select')) {
+    if (event.key === 'Escape') current?.leaveField?.(event);
+    return;
+  }
+  if (event.key === '?') help();
+  else if (event.key >= '1' && event.key <= String(sections.length)) location.hash = sections[event.key - 1][0];
+  else if (!current?.press?.(event)) return;
+  event.preventDefault();
+});
+addEventListener('hashchange', navigate);
+addEventListener('sign-in-needed', openSignIn);
+addEventListener('signed-in', look);
+
+navigate();
+look();
+setInterval(() => document.hidden || look(), 5000);

@@ -1,0 +1,65 @@
+using Medallion.Threading;
+using Tenet.Client;
+
+namespace Tenet.DistributedLock;
+
+/// <summary>The four ways in which the library takes a lock, made of two of the client.</summary>
+/// <param name="wait">Waits for the lock.</param>
+/// <param name="attempt">Takes the lock if it is free.</param>
+internal sealed class Acquisition(Func<CancellationToken, Task<HeldLock>> wait, Func<CancellationToken, Task<HeldLock?>> attempt)
+{
+    public IDistributedSynchronizationHandle? Try(TimeSpan timeout, CancellationToken cancellation) => Handle(HoldAsync(timeout, cancellation).GetAwaiter().GetResult());
+
+    public IDistributedSynchronizationHandle Take(TimeSpan? timeout, CancellationToken cancellation) =>
+        Try(timeout ?? Timeout.InfiniteTimeSpan, cancellation) ?? throw TookTooLong(timeout);
+
+    public ValueTask<IDistributedSynchronizationHandle?> TryAsync(TimeSpan timeout, CancellationToken cancellation)
+    {
+        return AwaitAsync(HoldAsync(timeout, cancellation));
+
+        static async ValueTask<IDistributedSynchronizationHandle?> AwaitAsync(Task<HeldLock?> held) => Handle(await held.ConfigureAwait(false));
+    }
+
+    public ValueTask<IDistributedSynchronizationHandle> TakeAsync(TimeSpan? timeout, CancellationToken cancellation)
+    {
+        return AwaitAsync(HoldAsync(timeout ?? Timeout.InfiniteTimeSpan, cancellation), timeout);
+
+        static async ValueTask<IDistributedSynchronizationHandle> AwaitAsync(Task<HeldLock?> held, TimeSpan? timeout) =>
+            Handle(await held.ConfigureAwait(false)) ?? throw TookTooLong(timeout);
+    }
+
+    private static TenetLockHandle? Handle(HeldLock? held) => held is null ? null : new TenetLockHandle(held);
+
+    private static TimeoutException TookTooLong(TimeSpan? timeout) => new($"the lock was not free within {timeout}");
+
+    /// <summary>Takes the lock within a time. Null if others had it.</summary>
+    private Task<HeldLock?> HoldAsync(TimeSpan timeout, CancellationToken cancellation)
+    {
+        if ((long)timeout.TotalMilliseconds is < Timeout.Infinite or > int.MaxValue)
+            throw new ArgumentOutOfRangeException(nameof(timeout), timeout, $"it must be from 0 to {int.MaxValue} ms, or Timeout.InfiniteTimeSpan");
+        if (cancellation.IsCancellationRequested)
+            return Task.FromCanceled<HeldLock?>(cancellation);
+        return timeout == TimeSpan.Zero ? attempt(cancellation) : WaitAsync(timeout, cancellation);
+    }
+
+    private async Task<HeldLock?> WaitAsync(TimeSpan timeout, CancellationToken cancellation)
+    {
+        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(timeout);
+        while (true)
+        {
+            try
+            {
+                return await wait(limit.Token).ConfigureAwait(false);
+            }
+            catch (OwnershipLostException)
+            {
+                // It was a place in the queue that was lost, for example because the network was cut: wait again, from the end.
+            }
+            catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+            {
+                return null;
+            }
+        }
+    }
+}

@@ -1,0 +1,40 @@
+using System.Text.Json;
+
+namespace Tenet.Extensions.Configuration;
+
+/// <summary>Keeps the last settings in a file that only its owner may read.</summary>
+internal static class SettingsFile
+{
+    /// <summary>Replaces the file. A crash or a power cut leaves the old one or the new one.</summary>
+    public static void Write(string path, IReadOnlyDictionary<string, string> values)
+    {
+        string next = $"{path}.{Environment.ProcessId}";
+        FileStreamOptions options = new() { Mode = FileMode.Create, Access = FileAccess.Write };
+        if (!OperatingSystem.IsWindows())
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        using (FileStream file = new(next, options))
+        using (Utf8JsonWriter writer = new(file))
+        {
+            writer.WriteStartObject();
+            foreach ((string key, string value) in values)
+                writer.WriteString(key, value);
+            writer.WriteEndObject();
+            writer.Flush();
+            file.Flush(flushToDisk: true);
+        }
+
+        File.Move(next, path, overwrite: true);
+    }
+
+    /// <exception cref="IOException">There is no such file, or it cannot be read.</exception>
+    /// <exception cref="JsonException">The file is damaged.</exception>
+    public static SortedDictionary<string, string> Read(string path)
+    {
+        using FileStream file = File.OpenRead(path);
+        using JsonDocument document = JsonDocument.Parse(file);
+        SortedDictionary<string, string> values = new(StringComparer.Ordinal);
+        foreach (JsonProperty property in document.RootElement.EnumerateObject())
+            values[property.Name] = property.Value.GetString() ?? "";
+        return values;
+    }
+}

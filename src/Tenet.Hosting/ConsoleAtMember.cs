@@ -1,0 +1,103 @@
+using System.Buffers;
+using System.Globalization;
+using System.IO.Pipelines;
+using System.Net;
+using System.Net.Security;
+using Microsoft.AspNetCore.Http.Features;
+using Tenet.Foundation.Logging;
+using Tenet.Foundation.Metrics;
+using Tenet.Rpc.Http;
+using Tenet.Server;
+using Tenet.State.Members;
+using Tenet.Transport.Tls;
+using Tenet.WebConsole;
+
+namespace Tenet.Hosting;
+
+/// <summary>The console on a member's client addresses.</summary>
+internal sealed class ConsoleAtMember : IDisposable
+{
+    /// <summary>The largest call that is passed on to another member. They are questions and orders, not data.</summary>
+    private const int BodyBytesMax = 64 * 1024;
+
+    private readonly ConsoleSite _site;
+    private readonly Member _member;
+    private readonly MetricRegistry _metrics;
+    private readonly SampleRing _samples = new();
+    private readonly Timer _sampling;
+    private readonly TlsSettings _tls;
+    private readonly ILog _log;
+    private readonly Lazy<MemberCalls> _calls;
+
+    /// <param name="mode">What the console may do.</param>
+    /// <param name="member">The member.</param>
+    /// <param name="metrics">Its metrics, for the charts.</param>
+    /// <param name="tls">The TLS settings of client URLs, which other members are expected to share.</param>
+    /// <param name="log">Receives a line if a certificate cannot be read.</param>
+    public ConsoleAtMember(ConsoleMode mode, Member member, MetricRegistry metrics, TlsSettings tls, ILog log)
+    {
+        _site = new ConsoleSite(mode, () => member.AuthenticationIsOn);
+        _member = member;
+        _metrics = metrics;
+        _tls = tls;
+        _log = log;
+        _calls = new Lazy<MemberCalls>(Connect);
+        // Not at once: the member starts and has better things to do.
+        _sampling = new Timer(_ => Sample(), null, TimeSpan.FromSeconds(1), SampleRing.Interval);
+    }
+
+    /// <summary>Answers a request that is the console's; null for all others.</summary>
+    public async ValueTask<EndpointReply?> AnswerAsync(IFeatureCollection features, string path)
+    {
+        IHttpRequestFeature request = features.GetRequiredFeature<IHttpRequestFeature>();
+        IPAddress? caller = features.Get<IHttpConnectionFeature>()?.RemoteIpAddress;
+        bool isFromPage = request.Headers.ContainsKey(ConsoleSite.Header);
+        ConsoleReply? reply = _site.Answer(new ConsoleRequest(request.Method, path, request.Headers.Host.ToString(), caller is not null && IPAddress.IsLoopback(caller))
+        {
+            Accept = request.Headers.Accept.ToString(),
+            IsFromPage = isFromPage,
+        });
+        if (reply is null && isFromPage && path.StartsWith(ConsoleSite.Root, StringComparison.Ordinal))
+            reply = path == ConsoleSite.Samples ? new ConsoleReply(200, "application/json", _samples.ToJson(), IsGzip: false) : await PassOnAsync(features, path);
+        return reply is null
+            ? null
+            : new EndpointReply(reply.Status, reply.ContentType, reply.Body) { ContentEncoding = reply.IsGzip ? "gzip" : null, Headers = ConsoleSite.Headers };
+    }
+
+    public void Dispose()
+    {
+        _sampling.Dispose();
+        if (_calls.IsValueCreated)
+            _calls.Value.Dispose();
+    }
+
+    private async Task<ConsoleReply> PassOnAsync(IFeatureCollection features, string path)
+    {
+        string call = ConsoleSite.CallOf(path, out string id);
+        ClusterMember? member = _member.Members.FirstOrDefault(member => member.Id.ToString(CultureInfo.InvariantCulture) == id);
+        // A snapshot would be held in memory as a whole.
+        if (member is null || !call.StartsWith("/v3/maintenance/", StringComparison.Ordinal) || call == "/v3/maintenance/snapshot")
+            return ConsoleReply.Refusal(404, 5, "There is no such member, or this call is not for other members.");
+        PipeReader body = features.GetRequiredFeature<IRequestBodyPipeFeature>().Reader;
+        ReadResult read = await body.ReadAtLeastAsync(BodyBytesMax);
+        byte[] json = read.Buffer.ToArray();
+        body.AdvanceTo(read.Buffer.End);
+        if (json.Length >= BodyBytesMax)
+            return ConsoleReply.Refusal(413, 8, "The request is too large.");
+        CancellationToken gone = features.GetRequiredFeature<IHttpRequestLifetimeFeature>().RequestAborted;
+        return await _calls.Value.SendAsync(member.ClientUrls, call, json, features.GetRequiredFeature<IHttpRequestFeature>().Headers.Authorization.ToString(), gone);
+    }
+
+    private void Sample()
+    {
+        ArrayBufferWriter<byte> page = new();
+        _metrics.WriteText(page, SampleRing.Families);
+        _samples.Add(page.WrittenSpan, DateTimeOffset.UtcNow);
+    }
+
+    private MemberCalls Connect()
+    {
+        TlsClient tls = new(_tls, _log);
+        return new MemberCalls(host => tls.Options(host, SslApplicationProtocol.Http11));
+    }
+}

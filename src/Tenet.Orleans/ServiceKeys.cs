@@ -1,0 +1,28 @@
+using System.Globalization;
+using Orleans.Configuration;
+using Tenet.Client;
+
+namespace Tenet.Orleans;
+
+/// <summary>The keys of an Orleans service in the cluster, and the revisions that Orleans knows as ETags.</summary>
+internal static class ServiceKeys
+{
+    public static string Membership(ClusterOptions options, string clusterId) => $"{Root(options)}/membership/{Escaped(clusterId)}/";
+
+    public static string Reminders(ClusterOptions options) => $"{Root(options)}/reminders/";
+
+    public static string Directory(ClusterOptions options, string name) => $"{Root(options)}/directory/{Escaped(options.ClusterId)}/{Escaped(name)}/";
+
+    public static string Storage(ClusterOptions options, string name) => $"{Root(options)}/storage/{Escaped(name)}/";
+
+    /// <summary>Keeps a name from reaching over the slash that ends it in a key.</summary>
+    public static string Escaped(string name) => name.Replace("%", "%25", StringComparison.Ordinal).Replace("/", "%2F", StringComparison.Ordinal);
+
+    public static string ETag(long revision) => revision.ToString(CultureInfo.InvariantCulture);
+
+    /// <summary>True if the key was last changed at this revision. An ETag that is no revision is never true.</summary>
+    public static Condition HasETag(string key, string? etag) => Condition.ModRevision(
+        key, Comparison.Equal, long.TryParse(etag, NumberStyles.None, CultureInfo.InvariantCulture, out long revision) ? revision : -1);
+
+    private static string Root(ClusterOptions options) => $"orleans/{Escaped(options.ServiceId)}";
+}

@@ -1,0 +1,56 @@
+using System.Text.Json;
+using Orleans.Configuration;
+using Orleans.GrainDirectory;
+using Tenet.Client;
+
+namespace Tenet.Orleans;
+
+/// <summary>Where each grain is active: a key for each grain.</summary>
+internal sealed class TenetGrainDirectory(TenetClient client, ClusterOptions options, string name) : IGrainDirectory
+{
+    private readonly string _prefix = ServiceKeys.Directory(options, name);
+
+    public Task<GrainAddress?> Register(GrainAddress address) => Register(address, null);
+
+    public async Task<GrainAddress?> Register(GrainAddress address, GrainAddress? previousAddress)
+    {
+        string key = KeyOf(address.GrainId);
+        string value = JsonSerializer.Serialize(address, StoredValues.Default.GrainAddress);
+        Condition free = Condition.Missing(key);
+        while (true)
+        {
+            TxnResult result = await Writes.RepeatedAsync(() => client.Kv.Txn().If(free).Then(Operation.Put(key, value)).Else(Operation.Get(key)).CommitAsync()).ConfigureAwait(false);
+            if (result.Succeeded)
+                return address;
+            KeyValue? stored = result.Results[0].Value;
+            if (stored is not null && Read(stored) is var registered && !registered.Matches(previousAddress))
+                return registered;
+            free = stored is null ? Condition.Missing(key) : Condition.Unchanged(stored);
+        }
+    }
+
+    public async Task Unregister(GrainAddress address)
+    {
+        if (await client.Kv.GetAsync(KeyOf(address.GrainId)).ConfigureAwait(false) is { } stored && Read(stored).Matches(address))
+            await client.Kv.DeleteUnchangedAsync([stored]).ConfigureAwait(false);
+    }
+
+    public async Task<GrainAddress?> Lookup(GrainId grainId) => await client.Kv.GetAsync(KeyOf(grainId)).ConfigureAwait(false) is { } stored ? Read(stored) : null;
+
+    /// <summary>Removes what dead silos have left. Grains that are called again would replace it, others never.</summary>
+    public async Task UnregisterSilos(List<SiloAddress> siloAddresses)
+    {
+        List<KeyValue> left = [];
+        await foreach (KeyValue item in client.Kv.ScanAsync(KeyRange.Prefix(_prefix)).ConfigureAwait(false))
+        {
+            if (Read(item).SiloAddress is { } silo && siloAddresses.Contains(silo))
+                left.Add(item);
+        }
+
+        await client.Kv.DeleteUnchangedAsync(left).ConfigureAwait(false);
+    }
+
+    private static GrainAddress Read(KeyValue item) => StoredValues.Read(item, StoredValues.Default.GrainAddress);
+
+    private string KeyOf(GrainId grain) => _prefix + grain;
+}

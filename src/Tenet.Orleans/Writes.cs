@@ -1,0 +1,47 @@
+using System.Diagnostics;
+using Tenet.Client;
+using Tenet.Client.Calls;
+using Tenet.Protocol.Errors;
+
+namespace Tenet.Orleans;
+
+/// <summary>Writes that several tables need.</summary>
+internal static class Writes
+{
+    /// <summary>Below the 128 operations that etcd accepts in a transaction.</summary>
+    private const int OperationsMax = 100;
+
+    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>
+    /// Repeats a write while members are restarted. The client does not, because the write may have been carried out; here that makes no
+    /// difference.
+    /// </summary>
+    public static async Task<T> RepeatedAsync<T>(Func<Task<T>> write)
+    {
+        long since = Stopwatch.GetTimestamp();
+        while (true)
+        {
+            try
+            {
+                return await write().ConfigureAwait(false);
+            }
+            catch (CallException failure) when (failure.Code == StatusCode.Unavailable && Stopwatch.GetElapsedTime(since) < s_limit)
+            {
+                await Task.Delay(s_pause).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>Deletes each of these keys unless it has changed since it was read.</summary>
+    public static async Task DeleteUnchangedAsync(this Kv kv, IEnumerable<KeyValue> items)
+    {
+        foreach (KeyValue[] some in items.Chunk(OperationsMax))
+        {
+            await RepeatedAsync(() => kv.Txn()
+                .Then([.. some.Select(item => Operation.Nested(kv.Txn().If(Condition.Unchanged(item)).Then(Operation.Delete(item.KeyText))))])
+                .CommitAsync()).ConfigureAwait(false);
+        }
+    }
+}

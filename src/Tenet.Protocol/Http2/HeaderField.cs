@@ -1,0 +1,27 @@
+using System.Text;
+
+namespace Tenet.Protocol.Http2;
+
+/// <summary>One field of a header block. Those that a caller repeats are the same object each time.</summary>
+/// <param name="name">The name.</param>
+/// <param name="value">The value.</param>
+/// <param name="bytes">The length of both in bytes.</param>
+internal sealed class HeaderField(string name, string value, int bytes)
+{
+    /// <summary>What a field counts beyond its bytes.</summary>
+    private const int Overhead = 32;
+
+    public HeaderField(string name, string value)
+        : this(name, value, Encoding.UTF8.GetByteCount(name) + Encoding.UTF8.GetByteCount(value))
+    {
+    }
+
+    public string Name { get; } = name;
+
+    public string Value { get; } = value;
+
+    /// <summary>What it counts in tables and lists.</summary>
+    public int Size { get; } = bytes + Overhead;
+
+    public override string ToString() => $"{Name}: {Value}";
+}

@@ -1,0 +1,62 @@
+using Tenet.Foundation;
+using Tenet.Foundation.Logging;
+using Tenet.Foundation.Text;
+using Tenet.Protocol.Errors;
+using Tenet.Raft;
+using Tenet.Server.Messages;
+using Tenet.Server.Peers;
+using Tenet.State.Backends;
+using Tenet.State.Members;
+
+namespace Tenet.Server.Requests;
+
+/// <summary>
+/// Sends the database to followers that are too far behind. It is verified first: a follower that received a damaged one would lose its own data for it. If it
+/// is damaged, another member has to lead, which then sends its database.
+/// </summary>
+internal sealed class SnapshotDispatch(LocalMember member, MemberStore members, MemberRequests requests, ConsensusInbox consensus)
+{
+    /// <summary>Takes the image and sends it with the message, or reports to Raft that it was not delivered.</summary>
+    public void Send(InstallSnapshot message, BackendImage image) => _ = VerifyAndSendAsync(message, image);
+
+    private async Task VerifyAndSendAsync(InstallSnapshot message, BackendImage image)
+    {
+        try
+        {
+            await requests.LongReads.RunAsync(LongReads.Everything, () => Verify(image), member.StoppingToken);
+        }
+        catch (Exception failure) when (failure is IOException or RefusalException or OperationCanceledException)
+        {
+            image.Dispose();
+            consensus.Reports.TryPost(new PeerReport.SnapshotEnded(new(message.To), Delivered: false));
+            if (failure is CorruptionException)
+                await LeaveAsync(failure);
+            return;
+        }
+
+        member.Log.Info(
+            "sending merged snapshot",
+            new LogField("from", new MemberId(message.From)),
+            new LogField("to", new MemberId(message.To)),
+            new LogField("snapshot-index", message.Snapshot.Index),
+            new LogField("bytes", image.Length),
+            new LogField("size", ByteCounts.Format(image.Length)));
+        member.Environment.Peers.Send(new OutgoingSnapshot(message, image));
+    }
+
+    private static bool Verify(BackendImage image)
+    {
+        image.Verify();
+        return true;
+    }
+
+    /// <summary>This member does not stop: the one that is behind could be needed for the quorum. It is replaced when the daily reading finds the damage.</summary>
+    private async Task LeaveAsync(Exception damage)
+    {
+        member.Log.Error("the database is damaged, so it is not sent to a follower", new LogField("damage", damage.Message));
+
+        // Of two voters, the other one is behind and cannot lead.
+        if (members.Current.Voters.Count > 2)
+            await requests.Leadership.LeaveAsync();
+    }
+}

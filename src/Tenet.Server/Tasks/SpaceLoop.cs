@@ -1,0 +1,61 @@
+using Tenet.Foundation;
+using Tenet.Foundation.Logging;
+using Tenet.Protocol.Etcdserverpb;
+using Tenet.Server.Apply;
+using Tenet.Server.Loops;
+using Tenet.Server.Messages;
+using Tenet.Server.Requests;
+using Tenet.State.Alarms;
+using Tenet.State.Apply;
+
+namespace Tenet.Server.Tasks;
+
+/// <summary>
+/// Clears this member's NOSPACE alarm when a compaction has freed enough of its database. Only for <see cref="QuotaMode.InUse"/>. The alarms
+/// of other members are theirs: nobody else knows their size. As every change of an alarm, this one goes through the log.
+/// </summary>
+internal sealed class SpaceLoop(LocalMember member, MemberData data, Proposals proposals) : ITurn
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    private readonly Alarm _alarm = new(member.MemberId, AlarmType.Nospace);
+    private readonly long _interval = member.Clock.TimestampsOf(Interval);
+    private long _nextAt = member.Clock.GetTimestamp();
+    private Task _disarming = Task.CompletedTask;
+
+    public string Name => "space";
+
+    public long WakeAt => _nextAt;
+
+    public bool RunTurn()
+    {
+        long now = member.Clock.GetTimestamp();
+        if (now < _nextAt)
+            return false;
+        _nextAt = now + _interval;
+        if (!_disarming.IsCompleted || !data.Alarms.All.Contains(_alarm))
+            return true;
+
+        // While all writes are refused, no commit comes that would do it.
+        data.Backend.ReleasePages();
+        if (data.Quota.HasSpace)
+            _disarming = DisarmAsync();
+        return true;
+    }
+
+    private async Task DisarmAsync()
+    {
+        AlarmRequest request = new() { Action = AlarmRequest.Types.AlarmAction.Deactivate, MemberID = _alarm.MemberId, Alarm = _alarm.Type };
+        ApplyOutcome result = await proposals.SubmitAsync(new InternalRaftRequest { Alarm = request });
+        if (result.Error is { } error)
+        {
+            member.Log.Warn("failed to disarm alarm", new LogField("error", error.Message));
+            return;
+        }
+
+        member.Log.Info(
+            "disarmed alarm; the database has space again",
+            new LogField("quota-size-bytes", data.Quota.Bytes),
+            new LogField("current-db-size-in-use-bytes", data.Backend.SizeInUse));
+    }
+}

@@ -1,0 +1,102 @@
+using Tenet.Bolt.Tests.Support;
+using Tenet.Foundation;
+using Tenet.Foundation.Files.Simulation;
+using Tenet.Foundation.Randomness;
+
+namespace Tenet.Bolt.Tests;
+
+/// <summary>Pages have checksums, so a bit that has changed on the disk never changes an answer.</summary>
+public sealed class ChecksumTests
+{
+    private readonly SimFileSystem _files = new();
+
+    [Theory]
+    [InlineData(1, 40)]
+    [InlineData(2, 400)]
+    [InlineData(3, 3_000)]
+    [InlineData(4, 30_000)]
+    public void A_changed_bit_is_reported_and_never_read(ulong seed, int valueBytesMax)
+    {
+        SeededRandom random = new(seed);
+        using (BoltDatabase database = _files.Open(Databases.Options with { NoFreelistSync = false }))
+        {
+            for (int commit = 0; commit < 10; commit++)
+            {
+                database.Write(transaction =>
+                {
+                    BoltBucket bucket = transaction.CreateBucketIfMissing("b"u8);
+                    for (int i = 0; i < 20; i++)
+                    {
+                        byte[] value = new byte[random.Next(valueBytesMax)];
+                        value.AsSpan().Fill((byte)random.Next(256));
+                        bucket.Put(Databases.Bytes($"k{random.Next(300):d5}"), value);
+                    }
+                });
+            }
+
+            Assert.Empty(database.Problems());
+        }
+
+        byte[] file = _files.ReadAll();
+        string content = ReadAll(file)!;
+        int noticed = 0;
+        for (int i = 0; i < 100; i++)
+        {
+            int at = 2 * 4096 + random.Next(file.Length - 2 * 4096);
+            byte[] changed = [.. file];
+            changed[at] ^= (byte)(1 << random.Next(8));
+            string? read = ReadAll(changed);
+            Assert.True(read is null || read == content, $"byte {at} has changed, and so has the content");
+            noticed += read is null ? 1 : 0;
+        }
+
+        Assert.InRange(noticed, 1, 100);
+    }
+
+    [Fact]
+    public void Content_that_looks_like_a_checksum_is_none()
+    {
+        const int ValueBytes = 4096 - 16 - 16 - 1 - 8;
+        using (BoltDatabase database = _files.Open())
+            database.Write(static transaction => transaction.CreateBucket("b"u8).Put("k"u8, new byte[ValueBytes]));
+        byte[] file = _files.ReadAll();
+        int page = Enumerable.Range(2, file.Length / 4096 - 2).Single(page => BitConverter.ToInt32(file, page * 4096 + 28) == ValueBytes) * 4096;
+        Assert.Equal("TnCk"u8, file.AsSpan(page + 4096 - 8, 4));
+
+        // As another program writes it: the value ends with the page.
+        BitConverter.TryWriteBytes(file.AsSpan(page + 28), ValueBytes + 8);
+        Assert.Contains($"= {ValueBytes + 8}:", ReadAll(file));
+    }
+
+    [Fact]
+    public void Later_damage_is_found_when_pages_are_verified_again()
+    {
+        using BoltDatabase database = _files.Open();
+        database.Fill(100);
+        database.Describe();
+        byte[] file = _files.ReadAll();
+        using Foundation.Files.IFile open = _files.Open(Databases.Path, Foundation.Files.FileOpenMode.Existing, FileAccess.ReadWrite);
+        int at = file.AsSpan().IndexOf("k00050"u8) + 50;
+        open.Write([0x10], at);
+        database.VerifyAgain();
+        CorruptionException damage = Assert.Throws<CorruptionException>(() => database.Describe());
+        Assert.Equal(at / 4096 * 4096, damage.Offset);
+    }
+
+    /// <summary>Everything in the file; null if it is refused as damaged.</summary>
+    private static string? ReadAll(byte[] content)
+    {
+        SimFileSystem files = new();
+        using (Foundation.Files.IFile created = files.Open(Databases.Path, Foundation.Files.FileOpenMode.OpenOrCreate, FileAccess.ReadWrite))
+            created.Write(content, 0);
+        try
+        {
+            using BoltDatabase database = files.Open(Databases.Options with { ReadOnly = true });
+            return database.Describe();
+        }
+        catch (CorruptionException)
+        {
+            return null;
+        }
+    }
+}

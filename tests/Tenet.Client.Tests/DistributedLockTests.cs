@@ -1,0 +1,169 @@
+using Medallion.Threading;
+using Microsoft.Extensions.DependencyInjection;
+using Tenet.Client.Tests.Faults;
+using Tenet.Client.Tests.Servers;
+using Tenet.DistributedLock;
+
+namespace Tenet.Client.Tests;
+
+/// <summary>What the DistributedLock library promises of each backend.</summary>
+[Collection(SharedServersCollection.Name)]
+public sealed class DistributedLockTests(SharedServers servers)
+{
+    private static readonly TimeSpan s_short = TimeSpan.FromMilliseconds(50);
+
+    [Theory]
+    [OnTenet]
+    [OnEtcd]
+    public async Task A_lock_excludes_others_of_its_name_until_it_is_released(ServerKind kind)
+    {
+        await using TenetClient client = await servers.ClientAsync(kind);
+        TenetDistributedSynchronizationProvider locks = new(client);
+        IDistributedLock one = locks.CreateLock("dl/one");
+        IDistributedSynchronizationHandle held = await one.AcquireAsync();
+        Assert.Null(await one.TryAcquireAsync());
+        Assert.Null(one.TryAcquire());
+        Assert.Null(await client.Locks.TryAcquireAsync("dl/one"));
+        await using (await locks.AcquireLockAsync("dl/ONE"))
+        await using (await locks.AcquireLockAsync("dl"))
+            Assert.Equal("dl/one", one.Name);
+        held.Dispose();
+        held.Dispose();
+        using IDistributedSynchronizationHandle? again = one.TryAcquire();
+        Assert.True(Assert.IsType<TenetLockHandle>(again).FencingRevision > ((TenetLockHandle)held).FencingRevision);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("/")]
+    [InlineData("%00\0 \u001f\uffff\\*")]
+    [InlineData("\ud800")]
+    public async Task Any_string_is_a_name(string name)
+    {
+        await using TenetClient client = await servers.ClientAsync(ServerKind.Tenet);
+        await client.Kv.PutAsync("/data", "x");
+        TenetDistributedSynchronizationProvider locks = new(client);
+        await using (await locks.AcquireLockAsync(name))
+            Assert.Null(await locks.TryAcquireLockAsync(name));
+        await using (await locks.AcquireWriteLockAsync(name))
+            Assert.Null(await locks.TryAcquireReadLockAsync(name));
+        await using (await locks.AcquireSemaphoreAsync(name, 1))
+            Assert.Null(await locks.TryAcquireSemaphoreAsync(name, 1));
+    }
+
+    [Theory]
+    [OnTenet]
+    [OnEtcd]
+    public async Task Whoever_waited_too_long_or_is_cancelled_leaves_no_trace(ServerKind kind)
+    {
+        await using TenetClient client = await servers.ClientAsync(kind);
+        IDistributedLock busy = new TenetDistributedSynchronizationProvider(client).CreateLock("dl/busy");
+        using CancellationTokenSource stop = new();
+        await using (await busy.AcquireAsync())
+        {
+            Assert.Null(await busy.TryAcquireAsync(s_short));
+            Assert.Throws<TimeoutException>(() => busy.Acquire(s_short));
+            Task waiting = busy.AcquireAsync(cancellationToken: stop.Token).AsTask();
+            Assert.False(waiting.IsCompleted);
+            await stop.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
+        }
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => busy.TryAcquireAsync(cancellationToken: stop.Token).AsTask());
+        Assert.Throws<ArgumentOutOfRangeException>(() => { _ = busy.AcquireAsync(TimeSpan.FromSeconds(-2)).AsTask(); });
+        await using IDistributedSynchronizationHandle? free = await busy.TryAcquireAsync();
+        Assert.NotNull(free);
+    }
+
+    [Theory]
+    [OnTenet]
+    [OnEtcd]
+    public async Task A_loss_is_told_and_a_release_is_none(ServerKind kind)
+    {
+        await using TenetClient client = await servers.ClientAsync(kind);
+        TenetDistributedSynchronizationProvider locks = new(client);
+        IDistributedSynchronizationHandle released = await locks.AcquireLockAsync("dl/lost");
+        CancellationToken token = released.HandleLostToken;
+        await released.DisposeAsync();
+        Assert.False(token.IsCancellationRequested);
+        Assert.Throws<ObjectDisposedException>(() => released.HandleLostToken);
+
+        await using IDistributedSynchronizationHandle held = await locks.AcquireLockAsync("dl/lost");
+        TaskCompletionSource lost = new();
+        using CancellationTokenRegistration registration = held.HandleLostToken.Register(lost.SetResult);
+        await client.Kv.DeleteAsync(KeyRange.Prefix("dl/lost/"));
+        await lost.Task.WaitAsync(Eventually.Limit);
+        Assert.False((await client.Kv.Txn().If(((TenetLockHandle)held).StillHeld).CommitAsync()).Succeeded);
+    }
+
+    [Fact]
+    public async Task A_holder_without_network_is_told_before_another_has_the_lock()
+    {
+        TestServer server = await servers.GetAsync(ServerKind.Tenet);
+        BlockableLink link = new();
+        await using TenetClient cut = server.Client(options => options.Connect = link.Over(options.Connect));
+        await using TenetClient client = server.Client();
+        LockOptions brief = new() { TimeToLive = TimeSpan.FromSeconds(6) };
+        IDistributedSynchronizationHandle held = await new TenetDistributedSynchronizationProvider(cut, brief).AcquireLockAsync("dl/cut");
+        CancellationToken lost = held.HandleLostToken;
+        Task<IDistributedSynchronizationHandle> next = new TenetDistributedSynchronizationProvider(client, brief).AcquireLockAsync("dl/cut").AsTask();
+        Assert.False(lost.IsCancellationRequested || next.IsCompleted);
+        link.Block();
+        await using IDistributedSynchronizationHandle other = await next.WaitAsync(Eventually.Limit);
+        Assert.True(lost.IsCancellationRequested);
+        link.Unblock();
+        await held.DisposeAsync();
+    }
+
+    [Theory]
+    [OnTenet]
+    [OnEtcd]
+    public async Task Who_loses_its_place_waits_on(ServerKind kind)
+    {
+        await using TenetClient client = await servers.ClientAsync(kind);
+        TenetDistributedSynchronizationProvider locks = new(client);
+        IDistributedSynchronizationHandle held = await locks.AcquireLockAsync("dl/place");
+        Task<IDistributedSynchronizationHandle> waiting = locks.AcquireLockAsync("dl/place").AsTask();
+        KeyValue place = await Eventually.GetAsync("it waits", async _ => (await client.Kv.RangeAsync(KeyRange.Prefix("dl/place/"))).Items.OrderBy(item => item.CreateRevision).ElementAtOrDefault(1));
+        await client.Leases.RevokeAsync(place.LeaseId);
+        await held.DisposeAsync();
+        await (await waiting.WaitAsync(Eventually.Limit)).DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Locks_below_a_prefix_exclude_those_whose_names_have_it()
+    {
+        await using TenetClient client = await servers.ClientAsync(ServerKind.Tenet);
+        TenetDistributedSynchronizationProvider below = new(client.WithPrefix("dl/below/"));
+        await using IDistributedSynchronizationHandle writer = await below.AcquireWriteLockAsync("one");
+        Assert.Null(await client.Locks.TryAcquireReadAsync("dl/below/one"));
+        Assert.Null(await below.TryAcquireWriteLockAsync("one", s_short));
+    }
+
+    [Fact]
+    public async Task A_forgotten_handle_is_released()
+    {
+        await using TenetClient client = await servers.ClientAsync(ServerKind.Tenet);
+        TenetDistributedSynchronizationProvider locks = new(client);
+        new Action(() => locks.AcquireLock("dl/forgotten"))();
+        await Eventually.TrueAsync("the garbage collector released it", async _ =>
+        {
+            GC.Collect();
+            await using IDistributedSynchronizationHandle? free = await locks.TryAcquireLockAsync("dl/forgotten");
+            return free is not null;
+        });
+    }
+
+    [Fact]
+    public async Task A_host_has_all_providers_of_the_client_that_was_named()
+    {
+        await using TenetClient client = await servers.ClientAsync(ServerKind.Tenet);
+        ServiceCollection services = new();
+        services.AddKeyedSingleton("stock", client);
+        await using ServiceProvider provider = services.AddTenetDistributedLocks(client: "stock").BuildServiceProvider();
+        await using IDistributedSynchronizationHandle held = await provider.GetRequiredService<IDistributedLockProvider>().AcquireLockAsync("dl/host");
+        await using IDistributedSynchronizationHandle reader = await provider.GetRequiredService<IDistributedReaderWriterLockProvider>().AcquireReadLockAsync("dl/host");
+        await using IDistributedSynchronizationHandle place = await provider.GetRequiredService<IDistributedSemaphoreProvider>().AcquireSemaphoreAsync("dl/host", 5);
+        Assert.Equal(3, (await client.Kv.RangeAsync(KeyRange.Prefix("dl/host/"))).Count);
+    }
+}

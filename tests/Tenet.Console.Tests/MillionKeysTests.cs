@@ -1,0 +1,44 @@
+using System.Diagnostics;
+using Microsoft.Playwright;
+using Tenet.Client;
+using Tenet.Hosting;
+using Tenet.Protocol.Etcdserverpb;
+
+namespace Tenet.WebConsole.Tests;
+
+[Collection(BrowserGroup.Name)]
+[Trait("Run", "Long")]
+public sealed class MillionKeysTests(Browser browser)
+{
+    [BrowserFact]
+    public async Task A_million_keys_are_a_list_that_scrolls()
+    {
+        await using TenetMember member = await Browser.StartMemberAsync(ConsoleMode.Read);
+        await using TenetClient client = member.CreateClient();
+        await Parallel.ForAsync(0, 10_000, new ParallelOptions { MaxDegreeOfParallelism = 64 }, async (part, cancellation) =>
+        {
+            TxnRequest request = new();
+            for (int i = part * 100; i < (part + 1) * 100; i++)
+                request.Success.Add(new RequestOp { RequestPut = new PutRequest { Key = Google.Protobuf.ByteString.CopyFromUtf8($"/items/{i:0000000}") } });
+            await client.Invoker.UnaryAsync(Client.Calls.Methods.KvMethods.Txn, request, new Client.Calls.CallOptions { Timeout = TimeSpan.FromMinutes(1) }, cancellation);
+        });
+        await using Window window = await browser.OpenAsync(member.Urls[0]);
+        await window.SeesAsync("1,000,000 keys");
+        Stopwatch first = Stopwatch.StartNew();
+        await window.Page.GetByLabel("Separator of folders").SelectOptionAsync("Plain list");
+        await window.Row("/items/0000003").WaitForAsync();
+        Assert.True(first.Elapsed < TimeSpan.FromSeconds(10), $"the first keys took {first.Elapsed}");
+
+        ILocator list = window.Page.GetByRole(AriaRole.Tree);
+        await list.HoverAsync();
+        await window.Page.Mouse.WheelAsync(0, 2800);
+        await window.Row("/items/0000100").WaitForAsync();
+        // The scroll bar reaches any key.
+        await list.EvaluateAsync("list => { list.scrollTop = (list.scrollHeight - list.clientHeight) / 10; }");
+        await window.Row("/items/0100").WaitForAsync();
+        await list.FocusAsync();
+        await window.Page.Keyboard.PressAsync("End");
+        await window.Row("/items/0999999").WaitForAsync();
+        await window.PictureAsync("a-million-keys");
+    }
+}

@@ -1,0 +1,84 @@
+using Tenet.Foundation.Randomness;
+using Tenet.Interop.Tests.Processes;
+using Tenet.Protocol.Etcdserverpb;
+
+namespace Tenet.Interop.Tests.Clusters;
+
+/// <summary>
+/// Files of a member are damaged or gone while clients write and read. It becomes whole again by itself, and in the end every member holds what the clients
+/// were told.
+/// </summary>
+public sealed class HealingTests
+{
+    private static readonly ServerBinary[] ThreeTenets = [Binaries.Subject, Binaries.Subject, Binaries.Subject];
+
+    [InteropFact]
+    [Trait("Run", "Long")]
+    public Task A_member_with_flipped_bits_in_any_file_is_whole_again_by_itself() => Cluster.RunAsync(ClusterSettings.SmallSnapshots, ThreeTenets, async cluster =>
+    {
+        SeededRandom random = new(41);
+        ClusterMember damaged = cluster.Members[1];
+        damaged.MayFail = true;
+        await using ClusterLoad load = ClusterLoad.Start(cluster, 42);
+        foreach (string files in new[] { "wal/*.wal", "snap/db", "snap/*.snap" })
+        {
+            await load.GoesOnAsync(200);
+            await damaged.Program.KillAsync();
+            FlipBits(Directory.GetFiles(Path.Combine(damaged.DataDirectory, "member", Path.GetDirectoryName(files)!), Path.GetFileName(files)).Order(StringComparer.Ordinal).First(), random);
+            await load.GoesOnAsync();
+            damaged.Launch(cluster.InitialCluster, "new");
+            await damaged.Program.ServesAsync();
+            await cluster.LeaderAsync();
+        }
+
+        await load.StopAndCheckAsync();
+        await RequireThreeVotersAsync(cluster);
+        Assert.Equal(2, Directory.GetDirectories(damaged.DataDirectory, "member.damaged-*").Length);
+        Assert.Equal(2, await damaged.MetricAsync("tenet_damaged_copies"));
+    });
+
+    [InteropFact]
+    [Trait("Run", "Long")]
+    public Task A_member_whose_disk_was_lost_comes_back_with_an_empty_directory() => Cluster.RunAsync(ClusterSettings.SmallSnapshots, ThreeTenets, async cluster =>
+    {
+        await using ClusterLoad load = ClusterLoad.Start(cluster, 52);
+        foreach (string state in new[] { "existing", "new" })
+        {
+            await load.GoesOnAsync(200);
+            ClusterMember lost = await cluster.LeaderAsync();
+            await lost.Program.KillAsync();
+            Directory.Delete(lost.DataDirectory, recursive: true);
+            await load.GoesOnAsync();
+            lost.Launch(cluster.InitialCluster, state);
+
+            // A disk gets a minute to be mounted.
+            await lost.Program.ServesAsync(more: TimeSpan.FromMinutes(2));
+            await cluster.LeaderAsync();
+        }
+
+        await load.StopAndCheckAsync();
+        await RequireThreeVotersAsync(cluster);
+    });
+
+    private static void FlipBits(string path, SeededRandom random)
+    {
+        using FileStream file = new(path, FileMode.Open, FileAccess.ReadWrite);
+
+        // The first pages of a database are never without use; a segment of the log is preallocated, and its end is empty.
+        long length = Math.Min(file.Length, 16 * 1024);
+        for (int i = 0; i < 64; i++)
+        {
+            file.Position = random.Next((int)length);
+            int old = file.ReadByte();
+            file.Position--;
+            file.WriteByte((byte)(old ^ (1 << random.Next(8))));
+        }
+    }
+
+    private static async Task RequireThreeVotersAsync(Cluster cluster)
+    {
+        MemberListResponse list = (await cluster.Members[0].Client.MembersAsync()).Value;
+        Assert.Equal(cluster.Members.Select(static member => member.Name), list.Members.Where(static member => !member.IsLearner).Select(static member => member.Name).Order());
+        Assert.Equal("", await cluster.EtcdctlAsync("alarm", "list"));
+    }
+}

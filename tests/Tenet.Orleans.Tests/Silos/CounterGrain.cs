@@ -1,0 +1,50 @@
+using Orleans.GrainDirectory;
+
+namespace Tenet.Orleans.Tests.Silos;
+
+/// <summary>Counts calls and reminders. Its address, its count and its reminder are in the cluster.</summary>
+public interface ICounterGrain : IGrainWithStringKey
+{
+    /// <summary>Adds one.</summary>
+    Task<int> AddAsync();
+
+    /// <summary>The silo where it is active.</summary>
+    Task<SiloAddress> WhereAsync();
+
+    /// <summary>Asks for a reminder.</summary>
+    Task RemindAsync(TimeSpan period);
+
+    /// <summary>How many reminders came to this activation.</summary>
+    Task<int> RemindersAsync();
+}
+
+/// <summary>What is stored.</summary>
+public sealed class Count
+{
+    public int Value { get; set; }
+}
+
+[GrainDirectory("tenet")]
+public sealed class CounterGrain([PersistentState("count")] IPersistentState<Count> count, ILocalSiloDetails silo) : Grain, ICounterGrain, IRemindable
+{
+    private int _reminders;
+
+    public async Task<int> AddAsync()
+    {
+        count.State.Value++;
+        await count.WriteStateAsync();
+        return count.State.Value;
+    }
+
+    public Task<SiloAddress> WhereAsync() => Task.FromResult(silo.SiloAddress);
+
+    public Task RemindAsync(TimeSpan period) => this.RegisterOrUpdateReminder("count", period, period);
+
+    public Task<int> RemindersAsync() => Task.FromResult(_reminders);
+
+    public Task ReceiveReminder(string reminderName, TickStatus status)
+    {
+        _reminders++;
+        return Task.CompletedTask;
+    }
+}

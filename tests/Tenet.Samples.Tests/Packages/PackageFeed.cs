@@ -1,0 +1,114 @@
+using System.Diagnostics;
+using System.Xml.Linq;
+
+namespace Tenet.Samples.Tests.Packages;
+
+/// <summary>
+/// All packages of this repository, built into a feed of their own, and a directory outside the repository whose programs take them from
+/// there. Their version exists nowhere else, so nothing old is taken for new.
+/// </summary>
+public sealed class PackageFeed : IAsyncLifetime
+{
+    private readonly TemporaryDirectory _directory = new();
+    private readonly List<Process> _members = [];
+
+    /// <summary>The version that documents and programs name.</summary>
+    public static string Released { get; } =
+        XDocument.Load(Path.Combine(SourceTree.Root, "Directory.Build.props")).Descendants("Version").Single().Value;
+
+    /// <summary>The version of the packages in the feed.</summary>
+    public string Version { get; } = $"{Released}-test.{DateTime.UtcNow:yyyyMMddHHmmss}";
+
+    /// <summary>The addresses of two clusters.</summary>
+    public IReadOnlyList<string> Clusters { get; private set; } = [];
+
+    public async Task InitializeAsync()
+    {
+        await Command.RunAsync(
+            SourceTree.Root, "dotnet", "pack", "packaging/packages.proj", "-o", _directory["feed"], "-v", "q", $"-p:PackageVersion={Version}", "-p:TenetAllFrameworks=false");
+        // Other packages are taken from where the user has them already.
+        string others = Environment.GetEnvironmentVariable("NUGET_PACKAGES") ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget", "packages");
+        await File.WriteAllTextAsync(_directory["NuGet.config"], $"""
+            <configuration>
+              <config><add key="globalPackagesFolder" value="packages" /></config>
+              <packageSources><add key="tenet" value="feed" /></packageSources>
+              <fallbackPackageFolders><add key="user" value="{others}" /></fallbackPackageFolders>
+            </configuration>
+            """);
+        // Where the machine has no locales, the SDK warns of how other packages write the names of theirs.
+        await File.WriteAllTextAsync(
+            _directory["Directory.Build.targets"],
+            "<Project><PropertyGroup><MSBuildWarningsAsMessages>$(MSBuildWarningsAsMessages);NETSDK1188</MSBuildWarningsAsMessages></PropertyGroup></Project>");
+        Clusters = [await StartMemberAsync("one"), await StartMemberAsync("two")];
+    }
+
+    public Task DisposeAsync()
+    {
+        foreach (Process member in _members)
+        {
+            member.Kill(entireProcessTree: true);
+            member.WaitForExit();
+            member.Dispose();
+        }
+
+        _directory.Dispose();
+        return Task.CompletedTask;
+    }
+
+    /// <summary>Builds a program and runs it; returns what it printed.</summary>
+    public async Task<string> RunProgramAsync(string name, string source, params string[] arguments)
+    {
+        await File.WriteAllTextAsync(_directory[$"{name}.cs"], source.Replace($"@{Released}", $"@{Version}", StringComparison.Ordinal));
+        string built = await RunAsync("dotnet", "build", $"{name}.cs");
+        Assert.DoesNotContain("warning", built, StringComparison.OrdinalIgnoreCase);
+        return await RunAsync("dotnet", ["run", "--no-build", $"{name}.cs", "--", .. arguments]);
+    }
+
+    /// <summary>Runs the tests of a project that refers to xunit and one of the packages; returns the summary.</summary>
+    public async Task<string> RunTestsAsync(string package, string source)
+    {
+        Directory.CreateDirectory(_directory["tests"]);
+        await File.WriteAllTextAsync(_directory["tests/Tests.cs"], source);
+        await File.WriteAllTextAsync(_directory["tests/Tests.csproj"], $"""
+            <Project Sdk="Microsoft.NET.Sdk">
+              <PropertyGroup>
+                <TargetFramework>net10.0</TargetFramework>
+                <ImplicitUsings>enable</ImplicitUsings>
+                <Nullable>enable</Nullable>
+                <TreatWarningsAsErrors>true</TreatWarningsAsErrors>
+              </PropertyGroup>
+              <ItemGroup>
+                <PackageReference Include="{package}" Version="{Version}" />
+                <PackageReference Include="Microsoft.NET.Test.Sdk" Version="18.0.1" />
+                <PackageReference Include="xunit" Version="2.9.3" />
+                <PackageReference Include="xunit.runner.visualstudio" Version="3.1.5" />
+              </ItemGroup>
+            </Project>
+            """);
+        return await RunAsync("dotnet", "test", "tests/Tests.csproj", "--logger", "console;verbosity=normal");
+    }
+
+    /// <summary>Runs a command in the directory; returns what it printed.</summary>
+    public Task<string> RunAsync(string program, params string[] arguments) => Command.RunAsync(_directory.Path, program, arguments);
+
+    /// <summary>Installs a tool and returns its path.</summary>
+    public async Task<string> InstallAsync(string tool)
+    {
+        await RunAsync("dotnet", "tool", "install", tool, "--version", Version, "--tool-path", "tools");
+        return _directory[$"tools/{tool}"];
+    }
+
+    /// <summary>Starts a member as the documents say, and waits until it serves.</summary>
+    private async Task<string> StartMemberAsync(string name)
+    {
+        string clients = $"http://127.0.0.1:{Ports.Next()}";
+        string peers = $"http://127.0.0.1:{Ports.Next()}";
+        Process member = Command.Start(
+            _directory.Path, "dotnet", "dnx", $"tenet@{Version}", "--yes", "--", "--data-dir", name, "--log-outputs", $"{name}.log", "--listen-client-urls", clients,
+            "--advertise-client-urls", clients, "--listen-peer-urls", peers, "--initial-advertise-peer-urls", peers, "--initial-cluster", $"default={peers}");
+        _members.Add(member);
+        using HttpClient http = new();
+        await Eventually.TrueAsync("a member serves", async _ => (await http.GetAsync($"{clients}/readyz")).IsSuccessStatusCode, TimeSpan.FromMinutes(1));
+        return clients;
+    }
+}

@@ -1,0 +1,49 @@
+using Tenet.Samples.Tests.Documents;
+
+namespace Tenet.Samples.Tests.Packages;
+
+/// <summary>Tools and programs outside the repository that have nothing but the packages.</summary>
+[Trait("Run", "Long")]
+public sealed class PackageTests(PackageFeed feed) : IClassFixture<PackageFeed>
+{
+    private const string Printed = "\n// It prints:\n";
+
+    [Theory]
+    [InlineData("AppHost")]
+    [InlineData("Locks")]
+    [InlineData("Member")]
+    [InlineData("Orleans")]
+    [InlineData("TwoClusters")]
+    public async Task A_program_builds_without_a_warning_and_works(string name)
+    {
+        string[] parts = File.ReadAllText(Path.Combine(SourceTree.Root, "tests/Tenet.Samples.Tests/Programs", $"{name}.cs")).Split(Printed);
+        string output = await feed.RunProgramAsync(name, parts[0], [.. feed.Clusters]);
+        Assert.EndsWith(parts[1].Replace("// ", "", StringComparison.Ordinal).Trim(), output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("Settings that follow keys")]
+    [InlineData("Find instances of a service")]
+    public async Task A_recipe_runs_as_the_page_says(string recipe)
+    {
+        (string Language, string Text)[] blocks = [.. Document.Below("docs/recipes.md", recipe)];
+        string program = blocks[0].Text.Replace("127.0.0.1:2379", feed.Clusters[0].Replace("http://", "", StringComparison.Ordinal), StringComparison.Ordinal);
+        string[] lines = (await feed.RunProgramAsync("app", program)).Split('\n');
+        Assert.All(blocks[1].Text.Split('\n'), line => Assert.Contains(line, lines));
+    }
+
+    [Fact]
+    public async Task A_test_project_has_a_cluster_of_its_own()
+    {
+        string tests = Document.Below("docs/recipes.md", "A test that kills the leader").Single().Text;
+        Assert.Contains("Passed: 1", await feed.RunTestsAsync("Tenet.Testing", tests), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_command_line_can_be_installed()
+    {
+        string tenetctl = await feed.InstallAsync("tenetctl");
+        Assert.Equal("OK", await feed.RunAsync(tenetctl, "--endpoints", feed.Clusters[0], "put", "greeting", "hello"));
+        Assert.Equal("greeting\nhello", await feed.RunAsync(tenetctl, "--endpoints", feed.Clusters[0], "get", "greeting"));
+    }
+}

@@ -1,0 +1,528 @@
+using Tenet.Archive;
+using Tenet.Foundation.Files.Simulation;
+using Tenet.Foundation.Logging;
+using Tenet.Foundation.Randomness;
+using Tenet.Offline.Archives;
+using Tenet.Offline.Output;
+using Tenet.Protocol.Etcdserverpb;
+using Tenet.Server.Tests.Cluster;
+using Tenet.Server.Tests.Support;
+using Tenet.State.Backends;
+using Tenet.State.Leases;
+using Tenet.State.Mvcc;
+
+namespace Tenet.Server.Tests;
+
+/// <summary>The continuous archive of a member, and databases made from it.</summary>
+public sealed class ArchiveTests
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
+
+    private readonly SimFileSystem _disk = new();
+    private readonly DirectoryStore _store;
+
+    public ArchiveTests()
+    {
+        _disk.CreateDirectory("/archive");
+        _store = new DirectoryStore(_disk, "/archive");
+    }
+
+    [Fact]
+    public void Any_revision_can_be_made_again()
+    {
+        using TestMember member = Started();
+        SeededRandom random = new(17);
+        Dictionary<long, uint> hashes = [];
+        for (int i = 0; i < 300; i++)
+        {
+            string key = $"k{random.Next(20)}";
+            if (random.Next(5) == 0)
+                member.Delete(key);
+            else
+                member.Put(key, $"v{i}");
+            if (i == 150)
+                member.Run(member.Member.Kv.Compact(new CompactionRequest { Revision = 60 }, member.Call));
+            if (i % 40 == 0)
+                member.RunFor(Interval);
+            HashKVResponse hash = member.Run(member.Member.Maintenance.HashKv(new HashKVRequest(), member.Call));
+            hashes[hash.HashRevision] = hash.Hash;
+        }
+
+        member.RunFor(2 * Interval);
+        foreach (long revision in new[] { 2L, 59, 60, 61, 149, 200, hashes.Keys.Max() })
+        {
+            using Made made = Make(new ArchiveTarget(revision, null));
+            Assert.Equal(revision, made.Store.CurrentRevision);
+            Assert.Equal(hashes[revision], made.Store.HashKv(0).Response!.Hash);
+        }
+    }
+
+    [Fact]
+    public void Leases_users_and_alarms_come_back_too()
+    {
+        using TestMember member = Started();
+        member.Run(member.Member.Lease.LeaseGrant(new LeaseGrantRequest { ID = 7, TTL = 600 }, member.Call));
+        member.Put("leased", "x", lease: 7);
+        member.Run(member.Member.Auth.UserAdd(new AuthUserAddRequest { Name = "root", Options = new() { NoPassword = true } }, member.Call));
+        member.RunFor(2 * Interval);
+        using Made made = Make(default);
+        Assert.Equal([7L], made.Lessor.Ids());
+        Assert.NotNull(new State.Auth.AuthStore(made.Backend).Current.FindUser("root"));
+    }
+
+    [Fact]
+    public void A_time_gives_the_state_of_then()
+    {
+        using TestMember member = Started();
+        member.RunFor(2 * Interval);
+        SeededRandom random = new(9);
+        Dictionary<DateTimeOffset, long> revisions = [];
+        for (int burst = 0; burst < 30; burst++)
+        {
+            long revision = 0;
+            for (int puts = random.Next(4); puts >= 0; puts--)
+                revision = member.Put("k", "v").Header.Revision;
+            revisions[member.Clock.GetUtcNow().AddMilliseconds(100)] = revision;
+            member.RunFor(TimeSpan.FromMilliseconds(200 + random.Next(3_000)));
+        }
+
+        member.RunFor(2 * Interval);
+        Assert.Equal(revisions.Values, revisions.Keys.Select(time => Restored(new ArchiveTarget(null, time))));
+    }
+
+    [Fact]
+    public void What_the_cluster_has_compacted_takes_no_space_in_a_restored_database()
+    {
+        using TestMember member = Started();
+        member.RunFor(2 * Interval);
+        for (int i = 1; i <= 300; i++)
+        {
+            long revision = member.Put("k", new string('v', 20_000)).Header.Revision;
+            if (i % 10 == 0)
+                member.Run(member.Member.Kv.Compact(new CompactionRequest { Revision = revision, Physical = true }, member.Call));
+        }
+
+        member.RunFor(2 * Interval);
+        using Made made = Make(default);
+        Assert.Equal(301, made.Store.CurrentRevision);
+        Assert.InRange(made.Backend.Size, 0, 1_000_000);
+    }
+
+    [Fact]
+    public void A_damaged_database_is_not_copied_and_the_last_sound_copy_stays()
+    {
+        using TestMember member = Started(_store, static options => OftenCopied(options) with { ArchiveRetention = TimeSpan.FromMinutes(1) });
+        for (int i = 0; i < 30; i++)
+            member.Put($"old{i}", new string('v', 10_000));
+        member.RunFor(2 * Interval);
+        using (Foundation.Files.IFile file = _disk.Open("/data/member/snap/db", Foundation.Files.FileOpenMode.Existing, FileAccess.ReadWrite))
+        {
+            byte[] content = new byte[file.Length];
+            file.Read(content, 0);
+            content.AsSpan().Slice(content.AsSpan().LastIndexOf("old7"u8), 100).Replace((byte)'v', (byte)'w');
+            file.Write(content, 0);
+        }
+
+        for (int i = 0; i < 30; i++)
+        {
+            member.Put("k", $"{i}");
+            member.RunFor(Interval);
+        }
+
+        Assert.Equal(61, Restored(default));
+        Assert.Single(member.Log.Lines, static line => line.Contains("a page with the checksum", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Entries_are_archived_while_a_copy_of_the_database_is_written()
+    {
+        FailingStore store = new(_store);
+        using TestMember member = Started(store, OftenCopied);
+        member.RunFor(2 * Interval);
+        (long written, long archived) = (0, -1);
+        store.AroundCopy = copy =>
+        {
+            member.Stalled = "archive";
+            written = member.Put("k", "during the copy").Header.Revision;
+            member.RunFor(Interval);
+            member.Stalled = null;
+            copy();
+            archived = Restored(default);
+        };
+        member.RunFor(7 * Interval);
+        Assert.Equal(written, archived);
+        Assert.Equal(2, Catalog().Bases.Count);
+        Assert.Empty(ArchiveExamination.Verify(_store, Catalog(), NoProgress.Instance, default).Problems);
+    }
+
+    [Fact]
+    public void After_a_restart_the_archive_goes_on_where_it_ended()
+    {
+        for (int life = 0; life < 3; life++)
+        {
+            using TestMember member = Started();
+            member.Put("k", $"{life}");
+            member.RunFor(2 * Interval);
+            member.Put("lost with the archive's interval", "but not with the log");
+        }
+
+        ArchiveCatalog catalog = ArchiveCatalog.Read(_store, Assert.Single(ArchiveCatalog.Clusters(_store, default)), default);
+        Assert.Single(catalog.Bases);
+        using Made made = Make(default);
+        Assert.Equal(6, made.Store.CurrentRevision);
+    }
+
+    [Fact]
+    public void New_leaders_continue_the_archive_without_a_gap()
+    {
+        TestCluster cluster = new() { Archive = _store };
+        cluster.Members.ForEach(static member => member.Start());
+        SeededRandom random = new(3);
+        for (int i = 0; i < 6; i++)
+        {
+            ClusterMemberUnderTest leader = cluster.Leader;
+            cluster.PutMany(leader, 40, $"before{i}-");
+            cluster.RunFor(random.NextDouble() * 2 * Interval);
+            leader.CutPower(random);
+            cluster.PutMany(cluster.Leader, 40, $"after{i}-");
+            leader.Start();
+        }
+
+        cluster.RunFor(2 * Interval);
+        cluster.Settle();
+        HashKVResponse hash = cluster.Run(cluster.Leader.Running.Maintenance.HashKv(new HashKVRequest(), cluster.Call));
+        ArchiveCatalog catalog = ArchiveCatalog.Read(_store, Assert.Single(ArchiveCatalog.Clusters(_store, default)), default);
+        Assert.Equal(hash.HashRevision, Assert.Single(ArchiveExamination.Windows(catalog)).To.Revision);
+        Assert.Empty(ArchiveExamination.Verify(_store, catalog, NoProgress.Instance, default).Problems);
+        using Made made = Make(new ArchiveTarget(hash.HashRevision, null));
+        Assert.Equal(hash.Hash, made.Store.HashKv(0).Response!.Hash);
+    }
+
+    [Fact]
+    public void While_the_store_is_away_the_member_serves_and_says_so()
+    {
+        FailingStore store = new(_store);
+        using TestMember member = TestMember.Started(_disk, replace: environment => environment with { Archive = store });
+        member.RunFor(2 * Interval);
+        store.Fails = true;
+        for (int i = 0; i < 5; i++)
+        {
+            member.Put("k", $"{i}");
+            member.RunFor(Interval);
+        }
+
+        Assert.Single(member.Log.Lines, static line => line.Contains("failed to write to the archive", StringComparison.Ordinal));
+        store.Fails = false;
+        member.RunFor(2 * Interval);
+        Assert.Single(member.Log.Lines, static line => line.Contains("writing to the archive again", StringComparison.Ordinal));
+        using Made made = Make(new ArchiveTarget(4, null));
+        Assert.Equal(4, made.Store.CurrentRevision);
+    }
+
+    [Fact]
+    public void The_log_keeps_what_the_archive_lacks()
+    {
+        FailingStore store = new(_store);
+        using TestMember member = TestMember.Started(
+            _disk,
+            static options => options with { SnapshotCount = 10 },
+            replace: environment => environment with { Archive = store, WalSegmentBytes = 64_000 });
+        member.RunFor(2 * Interval);
+        store.Fails = true;
+        string value = new('v', 8_000);
+        for (int i = 0; i < 150; i++)
+        {
+            member.Put("k", value);
+            member.RunFor(TimeSpan.FromSeconds(1));
+        }
+
+        Assert.InRange(_disk.List("/data/member/wal").Count, 15, 40);
+        store.Fails = false;
+        member.RunFor(2 * Interval);
+        Assert.DoesNotContain(member.Log.Lines, static line => line.Contains("archiving the database anew", StringComparison.Ordinal));
+        using Made made = Make(new ArchiveTarget(77, null));
+        Assert.Equal(77, made.Store.CurrentRevision);
+        member.RunFor(TimeSpan.FromMinutes(1));
+        Assert.InRange(_disk.List("/data/member/wal").Count, 1, 6);
+    }
+
+    [Fact]
+    public void A_changed_byte_is_noticed_in_any_object()
+    {
+        using (TestMember member = Started())
+        {
+            for (int i = 0; i < 3; i++)
+            {
+                member.Put("k", $"{i}");
+                member.RunFor(Interval);
+            }
+        }
+
+        SeededRandom random = new(5);
+        foreach (string name in Catalog().WaysTo(default)[0].SelectMany(static name => Enumerable.Repeat(name.ToString(), 60)))
+        {
+            using (Damage(name, random))
+            {
+                IOException failure = Assert.ThrowsAny<IOException>(() => Make(default).Dispose());
+                Assert.Contains($"/archive/{name}", failure.Message);
+            }
+        }
+
+        Make(default).Dispose();
+    }
+
+    [Fact]
+    public void New_copies_of_the_database_leave_no_gap()
+    {
+        FailingStore store = new(_store);
+        using TestMember member = Started(store, OftenCopied);
+        for (int i = 0; i < 60; i++)
+        {
+            // The store is away while a copy is due.
+            store.Fails = i is > 20 and < 35;
+            member.RunFor(TimeSpan.FromSeconds(9));
+            member.Put("k", $"{i}");
+            member.RunFor(TimeSpan.FromSeconds(1));
+        }
+
+        ArchiveCatalog catalog = Catalog();
+        Assert.InRange(catalog.Bases.Count, 6, 10);
+        Assert.Equal(60, Assert.Single(ArchiveExamination.Windows(catalog)).To.Revision);
+        for (long revision = 2; revision <= 60; revision++)
+        {
+            using Made made = Make(new ArchiveTarget(revision, null));
+            Assert.Equal(revision, made.Store.CurrentRevision);
+        }
+    }
+
+    [Fact]
+    public void Old_objects_are_deleted_and_the_rest_is_whole()
+    {
+        using TestMember member = Started(_store, static options => OftenCopied(options) with { ArchiveRetention = TimeSpan.FromMinutes(3) });
+        for (int i = 0; i < 60; i++)
+        {
+            member.Put("k", $"{i}");
+            member.RunFor(Interval);
+        }
+
+        ArchiveExamination.Window window = Assert.Single(ArchiveExamination.Windows(Catalog()));
+        Assert.InRange(window.To.Time - window.From.Time, TimeSpan.FromMinutes(3), TimeSpan.FromMinutes(5));
+        Assert.Empty(ArchiveExamination.Verify(_store, Catalog(), NoProgress.Instance, default).Problems);
+    }
+
+    [Fact]
+    public void What_a_missing_object_had_is_refused_and_not_replaced_by_an_earlier_state()
+    {
+        using TestMember member = Started(_store, OftenCopied);
+        List<DateTimeOffset> times = [];
+        for (int i = 0; i < 20; i++)
+        {
+            member.Put("k", $"{i}");
+            member.RunFor(TimeSpan.FromSeconds(1));
+            times.Add(member.Clock.GetUtcNow());
+            member.RunFor(Interval);
+        }
+
+        ObjectName lost = Catalog().Entries.First(static entries => entries.Last.Revision == 16);
+        _store.Delete(lost.ToString(), default);
+        Assert.StartsWith(lost.ToString(), Assert.Single(ArchiveExamination.Verify(_store, Catalog(), NoProgress.Instance, default).Problems), StringComparison.Ordinal);
+
+        // The next copy was made after revision 20.
+        Assert.Equal(15, Restored(new ArchiveTarget(15, null)));
+        Assert.Throws<ArchiveException>(() => Make(new ArchiveTarget(17, null)));
+        Assert.Throws<ArchiveException>(() => Make(new ArchiveTarget(null, times[15])));
+    }
+
+    [Fact]
+    public void Another_cluster_with_the_same_ID_leaves_the_archive_alone()
+    {
+        using (TestMember first = Started())
+        {
+            first.Put("k", "first");
+            first.RunFor(2 * Interval);
+        }
+
+        IReadOnlyList<string> before = _store.List("", default);
+        using TestMember second = TestMember.Started(new SimFileSystem(), seed: 7, replace: environment => environment with { Archive = _store });
+        for (int i = 0; i < 20; i++)
+        {
+            second.Put("k", $"second {i}");
+            second.RunFor(Interval / 2);
+        }
+
+        Assert.Single(second.Log.Lines, static line => line.Contains("give this cluster a --backup-url of its own", StringComparison.Ordinal));
+        Assert.Equal(before, _store.List("", default));
+    }
+
+    [Fact]
+    public void Whatever_a_store_throws_the_member_serves()
+    {
+        FailingStore store = new(_store) { Failure = new InvalidOperationException("the credentials have expired") };
+        using TestMember member = Started(store);
+        store.Fails = true;
+        member.RunFor(2 * Interval);
+        member.Put("k", "v");
+        Assert.Single(member.Log.Lines, static line => line.Contains("the credentials have expired", StringComparison.Ordinal));
+        store.Fails = false;
+        member.RunFor(2 * Interval);
+        Assert.Equal(2, Restored(default));
+    }
+
+    [Fact]
+    public void A_directory_that_is_missing_is_not_created()
+    {
+        _disk.DeleteDirectory("/archive");
+        using TestMember member = Started();
+        member.RunFor(2 * Interval);
+        Assert.Single(member.Log.Lines, static line => line.Contains("/archive does not exist", StringComparison.Ordinal));
+        Assert.False(_disk.DirectoryExists("/archive"));
+    }
+
+    [Fact]
+    public void A_damaged_last_object_is_written_again_by_the_next_leader()
+    {
+        using (TestMember first = Started())
+        {
+            first.RunFor(2 * Interval);
+            first.Put("k", "1");
+            first.RunFor(2 * Interval);
+        }
+
+        using (Damage(Catalog().Tail!.ToString(), new SeededRandom(2)))
+        {
+            using TestMember second = Started();
+            second.Put("k", "2");
+            second.RunFor(2 * Interval);
+            Assert.Single(ArchiveExamination.Windows(Catalog()));
+            Assert.Equal(2, Restored(new ArchiveTarget(2, null)));
+            Assert.Equal(3, Restored(default));
+        }
+    }
+
+    [Fact]
+    public void An_earlier_copy_of_the_database_replaces_a_damaged_one()
+    {
+        using TestMember member = Started(_store, OftenCopied);
+        for (int i = 0; i < 20; i++)
+        {
+            member.Put("k", $"{i}");
+            member.RunFor(Interval);
+        }
+
+        Assert.InRange(Catalog().Bases.Count, 3, 5);
+        using IDisposable last = Damage(Catalog().Bases[^1].ToString(), new SeededRandom(3));
+        using IDisposable earlier = Damage(Catalog().Bases[^2].ToString(), new SeededRandom(4));
+        Assert.Equal(20, Restored(new ArchiveTarget(20, null)));
+    }
+
+    [Fact]
+    public void A_clock_that_is_wrong_for_a_while_deletes_no_history()
+    {
+        Func<MemberOptions, MemberOptions> configure = static options => OftenCopied(options) with { ArchiveRetention = TimeSpan.FromMinutes(5) };
+        DateTimeOffset now;
+        using (TestMember member = Started(_store, configure))
+        {
+            for (int i = 0; i < 40; i++)
+            {
+                member.Put("k", $"{i}");
+                member.RunFor(Interval);
+            }
+
+            now = member.Clock.GetUtcNow();
+        }
+
+        int copies = Catalog().Bases.Count;
+        using TestMember ahead = new(_disk, configure, clock: new VirtualClock(now.AddDays(8)), replace: environment => environment with { Archive = _store });
+        ahead.Run(ahead.Member.Ready);
+        ahead.RunFor(2 * Interval);
+        Assert.InRange(Catalog().Bases.Count, copies, copies + 1);
+    }
+
+    private static MemberOptions OftenCopied(MemberOptions options) => options with { ArchiveCopyInterval = TimeSpan.FromMinutes(1) };
+
+    private ArchiveCatalog Catalog() => ArchiveCatalog.Read(_store, Assert.Single(ArchiveCatalog.Clusters(_store, default)), default);
+
+    private long Restored(ArchiveTarget target)
+    {
+        using Made made = Make(target);
+        return made.Store.CurrentRevision;
+    }
+
+    /// <summary>Changes a byte of an object until the result is disposed.</summary>
+    private Undo Damage(string name, SeededRandom random)
+    {
+        using Foundation.Files.IFile file = _disk.Open($"/archive/{name}", Foundation.Files.FileOpenMode.Existing, FileAccess.ReadWrite);
+        long at = random.Next((int)file.Length);
+        byte[] one = new byte[1];
+        file.Read(one, at);
+        file.Write([(byte)(one[0] ^ (1 << random.Next(8)))], at);
+        return new Undo(() =>
+        {
+            using Foundation.Files.IFile again = _disk.Open($"/archive/{name}", Foundation.Files.FileOpenMode.Existing, FileAccess.ReadWrite);
+            again.Write(one, at);
+        });
+    }
+
+    private TestMember Started(IArchiveStore store, Func<MemberOptions, MemberOptions>? configure = null) =>
+        TestMember.Started(_disk, configure, replace: environment => environment with { Archive = store });
+
+    private TestMember Started() => TestMember.Started(_disk, replace: environment => environment with { Archive = _store });
+
+    private Made Make(ArchiveTarget target)
+    {
+        string cluster = Assert.Single(ArchiveCatalog.Clusters(_store, default));
+        _disk.DeleteFile("/made");
+        new ArchivedDatabase(_disk, NoLog.Instance, NoProgress.Instance).Build(_store, cluster, target, "/made", default);
+        return new Made(Backend.Open(_disk, "/made", new BackendOptions()));
+    }
+
+    private sealed class FailingStore(IArchiveStore store) : IArchiveStore
+    {
+        public bool Fails { get; set; }
+
+        public string Place => store.Place;
+
+        public Exception Failure { get; init; } = new IOException("the store is away");
+
+        /// <summary>Called in place of writing the content of a copy of the database, which has not appeared yet.</summary>
+        public Action<Action> AroundCopy { get; set; } = static copy => copy();
+
+        private IArchiveStore Store => Fails ? throw Failure : store;
+
+        public IReadOnlyList<string> List(string prefix, CancellationToken cancellation) => Store.List(prefix, cancellation);
+
+        public Stream Read(string name, CancellationToken cancellation) => Store.Read(name, cancellation);
+
+        public void Write(string name, Action<Stream> content, CancellationToken cancellation) =>
+            Store.Write(name, ObjectName.Parse(name)!.IsBase ? target => AroundCopy(() => content(target)) : content, cancellation);
+
+        public void Delete(string name, CancellationToken cancellation) => Store.Delete(name, cancellation);
+    }
+
+    private sealed class Undo(Action undo) : IDisposable
+    {
+        public void Dispose() => undo();
+    }
+
+    private sealed class Made : IDisposable
+    {
+        public Made(Backend backend)
+        {
+            Backend = backend;
+            Lessor = new Lessor(backend, new LessorOptions());
+            Store = MvccStore.Restore(backend, Lessor, SequentialRunner.Instance);
+        }
+
+        public Backend Backend { get; }
+
+        public Lessor Lessor { get; }
+
+        public MvccStore Store { get; }
+
+        public void Dispose()
+        {
+            Store.Dispose();
+            Backend.Dispose();
+        }
+    }
+}

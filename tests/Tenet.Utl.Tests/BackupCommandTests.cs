@@ -1,0 +1,112 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Tenet.Archive;
+using Tenet.Foundation.Files.Simulation;
+using Tenet.Utl.Tests.Support;
+using Tenet.Wal.Reading;
+
+namespace Tenet.Utl.Tests;
+
+/// <summary><c>tenetutl backup</c> on the archive of a sample member.</summary>
+public sealed class BackupCommandTests
+{
+    private const string Url = "file:///archive";
+    private const string Token = "--initial-cluster-token=restored-1";
+
+    private static readonly string Cluster = SampleMember.Cluster.ToString("x", CultureInfo.InvariantCulture);
+
+    private readonly SimFileSystem _files = SampleMember.Stopped();
+
+    public BackupCommandTests()
+    {
+        _files.CreateDirectory("/archive");
+        DirectoryStore store = new(_files, "/archive");
+
+        // The database as it was first, and then the log in four objects.
+        ArchivePoint point = new(0, 1, new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero));
+        using (SampleMember empty = new(new SimFileSystem()))
+        {
+            empty.Backend.CommitNow();
+            using var image = empty.Backend.OpenImage();
+            byte[] database = new byte[image.Length];
+            image.Read(database);
+            ArchiveObject.Write(store, new ObjectName(Cluster, true, 0, point), null, body => body.Write(database), default);
+        }
+
+        ArchiveLink? link = null;
+        for (ulong first = 1; first <= 100; first += 25)
+        {
+            ulong last = first + 24;
+            point = new ArchivePoint(last, (long)last - 3, point.Time.AddMinutes(1));
+            link = ArchiveObject.Write(store, new ObjectName(Cluster, false, first, point), link, body => Write(first, point, body), default);
+        }
+    }
+
+    [Fact]
+    public async Task The_archive_is_listed_verified_and_read()
+    {
+        Assert.Contains("2026-01-01T00:04:00Z", (await Run("list")).Output, StringComparison.Ordinal);
+        Assert.Equal((0, "5 objects, 0 problems\n"), await Run("verify") is var sound ? (sound.ExitCode, sound.Output) : default);
+        Assert.Equal($"key1\n{new string('v', 100)}\n", (await Run("get", "key1")).Output);
+        Assert.Equal("", (await Run("get", "later1", "--at", "40")).Output);
+        Assert.Contains("+ later1 = ", (await Run("diff", "later", "--from", "40")).Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_missing_object_is_told()
+    {
+        _files.DeleteFile($"/archive/{Cluster}/log/{_files.List($"/archive/{Cluster}/log")[1]}");
+        ToolRun run = await Run("verify");
+        Assert.Equal(1, run.ExitCode);
+        Assert.Contains("is missing", run.Output, StringComparison.Ordinal);
+        Assert.Equal(1, (await Run("get", "key1")).ExitCode);
+    }
+
+    [Fact]
+    public async Task A_data_directory_is_restored_with_its_missing_parents()
+    {
+        ToolRun run = await Run("restore", "--data-dir", "/new/place", "--to-revision", "50", Token);
+        Assert.Equal((0, "restored revision 50 of 2026-01-01T00:03:00.000Z to /new/place\n"), (run.ExitCode, run.Output));
+        Assert.Equal(["member"], _files.List("/new/place"));
+        Assert.Contains(", 50, ", (await ToolRun.Of(_files, "hashkv", "/new/place/member/snap/db")).Output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("the same --to-revision", "--data-dir=/new", Token, "--initial-cluster=default=http://localhost:2380,b=http://b:2380", "--to-time=1m")]
+    [InlineData("is in the future", "--data-dir=/new", Token, "--to-time=2999-01-01")]
+    [InlineData("does not have the cluster 77, but ", "--data-dir=/new", Token, "--cluster=77")]
+    [InlineData("/elsewhere does not exist", "--data-dir=/new", Token, "--backup-url=file:///elsewhere")]
+    public async Task What_would_do_harm_is_refused_with_the_reason(string reason, params string[] words)
+    {
+        ToolRun run = await Run(["restore", .. words]);
+        Assert.NotEqual(0, run.ExitCode);
+        Assert.Contains(reason, run.Errors, StringComparison.Ordinal);
+        Assert.False(_files.DirectoryExists("/new/member"));
+    }
+
+    [Fact]
+    public async Task A_new_cluster_with_the_ID_of_an_archived_one_is_refused()
+    {
+        string log = (await Run("restore", "--data-dir", "/new", Token)).Errors;
+        string id = Regex.Match(log, "\"cluster-id\": \"([0-9a-f]+)\"").Groups[1].Value;
+        _files.Rename($"/archive/{Cluster}", $"/archive/{id}");
+        ToolRun again = await Run("restore", "--data-dir", "/again", Token);
+        Assert.Contains("another --initial-cluster-token", again.Errors, StringComparison.Ordinal);
+        Assert.False(_files.DirectoryExists("/again"));
+    }
+
+    private void Write(ulong first, ArchivePoint last, Stream target)
+    {
+        using BinaryWriter body = new(target, System.Text.Encoding.UTF8, leaveOpen: true);
+        using WalReader log = WalReader.Open(_files, WalSegment.Of(_files, SampleMember.Directory.Wal));
+        while (log.Next(out WalRecord record))
+        {
+            if (record.Kind == WalRecordKind.Entry && record.ReadEntry().Index >= first && record.ReadEntry().Index <= last.Index)
+                EntriesObject.WriteEntry(body, record.Data.Span);
+        }
+
+        EntriesObject.WriteMark(body, last);
+    }
+
+    private Task<ToolRun> Run(params string[] words) => ToolRun.Of(_files, ["backup", words[0], "--backup-url", Url, .. words[1..]]);
+}
