@@ -58,10 +58,13 @@ public sealed class PackageFeed : IAsyncLifetime
     /// <summary>Builds a program and runs it; returns what it printed.</summary>
     public async Task<string> RunProgramAsync(string name, string source, params string[] arguments)
     {
-        await File.WriteAllTextAsync(_directory[$"{name}.cs"], source.Replace($"@{Released}", $"@{Version}", StringComparison.Ordinal));
-        string built = await RunAsync("dotnet", "build", $"{name}.cs");
+        // The web SDK takes all files below a program for its content, so the packages must not be there.
+        Directory.CreateDirectory(_directory[name]);
+        string file = $"{name}/{name}.cs";
+        await File.WriteAllTextAsync(_directory[file], source.Replace($"@{Released}", $"@{Version}", StringComparison.Ordinal));
+        string built = await RunAsync("dotnet", "build", file);
         Assert.DoesNotContain("warning", built, StringComparison.OrdinalIgnoreCase);
-        return await RunAsync("dotnet", ["run", "--no-build", $"{name}.cs", "--", .. arguments]);
+        return await RunAsync("dotnet", ["run", "--no-build", file, "--", .. arguments]);
     }
 
     /// <summary>Runs the tests of a project that refers to xunit and one of the packages; returns the summary.</summary>
