@@ -165,11 +165,7 @@ public class CallLimitTests
         using var raw = RawConnection.OpenHttp2(server.Uri);
         raw.SendFrame(RawConnection.Headers, 0, 1, RawConnection.CallBlock("/etcdserverpb.KV/Put"));
         byte[] more = RawConnection.HeaderBlock(("x", new string('v', 8000)));
-        Assert.Throws<IOException>(() =>
-        {
-            for (int i = 0; i < 100_000; i++)
-                raw.SendFrame(RawConnection.Continuation, 0, 1, more);
-        });
+        raw.SendUntilClosed(RawConnection.FrameBytes(RawConnection.Continuation, 0, 1, more));
         using GrpcClient client = new(server.Uri);
         (await client.PutAsync()).IsOk();
     }

@@ -93,7 +93,7 @@ public class KeepAliveTests
         await using TestServer server = await TestServer.StartAsync(TestServer.Put());
         using var raw = RawConnection.OpenHttp2(server.Uri);
         byte[] pings = [.. Enumerable.Range(0, 1000).SelectMany(static _ => RawConnection.FrameBytes(RawConnection.Ping, 0, 0, new byte[8]))];
-        Assert.Throws<IOException>(() => SendForEver(raw, pings));
+        raw.SendUntilClosed(pings);
         await StillServesAsync(server);
     }
 
@@ -113,12 +113,6 @@ public class KeepAliveTests
         Assert.Equal([true, true, true, false], Ask(new PingPolicy(TimeSpan.FromSeconds(5)), hasCalls: false, 0, 7199, 14398, 21597));
         Assert.Equal([true, true, true, false], Ask(new PingPolicy(TimeSpan.Zero), hasCalls: true, 0, 299, 598, 897));
         Assert.Equal([true, true, true, true], Ask(new PingPolicy(TimeSpan.Zero), hasCalls: true, 0, 300, 600, 900));
-    }
-
-    private static void SendForEver(RawConnection raw, byte[] bytes)
-    {
-        while (true)
-            raw.Send(bytes);
     }
 
     private static bool[] Ask(PingPolicy policy, bool hasCalls, params long[] seconds) =>

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Diagnostics;
 using System.Net.Sockets;
 using System.Text;
 
@@ -32,6 +33,13 @@ internal sealed class RawConnection : IDisposable
     public void CloseHalf() => _tcp.Client.Shutdown(SocketShutdown.Send);
 
     public void Send(ReadOnlySpan<byte> bytes) => _stream.Write(bytes);
+
+    /// <summary>Repeats the bytes, and fails unless the server closes. No count would do: a closing server drops what comes for a second.</summary>
+    public void SendUntilClosed(byte[] bytes) => Assert.Throws<IOException>(() =>
+    {
+        for (long began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < TestServer.MaxWait;)
+            Send(bytes);
+    });
 
     /// <summary>Reads text until it contains what is awaited, or the connection ends.</summary>
     public Task<string> ReadUntilAsync(string awaited) => Task.Run(() =>
