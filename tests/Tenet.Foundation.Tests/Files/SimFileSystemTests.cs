@@ -278,12 +278,12 @@ public sealed class SimFileSystemTests : FileSystemContract
     [Fact]
     public void Large_preallocated_files_cost_no_memory()
     {
-        long before = GC.GetTotalAllocatedBytes();
+        long before = GC.GetAllocatedBytesForCurrentThread();
         using IFile file = Create("a", "x");
         file.Preallocate(1L << 40);
         _files.Crash(new SeededRandom(1));
         Assert.Equal(1L << 40, file.Length);
-        Assert.InRange(GC.GetTotalAllocatedBytes() - before, 0, 10_000_000);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 10_000_000);
     }
 
     private IFile Create(string name, string text)

@@ -2,10 +2,13 @@ using System.IO.Compression;
 using Google.Protobuf;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Rpc.Tests.Limits;
 using Tenet.Rpc.Tests.Support;
 
 namespace Tenet.Rpc.Tests.Calls;
 
+/// <summary>Alone, because one test looks at what the process allocates.</summary>
+[Collection(nameof(ConnectionLimitTests.Alone))]
 public class UnaryTests
 {
     [Fact]

@@ -5,8 +5,13 @@ using Tenet.State.Mvcc.Index;
 
 namespace Tenet.State.Tests.Mvcc;
 
+/// <summary>Alone, because one test looks at the memory of the process.</summary>
+[Collection(nameof(Alone))]
 public class KeyIndexTests
 {
+    [CollectionDefinition(nameof(Alone), DisableParallelization = true)]
+    public sealed class Alone;
+
     [Fact]
     public void Compaction_leaves_what_the_contract_shows()
     {
