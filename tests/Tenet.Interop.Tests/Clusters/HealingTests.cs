@@ -39,23 +39,21 @@ public sealed class HealingTests
 
     [InteropFact]
     [Trait("Run", "Long")]
-    public Task A_member_whose_disk_was_lost_comes_back_with_an_empty_directory() => Cluster.RunAsync(ClusterSettings.SmallSnapshots, ThreeTenets, async cluster =>
+    public Task A_member_whose_disk_was_lost_comes_back_with_an_empty_directory() => Task.WhenAll(LoseDiskAsync("existing"), LoseDiskAsync("new"));
+
+    private static Task LoseDiskAsync(string clusterState) => Cluster.RunAsync(ClusterSettings.SmallSnapshots, ThreeTenets, async cluster =>
     {
         await using ClusterLoad load = ClusterLoad.Start(cluster, 52);
-        foreach (string state in new[] { "existing", "new" })
-        {
-            await load.GoesOnAsync(200);
-            ClusterMember lost = await cluster.LeaderAsync();
-            await lost.Program.KillAsync();
-            Directory.Delete(lost.DataDirectory, recursive: true);
-            await load.GoesOnAsync();
-            lost.Launch(cluster.InitialCluster, state);
+        await load.GoesOnAsync(200);
+        ClusterMember lost = await cluster.LeaderAsync();
+        await lost.Program.KillAsync();
+        Directory.Delete(lost.DataDirectory, recursive: true);
+        await load.GoesOnAsync();
+        lost.Launch(cluster.InitialCluster, clusterState);
 
-            // A disk gets a minute to be mounted.
-            await lost.Program.ServesAsync(more: TimeSpan.FromMinutes(2));
-            await cluster.LeaderAsync();
-        }
-
+        // A disk gets a minute to be mounted.
+        await lost.Program.ServesAsync(more: TimeSpan.FromMinutes(2));
+        await cluster.LeaderAsync();
         await load.StopAndCheckAsync();
         await RequireThreeVotersAsync(cluster);
     });
