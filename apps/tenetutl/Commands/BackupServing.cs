@@ -60,9 +60,11 @@ internal static class BackupServing
         }
     }
 
+    /// <summary>Returns a whole path. Given only the name, .NET would start whatever has that name in the current directory.</summary>
     private static string Find()
     {
-        string beside = Path.Combine(AppContext.BaseDirectory, Program);
-        return File.Exists(beside) ? beside : Program;
+        string name = OperatingSystem.IsWindows() ? $"{Program}.exe" : Program;
+        string[] places = [AppContext.BaseDirectory, .. (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)];
+        return places.Select(place => Path.Combine(place, name)).FirstOrDefault(File.Exists) ?? Path.Combine(AppContext.BaseDirectory, name);
     }
 }
