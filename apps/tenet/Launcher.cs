@@ -103,7 +103,7 @@ internal static class Launcher
         // A conflict between a flag and its variable has been logged already, and nothing else is logged.
         if (problem == "")
             return null;
-        log.Info("Running: ", new LogField("args", (string[])["tenet", .. arguments]));
+        log.Info("Running: ", new LogField("args", (string[])["tenet", .. SecretFlags.Hide(arguments)]));
         if (problem is not null)
             log.Warn("failed to verify flags", new LogField("error", problem));
         else if (flags.Text("data-dir").Length == 0)

@@ -16,6 +16,18 @@ public sealed class EnvironmentVariablesTests
         Assert.Contains("Info recognized and used environment variable variable-name=ETCD_NAME variable-value=n", log.Lines);
     }
 
+    [Theory]
+    [InlineData("ETCD_BACKUP_URL", "--backup-url")]
+    [InlineData("ETCD_DISCOVERY_PASSWORD", "-discovery-password")]
+    public void Secrets_are_not_logged(string variable, string flag)
+    {
+        const string Secret = "s3://key:secret=@bucket";
+        RecordingLog log = new();
+        EnvironmentVariables.Apply(new Dictionary<string, string> { [variable] = Secret }, new FlagValues(), log);
+        Assert.EndsWith("variable-value=***", Assert.Single(log.Lines));
+        Assert.Equal([flag, "***", "--name=n", $"{flag}=***", "--read-only"], SecretFlags.Hide([flag, Secret, "--name=n", $"{flag}={Secret}", "--read-only"]));
+    }
+
     [Fact]
     public void A_flag_and_its_variable_together_are_refused()
     {

@@ -38,7 +38,7 @@ internal static class EnvironmentVariables
                 continue;
             }
 
-            log.Info("recognized and used environment variable", new("variable-name", flag.Variable), new("variable-value", value));
+            log.Info("recognized and used environment variable", new("variable-name", flag.Variable), new("variable-value", SecretFlags.Hide(flag.Name, value)));
         }
 
         foreach (string name in environment.Keys.Where(IsUnknown).Order(StringComparer.Ordinal))
