@@ -286,6 +286,27 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
     }
 
     [BrowserFact]
+    public async Task A_file_written_by_hand_is_imported_as_YAML_means_it_or_not_at_all()
+    {
+        await using Window window = await OpenAsync();
+        await window.ChooseAsync("More", "Import…");
+        await ImportAsync("/y/a: 1\n/y/b: |+\n  # text\n", "Line 2: a block must begin with | or |- alone.");
+        await ImportAsync("/y/a: 1\n/y/b:\n  c: 2\n", "Line 3 is no key with a value.");
+        Assert.Null(await _client.Kv.GetAsync("/y/a"));
+
+        await ImportAsync("\ufeff---\r\n/y/a: 1 # one\r\n/y/b: | # a script\r\n  # text\r\n", "Imported 2 keys");
+        Assert.Equal("/y/a = 1", $"{await _client.Kv.GetAsync("/y/a")}");
+        Assert.True(await _client.Kv.GetAsync("/y/b") is { } script && script.Value.Span.SequenceEqual("# text\n"u8));
+
+        async Task ImportAsync(string text, string answer)
+        {
+            await window.Page.Locator("input[type=file]").SetInputFilesAsync(new FilePayload { Name = "keys.yaml", MimeType = "text/plain", Buffer = Encoding.UTF8.GetBytes(text) });
+            await window.Button("Import").ClickAsync();
+            await window.SeesAsync(answer);
+        }
+    }
+
+    [BrowserFact]
     public async Task Keys_are_found_by_prefix_and_by_text()
     {
         for (int i = 0; i < 300; i++)

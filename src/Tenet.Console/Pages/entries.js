@@ -43,13 +43,14 @@ function readYaml(text) {
     const [, name, rest] = /^("(?:[^"\\]|\\.)*"|'(?:[^']|'')*'|[^\s"'{[#&*!|>%@`-][^#]*?):(?: +([^]*))?$/.exec(lines[i]) ?? [];
     if (name === undefined) throw new Error(`Line ${i + 1} is no key with a value. The file must be JSON, or YAML with one key in each line.`);
     let value;
-    if (/^\|-?$/.test(rest)) {
+    const [, style] = /^(\|-?)(?:\s+#[^]*|\s*)$/.exec(rest ?? '') ?? [];
+    if (style) {
       const block = [];
       const indent = /^ */.exec(lines[i + 1] ?? '')[0];
       if (!indent) throw new Error(`Line ${i + 2} must be indented.`);
       while (i + 1 < lines.length && (lines[i + 1].startsWith(indent) || lines[i + 1] === '')) block.push(lines[++i].slice(indent.length));
       while (block.at(-1) === '') block.pop();
-      value = block.join('\n') + (rest === '|' ? '\n' : '');
+      value = block.join('\n') + (style === '|' ? '\n' : '');
     } else {
       value = scalar(rest ?? '', i);
     }
@@ -69,6 +70,7 @@ function scalar(text, line) {
     if (!quoted) throw new Error(`Line ${line + 1}: the text in quotes is not complete.`);
     return quoted.slice(1, -1).replaceAll("''", "'");
   }
-  if (/^[[{&*!>%@`]/.test(text)) throw new Error(`Line ${line + 1}: only texts can be values.`);
+  if (/^[|>]/.test(text)) throw new Error(`Line ${line + 1}: a block must begin with | or |- alone.`);
+  if (/^[[{&*!%@`]/.test(text)) throw new Error(`Line ${line + 1}: only texts can be values.`);
   return text.replace(/\s+#[^]*$/, '').trim();
 }
