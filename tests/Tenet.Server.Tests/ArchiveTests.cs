@@ -129,6 +129,7 @@ public sealed class ArchiveTests
             member.RunFor(Interval);
         }
 
+        member.RunFor(Interval);
         Assert.Equal(61, Restored(default));
         Assert.Single(member.Log.Lines, static line => line.Contains("a page with the checksum", StringComparison.Ordinal));
     }

@@ -1,4 +1,5 @@
 using Orleans.GrainDirectory;
+using Orleans.Placement;
 
 namespace Tenet.Orleans.Tests.Silos;
 
@@ -24,7 +25,9 @@ public sealed class Count
     public int Value { get; set; }
 }
 
+/// <summary>It is placed at random. By default Orleans looks at the load, and may put all grains on one silo.</summary>
 [GrainDirectory("tenet")]
+[RandomPlacement]
 public sealed class CounterGrain([PersistentState("count")] IPersistentState<Count> count, ILocalSiloDetails silo) : Grain, ICounterGrain, IRemindable
 {
     private int _reminders;

@@ -11,14 +11,17 @@ public sealed class SiloFaultTests
         await using TenetTestCluster cluster = await TenetTestCluster.StartAsync(1);
         await using TestSilo left = await TestSilo.StartAsync(cluster.CreateClient(), "shop");
         TestSilo killed = await TestSilo.StartAsync(cluster.CreateClient(), "shop");
-        ICounterGrain[] grains = [.. Enumerable.Range(0, 10).Select(i => left.Grains.GetGrain<ICounterGrain>(i.ToString(CultureInfo.InvariantCulture)))];
+        List<ICounterGrain> grains = [];
+        await Eventually.TrueAsync("there are ten grains, and one is on the new silo", async _ =>
+        {
+            grains.Add(left.Grains.GetGrain<ICounterGrain>(grains.Count.ToString(CultureInfo.InvariantCulture)));
+            return killed.Address.Equals(await grains[^1].WhereAsync()) && grains.Count >= 10;
+        });
         foreach (ICounterGrain grain in grains)
         {
             await grain.AddAsync();
             await grain.RemindAsync(TimeSpan.FromSeconds(1));
         }
-
-        Assert.Contains(killed.Address, await Task.WhenAll(grains.Select(static grain => grain.WhereAsync())));
 
         Task end = killed.KillAsync();
 

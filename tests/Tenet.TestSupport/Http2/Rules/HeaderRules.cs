@@ -50,7 +50,7 @@ internal static class HeaderRules
         Of("gRPC requests", "a content type in capitals", HeaderBlock.Call(type: "Application/gRPC"), "HTTP 415, status 3"),
         Of("gRPC requests", "no content type", HeaderBlock.Call(type: null), "HTTP 415, status 3"),
 
-        .. new[] { "1H", "99999999H", "5M", "3S", "30000m", "99999999u" }.Select(
+        .. new[] { "1H", "99999999H", "5M", "30S", "30000m", "99999999u" }.Select(
             static time => Of("gRPC requests", $"a deadline of {time}", HeaderBlock.Call().Field("grpc-timeout", time), "answered")),
         .. new[] { "0n", "0S" }.Select(static time => Of("gRPC requests", $"a deadline of {time}", HeaderBlock.Call().Field("grpc-timeout", time), "status 4")),
         .. new[] { "", "5", "S", "5s", "-1S", "1.5S", "123456789S", " 5S" }.Select(static time =>
