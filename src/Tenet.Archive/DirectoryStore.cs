@@ -153,7 +153,7 @@ public sealed class DirectoryStore(IFileSystem files, string directory) : IArchi
 
         public override void Write(ReadOnlySpan<byte> buffer)
         {
-            file.Write(buffer, Position);
+            file.WriteEvenly(buffer, Position);
             Position += buffer.Length;
         }
 

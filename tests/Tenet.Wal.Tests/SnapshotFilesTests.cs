@@ -177,6 +177,19 @@ public class SnapshotFilesTests
     }
 
     [Fact]
+    public void A_large_database_reaches_the_disk_while_it_is_received()
+    {
+        using ReceivedDatabase received = _files.ReceiveDatabase(0x23);
+        _disk.SyncDirectory(SnapPath);
+        byte[] piece = [.. Enumerable.Repeat((byte)7, 60_000)];
+        while (received.Length < 7 << 20)
+            received.Write(piece);
+
+        byte[] onDisk = _disk.Crash(new(1)).ReadFile($"{SnapPath}/tmp1");
+        Assert.False(onDisk.AsSpan(0, 6 << 20).ContainsAnyExcept((byte)7));
+    }
+
+    [Fact]
     public void A_received_database_has_its_name_only_when_it_is_complete()
     {
         using (ReceivedDatabase received = _files.ReceiveDatabase(0x23))

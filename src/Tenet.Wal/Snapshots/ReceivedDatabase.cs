@@ -39,7 +39,7 @@ public sealed class ReceivedDatabase : IDisposable
     public void Write(ReadOnlySpan<byte> bytes)
     {
         ObjectDisposedException.ThrowIf(_ended, this);
-        _file.Write(bytes, Length);
+        _file.WriteEvenly(bytes, Length);
         Length += bytes.Length;
     }
 
