@@ -22,9 +22,9 @@ internal sealed class ArchiveBench(BenchOptions options, ServerProgram tenet, Se
         string archive = DataDirectory.Fresh(options.Directory, "archive");
         Directory.CreateDirectory(archive);
         string snapshot = Path.Combine(options.Directory, "archive.snapshot");
-        await MeasureAsync(Without, [], static _ => Task.CompletedTask);
+        await MeasureAsync(Without, archive, [], static _ => Task.CompletedTask);
         long written = 0;
-        await MeasureAsync(With, ["--backup-url", $"file://{archive}"], async leader =>
+        await MeasureAsync(With, archive, ["--backup-url", $"file://{archive}"], async leader =>
         {
             Run(etcd.Client, "snapshot", "save", snapshot, "--endpoints", BenchServer.Url(leader.Port));
             using MemberCalls calls = new(leader.Port);
@@ -35,12 +35,13 @@ internal sealed class ArchiveBench(BenchOptions options, ServerProgram tenet, Se
         Restore(Without, "restored from a snapshot file by etcdutl in", new(Path.Combine(Path.GetDirectoryName(etcd.Server.Path)!, "etcdutl")), ["snapshot", "restore", snapshot]);
         _table.Add(With, "writes lost, in seconds of writing", "s", (written - restored) / (double)PutsPerSecond, 0, moreIsBetter: false);
         _table.Add(Without, "size of the snapshot file", "MB", new FileInfo(snapshot).Length / 1e6, 0, moreIsBetter: false);
+        _table.Add(With, "size of the archive", "MB", new DirectoryInfo(archive).EnumerateFiles("*", SearchOption.AllDirectories).Sum(static file => file.Length) / 1e6, 0, moreIsBetter: false);
         Directory.Delete(archive, recursive: true);
         File.Delete(snapshot);
         return _table.Render();
     }
 
-    private async Task MeasureAsync(string name, string[] flags, Func<BenchServer, Task> end)
+    private async Task MeasureAsync(string name, string archive, string[] flags, Func<BenchServer, Task> end)
     {
         string data = DataDirectory.Fresh(options.Directory, "archived");
         using (BenchCluster cluster = await BenchCluster.StartAsync(tenet, data, ["--quota-backend-bytes", "8589934592", .. flags]))
@@ -50,7 +51,7 @@ internal sealed class ArchiveBench(BenchOptions options, ServerProgram tenet, Se
             using PacedPuts puts = new(server.Port, PutsPerSecond, options.Scale.Keys);
             await Task.Delay(options.Scale.Rest);
             TimeSpan before = server.ProcessorTime;
-            TimeSpan[] taken = await puts.DuringAsync(() => Task.Delay(name == With ? options.Scale.Measured : TimeSpan.FromSeconds(Math.Min(options.Scale.Measured.TotalSeconds, 120))));
+            TimeSpan[] taken = await puts.DuringAsync(() => FollowAsync(server, archive));
             string what = string.Create(CultureInfo.InvariantCulture, $"{options.Scale.LargeKeys:#,0} keys, {PutsPerSecond:#,0} puts/s");
             _table.Add(name, $"{what}: median", "ms", taken[taken.Length / 2].TotalMilliseconds, 0, moreIsBetter: false);
             _table.Add(name, $"{what}: p99", "ms", taken[(int)(taken.Length * 0.99)].TotalMilliseconds, 1.1, moreIsBetter: false);
@@ -62,6 +63,26 @@ internal sealed class ArchiveBench(BenchOptions options, ServerProgram tenet, Se
         }
 
         Directory.Delete(data, recursive: true);
+    }
+
+    /// <summary>Notes how many writes the archive lacks at the worst moment. It also runs without an archive, so that both clusters have the same load.</summary>
+    private async Task FollowAsync(BenchServer leader, string archive)
+    {
+        using MemberCalls calls = new(leader.Port);
+        long mostMissing = 0;
+        long filled = (await calls.StatusAsync(MaxWait))!.Header.Revision;
+        for (long began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < options.Scale.Measured; await Task.Delay(100))
+        {
+            // The name of a complete object ends with ".r<revision>.<time>Z".
+            long archived = Directory.EnumerateFiles(archive, "*Z", SearchOption.AllDirectories)
+                .Max(static path => (long?)long.Parse(path.Split('.')[^3].AsSpan(1), CultureInfo.InvariantCulture)) ?? 0;
+            long written = (await calls.StatusAsync(MaxWait))!.Header.Revision;
+            if (archived > 0)
+                mostMissing = Math.Max(mostMissing, written - Math.Max(archived, filled));
+        }
+
+        if (mostMissing > 0)
+            _table.Add(With, "most that the archive ever lacked, in seconds of writing", "s", mostMissing / (double)PutsPerSecond, 0, moreIsBetter: false);
     }
 
     /// <returns>The restored revision, if the program says it.</returns>

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text;
 using Tenet.Bench.Cluster;
 
 namespace Tenet.Bench;
@@ -11,7 +12,6 @@ internal sealed class PacedPuts : IDisposable
     private readonly MemberCalls[] _connections;
     private readonly int _perSecond;
     private readonly int _keys;
-    private readonly string _value = new('v', Requests.ValueBytes);
     private readonly Lock _lock = new();
     private readonly Thread _thread;
     private readonly HashSet<long> _waiting = [];
@@ -77,14 +77,15 @@ internal sealed class PacedPuts : IDisposable
             for (; sent < due; sent++)
             {
                 Interlocked.Increment(ref _inFlight);
-                _ = PutAsync(_connections[sent % _connections.Length], Requests.Key(random.Next(_keys)), began + sent * Stopwatch.Frequency / _perSecond);
+                string value = Encoding.ASCII.GetString(Requests.RandomValue(sent).Span);
+                _ = PutAsync(_connections[sent % _connections.Length], Requests.Key(random.Next(_keys)), value, began + sent * Stopwatch.Frequency / _perSecond);
             }
 
             Thread.Sleep(1);
         }
     }
 
-    private async Task PutAsync(MemberCalls connection, string key, long dueAt)
+    private async Task PutAsync(MemberCalls connection, string key, string value, long dueAt)
     {
         List<TimeSpan>? taken;
         lock (_lock)
@@ -94,7 +95,7 @@ internal sealed class PacedPuts : IDisposable
                 _waiting.Add(dueAt);
         }
 
-        bool done = await connection.TryPutAsync(key, MaxWait, _value);
+        bool done = await connection.TryPutAsync(key, MaxWait, value);
         if (!done)
             Interlocked.Increment(ref _failed);
         TimeSpan took = Stopwatch.GetElapsedTime(dueAt);

@@ -17,6 +17,10 @@ internal static class Requests
     private const int KeyDigits = 9;
     private const int FillBatch = 100;
     private static readonly byte[] Value = Encoding.ASCII.GetBytes(string.Concat(Enumerable.Repeat("0123456789abcdef", ValueBytes / 16)));
+    private static readonly byte[] RandomDigits = new Random(7).GetItems("0123456789abcdef"u8, 4 << 20);
+
+    /// <summary>A value that compression shrinks to a half at best.</summary>
+    public static ReadOnlyMemory<byte> RandomValue(long number) => RandomDigits.AsMemory((int)(number * ValueBytes % RandomDigits.Length), ValueBytes);
 
     public static string Key(long number) => "key/" + number.ToString("D9", CultureInfo.InvariantCulture);
 
@@ -76,7 +80,7 @@ internal static class Requests
             return 0;
         TxnRequest txn = new();
         for (int key = first; key < Math.Min(keys, first + FillBatch); key++)
-            txn.Success.Add(new RequestOp { RequestPut = new() { Key = ByteString.CopyFromUtf8(Key(key)), Value = UnsafeByteOperations.UnsafeWrap(Value) } });
+            txn.Success.Add(new RequestOp { RequestPut = new() { Key = ByteString.CopyFromUtf8(Key(key)), Value = UnsafeByteOperations.UnsafeWrap(RandomValue(key)) } });
         return Copy(Frame(txn), buffer);
     };
 

@@ -13,17 +13,19 @@ internal sealed class SizeBench(BenchOptions options, ServerProgram program, Res
 {
     private const int PutsPerSecond = 1_000;
     private const int Keys = 10_000;
+    private const string Quota = "--quota-backend-bytes=68719476736";
     private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(30);
 
     private string _what = "";
 
     public async Task RunAsync()
     {
-        string data = DataDirectory.Fresh(options.Directory, "size");
+        string root = DataDirectory.Fresh(options.Directory, "size");
+        string data = Path.Combine(root, "first");
         string peerUrl = BenchServer.Url(BenchServer.FreePort());
         string[] flags =
         [
-            "--name", "first", "--listen-peer-urls", peerUrl, "--initial-advertise-peer-urls", peerUrl, "--initial-cluster", $"first={peerUrl}", "--quota-backend-bytes", "68719476736",
+            "--name", "first", "--listen-peer-urls", peerUrl, "--initial-advertise-peer-urls", peerUrl, "--initial-cluster", $"first={peerUrl}", Quota,
         ];
         using (BenchServer server = BenchServer.Start(program, data, BenchServer.FreePort(), flags))
         {
@@ -40,7 +42,7 @@ internal sealed class SizeBench(BenchOptions options, ServerProgram program, Res
             NoteWait("alone", await puts.DuringAsync(() => Task.Delay(options.Scale.Measured)));
             NoteMemory("memory", server);
             if (options.WantsScenario("join"))
-                NoteWait("while a new member gets it", await puts.DuringAsync(() => JoinAsync(calls, $"first={peerUrl}")));
+                await JoinAsync(calls, puts, $"first={peerUrl}", Path.Combine(root, "second"));
             if (options.WantsScenario("defrag"))
                 NoteWait("during a defragmentation", await puts.DuringAsync(() => MeasureAsync("defragmentation", () => DefragmentAsync(calls))));
             await puts.StopAsync();
@@ -54,31 +56,30 @@ internal sealed class SizeBench(BenchOptions options, ServerProgram program, Res
             NoteMemory("memory after the start", server);
         }
 
-        Directory.Delete(data, recursive: true);
+        Directory.Delete(root, recursive: true);
     }
 
-    /// <summary>Adds a learner, which gets the whole database, and removes its data again.</summary>
-    private async Task JoinAsync(MemberCalls calls, string cluster)
+    /// <summary>Adds a learner, which gets the whole database, and removes it again. Its files stay: deleting them would slow the disk for what is measured next.</summary>
+    private async Task JoinAsync(MemberCalls calls, PacedPuts puts, string cluster, string data)
     {
-        string data = DataDirectory.Fresh(options.Directory, "size-second");
         string peerUrl = BenchServer.Url(BenchServer.FreePort());
         MemberAddRequest request = new() { IsLearner = true, PeerURLs = { peerUrl } };
         ulong wanted = (await calls.StatusAsync(MaxWait))?.RaftIndex ?? 0;
         MemberAddResponse added = await calls.CallAsync("/etcdserverpb.Cluster/MemberAdd", request, MemberAddResponse.Parser, MaxWait)
             ?? throw new InvalidOperationException($"{program.Name} did not add a member");
         using (BenchServer second = BenchServer.Start(program, data, BenchServer.FreePort(),
-            ["--name", "second", "--listen-peer-urls", peerUrl, "--initial-advertise-peer-urls", peerUrl, "--initial-cluster", $"{cluster},second={peerUrl}", "--initial-cluster-state", "existing"]))
+            ["--name", "second", "--listen-peer-urls", peerUrl, "--initial-advertise-peer-urls", peerUrl, "--initial-cluster", $"{cluster},second={peerUrl}", "--initial-cluster-state=existing", Quota]))
         {
             using MemberCalls learner = new(second.Port);
-            await MeasureAsync("time until a new member has it", async () =>
+            TimeSpan[] taken = await puts.DuringAsync(() => MeasureAsync("time until a new member has it", async () =>
             {
                 while (!((await learner.StatusAsync(MaxWait))?.RaftAppliedIndex >= wanted))
                     await Task.Delay(20);
-            });
+            }));
+            NoteWait("while a new member gets it", taken);
         }
 
         await calls.CallAsync("/etcdserverpb.Cluster/MemberRemove", new MemberRemoveRequest { ID = added.Member.ID }, MemberRemoveResponse.Parser, MaxWait);
-        Directory.Delete(data, recursive: true);
     }
 
     private async Task DefragmentAsync(MemberCalls calls)
