@@ -18,6 +18,9 @@ internal sealed class ArchiveObject : IDisposable
     private const int HeaderBytesMax = 64 * 1024;
     private const int CopyBytes = 1 << 20;
 
+    /// <summary>At its fastest, Brotli compresses each write by itself. Small entries must be collected, or they would not shrink.</summary>
+    private const int BlockBytes = 64 * 1024;
+
     private static readonly byte[] s_magic = "tenetarc"u8.ToArray();
 
     private readonly VerifiedStream _verified;
@@ -28,7 +31,7 @@ internal sealed class ArchiveObject : IDisposable
         _verified = verified;
         _name = name;
         Previous = previous;
-        Body = new BrotliStream(verified, CompressionMode.Decompress, leaveOpen: true);
+        Body = new BufferedStream(new BrotliStream(verified, CompressionMode.Decompress, leaveOpen: true), BlockBytes);
     }
 
     /// <summary>The object that this one continues; null for the first.</summary>
@@ -48,7 +51,7 @@ internal sealed class ArchiveObject : IDisposable
             {
                 using DigestingStream digesting = new(target);
                 WriteHeader(digesting, previous);
-                using (BrotliStream compressed = new(digesting, CompressionLevel.Fastest, leaveOpen: true))
+                using (BufferedStream compressed = new(new BrotliStream(digesting, CompressionLevel.Fastest, leaveOpen: true), BlockBytes))
                     body(compressed);
                 byte[] hash = digesting.Digest();
                 target.Write(hash);
@@ -126,7 +129,7 @@ internal sealed class ArchiveObject : IDisposable
         target.Write(text.GetBuffer().AsSpan(0, (int)text.Length));
     }
 
-    private static ArchiveLink? ReadHeader(Stream source, string path)
+    private static ArchiveLink? ReadHeader(VerifiedStream source, string path)
     {
         byte[] start = new byte[s_magic.Length + sizeof(int)];
         if (source.ReadAtLeast(start, start.Length, throwOnEndOfStream: false) < start.Length || !start.AsSpan(0, s_magic.Length).SequenceEqual(s_magic))
@@ -142,7 +145,12 @@ internal sealed class ArchiveObject : IDisposable
             using JsonDocument header = JsonDocument.Parse(text);
             int version = header.RootElement.GetProperty("version").GetInt32();
             if (version > Version)
+            {
+                // The number may be damaged. All versions end with the same digest.
+                source.Finish();
                 throw new IOException($"{path} has version {version} of the archive's format. This program reads versions up to {Version}; use a later one.");
+            }
+
             return header.RootElement.TryGetProperty("previous", out JsonElement previous)
                 ? new ArchiveLink(previous.GetString()!, header.RootElement.GetProperty("sha256").GetString()!)
                 : null;

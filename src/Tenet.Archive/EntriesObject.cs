@@ -40,7 +40,12 @@ internal static class EntriesObject
     {
         using ArchiveObject content = ArchiveObject.Open(store, name, cancellation);
         if (previous is not null && content.Previous is { } expected && expected.Name == previous.Name && expected.Digest != previous.Digest)
+        {
+            // The damage may be in this object's own header.
+            content.ReadToEnd(name);
             throw new CorruptionException($"{store.Place.TrimEnd('/')}/{previous.Name}", 0, $"SHA-256 {expected.Digest}, as the next object says", previous.Digest);
+        }
+
         using BinaryReader body = new(content.Body);
         while (ReadItem(body, store, name) is { } item)
         {

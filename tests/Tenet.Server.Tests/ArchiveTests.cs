@@ -157,6 +157,55 @@ public sealed class ArchiveTests
     }
 
     [Fact]
+    public void A_slow_store_has_each_write_within_the_interval_also_while_old_objects_are_deleted()
+    {
+        FailingStore store = new(_store);
+        using TestMember member = Started(store, static options => OftenCopied(options) with { ArchiveRetention = TimeSpan.FromMinutes(1) });
+        member.RunFor(2 * Interval);
+        long first = Catalog().Bases[0].Last.Revision;
+        Dictionary<long, DateTimeOffset> writtenAt = [];
+        List<TimeSpan> waits = [];
+        store.BeforeChange = () =>
+        {
+            member.Stalled = "archive";
+            PutAndWait(TimeSpan.FromSeconds(1.2));
+            member.Stalled = null;
+        };
+        for (int i = 0; i < 400; i++)
+            PutAndWait(TimeSpan.FromSeconds(0.5));
+        store.BeforeChange = null;
+
+        Assert.True(Catalog().Bases[0].Last.Revision > first, "nothing was deleted");
+        Assert.InRange(waits.Max(), Interval / 2, Interval);
+
+        void PutAndWait(TimeSpan time)
+        {
+            writtenAt[member.Put("k", "v").Header.Revision] = member.Clock.GetUtcNow();
+            member.RunFor(time);
+            if (writtenAt.TryGetValue(Math.Max(Catalog().Tail!.Last.Revision, 1) + 1, out DateTimeOffset oldestMissing))
+                waits.Add(member.Clock.GetUtcNow() - oldestMissing);
+        }
+    }
+
+    [Fact]
+    public void Small_entries_are_compressed_together()
+    {
+        using TestMember member = Started();
+        member.RunFor(2 * Interval);
+        const string Value = """{"kind":"Lease","apiVersion":"coordination.k8s.io/v1","spec":{"holderIdentity":"node-17","leaseDurationSeconds":40}}""";
+        for (int i = 0; i < 500; i++)
+            member.Put($"/registry/leases/{i}", Value);
+        member.RunFor(Interval);
+        Assert.Equal(501, Restored(default));
+        long bytes = Catalog().Entries.Sum(name =>
+        {
+            using Stream content = _store.Read(name.ToString(), default);
+            return content.Length;
+        });
+        Assert.InRange(bytes, 1, 500 * Value.Length / 4);
+    }
+
+    [Fact]
     public void After_a_restart_the_archive_goes_on_where_it_ended()
     {
         for (int life = 0; life < 3; life++)
@@ -267,6 +316,15 @@ public sealed class ArchiveTests
                 IOException failure = Assert.ThrowsAny<IOException>(() => Make(default).Dispose());
                 Assert.Contains($"/archive/{name}", failure.Message);
             }
+        }
+
+        // The header has the version and the digest of the object before, so damage there could be taken for something else.
+        string last = $"/archive/{Catalog().Tail}";
+        for (int offset = 0; offset < 220; offset++)
+        {
+            _disk.FlipBit(last, offset, 1);
+            Assert.Equal(last, Assert.Throws<Foundation.CorruptionException>(() => Make(default).Dispose()).File);
+            _disk.FlipBit(last, offset, 1);
         }
 
         Make(default).Dispose();
@@ -488,16 +546,26 @@ public sealed class ArchiveTests
         /// <summary>Called in place of writing the content of a copy of the database, which has not appeared yet.</summary>
         public Action<Action> AroundCopy { get; set; } = static copy => copy();
 
+        /// <summary>Called before each write and each deletion.</summary>
+        public Action? BeforeChange { get; set; }
+
         private IArchiveStore Store => Fails ? throw Failure : store;
 
         public IReadOnlyList<string> List(string prefix, CancellationToken cancellation) => Store.List(prefix, cancellation);
 
         public Stream Read(string name, CancellationToken cancellation) => Store.Read(name, cancellation);
 
-        public void Write(string name, Action<Stream> content, CancellationToken cancellation) =>
+        public void Write(string name, Action<Stream> content, CancellationToken cancellation)
+        {
+            BeforeChange?.Invoke();
             Store.Write(name, ObjectName.Parse(name)!.IsBase ? target => AroundCopy(() => content(target)) : content, cancellation);
+        }
 
-        public void Delete(string name, CancellationToken cancellation) => Store.Delete(name, cancellation);
+        public void Delete(string name, CancellationToken cancellation)
+        {
+            BeforeChange?.Invoke();
+            Store.Delete(name, cancellation);
+        }
     }
 
     private sealed class Undo(Action undo) : IDisposable

@@ -56,7 +56,7 @@ internal static class FlagTable
         new("listen-client-http-urls", Urls, "", "Comma-separated URLs to listen on for clients that use HTTP only. If set, --listen-client-urls serve gRPC only."),
         new("listen-metrics-urls", Urls, "", "Comma-separated further URLs to listen on for /metrics, /health, /livez and /readyz."),
         new("backup-url", Text, "", "Address of a continuous archive of the cluster: file:///DIRECTORY or s3://BUCKET/PREFIX?endpoint=http://HOST:PORT. See tenetutl backup."),
-        new("backup-interval", Duration, "10s", "Time between two additions to the archive. If all members are lost, so are at most the writes of this time."),
+        new("backup-interval", Duration, "10s", "Time within which a write reaches the archive. If all members are lost, so are at most the writes of this time."),
         new("backup-retention", Duration, "168h0m0s", "Time for which any past state can be restored from the archive; 0 keeps everything."),
         new("read-only", Switch, "false", "Refuse all changes by clients, and let leases never end: to look at the state of a backup. This flag is Tenet's own."),
         new("self-heal", Switch, "true", "If data of this member is damaged or lost, have the other members replace it by a new one, which gets its data from them. This flag is Tenet's own."),

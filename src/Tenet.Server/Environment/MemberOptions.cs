@@ -232,7 +232,7 @@ public sealed record MemberOptions
     /// <summary>The health service says while this member defragments that it should not be called (etcd's feature gate StopGRPCServiceOnDefrag).</summary>
     public bool StopServingOnDefragmentation { get; init; }
 
-    /// <summary>How often the leader adds to the archive (<see cref="MemberEnvironment.Archive"/>). So much may be lost if all members are.</summary>
+    /// <summary>The time within which a write reaches the archive (<see cref="MemberEnvironment.Archive"/>). So much may be lost if all members are.</summary>
     public TimeSpan ArchiveInterval { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>How far back the archive can go at least. Older objects are deleted; zero keeps all.</summary>

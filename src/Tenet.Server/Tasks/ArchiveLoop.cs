@@ -29,10 +29,13 @@ namespace Tenet.Server.Tasks;
 internal sealed class ArchiveLoop : ITurn
 {
     /// <summary>Says that there will be a gap.</summary>
-    public const string BeginsAnew = "the log has no longer all entries that the archive lacks; archiving the database anew";
+    public const string BeginsAnew = "the log no longer has all entries that the archive lacks; archiving the database anew";
 
     /// <summary>Segments of 64 MB that are kept for the archive beyond those that are kept anyway.</summary>
     private const int ExtraSegmentsMax = 32;
+
+    /// <summary>The time between two writes, as a share of the interval. The rest is for the write, which must be durable within the interval.</summary>
+    private const double PeriodShare = 0.75;
 
     /// <summary>How often a follower looks how far the leader has come, and a leader whether it is the only writer. A copy that failed waits as long.</summary>
     private static readonly TimeSpan LookInterval = TimeSpan.FromMinutes(10);
@@ -42,10 +45,11 @@ internal sealed class ArchiveLoop : ITurn
     private readonly AppliedMarks _marks;
     private readonly Backend _backend;
     private readonly string _cluster;
+    private readonly ArchiveRetention _retention;
     private readonly Gauge _failingMetric;
     private readonly Gauge _revisionMetric;
     private readonly Gauge _successMetric;
-    private readonly long _interval;
+    private readonly long _period;
     private readonly long _lookInterval;
     private long _nextAt;
     private long _lookAt;
@@ -64,13 +68,14 @@ internal sealed class ArchiveLoop : ITurn
         _marks = marks;
         _backend = backend;
         _cluster = HexId.Text(member.ClusterId);
+        _retention = new ArchiveRetention(member, store, _cluster);
         _failingMetric = member.Metrics.Registry.Gauge("tenet_archive_failing", "1 while this member, as leader, cannot write to the archive.");
         _revisionMetric = member.Metrics.Registry.Gauge("tenet_archive_revision", "The revision up to which this member, as leader, has written to the archive.");
         _successMetric = member.Metrics.Registry.Gauge(
             "tenet_archive_last_success_timestamp_seconds", "When this member, as leader, last had all that was committed in the archive; 0 for a follower.");
-        _interval = member.Clock.TimestampsOf(member.Options.ArchiveInterval);
+        _period = member.Clock.TimestampsOf(member.Options.ArchiveInterval * PeriodShare);
         _lookInterval = member.Clock.TimestampsOf(LookInterval);
-        _nextAt = member.Clock.GetTimestamp() + _interval;
+        _nextAt = member.Clock.GetTimestamp() + _period;
     }
 
     public string Name => "archive";
@@ -100,11 +105,12 @@ internal sealed class ArchiveLoop : ITurn
             _hasLowPriority = true;
         }
 
-        _nextAt = now + _interval;
+        _nextAt = now + _period;
         bool isLeader = _member.State.IsLeader;
         if (!isLeader)
         {
             _tail = null;
+            _retention.Forget();
             _revisionMetric.Set(0);
             _successMetric.Set(0);
             if (now < _lookAt)
@@ -122,6 +128,8 @@ internal sealed class ArchiveLoop : ITurn
             // A follower collects marks too, for the case that it leads next.
             _marks.After(archived);
             Report(null, isLeader);
+            if (isLeader)
+                _retention.DeleteExpired(until: _nextAt);
         }
         catch (OperationCanceledException) when (_member.StoppingToken.IsCancellationRequested)
         {
@@ -132,7 +140,7 @@ internal sealed class ArchiveLoop : ITurn
             // Whatever a store throws, the member goes on serving. A long attempt is followed by a pause that is as long.
             _tail = null;
             long ended = _member.Clock.GetTimestamp();
-            long began = _nextAt - _interval;
+            long began = _nextAt - _period;
             _nextAt = Math.Max(_nextAt, ended + (ended - began));
             Report(failure, isLeader);
         }
@@ -244,7 +252,7 @@ internal sealed class ArchiveLoop : ITurn
     }
 
     /// <summary>Archives the entries after a point, if there are any.</summary>
-    /// <returns>The new end of the archive; null if the log has no longer all of them.</returns>
+    /// <returns>The new end of the archive; null if the log no longer has all of them.</returns>
     private Tail? Continue(Tail tail)
     {
         IReadOnlyList<ArchivePoint> marks = _marks.After(tail.Last.Index);
@@ -282,7 +290,7 @@ internal sealed class ArchiveLoop : ITurn
         ArchiveObject.Write(_store, name, previous: null, body => tail = Copy(image, body, tail), _member.StoppingToken);
         _member.Log.Info("archived the database", new LogField("archive", _store.Place), new LogField("revision", point.Revision), new LogField("total-bytes", image.Length));
         _tail = tail with { BaseTime = point.Time };
-        DeleteOld(_tail);
+        _retention.FindExpired(tail.Last.Index);
     }
 
     /// <summary>Copies the database. That can take minutes, so new entries are archived meanwhile, in objects of their own.</summary>
@@ -300,8 +308,8 @@ internal sealed class ArchiveLoop : ITurn
             Tail? further = Continue(tail);
             tail = further ?? tail;
 
-            // The copy gets at least half of each interval, however long the entries take.
-            _nextAt = Math.Max(now + _interval, _member.Clock.GetTimestamp() + _interval / 2);
+            // The copy gets at least half of each period, however long the entries take.
+            _nextAt = Math.Max(now + _period, _member.Clock.GetTimestamp() + _period / 2);
 
             // Without an earlier copy, nothing can be restored yet.
             if (_tail is not null && further is not null)
@@ -327,38 +335,6 @@ internal sealed class ArchiveLoop : ITurn
         }
 
         Invariant.That(mark == marks.Count, $"the log ends before entry {marks[^1].Index}, which was applied");
-    }
-
-    /// <summary>
-    /// Deletes what no moment within the retention needs: all before the last copy of the database that is older than the retention.
-    /// </summary>
-    private void DeleteOld(Tail tail)
-    {
-        TimeSpan retention = _member.Options.ArchiveRetention;
-        if (retention <= TimeSpan.Zero)
-            return;
-        try
-        {
-            ArchiveCatalog catalog = ArchiveCatalog.Read(_store, _cluster, _member.StoppingToken);
-
-            // Somebody else writes too. The next look at the archive tells who.
-            if (catalog.Tail?.Last.Index != tail.Last.Index)
-                return;
-
-            // So many copies stay in any case, as the clock may be wrong.
-            int newest = (int)Math.Ceiling(retention / _member.Options.ArchiveCopyInterval);
-            DateTimeOffset oldest = _member.Clock.GetUtcNow() - retention;
-            if (catalog.Bases.SkipLast(newest).LastOrDefault(each => each.Last.Time <= oldest) is not { } kept)
-                return;
-
-            // The oldest first, so that an interruption leaves no gap.
-            foreach (ObjectName old in catalog.Bases.Concat(catalog.Entries).Where(each => each.Last.Index < kept.Last.Index).OrderBy(static each => each.Last.Index))
-                _store.Delete(old.ToString(), _member.StoppingToken);
-        }
-        catch (Exception failure) when (failure is not (OperationCanceledException or OutOfMemoryException))
-        {
-            _member.Log.Warn("failed to delete old objects of the archive", new LogField("archive", _store.Place), new LogField("error", failure.Message));
-        }
     }
 
     /// <summary>A failure is told once, and so is its end.</summary>
