@@ -1,33 +1,34 @@
 using Tenet.Simulation.Checking;
 using Tenet.Simulation.Planted;
+using Xunit.Abstractions;
 
 namespace Tenet.Simulation.Tests.Planted;
 
-/// <summary>The checkers bite: each bug that is put in on purpose is found, by the checker whose business it is.</summary>
-public sealed class PlantedBugTests
+/// <summary>Each bug that is put in on purpose is found by the checker that is responsible for it.</summary>
+public sealed class PlantedBugTests(ITestOutputHelper output)
 {
-    // The same seed is another world whenever anything in it draws one number more: no seed finds a bug for ever.
+    // A change of the code can give a seed another history. If a test gets slow, start it at the seed that its output names.
     private const ulong SeedsMax = 40;
 
     /// <param name="name">The bug.</param>
-    /// <param name="first">A seed that was seen to find it within a second; the following ones are tried too.</param>
+    /// <param name="first">A seed that was seen to find it; the following ones are tried too.</param>
     [Theory]
-    [InlineData(nameof(AcknowledgedBeforeSync), 16UL)]
+    [InlineData(nameof(AcknowledgedBeforeSync), 25UL)]
     [InlineData(nameof(UnsyncedVote), 68UL)]
     [InlineData(nameof(AppliedOutOfOrder), 12UL)]
     [InlineData(nameof(LostTombstone), 4UL)]
-    [InlineData(nameof(IndexApartFromData), 13UL)]
+    [InlineData(nameof(IndexApartFromData), 16UL)]
     [InlineData(nameof(WatchGapAfterCatchUp), 6UL)]
-    [InlineData(nameof(LeaseRevokedByDeposedLeader), 13UL)]
+    [InlineData(nameof(LeaseRevokedByDeposedLeader), 19UL)]
     [InlineData(nameof(LeasesThatNeverEnd), 9UL)]
     [InlineData(nameof(ReadWithoutRound), 16UL)]
     [InlineData(nameof(CutBeforeRaftKnows), 30UL)]
-    [InlineData(nameof(RemovedLeaderAnswersAlone), 14UL)]
-    [InlineData(nameof(ReadBeforeApplied), 121UL)]
+    [InlineData(nameof(RemovedLeaderAnswersAlone), 40UL)]
+    [InlineData(nameof(ReadBeforeApplied), 148UL)]
     [InlineData(nameof(DoubledProposal), 2UL)]
     [InlineData(nameof(ArchivedBeforeDurable), 5UL)]
     [InlineData(nameof(GapAtNewWriter), 5UL)]
-    [InlineData(nameof(LeaseMissingFromBase), 5UL)]
+    [InlineData(nameof(LeaseMissingFromBase), 20UL)]
     public void A_planted_bug_is_found_by_the_checker_whose_business_it_is(string name, ulong first)
     {
         (Func<PlantedBug> plant, string checker) = PlantedBugs.All[name];
@@ -36,7 +37,11 @@ public sealed class PlantedBugTests
         {
             Exception? failure = Runner.Run(seed, planted: plant).Failure;
             if (failure is CheckFailedException { Violation: { } violation } && violation.Checker == checker)
+            {
+                output.WriteLine($"seed {seed} finds {name}");
                 return;
+            }
+
             if (failure is not null)
                 others.Add($"seed {seed}: {failure.Message}");
         }
