@@ -58,6 +58,27 @@ public sealed class ArchiveTests
     }
 
     [Fact]
+    public void A_history_of_many_commits_with_a_compaction_is_restored_exactly()
+    {
+        using TestMember member = Started();
+        member.RunFor(2 * Interval);
+        for (int i = 0; i < 450; i++)
+        {
+            TxnRequest puts = new();
+            for (int key = i; key < i + 100; key++)
+                puts.Success.Add(new RequestOp { RequestPut = new() { Key = Google.Protobuf.ByteString.CopyFromUtf8($"k{key}") } });
+            member.Run(member.Member.Kv.Txn(puts, member.Call));
+            if (i == 200)
+                member.Run(member.Member.Kv.Compact(new CompactionRequest { Revision = 190 }, member.Call));
+        }
+
+        member.RunFor(Interval);
+        using Made made = Make(default);
+        Assert.Equal(451, made.Store.CurrentRevision);
+        Assert.Equal(member.Run(member.Member.Maintenance.HashKv(new HashKVRequest(), member.Call)).Hash, made.Store.HashKv(0).Response!.Hash);
+    }
+
+    [Fact]
     public void Leases_users_and_alarms_come_back_too()
     {
         using TestMember member = Started();

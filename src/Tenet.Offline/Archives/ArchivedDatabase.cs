@@ -10,6 +10,7 @@ using Tenet.Server;
 using Tenet.Server.Apply;
 using Tenet.Server.Messages;
 using Tenet.Server.Telemetry;
+using Tenet.Server.Threads;
 using Tenet.State.Apply;
 using Tenet.State.Backends;
 using Tenet.State.Members;
@@ -73,14 +74,17 @@ internal sealed class ArchivedDatabase(IFileSystem files, ILog log, IProgressLin
     {
         using ArchiveObject content = ArchiveObject.Open(store, name, cancellation);
         using IFile file = files.Open(path, FileOpenMode.CreateNew, FileAccess.ReadWrite);
-        using NewFile target = new(file, progress, cancellation);
+        using BackgroundStep syncs = new();
+        using NewFile target = new(file, syncs, progress, cancellation);
         content.CopyTo(target, name);
+        syncs.Wait();
         file.Sync();
     }
 
     private ArchivePoint Replay(IArchiveStore store, IReadOnlyList<ObjectName> objects, ArchiveTarget target, string path, CancellationToken cancellation)
     {
         using Backend backend = Backend.Open(files, path, new BackendOptions());
+        using BackgroundStep commits = new();
         MemberData data = Open(backend, path);
         ArchiveLink? previous = null;
         DateTimeOffset time = objects[0].Last.Time;
@@ -89,7 +93,7 @@ internal sealed class ArchivedDatabase(IFileSystem files, ILog log, IProgressLin
             ulong last = target.Time is { } wanted && i == objects.Count - 1 ? LastBefore(wanted, store, objects[i], cancellation) : ulong.MaxValue;
             try
             {
-                Replay(backend, data, EntriesObject.Read(store, objects[i], previous, link => previous = link, cancellation), target.Revision, last, ref time);
+                Replay(backend, commits, data, EntriesObject.Read(store, objects[i], previous, link => previous = link, cancellation), target.Revision, last, ref time);
             }
             catch (Exception failure) when (failure is not (IOException or OperationCanceledException or OutOfMemoryException))
             {
@@ -102,11 +106,12 @@ internal sealed class ArchivedDatabase(IFileSystem files, ILog log, IProgressLin
             progress.Report("applying", i, objects.Count - 1);
         }
 
+        commits.Wait();
         backend.CommitNow();
         return new ArchivePoint(backend.ConsistentIndex, data.Store.CurrentRevision, time);
     }
 
-    private static void Replay(Backend backend, MemberData data, IEnumerable<ArchivedItem> items, long? revision, ulong last, ref DateTimeOffset time)
+    private static void Replay(Backend backend, BackgroundStep commits, MemberData data, IEnumerable<ArchivedItem> items, long? revision, ulong last, ref DateTimeOffset time)
     {
         bool hasApplied = false;
         foreach (ArchivedItem item in items)
@@ -125,9 +130,17 @@ internal sealed class ArchivedDatabase(IFileSystem files, ILog log, IProgressLin
 
             // Otherwise the database would hold the history of a whole day, which may be many times the quota.
             while (data.Store.RunCompactionBatch(CompactionBatch))
+            {
+                commits.Wait();
                 backend.CommitNow();
+            }
+
             if (backend.WantsCommit)
-                backend.CommitNow();
+            {
+                commits.Wait();
+                if (backend.Seal() is { } batch)
+                    commits.Start(() => backend.Commit(batch));
+            }
         }
     }
 
@@ -141,7 +154,7 @@ internal sealed class ArchivedDatabase(IFileSystem files, ILog log, IProgressLin
     private MemberData Open(Backend backend, string path)
     {
         MemberOptions options = new() { Name = "archive", DataDirectory = Path.GetDirectoryName(path) ?? ".", MaxLearners = int.MaxValue, QuotaBackendBytes = -1 };
-        MemberEnvironment environment = new() { Files = files, Log = log, Random = new SeededRandom(0) };
+        MemberEnvironment environment = new() { Files = files, Log = log, Random = new SeededRandom(0), Parallel = PoolRunner.Instance };
         LocalMember member = new(options, environment, new MemberMetrics(environment.Metrics), memberId: default, clusterId: 0, CancellationToken.None);
         return MemberData.Open(member, backend, tokens: null, watchersWait: static () => { });
     }
@@ -167,8 +180,10 @@ internal sealed class ArchivedDatabase(IFileSystem files, ILog log, IProgressLin
     }
 
     /// <summary>A file that is written from its beginning.</summary>
-    private sealed class NewFile(IFile file, IProgressLine progress, CancellationToken cancellation) : SequentialStream
+    private sealed class NewFile(IFile file, BackgroundStep syncs, IProgressLine progress, CancellationToken cancellation) : SequentialStream
     {
+        private const long SyncBytes = 32 << 20;
+
         private long _written;
 
         public override bool CanWrite => true;
@@ -177,6 +192,8 @@ internal sealed class ArchivedDatabase(IFileSystem files, ILog log, IProgressLin
         {
             cancellation.ThrowIfCancellationRequested();
             file.Write(buffer, _written);
+            if (_written / SyncBytes != (_written + buffer.Length) / SyncBytes)
+                syncs.Start(file.SyncData);
             _written += buffer.Length;
             progress.Report("copying", _written, _written);
         }
