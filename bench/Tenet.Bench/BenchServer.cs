@@ -120,6 +120,6 @@ internal sealed class BenchServer : IDisposable
     private double Kibibytes(string name)
     {
         string line = File.ReadLines($"/proc/{_process.Id}/status").First(line => line.StartsWith(name, StringComparison.Ordinal));
-        return double.Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)[1], CultureInfo.InvariantCulture);
+        return double.Parse(line.AsSpan()[name.Length..^"kB".Length], CultureInfo.InvariantCulture);
     }
 }
