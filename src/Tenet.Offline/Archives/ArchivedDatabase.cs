@@ -77,6 +77,8 @@ internal sealed class ArchivedDatabase(IFileSystem files, ILog log, IProgressLin
         using BackgroundStep syncs = new();
         using NewFile target = new(file, syncs, progress, cancellation);
         content.CopyTo(target, name);
+
+        // A failed sync must fail the restore: the system reports lost pages only once, so the last sync could succeed without them.
         syncs.Wait();
         file.Sync();
     }

@@ -29,7 +29,7 @@ namespace Tenet.Server.Tasks;
 internal sealed class ArchiveLoop : ITurn
 {
     /// <summary>Says that there will be a gap.</summary>
-    public const string BeginsAnew = "the log no longer has all entries that the archive lacks; archiving the database anew";
+    public const string BeginsAnew = "the log has no longer all entries that the archive lacks; archiving the database anew";
 
     /// <summary>Segments of 64 MB that are kept for the archive beyond those that are kept anyway.</summary>
     private const int ExtraSegmentsMax = 32;
@@ -252,7 +252,7 @@ internal sealed class ArchiveLoop : ITurn
     }
 
     /// <summary>Archives the entries after a point, if there are any.</summary>
-    /// <returns>The new end of the archive; null if the log no longer has all of them.</returns>
+    /// <returns>The new end of the archive; null if the log lacks some of them.</returns>
     private Tail? Continue(Tail tail)
     {
         IReadOnlyList<ArchivePoint> marks = _marks.After(tail.Last.Index);
