@@ -1,9 +1,9 @@
 namespace Tenet.Raft;
 
 /// <summary>A configuration change of one member: the only form that etcd's own log contains.</summary>
-/// <param name="Id">The proposer's request id; null leaves the field off the wire, as bootstrap entries do.</param>
-/// <param name="Type">What happens.</param>
-/// <param name="NodeId">To whom.</param>
+/// <param name="Id">The proposer's request id; null omits the field from the encoding, as in bootstrap entries.</param>
+/// <param name="Type">The kind of change.</param>
+/// <param name="NodeId">The member that is changed.</param>
 /// <param name="Context">The application's bytes.</param>
 public sealed record ConfChange(ulong? Id, ConfChangeType Type, ulong NodeId, ReadOnlyMemory<byte> Context)
 {

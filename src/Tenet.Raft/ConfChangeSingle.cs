@@ -1,6 +1,6 @@
 namespace Tenet.Raft;
 
 /// <summary>One step of a configuration change.</summary>
-/// <param name="Type">What happens.</param>
-/// <param name="NodeId">To whom; 0 is skipped when applied.</param>
+/// <param name="Type">The kind of change.</param>
+/// <param name="NodeId">The member that is changed; a step with 0 is skipped.</param>
 public readonly record struct ConfChangeSingle(ConfChangeType Type, ulong NodeId);

@@ -1,8 +1,8 @@
 namespace Tenet.Raft;
 
 /// <summary>A configuration change of any number of members.</summary>
-/// <param name="Transition">How to get there; null is <see cref="ConfChangeTransition.Auto"/> left off the wire.</param>
-/// <param name="Changes">The steps in order. None at all, without an explicit transition, means: leave the joint configuration.</param>
+/// <param name="Transition">The kind of transition; null means <see cref="ConfChangeTransition.Auto"/> and is omitted from the encoding.</param>
+/// <param name="Changes">The steps in order. An empty list without an explicit transition leaves the joint configuration.</param>
 /// <param name="Context">The application's bytes.</param>
 public sealed record ConfChangeV2(
     ConfChangeTransition? Transition, IReadOnlyList<ConfChangeSingle> Changes, ReadOnlyMemory<byte> Context)

@@ -36,10 +36,10 @@ public sealed class ConfState : IEquatable<ConfState>
     /// <summary>Whether the joint configuration is left by itself as soon as it has been applied.</summary>
     public bool AutoLeave { get; }
 
-    /// <summary>Whether <see cref="AutoLeave"/> is on the wire; false only for states read from a form that leaves it out.</summary>
+    /// <summary>True if <see cref="AutoLeave"/> is encoded; false only for a state that was decoded from bytes without that field.</summary>
     public bool HasAutoLeave { get; init; } = true;
 
-    /// <summary>The configuration after one simple change; that of nobody (id 0) changes nothing. Not for joint configurations.</summary>
+    /// <summary>Returns the configuration after one simple change; id 0 changes nothing. Not for joint configurations.</summary>
     public ConfState After(ConfChangeType type, ulong id)
     {
         if (id == 0 || type == ConfChangeType.UpdateNode)

@@ -6,13 +6,13 @@ namespace Tenet.Raft;
 /// <param name="Term">The term of the leader that appended it.</param>
 /// <param name="Index">Its place in the log, counted from 1.</param>
 /// <param name="Type">What the data means.</param>
-/// <param name="Data">The payload; whoever makes the entry leaves these bytes alone from then on.</param>
+/// <param name="Data">The payload. The bytes must not change after the entry is created.</param>
 public readonly record struct Entry(ulong Term, ulong Index, EntryType Type, ReadOnlyMemory<byte> Data)
 {
     /// <summary>Its term and index.</summary>
     internal EntryId Id => new(Term, Index);
 
-    /// <summary>Default-valued fields that are on the wire nevertheless. Not part of equality.</summary>
+    /// <summary>Fields that are encoded although they have their default value. Not part of equality.</summary>
     public EntryFields Explicit { get; init; }
 
     /// <summary>Same term, index, type and data bytes.</summary>

@@ -1,8 +1,8 @@
 namespace Tenet.Raft;
 
-/// <summary>What a member must find again after a restart, besides its log. The default value is "nothing yet".</summary>
+/// <summary>The state that must survive a restart, besides the log. The default value means that nothing was recorded yet.</summary>
 /// <param name="Term">The latest term seen.</param>
-/// <param name="Vote">Whom this member voted for in that term, 0 for nobody.</param>
+/// <param name="Vote">The member that this one voted for in that term, 0 for none.</param>
 /// <param name="Commit">The highest index known to be committed.</param>
 public readonly record struct HardState(ulong Term, ulong Vote, ulong Commit)
 {
@@ -10,8 +10,8 @@ public readonly record struct HardState(ulong Term, ulong Vote, ulong Commit)
     public bool IsEmpty => this == default;
 
     /// <summary>
-    /// Whether saving this state after <paramref name="previous"/> must wait for the disk: a term or a vote may not be forgotten, a commit
-    /// index alone may (docs/spec/consensus.md, 1.14.1).
+    /// True if saving this state after <paramref name="previous"/> needs a sync: a new term or vote must not be lost, a new commit index alone may be
+    /// (docs/spec/consensus.md, 1.14.1).
     /// </summary>
     public bool MustSyncAfter(HardState previous) => Term != previous.Term || Vote != previous.Vote;
 }

@@ -1,10 +1,8 @@
 namespace Tenet.Raft;
 
-/// <summary>
-/// Where the core's lines go (docs/spec/raft-cases.md, 2). Called on the caller's thread; there are none on the way of a normal proposal.
-/// </summary>
+/// <summary>Receives the core's log lines (docs/spec/raft-cases.md, 2), on the thread that calls the core. A normal proposal writes none.</summary>
 public interface IRaftLog
 {
-    /// <summary>Takes one line.</summary>
+    /// <summary>Writes one line.</summary>
     void Write(RaftLogLevel level, string line);
 }

@@ -1,18 +1,18 @@
 namespace Tenet.Raft;
 
 /// <summary>
-/// The stable part of the log, as the core reads it: called on the thread that steps the core, and never waiting. Whoever drives the core
-/// puts entries and snapshots in when they are durable.
+/// The stable part of the log, as the core reads it. It is called on the thread that steps the core and must not block. The driver adds entries and
+/// snapshots once they are durable.
 /// </summary>
 public interface IRaftStorage
 {
-    /// <summary>The index of the oldest entry at hand; the index after the snapshot if there is none.</summary>
+    /// <summary>The index of the oldest available entry; the index after the snapshot if there is none.</summary>
     ulong FirstIndex { get; }
 
     /// <summary>The index of the newest entry; the snapshot's if there is none.</summary>
     ulong LastIndex { get; }
 
-    /// <summary>What a restart begins with.</summary>
+    /// <summary>The state with which the core starts.</summary>
     (HardState HardState, ConfState ConfState) InitialState { get; }
 
     /// <summary>The term of the entry at the index, which may also be the one just before <see cref="FirstIndex"/>.</summary>
@@ -25,6 +25,6 @@ public interface IRaftStorage
     /// </summary>
     LogRead Entries(ulong low, ulong high, ulong bytesMax, out Entry[] entries);
 
-    /// <summary>The newest snapshot, or null if it cannot be had just now; the core asks again.</summary>
+    /// <summary>The newest snapshot, or null if it is temporarily unavailable; the core then asks again later.</summary>
     Snapshot? Snapshot();
 }

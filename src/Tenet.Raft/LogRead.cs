@@ -1,14 +1,14 @@
 namespace Tenet.Raft;
 
-/// <summary>Whether something of the log could be read.</summary>
+/// <summary>The result of reading from the log.</summary>
 public enum LogRead
 {
-    /// <summary>It was.</summary>
+    /// <summary>The read succeeded.</summary>
     Found,
 
-    /// <summary>It is older than the log reaches.</summary>
+    /// <summary>The index was compacted away.</summary>
     Compacted,
 
-    /// <summary>The log has not come that far.</summary>
+    /// <summary>The index is beyond the end of the log.</summary>
     Unavailable,
 }

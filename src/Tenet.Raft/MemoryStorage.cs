@@ -9,7 +9,7 @@ namespace Tenet.Raft;
 /// </summary>
 public sealed class MemoryStorage : IRaftStorage
 {
-    // The term of the entry before the first one outlives it: appends are anchored there.
+    // The term of the last compacted entry is kept, because an append may name it as its previous entry.
     private ulong _termBefore;
     private HardState _hardState;
     private Snapshot _snapshot = Raft.Snapshot.Empty;
@@ -89,8 +89,8 @@ public sealed class MemoryStorage : IRaftStorage
     }
 
     /// <summary>
-    /// Makes the snapshot that followers will be sent, as of an index at hand; null, and nothing happens, if it is not newer than the
-    /// present one. Entries stay until <see cref="Compact"/>.
+    /// Creates the snapshot that is sent to followers, at an index that is still available. Returns null and does nothing if it is not newer than the
+    /// current one. Entries stay until <see cref="Compact"/>.
     /// </summary>
     public Snapshot? CreateSnapshot(ulong index, ConfState confState, ReadOnlyMemory<byte> data)
     {

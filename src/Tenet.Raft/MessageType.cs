@@ -27,13 +27,13 @@ public enum MessageType
     /// <summary>The answer to <see cref="MsgHeartbeat"/>.</summary>
     MsgHeartbeatResp = 9,
 
-    /// <summary>The leader is asked to hand over; the sender field names the member that is to lead.</summary>
+    /// <summary>Asks the leader to transfer leadership; the sender field names the new leader.</summary>
     MsgTransferLeader = 13,
 
     /// <summary>Campaign at once.</summary>
     MsgTimeoutNow = 14,
 
-    /// <summary>A read index is asked for.</summary>
+    /// <summary>Requests a read index.</summary>
     MsgReadIndex = 15,
 
     /// <summary>The answer to <see cref="MsgReadIndex"/>.</summary>
@@ -48,6 +48,6 @@ public enum MessageType
     /// <summary>Storage has finished an append. Local.</summary>
     MsgStorageAppendResp = 20,
 
-    /// <summary>The state machine has taken committed entries over. Local.</summary>
+    /// <summary>The state machine has applied committed entries. Local.</summary>
     MsgStorageApplyResp = 22,
 }

@@ -3,8 +3,8 @@ using Tenet.Foundation;
 namespace Tenet.Raft;
 
 /// <summary>
-/// What members say to each other, and storage to its own member. A closed family: which fields a kind has is which fields it puts on
-/// the wire (docs/spec/consensus.md, 1.1.1).
+/// A message between members, or from storage to its own member. The set of kinds is closed, and each kind has exactly the fields that it puts on the
+/// wire (docs/spec/consensus.md, 1.1.1).
 /// </summary>
 /// <param name="To">The receiver.</param>
 /// <param name="From">The sender.</param>
@@ -43,7 +43,7 @@ public sealed record AppendEntries(
     public override MessageType Type => MessageType.MsgApp;
 }
 
-/// <summary>How far a follower agrees with the leader's log, or a hint where it might.</summary>
+/// <summary>The answer to an append: the last index that matches the leader's log, or a hint where the logs may match.</summary>
 /// <param name="To">The leader.</param>
 /// <param name="From">The follower.</param>
 /// <param name="Term">The follower's term.</param>
@@ -53,30 +53,30 @@ public sealed record AppendResponse(ulong To, ulong From, ulong Term, ulong Inde
     /// <summary>Whether the offered index did not match.</summary>
     public bool Reject { get; init; }
 
-    /// <summary>Rejected: the follower's guess where the logs may meet.</summary>
+    /// <summary>Rejected: the index at which the logs may match.</summary>
     public ulong RejectHint { get; init; }
 
     /// <summary>Rejected: the follower's term at the hint, 0 if unknown.</summary>
     public ulong LogTerm { get; init; }
 
-    /// <summary>True if only the term is meant: the sender of the append is behind.</summary>
+    /// <summary>True if the response carries only the term, because the sender of the append has an older one.</summary>
     public bool OnlyTerm { get; init; }
 
-    /// <summary>Rejected: where the logs may meet.</summary>
+    /// <summary>Rejected: the entry at which the logs may match.</summary>
     internal EntryId Hint => new(LogTerm, RejectHint);
 
     /// <inheritdoc/>
     public override MessageType Type => MessageType.MsgAppResp;
 }
 
-/// <summary>A request for a vote, or in the pre-vote form the question whether there would be one.</summary>
+/// <summary>A request for a vote or a pre-vote.</summary>
 /// <param name="To">The voter.</param>
 /// <param name="From">The candidate.</param>
 /// <param name="Term">The term the candidate campaigns in.</param>
-/// <param name="PreVote">Whether nothing is decided by it yet.</param>
+/// <param name="PreVote">True for a pre-vote, which changes neither term nor vote.</param>
 /// <param name="LogTerm">The term of the candidate's last entry.</param>
 /// <param name="Index">The index of the candidate's last entry.</param>
-/// <param name="Transfer">Whether the leader itself asked for this election, which sets leases aside.</param>
+/// <param name="Transfer">True if the leader asked for this election; voters then ignore its lease.</param>
 public sealed record VoteRequest(ulong To, ulong From, ulong Term, bool PreVote, ulong LogTerm, ulong Index, bool Transfer)
     : Message(To, From, Term)
 {
@@ -110,7 +110,7 @@ public sealed record InstallSnapshot(ulong To, ulong From, ulong Term, Snapshot 
     public override MessageType Type => MessageType.MsgSnap;
 }
 
-/// <summary>The leader is alive; this much of what the follower holds is committed.</summary>
+/// <summary>A heartbeat of the leader, with the commit index for this follower.</summary>
 /// <param name="To">The follower.</param>
 /// <param name="From">The leader.</param>
 /// <param name="Term">The leader's term.</param>
@@ -133,7 +133,7 @@ public sealed record HeartbeatResponse(ulong To, ulong From, ulong Term, ReadOnl
     public override MessageType Type => MessageType.MsgHeartbeatResp;
 }
 
-/// <summary>A wish that <paramref name="From"/> should lead; any member may have sent it on its behalf.</summary>
+/// <summary>A request to make <paramref name="From"/> the leader; any member may send it on that member's behalf.</summary>
 /// <param name="To">The present leader.</param>
 /// <param name="From">The member that is to lead.</param>
 /// <param name="Term">The sender's term, 0 if it was asked for locally.</param>
@@ -153,7 +153,7 @@ public sealed record TimeoutNow(ulong To, ulong From, ulong Term) : Message(To, 
     public override MessageType Type => MessageType.MsgTimeoutNow;
 }
 
-/// <summary>A question for an index up to which a read that starts now must wait.</summary>
+/// <summary>A request for a read index: the index that must be applied before a read that starts now is answered.</summary>
 /// <param name="To">The leader.</param>
 /// <param name="From">The asking member; 0 if it was asked for locally.</param>
 /// <param name="Entries">One entry whose data is the caller's context.</param>
@@ -192,7 +192,7 @@ public sealed record StorageAppendResponse(ulong To, ulong Term, ulong LogTerm, 
     public override MessageType Type => MessageType.MsgStorageAppendResp;
 }
 
-/// <summary>Local: the state machine has taken over the entries of a <see cref="StorageApply"/>.</summary>
+/// <summary>Local: the state machine has applied the entries of a <see cref="StorageApply"/>.</summary>
 /// <param name="To">The member itself.</param>
 /// <param name="Entries">The entries.</param>
 public sealed record StorageApplyResponse(ulong To, IReadOnlyList<Entry> Entries) : Message(To, LocalThreads.Apply, 0)

@@ -8,8 +8,8 @@ using Tenet.Raft.Tracking;
 namespace Tenet.Raft;
 
 /// <summary>
-/// What a member is regardless of its role, the transitions between roles, and the gate that compares terms (docs/spec/consensus.md, 1.4 and
-/// 1.5). It produces messages, entries and marks in the log; when they are taken out and stored is the business of its driver.
+/// The state that all roles share, the transitions between roles, and the term check for incoming messages (docs/spec/consensus.md, 1.4 and 1.5). It
+/// produces messages and entries and advances the log's indexes; the driver decides when to collect and store them.
 /// </summary>
 internal sealed class RaftCore
 {
@@ -79,7 +79,7 @@ internal sealed class RaftCore
 
     public SoftState SoftState => new(Lead, Role.Kind);
 
-    /// <summary>Whether this member may lead: it is a voter, and what it holds is all its own.</summary>
+    /// <summary>True if this member may become leader: it is a voter, and no received snapshot is waiting to be stored.</summary>
     public bool IsPromotable => Members.TryGet(Id, out Progress? self) && !self.IsLearner && !Log.HasUnstableSnapshot;
 
     public void Debug(string line) => _lines.Write(RaftLogLevel.Debug, line);
@@ -90,20 +90,17 @@ internal sealed class RaftCore
 
     public void Error(string line) => _lines.Write(RaftLogLevel.Error, line);
 
-    /// <summary>A message for a peer that promises nothing about storage.</summary>
+    /// <summary>Sends a message to a peer without waiting for storage.</summary>
     public void Send(Message message)
     {
         Invariant.That(message.To != Id, $"message should not be self-addressed when sending {message.Type}");
         Outbox.Add(message);
     }
 
-    /// <summary>
-    /// A message, maybe to this member itself, that promises what is in the log or in the hard state by now, so it waits until that is
-    /// durable.
-    /// </summary>
+    /// <summary>Sends a message, possibly to this member itself, once the current log and hard state are durable. For messages that acknowledge them.</summary>
     public void SendAfterAppend(Message message) => Outbox.AddAfterAppend(message);
 
-    /// <summary>Takes a message in.</summary>
+    /// <summary>Processes a message.</summary>
     public StepResult Step(Message message)
     {
         if (message.Term != 0 && message.Term != Term && !PassTermGate(message))
@@ -149,7 +146,7 @@ internal sealed class RaftCore
         }
     }
 
-    /// <summary>Asks every voter, this member first of all through storage: an own vote counts when it is durable.</summary>
+    /// <summary>Requests votes from all voters. This member's own vote goes through storage, because it counts only once it is durable.</summary>
     public void StartCampaign(CampaignKind kind)
     {
         bool preVote = kind == CampaignKind.PreElection;
@@ -200,7 +197,7 @@ internal sealed class RaftCore
         leader.Announce();
     }
 
-    /// <summary>Carries a committed configuration change out.</summary>
+    /// <summary>Applies a committed configuration change.</summary>
     public ConfState ApplyConfChange(ConfChangeV2 change, ulong index)
     {
         if (index > _restoredIndex)
@@ -208,7 +205,7 @@ internal sealed class RaftCore
         return Config.ToConfState();
     }
 
-    /// <summary>Puts a membership in force.</summary>
+    /// <summary>Makes a membership the current one.</summary>
     public void SwitchTo(MembershipState membership)
     {
         Membership = membership;
@@ -226,7 +223,7 @@ internal sealed class RaftCore
         leader.OnConfigChanged();
     }
 
-    /// <summary>A leader's snapshot takes the place of log and membership.</summary>
+    /// <summary>Replaces log and membership with a leader's snapshot.</summary>
     public void Restore(Snapshot snapshot)
     {
         Log.Restore(snapshot);
@@ -241,12 +238,12 @@ internal sealed class RaftCore
         for (int i = 0; i < entries.Count; i++)
             Log.Append(entries[i]);
         Log.CommitTo((ulong)entries.Count);
-        // Carried out now, so that this member can campaign, and once more when the entries are applied, which changes nothing.
+        // Applied now, so that this member can campaign, and again when the entries are applied, which changes nothing.
         foreach (ConfChangeV2 change in changes)
             ApplyConfChange(change, ulong.MaxValue);
     }
 
-    // False if the message ends here.
+    // Returns false if the message must not be processed further.
     private bool PassTermGate(Message message)
     {
         if (message.Term < Term)
@@ -263,8 +260,8 @@ internal sealed class RaftCore
             return false;
         }
 
-        // Neither a question about a future term nor the answer that it would be won changes the present one. A refusal comes with the term
-        // of who refused, and that one counts.
+        // A pre-vote request and a granted pre-vote carry a future term and do not change ours. A rejection carries the real term of its sender,
+        // which does count.
         if (message is VoteRequest { PreVote: true } or VoteResponse { PreVote: true, Reject: false })
             return true;
         Info(
@@ -279,8 +276,8 @@ internal sealed class RaftCore
     {
         switch (message)
         {
-            // Where votes do not raise terms (leases, pre-votes), a member with a higher term than its leader could not make itself heard
-            // otherwise.
+            // With leases or pre-votes, vote requests do not raise terms. This response is then the only way for the leader to learn of this member's
+            // higher term.
             case Heartbeat or AppendEntries when Options.CheckQuorum || Options.PreVote:
                 SendAfterAppend(new AppendResponse(message.From, Id, Term, 0) { OnlyTerm = true });
                 break;
@@ -289,7 +286,7 @@ internal sealed class RaftCore
                 Reject(request);
                 break;
             case StorageAppendResponse response:
-                // The entries may have been replaced since; the snapshot holds what is committed in any term.
+                // The entries may have been replaced since. The snapshot holds committed state, which is valid in any term.
                 if (response.Index != 0)
                 {
                     Info(
@@ -317,7 +314,7 @@ internal sealed class RaftCore
 
         Info(
             $"{LogEnd()} cast {request.Type} for {request.From:x} [logterm: {request.LogTerm}, index: {request.Index}] at term {Term}");
-        // With the term of the request: the own one may be lower, and the answer would be ignored as outdated.
+        // Respond with the term of the request: ours may be lower, and the response would then be ignored as stale.
         SendAfterAppend(new VoteResponse(request.From, Id, request.Term, request.PreVote, Reject: false));
         if (!request.PreVote)
         {

@@ -1,6 +1,6 @@
 namespace Tenet.Raft;
 
-/// <summary>How much a line matters.</summary>
+/// <summary>The severity of a log line.</summary>
 public enum RaftLogLevel
 {
     /// <summary>For following a run step by step.</summary>
@@ -12,6 +12,6 @@ public enum RaftLogLevel
     /// <summary>Something an operator may want to look at.</summary>
     Warning = 2,
 
-    /// <summary>A request that cannot be right.</summary>
+    /// <summary>An invalid request.</summary>
     Error = 3,
 }

@@ -7,8 +7,8 @@ using Tenet.Raft.Wire;
 namespace Tenet.Raft;
 
 /// <summary>
-/// One member's consensus: time and messages in, <see cref="Ready"/> out. Not thread-safe; everything happens on the thread that calls.
-/// Storage works beside it: what a Ready hands out is answered later by stepping the responses that came with it.
+/// The Raft state machine of one member: ticks and messages in, <see cref="Ready"/> out. Not thread-safe; everything runs on the calling thread.
+/// Storage is asynchronous: the driver reports finished work by stepping the responses that came with the Ready.
 /// </summary>
 public sealed class RaftNode
 {
@@ -33,7 +33,7 @@ public sealed class RaftNode
     /// <summary>The leader's id, 0 if unknown.</summary>
     public ulong Lead => _core.Lead;
 
-    /// <summary>What this member is.</summary>
+    /// <summary>This member's role.</summary>
     public RaftRole Role => _core.Role.Kind;
 
     /// <summary>The highest index known to be committed.</summary>
@@ -45,7 +45,7 @@ public sealed class RaftNode
     /// <summary>The newest index of the log, stored or not.</summary>
     public ulong LastIndex => _core.Log.LastIndex;
 
-    /// <summary>Everything to be known about this member. Allocates; not for every request.</summary>
+    /// <summary>The full status of this member. Allocates, so do not call it for every request.</summary>
     public RaftStatus Status => StatusOf(_core);
 
     /// <summary>Whether <see cref="TakeReady"/> has anything to give.</summary>
@@ -78,8 +78,8 @@ public sealed class RaftNode
     public void Tick() => _core.Role.Tick();
 
     /// <summary>
-    /// Takes a message of a peer, or a response of <see cref="StorageAppend"/> or <see cref="StorageApply"/> that is due. Throws
-    /// <see cref="InvariantException"/> if a message proves that this or another member has lost what it had promised to keep.
+    /// Processes a message from a peer, or the response of a finished <see cref="StorageAppend"/> or <see cref="StorageApply"/>. Throws
+    /// <see cref="InvariantException"/> if a message proves that this or another member has lost state that it had acknowledged.
     /// </summary>
     public StepResult Step(Message message) => Step(_core, message);
 
@@ -102,7 +102,7 @@ public sealed class RaftNode
         return _core.Role.Propose(entries, _core.Id);
     }
 
-    /// <summary>Proposes a configuration change. A leader that finds it untimely appends an empty entry instead; nobody is told.</summary>
+    /// <summary>Proposes a configuration change. A leader that cannot accept it now appends an empty entry instead, without reporting that.</summary>
     public StepResult Propose(ConfChange change)
     {
         Entry entry = new(0, 0, EntryType.ConfChange, RaftCodec.ToBytes(change));
@@ -110,8 +110,8 @@ public sealed class RaftNode
     }
 
     /// <summary>
-    /// Proposes a configuration change. A leader that finds it untimely appends an empty entry instead; nobody is told. etcd itself stops
-    /// at such an entry: not for clusters with members of it.
+    /// Proposes a configuration change. A leader that cannot accept it now appends an empty entry instead, without reporting that. etcd stops when it
+    /// applies a ConfChangeV2 entry, so do not use this in a cluster with etcd members.
     /// </summary>
     public StepResult Propose(ConfChangeV2 change)
     {
@@ -120,8 +120,8 @@ public sealed class RaftNode
     }
 
     /// <summary>
-    /// Asks for a read index; the answer comes as a <see cref="ReadState"/> with this context, or never: ask again. The bytes must not
-    /// change afterwards.
+    /// Requests a read index. The answer is a <see cref="ReadState"/> with this context; it may never come, so the caller must retry. The bytes must
+    /// not change afterwards.
     /// </summary>
     public void ReadIndex(ReadOnlyMemory<byte> context) =>
         _core.Role.OnReadIndex(new ReadIndexRequest(0, 0, [new Entry(0, 0, EntryType.Normal, context)]));
@@ -129,28 +129,26 @@ public sealed class RaftNode
     /// <summary>Campaigns now, if this member may.</summary>
     public void Campaign() => _core.Campaign();
 
-    /// <summary>Asks the current leader to transfer leadership to this member.</summary>
+    /// <summary>Asks the current leader to transfer leadership to the given member.</summary>
     public void TransferLeader(ulong to) => _core.Role.OnTransferLeader(new TransferLeader(0, to, 0));
 
-    /// <summary>
-    /// Lets go of the leader, so that this member may vote at once. Only a follower does so, and not with lease-based reads.
-    /// </summary>
+    /// <summary>Forgets the current leader, so that this member may vote at once. Has an effect only on a follower, and not with lease-based reads.</summary>
     public void ForgetLeader() => _core.Role.ForgetLeader();
 
-    /// <summary>A message to this member could not be delivered.</summary>
+    /// <summary>Reports that a message to the given member could not be delivered.</summary>
     public void ReportUnreachable(ulong id) => _core.Role.OnUnreachable(id);
 
-    /// <summary>A snapshot has been delivered to this member, or could not be. Every snapshot handed out must be reported.</summary>
+    /// <summary>Reports whether a snapshot was delivered to the given member. Every snapshot handed out must be reported.</summary>
     public void ReportSnapshot(ulong id, bool delivered) => _core.Role.OnSnapshotStatus(id, delivered);
 
     /// <summary>
-    /// Carries a committed configuration change out, at the moment its entry is applied; the result belongs into the next snapshot. A
-    /// change that is not to take effect is passed with node id 0. With the index of its entry, a change is passed over that a snapshot
-    /// from the leader contains already: such a snapshot may overtake entries that are under way to the state machine.
+    /// Applies a committed configuration change; call it when its entry is applied. The result belongs in the next snapshot. Pass a rejected change
+    /// with node id 0. If the entry's index is given, a change that a snapshot from the leader already contains is skipped: such a snapshot may
+    /// overtake entries that are on their way to the state machine.
     /// </summary>
     public ConfState ApplyConfChange(ConfChangeV2 change, ulong index = ulong.MaxValue) => _core.ApplyConfChange(change, index);
 
-    /// <summary>Everything to be done now; empty if there is nothing. What has been taken is not given again.</summary>
+    /// <summary>Returns all pending work; empty if there is none. Work is returned only once.</summary>
     public Ready TakeReady()
     {
         ReadyContents contents = _ready.Collect();
@@ -205,7 +203,7 @@ public sealed class RaftNode
                 return StepResult.NotFromHere;
             case StorageAppendResponse or StorageApplyResponse:
                 return core.Step(message);
-            // A leader speaks to others, in a term of its own.
+            // These messages must come from another member and carry a term.
             case AppendEntries or Heartbeat or InstallSnapshot or TimeoutNow when message.From == core.Id || message.Term == 0:
             case VoteRequest when message.From == core.Id || message.Term == 0:
                 return StepResult.NotFromHere;
@@ -226,7 +224,7 @@ public sealed class RaftNode
             HardState = contents.HardState,
             Snapshot = contents.Snapshot,
             MustSync = contents.MustSync,
-            // "Stored" last: the own acknowledgement before it looks entries up, which is cheaper while they are unstable still.
+            // "Stored" goes last: this member's own acknowledgement, which precedes it, looks up entries, and that is cheaper while they are still unstable.
             Responses = contents.Stored is { } stored ? [.. contents.AfterAppend, stored] : contents.AfterAppend,
         };
     }

@@ -17,24 +17,22 @@ public sealed record RaftOptions
     /// </summary>
     public ulong Applied { get; init; }
 
-    /// <summary>Encoded bytes of entries in one append message; one entry always goes. 0: one entry each.</summary>
+    /// <summary>Maximum encoded bytes of entries in one append message; at least one entry is always sent. 0: one entry per message.</summary>
     public ulong MessageBytesMax { get; init; } = 1024 * 1024;
 
-    /// <summary>Encoded bytes of committed entries that may be under way to the state machine. 0: <see cref="MessageBytesMax"/>.</summary>
+    /// <summary>Maximum encoded bytes of committed entries in flight to the state machine. 0: <see cref="MessageBytesMax"/>.</summary>
     public ulong ApplyingBytesMax { get; init; }
 
-    /// <summary>Payload bytes of entries that a leader has taken but not committed, beyond which it drops proposals. 0: no limit.</summary>
+    /// <summary>Maximum payload bytes of a leader's uncommitted entries; beyond it, proposals are dropped. 0: no limit.</summary>
     public ulong UncommittedBytesMax { get; init; }
 
-    /// <summary>Append messages under way to one follower.</summary>
+    /// <summary>Maximum number of append messages in flight to one follower.</summary>
     public int InflightMessagesMax { get; init; } = 512;
 
-    /// <summary>Payload bytes of append messages under way to one follower. 0: no limit.</summary>
+    /// <summary>Maximum payload bytes of append messages in flight to one follower. 0: no limit.</summary>
     public ulong InflightBytesMax { get; init; }
 
-    /// <summary>
-    /// Whether a leader steps down when it has not heard from a quorum for an election timeout, and voters keep its lease.
-    /// </summary>
+    /// <summary>True if a leader steps down when it has not heard from a quorum for an election timeout, and voters respect its lease.</summary>
     public bool CheckQuorum { get; init; } = true;
 
     /// <summary>Whether a member asks if it would win before it disturbs the others with a new term.</summary>
@@ -46,7 +44,7 @@ public sealed record RaftOptions
     /// <summary>Whether a follower drops proposals instead of forwarding them.</summary>
     public bool DisableProposalForwarding { get; init; }
 
-    /// <summary>Whether a leader takes configuration changes without looking whether another one is pending.</summary>
+    /// <summary>True if a leader accepts configuration changes without checking whether another one is pending.</summary>
     public bool DisableConfChangeValidation { get; init; }
 
     /// <summary>Whether a leader that was removed or demoted steps down at once.</summary>

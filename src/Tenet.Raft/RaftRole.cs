@@ -1,6 +1,6 @@
 namespace Tenet.Raft;
 
-/// <summary>What a member is at the moment.</summary>
+/// <summary>The role of a member.</summary>
 public enum RaftRole
 {
     /// <summary>It follows a leader or waits for one.</summary>

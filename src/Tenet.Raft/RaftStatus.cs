@@ -9,13 +9,13 @@ public sealed record RaftStatus
     /// <summary>Term, vote and commit index.</summary>
     public required HardState HardState { get; init; }
 
-    /// <summary>The leader and the own role.</summary>
+    /// <summary>The leader and this member's role.</summary>
     public required SoftState SoftState { get; init; }
 
     /// <summary>The last index known to be applied.</summary>
     public required ulong Applied { get; init; }
 
-    /// <summary>The membership in force.</summary>
+    /// <summary>The current membership.</summary>
     public required ConfState ConfState { get; init; }
 
     /// <summary>The member that leadership is being handed to, 0 for none.</summary>

@@ -3,15 +3,15 @@ using Tenet.Foundation;
 namespace Tenet.Raft;
 
 /// <summary>
-/// Takes what is new out of the core (docs/spec/consensus.md, 1.14). A driver that stores entries before it applies them may ask for
-/// committed entries that are not stable yet; one that does both at the same time must not.
+/// Collects new work from the core (docs/spec/consensus.md, 1.14). A driver that stores entries before it applies them may ask for committed entries
+/// that are not stable yet; one that does both at the same time must not.
 /// </summary>
 internal sealed class ReadyCollector(RaftCore core, bool applyUnstable)
 {
     private SoftState _softState = core.SoftState;
     private HardState _hardState = core.HardState;
 
-    /// <summary>Whether there is anything.</summary>
+    /// <summary>True if there is new work.</summary>
     public bool HasWork =>
         !core.Outbox.IsEmpty
         || core.Log.HasNewEntries
@@ -23,7 +23,7 @@ internal sealed class ReadyCollector(RaftCore core, bool applyUnstable)
     /// <summary>Forgets what was stored before: the next hard state is handed out whatever it is.</summary>
     public void Restart() => _hardState = default;
 
-    /// <summary>Everything new; from here on it counts as handed out.</summary>
+    /// <summary>Returns all new work and marks it as handed out.</summary>
     public ReadyContents Collect()
     {
         HardState hardState = core.HardState;
@@ -52,8 +52,8 @@ internal sealed class ReadyCollector(RaftCore core, bool applyUnstable)
         return contents;
     }
 
-    // It names the last entry even if nothing new is stored this time: an earlier answer may have been ignored because the term had
-    // changed, and this one then stands for it.
+    // The response names the last entry even if nothing new is stored this time: an earlier response may have been ignored because the term had
+    // changed, and this one then replaces it.
     private StorageAppendResponse? StoredResponse(Snapshot? snapshot)
     {
         if (!core.Log.HasUnstableEntries)

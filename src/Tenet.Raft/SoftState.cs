@@ -1,6 +1,6 @@
 namespace Tenet.Raft;
 
-/// <summary>What may be forgotten: who leads, and what this member is.</summary>
+/// <summary>The state that need not be stored: the leader and this member's role.</summary>
 /// <param name="Lead">The leader's id, 0 if unknown.</param>
 /// <param name="Role">This member's role.</param>
 public readonly record struct SoftState(ulong Lead, RaftRole Role);

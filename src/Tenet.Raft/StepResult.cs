@@ -1,9 +1,9 @@
 namespace Tenet.Raft;
 
-/// <summary>What became of a message or a proposal.</summary>
+/// <summary>The result of stepping a message or a proposal.</summary>
 public enum StepResult
 {
-    /// <summary>It was taken in. For a proposal that is no promise that it will be committed.</summary>
+    /// <summary>It was accepted. That does not guarantee that a proposal will be committed.</summary>
     Accepted,
 
     /// <summary>
@@ -11,7 +11,7 @@ public enum StepResult
     /// </summary>
     Dropped,
 
-    /// <summary>A kind that only a member itself may send came from somewhere else; it was ignored.</summary>
+    /// <summary>The message was ignored: its kind is unknown or local, or its sender or term is impossible for that kind.</summary>
     NotFromHere,
 
     /// <summary>A response of a member that is not in the configuration was ignored.</summary>

@@ -4,8 +4,8 @@ using Tenet.Raft.Wire;
 namespace Tenet.Raft.Log;
 
 /// <summary>
-/// A run of entries with consecutive indexes that grows at the end, is cut off at the end, and is dropped from the front, each in constant
-/// time per entry. What was dropped is let go of at once. Ranges are copied out, so nobody sees later changes.
+/// Entries with consecutive indexes. Appending, truncating the end and dropping from the front each cost constant time per entry. Removed entries are
+/// released at once. Ranges are returned as copies, so later changes do not affect them.
 /// </summary>
 internal sealed class EntryDeque
 {
@@ -49,7 +49,7 @@ internal sealed class EntryDeque
         Count++;
     }
 
-    /// <summary>Starts anew, without entries, at the index.</summary>
+    /// <summary>Removes all entries; the next one will have this index.</summary>
     public void Reset(ulong firstIndex)
     {
         Array.Clear(_ring);

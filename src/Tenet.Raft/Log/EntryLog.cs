@@ -16,7 +16,7 @@ internal sealed class EntryLog
     private ulong _applyingBytes;
     private bool _applyingPaused;
 
-    /// <summary>The log that storage holds, nothing of it applied but its snapshot.</summary>
+    /// <summary>Creates the log from storage. Only the snapshot counts as applied.</summary>
     public EntryLog(IRaftStorage storage, ulong applyingBytesMax, IRaftLog lines)
     {
         _storage = storage;
@@ -68,7 +68,7 @@ internal sealed class EntryLog
     /// <summary>The entries that have not been handed to storage.</summary>
     public Entry[] NewEntries() => _unstable.NewEntries();
 
-    /// <summary>Whatever is new has been handed to storage.</summary>
+    /// <summary>Marks the new entries and snapshot as handed to storage.</summary>
     public void AcceptUnstable() => _unstable.Accept();
 
     /// <summary>Storage holds everything up to this entry, if it still is part of the log.</summary>
@@ -98,7 +98,7 @@ internal sealed class EntryLog
     /// <summary>Whether the entry is part of this log.</summary>
     public bool Contains(EntryId entry) => Term(entry.Index, out ulong term) == LogRead.Found && term == entry.Term;
 
-    /// <summary>Whether a log that ends with this entry is at least as new as this one.</summary>
+    /// <summary>True if a log that ends with <paramref name="last"/> is at least as up to date as this log.</summary>
     public bool IsUpToDate(EntryId last)
     {
         EntryId own = Last;
@@ -106,8 +106,8 @@ internal sealed class EntryLog
     }
 
     /// <summary>
-    /// Takes over a leader's entries after <paramref name="previous"/>, if that one is part of this log; then moves the commit mark as far as
-    /// both the leader and the entries allow. Entries that are here already stay; from the first conflict on, the leader's replace them.
+    /// Appends a leader's entries after <paramref name="previous"/>, if this log contains that entry. Then advances the commit index as far as both
+    /// the leader's commit index and the entries allow. Matching entries stay; from the first conflict on, the leader's entries replace ours.
     /// </summary>
     public bool MaybeAppend(EntryId previous, IReadOnlyList<Entry> entries, ulong leaderCommit, out ulong lastNew)
     {
@@ -137,8 +137,8 @@ internal sealed class EntryLog
     }
 
     /// <summary>
-    /// The newest entry where another log may agree with this one, if all that is known of that log is that its terms up to the index of
-    /// <paramref name="upTo"/> are no higher than its term. The term of the answer is 0 if it is unknown.
+    /// Finds the newest entry at which another log may match this one. Of the other log it is only known that its terms up to the index of
+    /// <paramref name="upTo"/> are at most the term of <paramref name="upTo"/>. The term of the result is 0 if it is unknown.
     /// </summary>
     public EntryId FindConflictByTerm(EntryId upTo)
     {
@@ -164,7 +164,7 @@ internal sealed class EntryLog
         Committed = index;
     }
 
-    /// <summary>Sets the commit mark that a restart found.</summary>
+    /// <summary>Sets the commit index that was loaded at a restart.</summary>
     public void LoadCommitted(ulong id, ulong index)
     {
         Invariant.That(
@@ -201,7 +201,7 @@ internal sealed class EntryLog
         LogRead read = _storage.Entries(low, cut, bytesMax, out Entry[] stable);
         Invariant.That(read != LogRead.Unavailable, $"entries[{low}:{cut}) is unavailable from storage");
         entries = stable;
-        // A short answer has reached the limit.
+        // If storage returned fewer entries than requested, the size limit is reached.
         if (read != LogRead.Found || high <= _unstable.Offset || (ulong)stable.Length < cut - low)
             return read;
         ulong stableBytes = RaftCodec.SizeOf(stable);
@@ -234,8 +234,8 @@ internal sealed class EntryLog
     }
 
     /// <summary>
-    /// These entries have been handed to the state machine. No more follow once the limit is reached, or if the next entry would exceed it:
-    /// then it was left out of these.
+    /// Marks these entries as handed to the state machine. Applying pauses if the size limit is reached, or if the next entry was left out because it
+    /// would exceed the limit.
     /// </summary>
     public void AcceptApplying(ReadOnlySpan<Entry> entries, bool unstableToo)
     {
@@ -280,7 +280,7 @@ internal sealed class EntryLog
     /// <summary>The snapshot for a follower, null if there is none just now.</summary>
     public Snapshot? Snapshot() => _unstable.Snapshot ?? _storage.Snapshot();
 
-    /// <summary>A snapshot takes the place of the whole log.</summary>
+    /// <summary>Replaces the whole log with a snapshot.</summary>
     public void Restore(Snapshot snapshot)
     {
         _lines.Write(RaftLogLevel.Info, $"log [{this}] starts to restore snapshot [index: {snapshot.Index}, term: {snapshot.Term}]");

@@ -3,8 +3,8 @@ using Tenet.Foundation;
 namespace Tenet.Raft.Log;
 
 /// <summary>
-/// The end of the log that storage does not hold yet: a snapshot, entries, or both one after the other. "In progress" is what has been
-/// handed to storage without an answer so far.
+/// The end of the log that storage does not hold yet: a snapshot, entries, or a snapshot followed by entries. "In progress" means handed to storage
+/// but not acknowledged yet.
 /// </summary>
 internal sealed class UnstableLog(ulong firstIndex, IRaftLog lines)
 {
@@ -49,7 +49,7 @@ internal sealed class UnstableLog(ulong firstIndex, IRaftLog lines)
     /// <summary>The entries that have not been handed to storage.</summary>
     public Entry[] NewEntries() => HasNewEntries ? _entries.Copy(OffsetInProgress, NextIndex, ulong.MaxValue) : [];
 
-    /// <summary>Whatever is new has been handed to storage.</summary>
+    /// <summary>Marks the new entries and snapshot as handed to storage.</summary>
     public void Accept()
     {
         OffsetInProgress = NextIndex;
@@ -71,7 +71,7 @@ internal sealed class UnstableLog(ulong firstIndex, IRaftLog lines)
 
         lines.Write(RaftLogLevel.Info, $"truncate the unstable entries before index {index}");
         _entries.TruncateFrom(index);
-        // What replaces entries under way to storage has to be handed over itself.
+        // Entries that replace ones in progress must be handed to storage too.
         OffsetInProgress = Math.Min(OffsetInProgress, index);
     }
 
@@ -79,8 +79,8 @@ internal sealed class UnstableLog(ulong firstIndex, IRaftLog lines)
     public void Append(in Entry entry) => _entries.Add(entry);
 
     /// <summary>
-    /// Storage holds the entry, so everything up to it is stable. Ignored if this entry is not here any more: by then something else has
-    /// taken its place, and storage does not hold that yet.
+    /// Marks everything up to the entry as stable. Ignored if the entry is no longer here: it was replaced, and storage does not hold the replacement
+    /// yet.
     /// </summary>
     public void StableTo(EntryId stored)
     {
@@ -118,7 +118,7 @@ internal sealed class UnstableLog(ulong firstIndex, IRaftLog lines)
         _snapshotInProgress = false;
     }
 
-    /// <summary>A snapshot takes the place of everything.</summary>
+    /// <summary>Replaces everything with a snapshot.</summary>
     public void Restore(Snapshot snapshot)
     {
         Invariant.That(!snapshot.IsEmpty, $"an empty snapshot cannot be restored");

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Tenet.Raft.Membership;
 
-/// <summary>Configuration changes as text for the log.</summary>
+/// <summary>Formats configuration changes for log lines.</summary>
 internal static class ConfChangeText
 {
     /// <summary>The whole change in one line.</summary>

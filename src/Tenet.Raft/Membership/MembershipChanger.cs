@@ -5,15 +5,15 @@ using Tenet.Raft.Tracking;
 namespace Tenet.Raft.Membership;
 
 /// <summary>
-/// Carries configuration changes out (docs/spec/consensus.md, 1.11.2): from one state to the next, the old one stays as it is. A change that
-/// does not fit the state is a broken invariant, because what is carried out here has been committed.
+/// Applies configuration changes (docs/spec/consensus.md, 1.11.2). It returns a new state and leaves the old one unchanged. A change that does not
+/// fit the state violates an invariant, because only committed changes are applied.
 /// </summary>
 internal sealed class MembershipChanger(MembershipState before, ulong lastIndex, InflightLimits limits)
 {
     private MembershipConfig _config = before.Config;
     private ProgressMap _members = before.Members;
 
-    /// <summary>Carries out whatever the change asks for.</summary>
+    /// <summary>Applies a change: simple, entering a joint configuration, or leaving one.</summary>
     public MembershipState Apply(ConfChangeV2 change)
     {
         if (change.LeavesJoint)
@@ -32,7 +32,7 @@ internal sealed class MembershipChanger(MembershipState before, ulong lastIndex,
         return Checked();
     }
 
-    /// <summary>Enters a joint configuration of the changed and the present voters.</summary>
+    /// <summary>Enters a joint configuration of the current voters (outgoing) and the changed ones (incoming).</summary>
     public MembershipState EnterJoint(bool autoLeave, IReadOnlyList<ConfChangeSingle> changes)
     {
         Invariant.That(!_config.Voters.IsJoint, $"config is already joint");
@@ -42,7 +42,7 @@ internal sealed class MembershipChanger(MembershipState before, ulong lastIndex,
         return Checked();
     }
 
-    /// <summary>Puts the outgoing voters out of force.</summary>
+    /// <summary>Leaves the joint configuration: the outgoing voters no longer count.</summary>
     public MembershipState LeaveJoint()
     {
         Invariant.That(_config.Voters.IsJoint, $"can't leave a non-joint config");
@@ -63,7 +63,7 @@ internal sealed class MembershipChanger(MembershipState before, ulong lastIndex,
         return Checked();
     }
 
-    /// <summary>The state that a stored membership describes, from nothing.</summary>
+    /// <summary>Builds the state from a stored membership.</summary>
     public static MembershipState Restore(ConfState stored, ulong lastIndex, InflightLimits limits)
     {
         MembershipState state = MembershipState.Empty;

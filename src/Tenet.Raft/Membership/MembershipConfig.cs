@@ -4,13 +4,13 @@ using Tenet.Raft.Tracking;
 
 namespace Tenet.Raft.Membership;
 
-/// <summary>Who takes part, and how. Immutable.</summary>
+/// <summary>The members and their roles. Immutable.</summary>
 internal sealed record MembershipConfig
 {
-    /// <summary>Nobody.</summary>
+    /// <summary>No members.</summary>
     public static MembershipConfig Empty { get; } = new();
 
-    /// <summary>The voters in force.</summary>
+    /// <summary>The current voters.</summary>
     public JointVoters Voters { get; init; } = new(MemberSet.Empty, MemberSet.Empty);
 
     /// <summary>Members without a vote.</summary>
@@ -40,6 +40,6 @@ internal sealed record MembershipConfig
 /// <summary>A configuration together with what is known of its members; the two change together.</summary>
 internal readonly record struct MembershipState(MembershipConfig Config, ProgressMap Members)
 {
-    /// <summary>Nobody.</summary>
+    /// <summary>No members.</summary>
     public static MembershipState Empty { get; } = new(MembershipConfig.Empty, ProgressMap.Empty);
 }

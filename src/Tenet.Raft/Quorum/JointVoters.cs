@@ -1,9 +1,9 @@
 namespace Tenet.Raft.Quorum;
 
-/// <summary>The voters in force: one set, or two while a change is under way, of which each must agree on its own.</summary>
+/// <summary>The current voters: one set, or two in a joint configuration, where a quorum needs a majority of each.</summary>
 internal readonly record struct JointVoters(MemberSet Incoming, MemberSet Outgoing)
 {
-    /// <summary>Whether two sets are in force.</summary>
+    /// <summary>True in a joint configuration.</summary>
     public bool IsJoint => Outgoing.Count > 0;
 
     /// <summary>All voters.</summary>
@@ -17,7 +17,7 @@ internal readonly record struct JointVoters(MemberSet Incoming, MemberSet Outgoi
         where T : IAcknowledgements, allows ref struct =>
         Math.Min(Majority.CommittedIndex(Incoming, acknowledged), Majority.CommittedIndex(Outgoing, acknowledged));
 
-    /// <summary>Where an election stands.</summary>
+    /// <summary>Computes the state of an election.</summary>
     public VoteResult Vote<T>(in T ballots)
         where T : IBallots, allows ref struct
     {

@@ -19,7 +19,7 @@ internal static class Majority
         return indexes[count - (count / 2 + 1)];
     }
 
-    /// <summary>Where an election among the voters stands.</summary>
+    /// <summary>Computes the state of an election among the voters.</summary>
     public static VoteResult Vote<T>(MemberSet voters, in T ballots)
         where T : IBallots, allows ref struct
     {

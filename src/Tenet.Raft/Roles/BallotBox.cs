@@ -8,7 +8,7 @@ internal sealed class BallotBox : IBallots
     private MemberSet _granted = MemberSet.Empty;
     private MemberSet _rejected = MemberSet.Empty;
 
-    /// <summary>Puts an answer in.</summary>
+    /// <summary>Records a vote.</summary>
     public void Record(ulong voter, bool granted)
     {
         if (Of(voter) is not null)

@@ -8,7 +8,7 @@ internal abstract class Campaigner(RaftCore core) : Role(core)
 {
     private readonly BallotBox _ballots = new();
 
-    /// <summary>Whether the answers counted here are those to pre-votes.</summary>
+    /// <summary>True if this role counts pre-votes.</summary>
     protected abstract bool IsPreVote { get; }
 
     /// <inheritdoc/>
@@ -67,7 +67,7 @@ internal abstract class Campaigner(RaftCore core) : Role(core)
     }
 }
 
-/// <summary>Asks whether it would win, before it disturbs anybody with a new term.</summary>
+/// <summary>Asks for pre-votes, so that it raises the term only if it would win.</summary>
 internal sealed class PreCandidate(RaftCore core) : Campaigner(core)
 {
     /// <inheritdoc/>
@@ -78,7 +78,7 @@ internal sealed class PreCandidate(RaftCore core) : Campaigner(core)
     protected override void OnWon() => Core.StartCampaign(CampaignKind.Election);
 }
 
-/// <summary>Asks for votes in a term of its own.</summary>
+/// <summary>Asks for votes in a new term.</summary>
 internal sealed class Candidate(RaftCore core) : Campaigner(core)
 {
     /// <inheritdoc/>
@@ -92,7 +92,7 @@ internal sealed class Candidate(RaftCore core) : Campaigner(core)
 /// <summary>Why a member campaigns.</summary>
 internal enum CampaignKind
 {
-    /// <summary>To find out whether it would win; nobody's term changes.</summary>
+    /// <summary>To find out whether it would win; no term changes.</summary>
     PreElection,
 
     /// <summary>To lead.</summary>

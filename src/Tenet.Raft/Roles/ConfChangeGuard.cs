@@ -9,7 +9,7 @@ namespace Tenet.Raft.Roles;
 /// </summary>
 internal sealed class ConfChangeGuard(RaftCore core)
 {
-    /// <summary>No configuration change after this index has been taken in. An upper bound: there need not be one at the index.</summary>
+    /// <summary>No configuration change was accepted after this index. An upper bound: there need not be one at the index.</summary>
     public ulong PendingIndex { get; set; }
 
     /// <summary>Whether any of the entries is a configuration change.</summary>
@@ -24,7 +24,7 @@ internal sealed class ConfChangeGuard(RaftCore core)
         return false;
     }
 
-    /// <summary>Replaces what is refused among entries that go behind the last one; false if one of them cannot be read.</summary>
+    /// <summary>Replaces refused changes with empty entries, among entries about to be appended. False if a change cannot be decoded.</summary>
     public bool Review(Span<Entry> entries)
     {
         for (int i = 0; i < entries.Length; i++)
@@ -57,7 +57,7 @@ internal sealed class ConfChangeGuard(RaftCore core)
         return !core.Config.Voters.IsJoint && leaves ? "not in joint state; refusing empty conf change" : null;
     }
 
-    // Proposals of peers come as they are; one that cannot be read must not get into the log, where every member would fail on it.
+    // Proposals from peers are not validated earlier. One that cannot be decoded must not get into the log, where every member would fail on it.
     private static ConfChangeV2? Read(in Entry entry)
     {
         try

@@ -2,7 +2,7 @@ using Tenet.Foundation;
 
 namespace Tenet.Raft.Roles;
 
-/// <summary>Takes the leader's log over and passes requests on to it (docs/spec/consensus.md, 1.5.3).</summary>
+/// <summary>Replicates the leader's log and forwards requests to the leader (docs/spec/consensus.md, 1.5.3).</summary>
 internal sealed class Follower(RaftCore core) : Role(core)
 {
     /// <inheritdoc/>
@@ -66,7 +66,7 @@ internal sealed class Follower(RaftCore core) : Role(core)
         Core.Send(transfer with { To = Core.Lead, Term = Core.Term });
     }
 
-    /// <summary>Takes over what a leader of this term has sent.</summary>
+    /// <summary>Handles an append from the leader of this term.</summary>
     public void Handle(AppendEntries append)
     {
         // Up to the commit index the logs are equal, so the leader only needs that index.
@@ -85,8 +85,8 @@ internal sealed class Follower(RaftCore core) : Role(core)
         Core.Debug(
             $"{Core.Id:x} [logterm: {Core.Log.TermOrZero(append.Index)}, index: {append.Index}] rejected MsgApp "
             + $"[logterm: {append.LogTerm}, index: {append.Index}] from {append.From:x}");
-        // The leader's terms up to the offered index are at most the offered term, so the logs cannot agree where this one has a higher
-        // term: such a stretch is passed over at once instead of entry by entry.
+        // The leader's terms up to the offered index are at most the offered term, so the logs cannot match where this one has a higher term. Such a
+        // range is skipped at once instead of entry by entry.
         EntryId hint = Core.Log.FindConflictByTerm(new EntryId(append.LogTerm, Math.Min(append.Index, Core.Log.LastIndex)));
         Core.SendAfterAppend(new AppendResponse(append.From, Core.Id, Core.Term, append.Index)
         {
@@ -96,14 +96,14 @@ internal sealed class Follower(RaftCore core) : Role(core)
         });
     }
 
-    /// <summary>Takes over how much is committed.</summary>
+    /// <summary>Adopts the heartbeat's commit index and responds.</summary>
     public void Handle(Heartbeat heartbeat)
     {
         Core.Log.CommitTo(heartbeat.Commit);
         Core.Send(new HeartbeatResponse(heartbeat.From, Core.Id, Core.Term, heartbeat.Context));
     }
 
-    /// <summary>Takes a snapshot over if it is ahead.</summary>
+    /// <summary>Restores a snapshot if it is ahead of this log.</summary>
     public void Handle(InstallSnapshot install)
     {
         Snapshot snapshot = install.Snapshot;
@@ -187,7 +187,7 @@ internal sealed class Follower(RaftCore core) : Role(core)
 
     private static bool Names(ConfState state, ulong id)
     {
-        // Who becomes a learner next is an outgoing voter still.
+        // LearnersNext need not be checked: its members are still outgoing voters.
         foreach (IReadOnlyList<ulong> ids in (ReadOnlySpan<IReadOnlyList<ulong>>)[state.Voters, state.Learners, state.VotersOutgoing])
         {
             foreach (ulong member in ids)

@@ -5,7 +5,7 @@ using Tenet.Raft.Tracking;
 
 namespace Tenet.Raft.Roles;
 
-/// <summary>Brings proposals into the log, the log to the others, and the commit index forward (docs/spec/consensus.md, 1.5.1).</summary>
+/// <summary>Appends proposals to the log, replicates the log, and advances the commit index (docs/spec/consensus.md, 1.5.1).</summary>
 internal sealed class Leader : Role
 {
     private readonly Replicator _replicator;
@@ -20,7 +20,7 @@ internal sealed class Leader : Role
         : base(core)
     {
         _replicator = new Replicator(core);
-        // There may be a configuration change among the entries that were not committed before; until they are applied, none is taken.
+        // The uncommitted entries may contain a configuration change, so no new one is accepted until they are applied.
         _confChanges = new ConfChangeGuard(core) { PendingIndex = core.Log.LastIndex };
     }
 
@@ -52,7 +52,7 @@ internal sealed class Leader : Role
             Core.ElectionElapsed = 0;
             if (Core.Options.CheckQuorum && !CheckQuorum())
                 return;
-            // Who has not taken over within an election timeout will not.
+            // A leadership transfer that has not finished within an election timeout is aborted.
             Transferee = 0;
         }
 
@@ -66,7 +66,7 @@ internal sealed class Leader : Role
     /// <inheritdoc/>
     public override StepResult Propose(ReadOnlySpan<Entry> entries, ulong from)
     {
-        // A leader that is no member any more only finishes what it began.
+        // A leader that was removed from the cluster accepts no new proposals.
         if (entries.IsEmpty || !Core.Members.TryGet(Core.Id, out _))
             return StepResult.Dropped;
         if (Transferee != 0)
@@ -98,8 +98,8 @@ internal sealed class Leader : Role
     {
         if (!Core.Config.AutoLeave || Log.Applied < _confChanges.PendingIndex)
             return;
-        // Without data, so that it can never be refused for its size. It is dropped while leadership is being handed over; then the next
-        // applied entry, here or at the new leader, brings it up again.
+        // The entry has no data, so it is never refused for its size. It is dropped during a leadership transfer; the next applied entry, here or on
+        // the new leader, then proposes it again.
         Entry leave = new(0, 0, EntryType.ConfChangeV2, default);
         if (Propose(new ReadOnlySpan<Entry>(in leave), Core.Id) == StepResult.Accepted)
             Core.Info($"initiating automatic transition out of joint configuration {Core.Config}");
@@ -107,7 +107,7 @@ internal sealed class Leader : Role
             Core.Debug($"not initiating automatic transition out of joint configuration {Core.Config}: raft proposal dropped");
     }
 
-    /// <summary>The configuration has changed under this leader: fewer acknowledgements may suffice, newcomers want entries.</summary>
+    /// <summary>Handles a configuration change: fewer acknowledgements may now suffice to commit, and new members need entries.</summary>
     public void OnConfigChanged()
     {
         if (MaybeCommit())
@@ -123,8 +123,8 @@ internal sealed class Leader : Role
     {
         if (request.Entries.Count == 0)
             return;
-        // Before its first commit a leader does not know how much was committed before its term; neither does one that needs only itself,
-        // as the commit index it restarted with may be an old one.
+        // Before its first commit a leader does not know how much was committed before its term. That is also true of a sole voter, because the
+        // commit index it restarted with may be stale.
         if (!HasCommittedInTerm())
             _readsBeforeFirstCommit.Add(request);
         else
@@ -181,7 +181,7 @@ internal sealed class Leader : Role
     {
         if (!TryGetMember(id, out Progress? progress))
             return;
-        // Whatever went without waiting for answers is probably lost.
+        // The messages in flight are probably lost.
         if (progress.State == ProgressState.Replicate)
             progress.BecomeProbe();
         Core.Debug($"{Core.Id:x} failed to send message to {id:x} because it is unreachable [{progress}]");
@@ -198,7 +198,7 @@ internal sealed class Leader : Role
             progress.AbortSnapshot();
         Core.Debug(
             $"{Core.Id:x} snapshot {(delivered ? "succeeded" : "failed")}, resumed sending replication messages to {id:x} [{progress}]");
-        // Delivered: its own answer comes before the next append. Failed: wait for a heartbeat before the next try.
+        // Delivered: wait for the follower's response before the next append. Failed: wait for a heartbeat before the next try.
         progress.IsFlowPaused = true;
     }
 
@@ -219,8 +219,8 @@ internal sealed class Leader : Role
             return;
         progress.RecentActive = true;
         progress.IsFlowPaused = false;
-        // To one that lacks entries although all of them were sent: those may be lost, and the answer to this append will tell. To one that
-        // is being probed: the answer brings it back to replication.
+        // A follower that lacks entries gets an append even if all were sent: they may be lost, and the response will show that. A follower that is
+        // being probed gets one too: the response returns it to replication.
         if (progress.Match < Log.LastIndex || progress.State == ProgressState.Probe)
             _replicator.TrySend(response.From, progress, sendIfEmpty: true);
         if (Core.Options.ReadOnlyOption != ReadOnlyOption.Safe || response.Context.IsEmpty)
@@ -234,7 +234,7 @@ internal sealed class Leader : Role
     {
         ulong payload = Replicator.PayloadBytes(entries);
         ulong limit = Core.Options.UncommittedBytesMax;
-        // The first one is taken whatever its size, and one without payload always: otherwise there might be no way forward.
+        // Always accept the first proposal, whatever its size, and any without payload. Otherwise progress might be impossible.
         if (limit != 0 && _uncommittedBytes > 0 && payload > 0 && _uncommittedBytes + payload > limit)
         {
             Core.Warn($"{Core.Id:x} appending new entries to log would exceed uncommitted entry size limit; dropping proposal");
@@ -245,7 +245,7 @@ internal sealed class Leader : Role
         ulong index = Log.LastIndex;
         foreach (ref readonly Entry entry in entries)
             Log.Append(entry with { Term = Core.Term, Index = ++index });
-        // The own acknowledgement counts once the entries are durable here.
+        // The leader's own acknowledgement counts once the entries are durable here.
         Core.SendAfterAppend(new AppendResponse(Core.Id, Core.Id, Core.Term, index));
         return true;
     }
@@ -322,7 +322,7 @@ internal sealed class Leader : Role
             case ProgressState.Probe:
                 progress.BecomeReplicate();
                 break;
-            // Whichever snapshot it was that has arrived: if the log goes on from there, the follower can be served from it.
+            // It does not matter which snapshot has arrived: if our log continues from there, replication can resume.
             case ProgressState.Snapshot when progress.Match + 1 >= Log.FirstIndex:
                 Core.Debug(
                     $"{Core.Id:x} recovered from needing snapshot, resumed sending replication messages to {response.From:x} [{progress}]");
@@ -368,7 +368,7 @@ internal sealed class Leader : Role
         _replicator.BroadcastHeartbeat(_reads.HeartbeatContext());
     }
 
-    // The only voter may be another one: the successor of a leader that was removed, elected by itself alone.
+    // The only voter may be another member: the successor of a removed leader, which can elect itself.
     private bool NeedsOnlyItself => Core.Config.Voters is { IsJoint: false, Incoming.Count: 1 } voters && voters.Contains(Core.Id);
 
     private void Answer(ReadIndexRequest request, ulong index)

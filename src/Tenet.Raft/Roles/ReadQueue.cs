@@ -5,8 +5,8 @@ using Tenet.Raft.Tracking;
 namespace Tenet.Raft.Roles;
 
 /// <summary>
-/// Read requests that wait until a quorum has confirmed the leader (docs/spec/consensus.md, 1.10). Requests are counted through a
-/// leadership; a heartbeat carries the count at which it was sent, and who echoes it confirms every request up to there.
+/// Read requests that wait until a quorum has confirmed the leader (docs/spec/consensus.md, 1.10). Requests are numbered within one leadership. A
+/// heartbeat carries the number of the newest request, and a member that echoes it confirms all requests up to that one.
 /// </summary>
 internal sealed class ReadQueue
 {
@@ -18,7 +18,7 @@ internal sealed class ReadQueue
     /// <summary>Queues a request that is to be answered with this index.</summary>
     public void Add(ReadIndexRequest request, ulong index) => _unconfirmed.Enqueue((request, index));
 
-    /// <summary>What a heartbeat carries: empty if no request waits.</summary>
+    /// <summary>The context for a heartbeat; empty if no request waits.</summary>
     public ReadOnlyMemory<byte> HeartbeatContext()
     {
         if (_unconfirmed.Count == 0)
@@ -28,10 +28,10 @@ internal sealed class ReadQueue
         return context;
     }
 
-    /// <summary>The leader has always confirmed itself.</summary>
+    /// <summary>Records the leader's own confirmation of all requests.</summary>
     public void Acknowledge(Progress self) => self.ReadPosition = Position;
 
-    /// <summary>A member has echoed the context of a heartbeat. One that this leader cannot have sent says nothing.</summary>
+    /// <summary>Records that a member has echoed the context of a heartbeat. A context that this leader cannot have sent is ignored.</summary>
     public void Acknowledge(Progress member, ReadOnlySpan<byte> context)
     {
         if (context.Length < sizeof(ulong))
@@ -41,7 +41,7 @@ internal sealed class ReadQueue
             member.ReadPosition = Math.Max(member.ReadPosition, position);
     }
 
-    /// <summary>Takes the oldest request if a quorum has confirmed it.</summary>
+    /// <summary>Dequeues the oldest request if a quorum has confirmed it.</summary>
     public bool TryTakeConfirmed(JointVoters voters, ProgressMap members, out (ReadIndexRequest Request, ulong Index) read)
     {
         read = default;

@@ -6,13 +6,13 @@ namespace Tenet.Raft.Roles;
 /// <summary>Sends a leader's log to the others, as much as their windows allow (docs/spec/consensus.md, 1.5.1 and 1.6).</summary>
 internal sealed class Replicator(RaftCore core)
 {
-    /// <summary>Appends for everybody, even if there is nothing to tell but the commit index.</summary>
+    /// <summary>Sends an append to every peer, even if it carries only the commit index.</summary>
     public void Broadcast() => ForOthers(sendIfEmpty: true);
 
-    /// <summary>Appends for everybody who lacks entries.</summary>
+    /// <summary>Sends an append to every peer that lacks entries.</summary>
     public void BroadcastMissing() => ForOthers(sendIfEmpty: false);
 
-    /// <summary>Heartbeats for everybody.</summary>
+    /// <summary>Sends a heartbeat to every peer.</summary>
     public void BroadcastHeartbeat(ReadOnlyMemory<byte> context)
     {
         for (int i = 0; i < core.Members.Count; i++)
@@ -20,7 +20,7 @@ internal sealed class Replicator(RaftCore core)
             (ulong id, Progress progress) = core.Members.At(i);
             if (id == core.Id)
                 continue;
-            // Not beyond what the member is known to hold: it could not tell its own entries from others at those indexes.
+            // At most the member's match index: beyond it, the member may hold entries that differ from the leader's.
             ulong commit = Math.Min(progress.Match, core.Log.Committed);
             core.Send(new Heartbeat(id, core.Id, core.Term, commit, context));
             progress.SentCommit(commit);
@@ -28,8 +28,8 @@ internal sealed class Replicator(RaftCore core)
     }
 
     /// <summary>
-    /// Sends the next entries, or a snapshot if they are gone; without entries only if <paramref name="sendIfEmpty"/>. False if nothing
-    /// went.
+    /// Sends the next entries, or a snapshot if they were compacted. An empty append is sent only if <paramref name="sendIfEmpty"/>. False if nothing
+    /// was sent.
     /// </summary>
     public bool TrySend(ulong to, Progress progress, bool sendIfEmpty)
     {
@@ -39,7 +39,7 @@ internal sealed class Replicator(RaftCore core)
         if (core.Log.Term(previous, out ulong previousTerm) != LogRead.Found)
             return TrySendSnapshot(to, progress);
 
-        // With a full window an append goes without entries: should everything under way have been lost, its answer opens the window again.
+        // With a full window, send an empty append: if all messages in flight were lost, its response reopens the window.
         Entry[] entries = [];
         LogRead read = progress.State == ProgressState.Replicate && progress.IsWindowFull
             ? LogRead.Found

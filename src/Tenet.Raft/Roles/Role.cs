@@ -1,19 +1,19 @@
 namespace Tenet.Raft.Roles;
 
 /// <summary>
-/// What a member does with time and messages while it is what it is. A role lives from one transition to the next; what outlives it is in
-/// <see cref="RaftCore"/>. Messages come here after the term gate, so they belong to the present term or have none. What a role does not
-/// override, it ignores.
+/// Handles ticks and messages for one role. A role object lives from one transition to the next; longer-lived state is in <see cref="RaftCore"/>.
+/// Messages arrive after the term check, so they belong to the current term or have none. A role ignores the messages whose handlers it does not
+/// override.
 /// </summary>
 internal abstract class Role(RaftCore core)
 {
     /// <summary>Which role this is.</summary>
     public abstract RaftRole Kind { get; }
 
-    /// <summary>What all roles share.</summary>
+    /// <summary>The state that all roles share.</summary>
     protected RaftCore Core { get; } = core;
 
-    /// <summary>One tick: without a leader in sight, a member that may lead campaigns after its timeout.</summary>
+    /// <summary>Handles a tick: a promotable member campaigns if it has not heard from a leader within its election timeout.</summary>
     public virtual void Tick()
     {
         Core.ElectionElapsed++;
@@ -24,7 +24,7 @@ internal abstract class Role(RaftCore core)
         }
     }
 
-    /// <summary>Takes a message in.</summary>
+    /// <summary>Processes a message.</summary>
     public StepResult Step(Message message)
     {
         switch (message)
@@ -66,10 +66,10 @@ internal abstract class Role(RaftCore core)
         return StepResult.Accepted;
     }
 
-    /// <summary>Takes proposals of <paramref name="from"/>: all of them or none.</summary>
+    /// <summary>Handles proposals from <paramref name="from"/>: accepts all of them or none.</summary>
     public abstract StepResult Propose(ReadOnlySpan<Entry> entries, ulong from);
 
-    /// <summary>Lets go of the leader.</summary>
+    /// <summary>Forgets the current leader.</summary>
     public virtual void ForgetLeader()
     {
     }

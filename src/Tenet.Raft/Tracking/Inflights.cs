@@ -2,19 +2,19 @@ using Tenet.Foundation;
 
 namespace Tenet.Raft.Tracking;
 
-/// <summary>The window of append messages that are under way to one member, bounded by number and by payload bytes.</summary>
+/// <summary>The window of append messages in flight to one member, bounded by number and by payload bytes.</summary>
 internal sealed class Inflights(int messagesMax, ulong bytesMax)
 {
     private readonly Queue<(ulong Index, ulong Bytes)> _messages = new();
     private ulong _bytes;
 
-    /// <summary>Messages under way.</summary>
+    /// <summary>The number of messages in flight.</summary>
     public int Count => _messages.Count;
 
-    /// <summary>Whether nothing more may be sent. The message that reaches the byte limit still went.</summary>
+    /// <summary>True if nothing more may be sent. The message that reaches the byte limit is still allowed.</summary>
     public bool IsFull => _messages.Count >= messagesMax || (bytesMax != 0 && _bytes >= bytesMax);
 
-    /// <summary>A message whose last entry has this index is on its way. Indexes do not fall.</summary>
+    /// <summary>Adds a sent message whose last entry has this index. Indexes must not decrease.</summary>
     public void Add(ulong index, ulong bytes)
     {
         Invariant.That(!IsFull, $"cannot add index {index} into a full window");
@@ -22,7 +22,7 @@ internal sealed class Inflights(int messagesMax, ulong bytesMax)
         _bytes += bytes;
     }
 
-    /// <summary>Everything up to the index has arrived.</summary>
+    /// <summary>Removes the messages up to the acknowledged index.</summary>
     public void Release(ulong index)
     {
         while (_messages.TryPeek(out (ulong Index, ulong Bytes) oldest) && oldest.Index <= index)
@@ -32,7 +32,7 @@ internal sealed class Inflights(int messagesMax, ulong bytesMax)
         }
     }
 
-    /// <summary>Nothing is under way.</summary>
+    /// <summary>Removes all messages.</summary>
     public void Clear()
     {
         _messages.Clear();
@@ -40,7 +40,7 @@ internal sealed class Inflights(int messagesMax, ulong bytesMax)
     }
 }
 
-/// <summary>How much may be under way to one member.</summary>
+/// <summary>The limits for messages in flight to one member.</summary>
 internal readonly record struct InflightLimits(int MessagesMax, ulong BytesMax)
 {
     /// <summary>An empty window of that size.</summary>

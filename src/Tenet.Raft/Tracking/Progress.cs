@@ -4,8 +4,8 @@ using Tenet.Foundation;
 namespace Tenet.Raft.Tracking;
 
 /// <summary>
-/// What a leader knows of one member (docs/spec/consensus.md, 1.6). Always Match &lt; Next: everything up to Match is known to be there,
-/// everything between the two has been sent on the assumption that it will be.
+/// The leader's view of one member (docs/spec/consensus.md, 1.6). Always Match &lt; Next: the member is known to hold everything up to Match, and the
+/// entries between the two have been sent but not acknowledged.
 /// </summary>
 internal sealed class Progress
 {
@@ -36,7 +36,7 @@ internal sealed class Progress
     /// <summary>True if the member has sent a message since the last check of the quorum.</summary>
     public bool RecentActive { get; set; }
 
-    /// <summary>Whether appends wait for an answer or a heartbeat before the next one goes.</summary>
+    /// <summary>True if the next append must wait for a response or a heartbeat.</summary>
     public bool IsFlowPaused { get; set; }
 
     /// <summary>Whether it has no vote.</summary>
@@ -48,10 +48,10 @@ internal sealed class Progress
     /// <summary>Whether the window is full.</summary>
     public bool IsWindowFull => _inflights.IsFull;
 
-    /// <summary>Whether no append may go now.</summary>
+    /// <summary>True if no append may be sent now.</summary>
     public bool IsPaused => State == ProgressState.Snapshot || IsFlowPaused;
 
-    /// <summary>The same member with or without a vote; this object stays as it is.</summary>
+    /// <summary>Returns a copy as a learner or a voter; this object is unchanged.</summary>
     public Progress As(bool learner)
     {
         var copy = (Progress)MemberwiseClone();
@@ -59,7 +59,7 @@ internal sealed class Progress
         return copy;
     }
 
-    /// <summary>Back to one message at a time, after the snapshot if there was one under way.</summary>
+    /// <summary>Switches to probing, one message at a time. If a snapshot was in flight, probing starts after it.</summary>
     public void BecomeProbe()
     {
         ulong next = State == ProgressState.Snapshot ? Math.Max(Match + 1, PendingSnapshot + 1) : Match + 1;
@@ -75,7 +75,7 @@ internal sealed class Progress
         Next = Match + 1;
     }
 
-    /// <summary>A snapshot of this index is on its way; nothing else goes until it has arrived or failed.</summary>
+    /// <summary>A snapshot of this index is in flight; no append is sent until it has arrived or failed.</summary>
     public void BecomeSnapshot(ulong index)
     {
         Enter(ProgressState.Snapshot);
@@ -91,7 +91,7 @@ internal sealed class Progress
         BecomeProbe();
     }
 
-    /// <summary>An append with so many entries and so many payload bytes has been sent.</summary>
+    /// <summary>Records a sent append with this number of entries and payload bytes.</summary>
     public void Sent(int entries, ulong payloadBytes)
     {
         Invariant.That(State != ProgressState.Snapshot, $"sending append in unhandled state StateSnapshot");
@@ -107,7 +107,7 @@ internal sealed class Progress
             _inflights.Add(Next - 1, payloadBytes);
         }
 
-        // With a full window even an empty append counts as a probe: one is enough until something is heard.
+        // With a full window even an empty append counts as a probe: one is enough until the member responds.
         IsFlowPaused = _inflights.IsFull;
     }
 
@@ -117,7 +117,7 @@ internal sealed class Progress
     /// <summary>Whether a message would tell the member of a commit index that it does not know and can use.</summary>
     public bool CanBumpCommit(ulong commit) => commit > _sentCommit && _sentCommit < Next - 1;
 
-    /// <summary>The member holds everything up to the index; false if that is no news.</summary>
+    /// <summary>Records that the member holds everything up to the index; false if that was already known.</summary>
     public bool MaybeUpdate(ulong index)
     {
         if (index <= Match)
@@ -148,7 +148,7 @@ internal sealed class Progress
         return true;
     }
 
-    /// <summary>Everything under way up to the index has arrived.</summary>
+    /// <summary>Frees the window up to the acknowledged index.</summary>
     public void Release(ulong index) => _inflights.Release(index);
 
     /// <inheritdoc/>

@@ -55,7 +55,7 @@ internal sealed class ProgressMap
                 [.. _progress[..position], .. _progress[(position + 1)..]]);
     }
 
-    /// <summary>The same members, each with a fresh start.</summary>
+    /// <summary>Returns a map of the same members, each with a new progress.</summary>
     public ProgressMap Restarted(Func<ulong, Progress, Progress> restart)
     {
         var progress = new Progress[_ids.Length];

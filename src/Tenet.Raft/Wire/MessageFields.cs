@@ -1,6 +1,6 @@
 namespace Tenet.Raft.Wire;
 
-/// <summary>A message as the wire sees it: one shape for all kinds, where null means that the field is not there.</summary>
+/// <summary>The wire form of a message: one shape for all kinds, where null means that the field is absent.</summary>
 internal ref struct MessageFields
 {
     private static readonly byte[] CampaignTransfer = "CampaignTransfer"u8.ToArray();

@@ -1,9 +1,9 @@
 namespace Tenet.Raft.Wire;
 
 /// <summary>
-/// raftpb bytes (docs/spec/consensus.md, 1.1). What is written has exactly the fields that etcd 3.7 assigns; what is read may be any form,
-/// also the one of 3.5 with every field present. Read values keep slices of the given bytes, so those must not be reused.
-/// Reading throws <see cref="RaftWireException"/> for anything that is no such message; writing needs a span of at least the size.
+/// Encodes and decodes raftpb (docs/spec/consensus.md, 1.1). It writes exactly the fields that etcd 3.7 sets, and reads any form, including that of
+/// 3.5 with every field present. Decoded values keep slices of the input, so the input must not be reused. Reading throws
+/// <see cref="RaftWireException"/> for malformed bytes; writing needs a span of at least the encoded size.
 /// </summary>
 public static partial class RaftCodec
 {

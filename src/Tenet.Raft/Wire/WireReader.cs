@@ -2,10 +2,7 @@ using Tenet.Foundation.Binary;
 
 namespace Tenet.Raft.Wire;
 
-/// <summary>
-/// Reads protocol buffer fields out of a span. Whatever the bytes are, it ends with a field, with the end, or with
-/// <see cref="RaftWireException"/>.
-/// </summary>
+/// <summary>Reads protocol buffer fields from a span. For any input, a read yields a field, reaches the end, or throws <see cref="RaftWireException"/>.</summary>
 internal ref struct WireReader(ReadOnlyMemory<byte> bytes)
 {
     private const int GroupDepthMax = 64;
@@ -14,13 +11,13 @@ internal ref struct WireReader(ReadOnlyMemory<byte> bytes)
     private readonly ReadOnlySpan<byte> _span = bytes.Span;
     private int _position;
 
-    /// <summary>The field number of the field just begun.</summary>
+    /// <summary>The number of the current field.</summary>
     public int Field { get; private set; }
 
-    /// <summary>The wire type of the field just begun.</summary>
+    /// <summary>The wire type of the current field.</summary>
     public int WireType { get; private set; }
 
-    /// <summary>Begins the next field; false at the end.</summary>
+    /// <summary>Moves to the next field; false at the end.</summary>
     public bool Next()
     {
         if (_position == _span.Length)
@@ -33,7 +30,7 @@ internal ref struct WireReader(ReadOnlyMemory<byte> bytes)
         return true;
     }
 
-    /// <summary>The number in the field just begun, or null (and the field is skipped) if it holds none.</summary>
+    /// <summary>Reads the current field as a number. If it has another wire type, skips it and returns null.</summary>
     public ulong? Number()
     {
         if (WireType == 0)
@@ -42,7 +39,7 @@ internal ref struct WireReader(ReadOnlyMemory<byte> bytes)
         return null;
     }
 
-    /// <summary>The bytes in the field just begun, still part of the input, or null (and the field is skipped) if it holds none.</summary>
+    /// <summary>Reads the current field as a slice of the input. If it has another wire type, skips it and returns null.</summary>
     public ReadOnlyMemory<byte>? Bytes()
     {
         if (WireType != 2)
@@ -57,7 +54,7 @@ internal ref struct WireReader(ReadOnlyMemory<byte> bytes)
         return value;
     }
 
-    /// <summary>Adds the numbers of the field just begun to the list, whether it holds one or is packed.</summary>
+    /// <summary>Adds the numbers of the current field to the list, whether it holds one or is packed.</summary>
     public void Numbers(List<ulong> into)
     {
         if (WireType != 2)
@@ -75,7 +72,7 @@ internal ref struct WireReader(ReadOnlyMemory<byte> bytes)
             throw new RaftWireException("a packed list ends inside a number");
     }
 
-    /// <summary>Passes over the field just begun.</summary>
+    /// <summary>Skips the current field.</summary>
     public void Skip() => Skip(Field, WireType, 0);
 
     private void Skip(int field, int wireType, int depth)

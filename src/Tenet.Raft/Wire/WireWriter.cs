@@ -10,10 +10,10 @@ internal ref struct WireWriter(Span<byte> into)
     /// <summary>Bytes written so far.</summary>
     public int Position { get; private set; }
 
-    /// <summary>Bytes that a field with a number takes; field numbers are below 16.</summary>
+    /// <summary>The encoded size of a varint field; field numbers are below 16.</summary>
     public static int SizeOfNumber(ulong value) => 1 + Varint.SizeOf(value);
 
-    /// <summary>Bytes that a field with so many bytes takes.</summary>
+    /// <summary>The encoded size of a bytes field of this length.</summary>
     public static int SizeOfBytes(int length) => 1 + Varint.SizeOf((ulong)length) + length;
 
     /// <summary>A field with a number.</summary>
@@ -23,7 +23,7 @@ internal ref struct WireWriter(Span<byte> into)
         Write(value);
     }
 
-    /// <summary>The start of a field with so many bytes, which the caller writes next.</summary>
+    /// <summary>Writes the tag and length of a bytes field. The caller writes the content next.</summary>
     public void Begin(int field, int length)
     {
         Write((ulong)field << 3 | 2);
