@@ -12,7 +12,7 @@ public static class FilePurger
     /// <param name="keep">The number of files to keep; 0 keeps all.</param>
     /// <param name="needsLock">True to delete only files that can be locked. The first one that is locked ends the operation.</param>
     /// <param name="takes">
-    /// Receives each locked file, open and without a name, instead of it being closed, because closing the last handle frees all its space
+    /// Receives each locked file, deleted but still open. The file is not closed here, because closing the last handle frees all its space
     /// at once.
     /// </param>
     /// <exception cref="IOException">A file could not be deleted.</exception>

@@ -25,7 +25,7 @@ internal sealed class LogContents(WalSnapshot from)
 
     public bool FoundSnapshot { get; private set; }
 
-    /// <summary>The last index; the next entry must not be after the following one.</summary>
+    /// <summary>The last index. The next entry may have at most this index plus one.</summary>
     public ulong LastIndex { get; private set; } = from.Index;
 
     /// <summary>The path of the segment with the last metadata record, to detect an incomplete segment header.</summary>

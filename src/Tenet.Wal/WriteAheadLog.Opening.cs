@@ -262,7 +262,8 @@ public sealed partial class WriteAheadLog
     }
 
     /// <summary>
-    /// Writes the same bytes again, so that the next sync writes them to the disk. After a failed sync, the system takes pages for clean that never reached it.
+    /// Writes the same bytes again, so that the next sync writes them to the disk. After a failed sync, the kernel marks pages as clean although they
+    /// never reached the disk.
     /// </summary>
     private static void Rewrite(IFile file, long length)
     {

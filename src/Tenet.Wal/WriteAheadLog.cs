@@ -53,7 +53,7 @@ public sealed partial class WriteAheadLog : IDisposable
         _next = new NextSegment(files, directory, options.SegmentBytes);
     }
 
-    /// <summary>The index of the last entry, or of a later snapshot. The next saved entry must not be after the following index.</summary>
+    /// <summary>The index of the last entry, or of a later snapshot. The next saved entry may have at most this index plus one.</summary>
     public ulong LastIndex => _lastIndex;
 
     /// <summary>True if <see cref="PrepareNextSegment"/> has work to do. Any thread.</summary>

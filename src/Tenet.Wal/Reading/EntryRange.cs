@@ -7,13 +7,13 @@ namespace Tenet.Wal.Reading;
 /// <summary>Entries of a log that may be in use, read from its files in order.</summary>
 /// <remarks>
 /// An entry that was not committed may have been replaced later in the log. So the log is read twice: first to find such places, then to
-/// return the entries that are in force. Nothing but the current entry is in memory.
+/// return the entries that were not replaced. Only the current entry is in memory.
 /// </remarks>
 internal sealed class EntryRange
 {
     private const int AttemptsMax = 4;
 
-    /// <summary>The log is read beside requests, which must not wait for a processor longer than these records take.</summary>
+    /// <summary>The reader yields the processor after this many records, so that concurrent requests do not wait long for it.</summary>
     private const int RecordsAtOnce = 1024;
 
     private readonly IFileSystem _files;
@@ -21,7 +21,7 @@ internal sealed class EntryRange
     private readonly ulong _first;
     private readonly ulong _last;
 
-    // Where the log goes back to an index: the ordinal of the record, and the index. Rare.
+    // The places where the log goes back to an earlier index and overwrites entries: the record's ordinal, and that index. Rare.
     private readonly List<(long Record, ulong Index)> _returns = [];
 
     private EntryRange(IFileSystem files, List<WalSegment> segments, ulong first, ulong last)
@@ -59,7 +59,7 @@ internal sealed class EntryRange
     /// <exception cref="IOException">The files cannot be read, or are damaged.</exception>
     public IEnumerable<(ulong Index, ReadOnlyMemory<byte> Data)> Read()
     {
-        // After a record, the log goes back at most to this index.
+        // lowestAfter[i] is the lowest index that the log goes back to from _returns[i] on.
         ulong[] lowestAfter = new ulong[_returns.Count + 1];
         lowestAfter[^1] = ulong.MaxValue;
         for (int i = _returns.Count - 1; i >= 0; i--)
@@ -84,14 +84,14 @@ internal sealed class EntryRange
         ulong lowest = ulong.MaxValue;
         ulong latest = 0;
 
-        // The first entry of each term, among those that are in force.
+        // The first entry of each term, among those that were not replaced.
         List<(ulong Index, ulong Term)> terms = [];
         foreach ((long record, WalRecord found) in Records())
         {
             if (found.Kind == WalRecordKind.Snapshot)
             {
-                // A member records its own snapshots of entries that it has. A leader's snapshot replaces a log that has others, or none: what was
-                // before may never have been committed.
+                // A member's own snapshot covers entries that are in its log. A leader's snapshot replaces a log that has different entries or lacks
+                // them, so the entries before it may never have been committed.
                 WalSnapshot snapshot = found.ReadSnapshot();
                 if (snapshot.Index < lowest || (snapshot.Index <= latest && terms.FindLast(term => term.Index <= snapshot.Index).Term == snapshot.Term))
                     continue;
@@ -109,7 +109,7 @@ internal sealed class EntryRange
                 terms.RemoveAll(term => term.Index >= entry.Index);
             }
 
-            // The log goes on behind a gap.
+            // The log continues after a gap.
             if (entry.Index > latest + 1)
                 lowest = entry.Index;
             lowest = Math.Min(lowest, entry.Index);

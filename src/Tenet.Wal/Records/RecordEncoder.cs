@@ -17,7 +17,7 @@ internal sealed class RecordEncoder(uint checksum)
     private const int FrameHeaderBytes = sizeof(ulong);
     public const int FrameAlignment = 8;
 
-    // Type, checksum and the tag of the data, each with its tag; the data's own length comes on top.
+    // The sizes of type and checksum include their tags. The overhead also counts the tag (1) and the length (5) of the data.
     private const int TypeBytes = 2;
     private const int ChecksumBytesMax = 6;
     private const int OverheadBytesMax = FrameHeaderBytes + TypeBytes + ChecksumBytesMax + 1 + 5 + FrameAlignment;
@@ -111,7 +111,7 @@ internal sealed class RecordEncoder(uint checksum)
         Checksum = Crc32C.Update(Checksum, data);
         int position = WriteTypeAndChecksum(record, type);
 
-        // One of sixteen checksums is shorter than the reserved space.
+        // One checksum in sixteen is shorter than the reserved space.
         if (position < TypeBytes + ChecksumBytesMax)
             data.CopyTo(record[(position + 1 + lengthBytes)..]);
         record[position++] = 3 << 3 | 2;

@@ -285,7 +285,7 @@ internal sealed class RecordReader(IReadOnlyList<Segment> segments)
         return _end;
     }
 
-    /// <summary>Reads from the file. What the disk cannot deliver is lost, as if it was damaged.</summary>
+    /// <summary>Reads from the file. A read error is reported as corruption, because the data is lost either way.</summary>
     private int Read(Span<byte> piece, long offset)
     {
         try

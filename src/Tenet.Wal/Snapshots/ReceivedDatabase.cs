@@ -57,7 +57,7 @@ public sealed class ReceivedDatabase : IDisposable
         else
             _files.Rename(_temporary, _path);
 
-        // Raft is told of the snapshot next, and a member that has recorded it cannot start without this file.
+        // Raft receives the snapshot next, and a member that has recorded it cannot start without this file.
         _files.SyncDirectory(_directory);
         _ended = true;
         _file.Dispose();
