@@ -1,6 +1,6 @@
 namespace Tenet.Bolt;
 
-/// <summary>Copies of small byte strings, packed into large arrays that live as long as somebody refers to them.</summary>
+/// <summary>Copies of small byte strings, packed into large arrays that live as long as any copy is referenced.</summary>
 internal sealed class ByteArena
 {
     private const int ChunkBytes = 64 * 1024;

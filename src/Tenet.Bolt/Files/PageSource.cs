@@ -6,10 +6,7 @@ using Tenet.Foundation.Files;
 
 namespace Tenet.Bolt.Files;
 
-/// <summary>
-/// The pages of a committed state. Each page is verified to be the requested one, and its checksum when it is read first
-/// (docs/spec/storage.md, 4.1).
-/// </summary>
+/// <summary>The pages of a committed state. A page's ID is checked at every read, and its checksum at the first read (docs/spec/storage.md, 4.1).</summary>
 internal sealed class PageSource(Meta meta, IFileMapping mapping, VerifiedPages? verified, string path)
 {
     private readonly int _pageSize = meta.PageSize;

@@ -29,7 +29,7 @@ internal static class PageChecksum
             return;
         uint stored = BinaryPrimitives.ReadUInt32LittleEndian(end[sizeof(uint)..]);
         uint computed = Crc32C.Compute(page[..^Bytes]);
-        // Content that reaches so far may look like a checksum.
+        // Content that extends into the last bytes may look like a checksum.
         if (stored != computed && !EndsWithin(page, Bytes))
             throw new CorruptionException(path, offset, $"a page with the checksum {stored:x8}", $"{computed:x8}");
     }
