@@ -3,6 +3,6 @@ namespace Tenet.Foundation;
 /// <summary>Time spans in the unit of a clock's timestamps.</summary>
 public static class ClockTime
 {
-    /// <summary>The difference between two timestamps of the clock that are so far apart.</summary>
+    /// <summary>Converts a time span to a difference of the clock's timestamps.</summary>
     public static long TimestampsOf(this TimeProvider clock, TimeSpan time) => (long)(time.TotalSeconds * clock.TimestampFrequency);
 }

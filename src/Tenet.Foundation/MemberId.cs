@@ -2,9 +2,7 @@ using Tenet.Foundation.Text;
 
 namespace Tenet.Foundation;
 
-/// <summary>
-/// The id of a member, where it stands beside other numbers: it can be used as a number, but no number can be used in its place.
-/// </summary>
+/// <summary>The id of a member, typed so that it is not confused with other numbers. It converts implicitly to a number, but not from one.</summary>
 /// <param name="Value">The number; 0 is no member.</param>
 public readonly record struct MemberId(ulong Value)
 {

@@ -1,6 +1,6 @@
 namespace Tenet.Foundation;
 
-/// <summary>A stream that is read or written from beginning to end. A derived class says what it can do; all else is not supported.</summary>
+/// <summary>A stream that is read or written from beginning to end. A derived class overrides what it supports; all else is not supported.</summary>
 public abstract class SequentialStream : Stream
 {
     /// <inheritdoc/>
@@ -28,7 +28,7 @@ public abstract class SequentialStream : Stream
     /// <inheritdoc/>
     public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 
-    /// <summary>Does nothing, unless a derived class holds something back.</summary>
+    /// <summary>Does nothing. A derived class that buffers data overrides it.</summary>
     public override void Flush()
     {
     }

@@ -16,6 +16,6 @@ public sealed class NoLog : ILog
     /// <inheritdoc/>
     public void Write(LogLevel level, string? logger, string message, ReadOnlySpan<LogField> fields)
     {
-        // Nobody is listening.
+        // The line is dropped.
     }
 }

@@ -17,7 +17,7 @@ public static class ByteCounts
         int unit = Math.Min((int)Math.Floor(Math.Log(bytes) / Math.Log(1000)), Units.Length - 1);
         double value = Math.Floor(bytes / Math.Pow(1000, unit) * 10 + 0.5) / 10;
 
-        // Go rounds the last half to even.
+        // Go rounds a final .5 to the even number.
         string text = value < 10 ? value.ToString("0.0", CultureInfo.InvariantCulture) : Math.Round(value).ToString("0", CultureInfo.InvariantCulture);
         return text + " " + Units[unit];
     }
