@@ -14,7 +14,7 @@ public static class MessageParsing
     /// </summary>
     public const int NestingMax = 1_000;
 
-    /// <summary>The library's own limit, up to which parsing needs only the bytes.</summary>
+    /// <summary>Google.Protobuf's own nesting limit, up to which it parses bytes directly, without a stream.</summary>
     private const int NestingOfLibrary = 100;
 
     private static readonly byte[] TruncatedMessage = [0x0a, 1];
@@ -70,8 +70,8 @@ public static class MessageParsing
     }
 
     /// <summary>
-    /// Parses with a higher limit, which the library supports only for streams. The message is read as a field with its length in front,
-    /// because a stream may end at the end of a group. What the library refused for another reason, it refuses again.
+    /// Parses with a higher limit, which the library supports only for streams. The message is read as a length-prefixed field, because the library
+    /// may otherwise stop early at an end-group tag. Input that failed for a reason other than nesting fails again.
     /// </summary>
     private static T ParseDeep<T>(MessageParser<T> parser, ReadOnlySpan<byte> bytes, int nestingMax)
         where T : IMessage<T>

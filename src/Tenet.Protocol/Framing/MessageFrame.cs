@@ -4,7 +4,7 @@ using System.Buffers.Binary;
 namespace Tenet.Protocol.Framing;
 
 /// <summary>The frame of a gRPC message: one flag byte (1: compressed), the length in four bytes (big-endian), the message.</summary>
-/// <param name="State">What the buffer starts with. The other values are set only as far as this says.</param>
+/// <param name="State">The state of the frame at the start of the buffer. It determines which of the other values are set.</param>
 /// <param name="Flag">The flag byte.</param>
 /// <param name="Length">The message length from the header, in bytes.</param>
 /// <param name="Payload">The message's bytes.</param>

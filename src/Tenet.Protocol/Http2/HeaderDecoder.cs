@@ -6,21 +6,21 @@ namespace Tenet.Protocol.Http2;
 /// <summary>Reads the header blocks of one connection, in the order in which they came (RFC 7541).</summary>
 internal sealed class HeaderDecoder
 {
-    /// <summary>How large a list of fields may be, as HTTP/2 counts it: grpc-go's bound.</summary>
+    /// <summary>The maximum size of a header list, as HTTP/2 counts it. This is grpc-go's limit.</summary>
     public const int ListBytesMax = 16 * 1024 * 1024;
 
     private readonly HeaderTable _table = new();
 
-    /// <summary>Changes whenever the same bytes may mean other fields.</summary>
+    /// <summary>Changes whenever the same bytes may decode to different fields.</summary>
     public int Version => _table.Version;
 
     /// <summary>Whether the last block had more than <see cref="ListBytesMax"/>. Its fields are incomplete then.</summary>
     public bool IsTooLong { get; private set; }
 
     /// <summary>Reads a block.</summary>
-    /// <param name="block">The block, whole.</param>
+    /// <param name="block">The complete block.</param>
     /// <param name="fields">Filled with its fields.</param>
-    /// <exception cref="Http2Exception">It is none; what follows on the connection cannot be read either.</exception>
+    /// <exception cref="Http2Exception">The block is malformed. Later blocks of the connection cannot be decoded either.</exception>
     public void Decode(ReadOnlySpan<byte> block, List<HeaderField> fields)
     {
         fields.Clear();

@@ -1,6 +1,6 @@
 namespace Tenet.Protocol.Http2;
 
-/// <summary>The fields that a header block may name by number: the fixed ones, then the caller's, newest first.</summary>
+/// <summary>The HPACK table of fields that a header block may refer to by index: the static ones, then the dynamic ones, newest first.</summary>
 internal sealed class HeaderTable
 {
     /// <summary>The size of the table that callers may use: the default of HTTP/2.</summary>
@@ -20,7 +20,10 @@ internal sealed class HeaderTable
         new("strict-transport-security", ""), new("transfer-encoding", ""), new("user-agent", ""), new("vary", ""), new("via", ""), new("www-authenticate", ""),
     ];
 
-    /// <summary>A ring; the newest field is at <see cref="_newest"/>. As many as fit into a table of the largest size, each counting 32 at least.</summary>
+    /// <summary>
+    /// The dynamic table as a ring buffer; the newest field is at <see cref="_newest"/>. Its length is bounded by the largest table size, because
+    /// each field counts at least 32 bytes.
+    /// </summary>
     private HeaderField?[] _added = [];
 
     private int _newest;
@@ -31,10 +34,10 @@ internal sealed class HeaderTable
     /// <summary>The number of fixed entries.</summary>
     public static int FixedCount => s_fixed.Length;
 
-    /// <summary>Changes whenever a number may have got another meaning.</summary>
+    /// <summary>Changes whenever an index may refer to a different field.</summary>
     public int Version { get; private set; }
 
-    /// <summary>The field of a number; null if there is none.</summary>
+    /// <summary>Gets the field at an index; null if there is none.</summary>
     public HeaderField? Find(int number)
     {
         if (number <= s_fixed.Length)
@@ -43,7 +46,7 @@ internal sealed class HeaderTable
         return age < _count ? _added[(_newest - age) & (_added.Length - 1)] : null;
     }
 
-    /// <summary>Adds a field, for which the oldest are removed. One that is larger than the table empties it.</summary>
+    /// <summary>Adds a field and evicts the oldest ones to make space. A field larger than the table empties it.</summary>
     public void Add(HeaderField field)
     {
         Version++;

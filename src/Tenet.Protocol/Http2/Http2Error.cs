@@ -1,6 +1,6 @@
 namespace Tenet.Protocol.Http2;
 
-/// <summary>Why a stream or a connection ends, as HTTP/2 numbers it.</summary>
+/// <summary>The HTTP/2 error codes with which a stream or a connection ends.</summary>
 internal enum Http2Error
 {
     None,

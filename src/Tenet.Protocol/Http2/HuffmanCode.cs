@@ -1,13 +1,13 @@
 namespace Tenet.Protocol.Http2;
 
-/// <summary>The code that shortens texts in header blocks (RFC 7541, appendix B). It is canonical, so the lengths of the codes tell it whole.</summary>
+/// <summary>The Huffman code for strings in header blocks (RFC 7541, appendix B). It is canonical, so the code lengths define it completely.</summary>
 internal static class HuffmanCode
 {
     private const int LengthMin = 5;
     private const int LengthMax = 30;
     private const int EndOfString = 256;
 
-    /// <summary>By symbol.</summary>
+    /// <summary>The code length in bits of each symbol.</summary>
     private static ReadOnlySpan<byte> Lengths =>
     [
         13, 23, 28, 28, 28, 28, 28, 28, 28, 24, 30, 28, 28, 30, 28, 28, 28, 28, 28, 28, 28, 28, 30, 28, 28, 28, 28, 28, 28, 28, 28, 28,
@@ -24,14 +24,14 @@ internal static class HuffmanCode
     /// <summary>All symbols, by length and then by value.</summary>
     private static readonly short[] s_symbols = [.. Enumerable.Range(0, EndOfString + 1).OrderBy(static symbol => Lengths[symbol]).Select(static symbol => (short)symbol)];
 
-    /// <summary>For each length: the first code, at the upper end of 32 bits, and where its symbol stands.</summary>
+    /// <summary>For each length: the first code, left-aligned in 32 bits, and the index of its symbol in s_symbols.</summary>
     private static readonly (uint Code, int Symbol)[] s_first = First();
 
-    /// <summary>How many bytes so many coded ones can become.</summary>
+    /// <summary>Gets the maximum decoded size of this many encoded bytes.</summary>
     public static int DecodedMax(int codedBytes) => codedBytes * 8 / LengthMin + 1;
 
     /// <summary>Decodes a text.</summary>
-    /// <returns>Its length; negative if the bytes are no text in this code.</returns>
+    /// <returns>Its length; negative if the bytes are not a valid encoding.</returns>
     public static int Decode(ReadOnlySpan<byte> coded, Span<byte> text)
     {
         ulong bits = 0;
@@ -47,7 +47,7 @@ internal static class HuffmanCode
                 size++;
             if (size > count)
             {
-                // What is left fills up the last byte with ones.
+                // The remaining bits must be padding: ones up to the end of the last byte.
                 return count < 8 && bits >> (63 - count) == (2ul << count) - 2 ? length : -1;
             }
 

@@ -5,7 +5,10 @@ namespace Tenet.Protocol.Wire;
 /// <summary>The range of all keys that begin with a prefix.</summary>
 public static class PrefixRange
 {
-    /// <summary>Gets the first key after them: the last byte below 0xff is incremented. A zero byte, which stands for no limit, if there is none.</summary>
+    /// <summary>
+    /// Gets the first key after the range by incrementing the last byte below 0xff. If there is no such byte, returns a zero byte, which means no
+    /// limit.
+    /// </summary>
     public static ByteString EndOf(ByteString prefix)
     {
         ArgumentNullException.ThrowIfNull(prefix);
