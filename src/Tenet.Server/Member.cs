@@ -116,10 +116,10 @@ public sealed class Member : IAsyncDisposable
     /// <summary>The members of the cluster, as this member knows them.</summary>
     public IReadOnlyList<ClusterMember> Members => _engine.Data.Members.Current.Members;
 
-    /// <summary>Whether callers have to say who they are.</summary>
+    /// <summary>True if callers must authenticate.</summary>
     public bool AuthenticationIsOn => _engine.Requests.Access.IsOn;
 
-    /// <summary>How Raft stands; on the leader, with what it knows of the others.</summary>
+    /// <summary>Gets Raft's status; on the leader, with the progress of the other members.</summary>
     public Task<RaftStatus> RaftStatusAsync(CancellationToken cancellation) => _engine.Requests.Leadership.RaftStatusAsync(cancellation);
 
     internal CallGate Gate { get; }
@@ -163,19 +163,19 @@ public sealed class Member : IAsyncDisposable
         }
     }
 
-    /// <summary>As the other form, for programs that know the environment by its former name.</summary>
+    /// <summary>Overload for programs that use the former name of the environment type.</summary>
     [Obsolete("Use MemberEnvironment.")]
     [EditorBrowsable(EditorBrowsableState.Never)]
     public static Task<Member> OpenAsync(MemberOptions options, MemberSeams seams) => OpenAsync(options, (MemberEnvironment)seams);
 
-    /// <summary>As the other form, for programs that know the environment by its former name.</summary>
+    /// <summary>Overload for programs that use the former name of the environment type.</summary>
     [Obsolete("Use MemberEnvironment.")]
     [EditorBrowsable(EditorBrowsableState.Never)]
     public static Task<Member> StartAsync(MemberOptions options, MemberSeams seams) => StartAsync(options, (MemberEnvironment)seams);
 
     /// <summary>
-    /// Whether a read would be answered now: null, or the text of the refusal. A serializable read asks this member alone; the other kind
-    /// proves that the cluster agrees. Bounded by the request timeout.
+    /// Tests whether a read would be answered now, and returns null or the text of the refusal. A serializable probe checks only this member; a
+    /// linearizable one also needs a quorum. Bounded by the request timeout.
     /// </summary>
     public async ValueTask<string?> ProbeReadAsync(bool serializable, CancellationToken cancellation)
     {
@@ -199,8 +199,8 @@ public sealed class Member : IAsyncDisposable
     }
 
     /// <summary>
-    /// If this member leads and somebody else can, hands leadership over: completes when that has happened or cannot happen, after no more
-    /// than the request timeout. A caller that runs the turns goes on doing so meanwhile.
+    /// Transfers leadership if this member is the leader and another one can take over. Completes when the transfer has succeeded or failed, within the
+    /// request timeout. A caller that runs the turns must keep running them meanwhile.
     /// </summary>
     public Task HandOverAsync() => _engine.Requests.Leadership.LeaveAsync();
 
@@ -210,7 +210,7 @@ public sealed class Member : IAsyncDisposable
     /// </summary>
     public Task StopAsync() => StopAsync(handOver: true);
 
-    /// <summary>As <see cref="StopAsync()"/>; a member that nobody can hear any more need not offer its leadership.</summary>
+    /// <summary>Like <see cref="StopAsync()"/>, but can skip the leadership transfer, which is useless if no peer is reachable any more.</summary>
     public Task StopAsync(bool handOver)
     {
         lock (_stopLock)
@@ -244,8 +244,8 @@ public sealed class Member : IAsyncDisposable
     public async ValueTask DisposeAsync() => await StopAsync();
 
     /// <summary>
-    /// From here on this member answers questions about what it holds; its loops do not run yet. Members that start together ask each other,
-    /// so nobody waits for somebody who waits.
+    /// Starts answering peers' requests about this member's data, before its loops run. Members that start together query each other, so answering
+    /// first prevents a deadlock.
     /// </summary>
     private async Task ConnectPeersAsync()
     {

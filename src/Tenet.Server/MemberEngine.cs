@@ -16,10 +16,10 @@ using Tenet.Wal;
 
 namespace Tenet.Server;
 
-/// <summary>Joins a member's loops and state, and takes them apart again. Has no thread of its own.</summary>
+/// <summary>Assembles a member's loops and state, and shuts them down. Has no thread of its own.</summary>
 internal sealed class MemberEngine
 {
-    /// <summary>Bytes of entries under way to one follower: what waits in memory for a slow disk over there, or for the network.</summary>
+    /// <summary>The limit of entry bytes in flight to one follower. They stay in memory while its disk or the network is slow.</summary>
     private const ulong InflightBytesMax = 64 << 20;
 
     private readonly TaskCompletionSource<string> _failure = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -64,22 +64,22 @@ internal sealed class MemberEngine
         OtherShells = alone ? [commit, .. Tasks.Shells] : [log, apply, commit, .. Tasks.Shells];
     }
 
-    /// <summary>Who the member is and how it stands.</summary>
+    /// <summary>The member's identity, options and status.</summary>
     public LocalMember Local { get; }
 
-    /// <summary>What it stores.</summary>
+    /// <summary>The stored state.</summary>
     public MemberData Data { get; }
 
-    /// <summary>How requests get in.</summary>
+    /// <summary>The request path.</summary>
     public MemberRequests Requests { get; }
 
-    /// <summary>What it does besides.</summary>
+    /// <summary>The background tasks.</summary>
     public MemberTasks Tasks { get; }
 
     /// <summary>The members of a cluster that is being joined for the first time.</summary>
     public IReadOnlyList<ClusterMember> Remotes { get; }
 
-    /// <summary>Whether the member has lived before.</summary>
+    /// <summary>True if the member restarts from an existing log.</summary>
     public bool IsRestart { get; }
 
     public ConsensusInbox Consensus => _inboxes.Consensus;
@@ -96,13 +96,13 @@ internal sealed class MemberEngine
     /// <summary>Whether the member has failed because of damaged data, and will be replaced at the next start.</summary>
     public bool HealsOnNextStart { get; private set; }
 
-    /// <summary>What the peers have for Raft.</summary>
+    /// <summary>Receives the peers' messages for Raft.</summary>
     public PeerInbox PeerInbox { get; }
 
-    /// <summary>The thread of the consensus loop, and for a member that is alone of log and apply too.</summary>
+    /// <summary>The thread of the consensus loop. While the member is alone, it also runs the log and apply loops.</summary>
     public LoopShell EngineShell { get; }
 
-    /// <summary>What gets threads of its own out of <see cref="EngineShell"/> when a member that was alone is not any more.</summary>
+    /// <summary>The loops that move from <see cref="EngineShell"/> to their own threads when a second member joins.</summary>
     public IReadOnlyList<LoopShell> SplitShells { get; }
 
     /// <summary>All other threads.</summary>
@@ -169,7 +169,7 @@ internal sealed class MemberEngine
             Close();
     }
 
-    /// <summary>A turn has failed: nothing is answered any more but refusals.</summary>
+    /// <summary>Called when a turn has failed. All requests are refused from now on.</summary>
     public void BeginFail(Exception failure)
     {
         Refuse();
@@ -185,8 +185,8 @@ internal sealed class MemberEngine
     }
 
     /// <summary>
-    /// After the last turn. What was applied may be half an entry, so the backend is not committed: recovery applies it again. Not so when
-    /// the member was removed from its cluster: it was between two entries, and the next start must find that out at once.
+    /// Called after the last turn. An entry may be half applied, so the backend is not committed; recovery applies the entry again. The exception is a
+    /// member that was removed from its cluster: it stopped between two entries, and the next start must see the removal at once.
     /// </summary>
     public void EndFail(Exception failure)
     {
@@ -197,7 +197,7 @@ internal sealed class MemberEngine
         if (Interlocked.Exchange(ref _stopped, 1) == 0)
             Close();
 
-        // Whoever is told may start the member again at once.
+        // The report is written before Failure completes, because its observer may restart the member at once.
         if (failure is CorruptionException)
             HealsOnNextStart = new MemberHealing(Local.Options, Local.Environment).Begin(failure, Local.MemberId, Local.ClusterId, Data.Members.Current);
         _failure.TrySetResult(Line(failure));
@@ -285,7 +285,7 @@ internal sealed class MemberEngine
         return events;
     }
 
-    /// <summary>A member that has nobody beside it, and founds no cluster with others and joins none.</summary>
+    /// <summary>True if this is the only member, and it neither founds a cluster with others nor joins one.</summary>
     private static bool IsAlone(RecoveredMember recovered)
     {
         ConfState known = recovered.Snapshot.ConfState;

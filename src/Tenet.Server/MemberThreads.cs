@@ -41,7 +41,7 @@ internal sealed class MemberThreads
             thread.Stop();
     }
 
-    /// <summary>On the engine's thread, between two of its turns: the others get threads of their own, the consensus loop stays.</summary>
+    /// <summary>Moves the log and apply loops to their own threads; the consensus loop stays. Called on the engine's thread.</summary>
     private void Split()
     {
         lock (_lock)
@@ -73,7 +73,7 @@ internal sealed class MemberThreads
         }
     }
 
-    /// <summary>On the thread that failed. The first failure is the one that is told; it ends the other threads before anybody is answered.</summary>
+    /// <summary>Called on the thread that failed. Only the first failure is reported. The other threads stop before any waiter is answered.</summary>
     private void Fail(LoopThread failed, Exception failure)
     {
         if (Interlocked.Exchange(ref _failing, 1) == 1)

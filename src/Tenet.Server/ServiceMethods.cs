@@ -61,7 +61,7 @@ public static class ServiceMethods
                 ProtobufCodec<SnapshotResponse>.Instance,
                 (request, responses, context) => gate.Stream(context, true, call => member.Maintenance.Snapshot(request, responses, call))),
 
-            // Who waits for its turn waits as long as it takes, so a stopping member does not wait for it.
+            // Lock and Campaign can wait indefinitely, so a stopping member does not wait for them.
             UnaryAt<LockRequest, LockResponse>(gate, "v3lockpb.Lock/Lock", member.Lock.Lock) with { Endless = true },
             UnaryAt<UnlockRequest, UnlockResponse>(gate, "v3lockpb.Lock/Unlock", member.Lock.Unlock),
             UnaryAt<CampaignRequest, CampaignResponse>(gate, "v3electionpb.Election/Campaign", member.Election.Campaign) with { Endless = true },

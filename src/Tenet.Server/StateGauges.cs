@@ -6,7 +6,7 @@ using Tenet.Server.Startup;
 
 namespace Tenet.Server;
 
-/// <summary>Families that are read from the member when the page is written (docs/spec/api.md, 7).</summary>
+/// <summary>Metrics that are read from the member's state at each scrape (docs/spec/api.md, 7).</summary>
 internal static class StateGauges
 {
     public static void Register(LocalMember member, MemberData data, PendingRequests pending)

@@ -10,7 +10,7 @@ namespace Tenet.Server.Apply;
 /// <remarks>Belongs to the apply loop, which must not end a turn without <see cref="Send"/>.</remarks>
 internal sealed class AnswerChain
 {
-    /// <summary>More would leave processors idle while one answers everybody.</summary>
+    /// <summary>A longer chain would leave processors idle while one thread completes all requests.</summary>
     private const int LengthMax = 32;
 
     private PendingRequest? _first;

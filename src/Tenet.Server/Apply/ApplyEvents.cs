@@ -41,7 +41,7 @@ internal sealed class ApplyEvents(LocalMember member, MemberStore members, Alarm
 
     /// <summary>A request has been applied.</summary>
     /// <param name="request">What was asked for.</param>
-    /// <param name="outcome">What became of it.</param>
+    /// <param name="outcome">The result of applying it.</param>
     /// <param name="usersBefore">Users and roles before the entry.</param>
     /// <param name="took">How long it took.</param>
     public void Applied(InternalRaftRequest request, in ApplyOutcome outcome, AuthView usersBefore, TimeSpan took)
@@ -75,7 +75,7 @@ internal sealed class ApplyEvents(LocalMember member, MemberStore members, Alarm
         }
     }
 
-    /// <summary>What the outcome asks for besides an answer.</summary>
+    /// <summary>Handles the side effects of an applied entry.</summary>
     public void OnEffects(ApplyEffects effects)
     {
         if ((effects & ApplyEffects.CompactionStarted) != 0)
@@ -108,9 +108,9 @@ internal sealed class ApplyEvents(LocalMember member, MemberStore members, Alarm
     }
 
     /// <summary>The membership has changed.</summary>
-    /// <param name="type">How.</param>
-    /// <param name="nodeId">Whose.</param>
-    /// <param name="before">What the member was.</param>
+    /// <param name="type">The kind of change.</param>
+    /// <param name="nodeId">The member that was changed.</param>
+    /// <param name="before">That member before the change.</param>
     public void Reconfigured(ConfChangeType type, MemberId nodeId, State.Members.ClusterMember? before)
     {
         if (nodeId == member.MemberId)
@@ -141,7 +141,7 @@ internal sealed class ApplyEvents(LocalMember member, MemberStore members, Alarm
             new LogField(learner, changed?.IsLearner ?? false));
     }
 
-    /// <summary>Shows the alarms that are raised now.</summary>
+    /// <summary>Publishes the active alarms in the metrics and in log lines.</summary>
     public void ShowAlarms()
     {
         foreach (Alarm alarm in _alarms)
@@ -154,7 +154,7 @@ internal sealed class ApplyEvents(LocalMember member, MemberStore members, Alarm
         }
     }
 
-    /// <summary>Shows the cluster version in force.</summary>
+    /// <summary>Publishes the current cluster version in the metrics and in log lines.</summary>
     public void ShowClusterVersion()
     {
         if (members.Current.ClusterVersion is not { } version)

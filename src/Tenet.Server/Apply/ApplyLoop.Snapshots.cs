@@ -15,7 +15,7 @@ internal sealed partial class ApplyLoop
     /// Replaces the whole state by a leader's snapshot. The log has recorded it, and its database is beside the backend's, so after a crash
     /// at any moment recovery finds one of the files and completes the work.
     /// </summary>
-    /// <returns>False if it has to wait until the commit under way is done: two may not write to one file.</returns>
+    /// <returns>False if it has to wait for the running commit, because both write to the same file.</returns>
     private bool TryInstall(Snapshot snapshot)
     {
         if (_commitUnderWay)
@@ -71,7 +71,7 @@ internal sealed partial class ApplyLoop
         return true;
     }
 
-    /// <summary>A member that has just started may have less applied than its file holds; the two must agree.</summary>
+    /// <summary>After a start, the applied index may be behind the backend's consistent index. Snapshots wait until the two are equal.</summary>
     private bool CanSendSnapshots => _snapshotDemands.Count > 0 && _state.AppliedIndex == _backend.ConsistentIndex;
 
     /// <summary>

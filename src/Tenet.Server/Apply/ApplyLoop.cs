@@ -24,8 +24,7 @@ namespace Tenet.Server.Apply;
 internal sealed partial class ApplyLoop : ITurn
 {
     /// <summary>
-    /// The log in memory is shortened again when this part of the bytes that are kept for followers has been applied, however few entries
-    /// that is.
+    /// The log in memory is also cut whenever the applied bytes exceed the catch-up bytes divided by this number, however few entries that is.
     /// </summary>
     private const int CutsPerCatchUp = 4;
 
@@ -237,11 +236,11 @@ internal sealed partial class ApplyLoop : ITurn
         long startedAt = _environment.Clock.GetTimestamp();
         PendingRequest? waiter = _pending.Remove(RequestIdReader.Read(entry.Data.Span));
 
-        // Only the very bytes that the waiter proposed are known to be its request; anything else is parsed.
+        // The waiter's request is reused only if the entry holds the same buffer that the waiter proposed. Any other entry is parsed.
         bool isLocal = waiter?.Request is not null && waiter.Data.Equals(entry.Data);
         var request = isLocal ? waiter!.Request : PutEntry.Read(entry.Data) ?? EntryDecoder.Decode(entry.Data.Span, entry.Index);
 
-        // None of these may stay after the last snapshot, or a member of etcd 3.7 could not start from this directory.
+        // No version 2 entry may remain after the last snapshot, or a member of etcd 3.7 could not start from this directory.
         _snapshotForced |= !isLocal && EntryDecoder.IsVersion2(entry.Data.Span);
         bool isNew = _applier.IsNew(entry.Index);
         AuthView usersBefore = _events.Users;
@@ -284,7 +283,7 @@ internal sealed partial class ApplyLoop : ITurn
         PendingRequest? waiter = requestId == 0 ? null : _pending.Remove(requestId);
         if (!_applier.IsNew(entry.Index))
         {
-            // Raft's configuration of the start has it already.
+            // The configuration that Raft started with already includes this change.
             Publish(entry);
             waiter?.Complete(default);
             return;
@@ -294,7 +293,7 @@ internal sealed partial class ApplyLoop : ITurn
         var error = _applier.ApplyChange(IdOf(entry), new MemberChange((MemberChangeKind)type, nodeId, context));
         if (error is null)
         {
-            // Raft's configuration follows the changes alone: what members are said to be can differ from it (see MembershipRules).
+            // Raft's configuration is derived from the changes alone. The stored member records can differ from it (see MembershipRules).
             _confState = _confState.After(type, nodeId);
             _applier.RecordConfiguration(_confState.Voters, _confState.Learners, [], [], autoLeave: false);
             _events.Reconfigured(type, nodeId, before);
@@ -372,7 +371,7 @@ internal sealed partial class ApplyLoop : ITurn
             && (_snapshotForced || applied - _diskSnapshotIndex > count || _bytesSinceDiskSnapshot > _options.SnapshotCatchUpBytes);
     }
 
-    /// <summary>The batch just sealed ends with the last applied entry, so its commit is what the snapshot stands for.</summary>
+    /// <summary>The batch just sealed ends with the last applied entry, so the snapshot describes the backend after that commit.</summary>
     private Snapshot TakeSnapshot()
     {
         _snapshotForced = false;

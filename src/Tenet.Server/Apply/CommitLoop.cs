@@ -80,7 +80,7 @@ internal sealed class CommitLoop(
         member.Metrics.SnapMarshal.Observe(times.Encode.TotalSeconds);
         member.Metrics.SnapFsync.Observe(times.Sync.TotalSeconds);
 
-        // What was received for an earlier index is not needed even by a member that crashes now: the backend is beyond it.
+        // Databases received for an earlier index are not needed even after a crash: the backend is already past them.
         foreach (string path in snapshotFiles.RemoveDatabasesBefore(snapshot.Index))
             member.Log.Info("found orphaned .snap.db file; deleting", new LogField("path", path));
         inboxes.Log.Snapshots.TryPost(WalSnapshot.Of(snapshot));

@@ -84,16 +84,16 @@ internal sealed class MemberData
 
     public StorageVersions StorageVersion { get; }
 
-    /// <summary>When what was applied; null without an archive.</summary>
+    /// <summary>The times at which entries were applied; null without an archive.</summary>
     public AppliedMarks? Marks { get; }
 
-    /// <summary>Carries entries out; apply loop.</summary>
+    /// <summary>Applies entries. Used only by the apply loop.</summary>
     public Applier Applier { get; }
 
-    /// <summary>Reads what a backend holds.</summary>
-    /// <param name="member">Whose it is.</param>
+    /// <summary>Loads the state from a backend.</summary>
+    /// <param name="member">The member that owns the state.</param>
     /// <param name="backend">The backend.</param>
-    /// <param name="tokens">Where the tokens of logins are kept, if anywhere.</param>
+    /// <param name="tokens">The store for simple tokens; null if they are not used.</param>
     /// <param name="watchersWait">Called when watchers need more than the events of the entry that is being applied.</param>
     public static MemberData Open(LocalMember member, Backend backend, ISimpleTokens? tokens, Action watchersWait)
     {

@@ -9,7 +9,7 @@ internal static class RequestIdReader
     private const ulong HeaderTag = (100 << 3) | LengthDelimited;
     private const int LengthDelimited = 2;
 
-    /// <summary>The identifier; 0 if the bytes have none or are no request.</summary>
+    /// <summary>The identifier; 0 if the bytes have none or are not a request.</summary>
     public static ulong Read(ReadOnlySpan<byte> request)
     {
         ulong headerId = 0;

@@ -4,8 +4,8 @@ using Tenet.State.Backends;
 namespace Tenet.Server.Apply;
 
 /// <summary>
-/// Which version's schema the backend has (docs/spec/storage.md, 5.9): what <c>storageVersion</c> in bucket <c>meta</c> says; without it
-/// 3.5, if the term of the last entry is there.
+/// The schema version of the backend (docs/spec/storage.md, 5.9): the value of <c>storageVersion</c> in bucket <c>meta</c>. If that is missing, the
+/// version is 3.5, provided that the term of the last entry is stored.
 /// </summary>
 internal sealed class StorageVersions(Backend backend)
 {
@@ -17,10 +17,10 @@ internal sealed class StorageVersions(Backend backend)
     private static readonly Version Unmarked = new(3, 5, 0);
     private static readonly byte[] Key = "storageVersion"u8.ToArray();
 
-    /// <summary>The text that is stored, or empty: what a database snapshot says of itself.</summary>
+    /// <summary>The stored version text, or empty. The Snapshot call reports it to clients.</summary>
     public string Stored => _stored;
 
-    /// <summary>The version, or null if it cannot be told.</summary>
+    /// <summary>The version, or null if it cannot be determined.</summary>
     public Version? Detect()
     {
         string stored = Stored;
@@ -29,7 +29,7 @@ internal sealed class StorageVersions(Backend backend)
         return backend.ConsistentTerm > 0 ? Unmarked : null;
     }
 
-    /// <summary>What stands against opening a backend of this version, or null (docs/spec/storage.md, 5.9).</summary>
+    /// <summary>The reason why a backend of this version cannot be opened, or null (docs/spec/storage.md, 5.9).</summary>
     public static string? Validate(Version detected)
     {
         if (detected.Major != Newest.Major)

@@ -6,7 +6,7 @@ using Org.BouncyCastle.Math.EC.Rfc8032;
 
 namespace Tenet.Server.Auth;
 
-/// <summary>A key of EdDSA over the curve of Ed25519, which .NET does not have, as tokens are signed and verified with.</summary>
+/// <summary>An Ed25519 (EdDSA) key for signing and verifying tokens. .NET has no such key type.</summary>
 internal sealed class EdwardsKey : SecurityKey
 {
     private const string Oid = "1.3.101.112";
@@ -27,10 +27,10 @@ internal sealed class EdwardsKey : SecurityKey
     public override int KeySize => 8 * Ed25519.PublicKeySize;
 
     /// <summary>
-    /// The key in a PKCS #8 structure (RFC 8410, section 7). The library's own readers know every algorithm there is, and a native program
-    /// would carry them all.
+    /// Reads the key from a PKCS #8 structure (RFC 8410, section 7). The library's own readers support every algorithm, so a native build would have to
+    /// include them all.
     /// </summary>
-    /// <exception cref="CryptographicException">It is none of Ed25519.</exception>
+    /// <exception cref="CryptographicException">It is not an Ed25519 key.</exception>
     public static byte[] ReadPrivate(byte[] structure)
     {
         try
@@ -47,8 +47,8 @@ internal sealed class EdwardsKey : SecurityKey
         }
     }
 
-    /// <summary>The key in a structure as certificates have it.</summary>
-    /// <exception cref="CryptographicException">It is none of Ed25519.</exception>
+    /// <summary>Reads the key from a SubjectPublicKeyInfo structure, as used in certificates.</summary>
+    /// <exception cref="CryptographicException">It is not an Ed25519 key.</exception>
     public static byte[] ReadPublic(byte[] structure)
     {
         PublicKey key = PublicKey.CreateFromSubjectPublicKeyInfo(structure, out _);
@@ -108,7 +108,7 @@ internal sealed class EdwardsKey : SecurityKey
 
         protected override void Dispose(bool disposing)
         {
-            // The key belongs to whoever made it.
+            // The key belongs to its creator.
         }
     }
 }

@@ -7,7 +7,7 @@ using Tenet.Foundation.Logging;
 
 namespace Tenet.Server.Auth;
 
-/// <summary>What <c>--auth-token jwt,…</c> says: the signing method, its keys, and how long a token counts.</summary>
+/// <summary>The options of <c>--auth-token jwt,…</c>: the signing method, its keys, and the lifetime of a token.</summary>
 /// <param name="Method">The method's name, as in a token's header.</param>
 /// <param name="Key">Verifies, and signs if <paramref name="CanSign"/>.</param>
 /// <param name="CanSign">Whether there is a private key.</param>
@@ -21,7 +21,7 @@ internal sealed record JwtOptions(string Method, SecurityKey Key, bool CanSign, 
 
     private static readonly TimeSpan DefaultLife = TimeSpan.FromMinutes(5);
 
-    /// <exception cref="MemberStartException">They cannot be used; with etcd's words where it has some.</exception>
+    /// <exception cref="MemberStartException">The options are invalid. The message is etcd's where etcd has one.</exception>
     public static JwtOptions Read(IReadOnlyDictionary<string, string> options, IFileSystem files, ILog log)
     {
         foreach (string name in options.Keys)
@@ -55,7 +55,7 @@ internal sealed record JwtOptions(string Method, SecurityKey Key, bool CanSign, 
         }
     }
 
-    /// <summary>The hash fills a shorter key up with zeros itself; done here, short keys pass, as they do in etcd.</summary>
+    /// <summary>Pads a short key with zeros, as HMAC does anyway, so that short keys are accepted as in etcd.</summary>
     private static SymmetricSecurityKey SharedKey(byte[] key)
     {
         const int LongestBlock = 64;

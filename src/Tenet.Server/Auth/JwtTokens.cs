@@ -10,8 +10,8 @@ using Tenet.State.Mvcc;
 namespace Tenet.Server.Auth;
 
 /// <summary>
-/// Signed tokens that say who logged in at which auth revision, and for how long that counts. Members share keys, not state; a change of
-/// users or roles makes all of them old.
+/// Signed tokens that hold the user, the auth revision of the login, and the expiry time. Members share keys, not state. Any change of users or roles
+/// makes all tokens outdated.
 /// </summary>
 internal sealed class JwtTokens : TokenIssuer
 {
@@ -32,7 +32,7 @@ internal sealed class JwtTokens : TokenIssuer
         _signer = options.CanSign ? new SigningCredentials(options.Key, options.Method) : null;
         _rules = new TokenValidationParameters
         {
-            // Whoever could choose the method could choose one that proves nothing.
+            // If the token could choose the algorithm, an attacker could choose one that proves nothing.
             ValidAlgorithms = [options.Method],
             IssuerSigningKey = options.Key,
             RequireSignedTokens = true,

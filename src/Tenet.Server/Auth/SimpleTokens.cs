@@ -8,15 +8,15 @@ using Tenet.State.Mvcc;
 namespace Tenet.Server.Auth;
 
 /// <summary>
-/// Tokens of sixteen random letters and the index before the login's entry. Every member has them in memory, each for as long as it was
-/// last used there; they are lost with the process. Added and dropped on the apply thread, looked up on any without a lock.
+/// Tokens made of sixteen random letters and the index before the login's entry. Every member keeps them in memory, where they expire some time after
+/// their last use on that member; a restart loses them. They are added and removed on the apply thread, and looked up on any thread without a lock.
 /// </summary>
 internal sealed class SimpleTokens(TimeProvider clock, TimeSpan life) : TokenIssuer, ISimpleTokens
 {
     private const string Letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
     private const int PrefixLength = 16;
 
-    /// <summary>Expired tokens dropped at a new login. More than one, so that they become fewer.</summary>
+    /// <summary>The number of expired tokens that are removed at each login. More than one, so that their number shrinks.</summary>
     private const int DroppedPerLogin = 16;
 
     private readonly ConcurrentDictionary<string, Login> _logins = new(StringComparer.Ordinal);
@@ -29,7 +29,7 @@ internal sealed class SimpleTokens(TimeProvider clock, TimeSpan life) : TokenIss
 
     public override string NewPrefix() => RandomNumberGenerator.GetString(Letters, PrefixLength);
 
-    /// <summary>The login's own entry: a token names the one before.</summary>
+    /// <summary>The index of the login's entry. The token holds the index before it.</summary>
     public override ulong IndexOf(string token) => TryReadIndex(token, out ulong index) && index < ulong.MaxValue ? index + 1 : 0;
 
     public override Outcome<string> Issue(string logged, string user, ulong revision) => logged;

@@ -10,26 +10,26 @@ internal abstract class TokenIssuer
     /// <summary>The tokens that logins leave in every member's memory; null if this kind leaves none.</summary>
     public virtual ISimpleTokens? Simple => null;
 
-    /// <summary>What a login's entry carries of its token, drawn by the member that was asked.</summary>
+    /// <summary>Generates the part of the token that goes into the login's entry. Called on the member that received the login.</summary>
     public virtual string NewPrefix() => "";
 
     /// <summary>The index that must have been applied here before a token can be checked; 0 if none.</summary>
     public virtual ulong IndexOf(string token) => 0;
 
     /// <summary>The token that the caller gets.</summary>
-    /// <param name="logged">What applying the login's entry gave.</param>
+    /// <param name="logged">The token that resulted from applying the login's entry.</param>
     /// <param name="user">Who has logged in.</param>
     /// <param name="revision">The auth revision at which the password was right.</param>
     /// <returns>The token, or a refusal if none can be made.</returns>
     public abstract Outcome<string> Issue(string logged, string user, ulong revision);
 
-    /// <summary>Whose token it is; nobody's if it is not valid.</summary>
+    /// <summary>The identity of the token's user; empty if the token is not valid.</summary>
     /// <param name="token">What the caller sent.</param>
     /// <param name="revision">The auth revision now.</param>
     public abstract ValueTask<AuthIdentity> IdentifyAsync(string token, ulong revision);
 }
 
-/// <summary>Nobody can log in: users are known by their certificates.</summary>
+/// <summary>Logins are disabled: users are identified by their certificates.</summary>
 internal sealed class NoTokens : TokenIssuer
 {
     public override Outcome<string> Issue(string logged, string user, ulong revision) => EtcdErrors.AuthFailed;

@@ -34,7 +34,7 @@ internal static class TokenOptions
         }
     }
 
-    /// <summary>What etcd ends with; why goes to the log.</summary>
+    /// <summary>Logs the reason and returns an exception with etcd's message.</summary>
     public static MemberStartException Invalid(ILog log, string reason)
     {
         log.Error("failed to create token provider", new LogField("error", reason));

@@ -4,7 +4,7 @@ using Tenet.Server.Messages;
 namespace Tenet.Server.Consensus;
 
 /// <summary>
-/// What waits until the disk has what it depends on: responses, requests for votes, and committed entries that are still being written.
+/// Holds back work until the data that it depends on is durable: responses, vote requests, and committed entries that are still being written.
 /// </summary>
 /// <remarks>Belongs to the consensus loop.</remarks>
 internal sealed class AwaitingDisk(RaftNode node, ApplyInbox apply, PeerOutbox outbox)
@@ -14,8 +14,8 @@ internal sealed class AwaitingDisk(RaftNode node, ApplyInbox apply, PeerOutbox o
     // Only the bootstrap of a cluster has such entries.
     private readonly Queue<(ulong LastAppended, StorageApply Apply)> _applies = new();
 
-    // Requests for votes leave when the term and the own vote that they speak of are durable. If they did not, others could elect this member
-    // before that; the power could fail, and it could be elected in the same term again, with another log.
+    // Vote requests are sent only after their term and this member's own vote are durable. Otherwise this member could be elected, lose both in a power
+    // failure, and be elected again in the same term with a different log.
     private readonly Queue<(StorageAppend Append, Message Request)> _voteRequests = new();
 
     private ulong _persistedIndex;
@@ -69,7 +69,7 @@ internal sealed class AwaitingDisk(RaftNode node, ApplyInbox apply, PeerOutbox o
             apply.Work.TryPost(new ApplyWork.Entries(_applies.Dequeue().Apply));
     }
 
-    /// <summary>Sends what waited.</summary>
+    /// <summary>Sends the released messages.</summary>
     public void Send(long now)
     {
         if (_leaving.Count == 0)
@@ -89,7 +89,7 @@ internal sealed class AwaitingDisk(RaftNode node, ApplyInbox apply, PeerOutbox o
                 continue;
             }
 
-            // While entries are under way to the disk, whatever else is handed out names the last of them again.
+            // While entries are being written, every further append repeats the response for the last of them.
             if (response is StorageAppendResponse { Snapshot: null } stored)
             {
                 if (stored == _lastStored)

@@ -89,7 +89,7 @@ internal sealed class ConsensusLoop : ITurn
         state.LastTickAt = environment.Clock.GetTimestamp();
     }
 
-    /// <summary>Called when this member does not lead (any more).</summary>
+    /// <summary>Called when this member is not, or no longer, the leader.</summary>
     public required Action LeadershipLost { get; init; }
 
     /// <summary>Called when another leader is known.</summary>
@@ -226,8 +226,7 @@ internal sealed class ConsensusLoop : ITurn
         if (reports.Count == 0)
             return false;
 
-        // A round whose index was applied before the round could be put down is found here: every report is posted after what it reports
-        // can be seen.
+        // This also releases a read round whose index was applied just before the round was registered: every report is posted after its effects are visible.
         _reads.OnApplied(_state.AppliedIndex);
         UpdateLeadsAlone();
         CampaignIfAlone();
@@ -259,8 +258,8 @@ internal sealed class ConsensusLoop : ITurn
     }
 
     /// <summary>
-    /// Answers configuration changes once Raft knows that they are applied, together with the entries that were committed with them. A change that follows
-    /// earlier would be dropped.
+    /// Answers configuration changes once Raft knows that they, and the entries committed with them, are applied. If the caller were answered earlier,
+    /// Raft could drop its next change.
     /// </summary>
     private void AnswerChanges()
     {
@@ -302,8 +301,8 @@ internal sealed class ConsensusLoop : ITurn
         if (_storage.CreateSnapshot(report.Index, report.ConfState, default) is null)
             return;
 
-        // Raft reads its unapplied entries again before it campaigns, so they stay until it has been told that they are applied. After a start the
-        // state machine is ahead of that: the database holds what Raft hands out once more.
+        // Raft reads its unapplied entries again before it campaigns, so they stay until Raft knows that they are applied. After a start the state
+        // machine is ahead of Raft: the database already contains entries that Raft delivers again.
         ulong compacted = Math.Min(_tail.CompactionIndex(report.Index, _snapshots.NeededAfter(now)), _node.Applied);
         if (compacted > 0 && compacted >= _storage.FirstIndex && _storage.Compact(compacted))
         {
@@ -414,7 +413,7 @@ internal sealed class ConsensusLoop : ITurn
         if (isLeader && !_state.IsLeader)
             _state.LeaderSince = now;
 
-        // In this order: the apply loop takes the term for the one that is led.
+        // The term is set first: when the apply loop sees IsLeader, it assumes that Term is the term of this leadership.
         _state.Term = _node.Term;
         _state.Lead = lead;
         _state.IsLeader = isLeader;
@@ -433,8 +432,9 @@ internal sealed class ConsensusLoop : ITurn
     }
 
     /// <summary>
-    /// Cleared before Raft can do anything that would make it untrue, as both happen on this thread. What was committed until this member was alone may have
-    /// been acknowledged by another one, so it must be applied here first; what is committed after that is acknowledged by nobody else.
+    /// Updates the flag. It is cleared before Raft can do anything that makes it untrue, because both happen on this thread. Entries committed before
+    /// this member was alone may have been acknowledged by another member, so they must be applied here first. Later entries are acknowledged only by
+    /// this member.
     /// </summary>
     private void UpdateLeadsAlone()
     {

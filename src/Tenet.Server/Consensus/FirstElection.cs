@@ -6,8 +6,8 @@ using Tenet.Server.Messages;
 namespace Tenet.Server.Consensus;
 
 /// <summary>
-/// A member that has just started and finds others, but no leader, need not wait out a whole election timeout: two ticks are left for a leader to be heard of
-/// (docs/spec/consensus.md, 3.7).
+/// Shortens the first election timeout of a member that has just started and is connected to peers but knows no leader. Two ticks remain in which to
+/// hear from a leader (docs/spec/consensus.md, 3.7).
 /// </summary>
 /// <remarks>Belongs to the consensus loop.</remarks>
 internal sealed class FirstElection(LocalMember member, RaftNode node)

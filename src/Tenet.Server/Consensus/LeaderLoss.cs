@@ -40,7 +40,7 @@ internal sealed class LeaderLoss(RaftNode node, bool usesPreVote, long heartbeat
         return true;
     }
 
-    /// <summary>The place of this member among those that remain, in the order of identifiers, which begins behind the lost one's.</summary>
+    /// <summary>The position of this member among the remaining voters, ordered by id, starting after the id of the lost leader.</summary>
     private int Rank(ulong lost, IReadOnlyList<ulong> voters)
     {
         int rank = 0;

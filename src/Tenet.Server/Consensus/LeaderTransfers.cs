@@ -26,7 +26,7 @@ internal sealed class LeaderTransfers(LocalMember member, RaftNode node)
         Ask(request, now);
     }
 
-    /// <summary>Answers those whose transfer has ended and asks Raft again for the others: after each tick, and when the leader has changed.</summary>
+    /// <summary>Answers finished transfers and retries the others. Called after each tick, and when the leader has changed.</summary>
     public void Check(long now)
     {
         for (int i = _waiting.Count - 1; i >= 0; i--)

@@ -8,8 +8,8 @@ using Tenet.Wal;
 namespace Tenet.Server.Consensus;
 
 /// <summary>
-/// Owns the write-ahead log. Everything that waits goes to disk with one sync; only then does the consensus loop hear of it. A failed
-/// write or sync leaves this loop as an exception and stops the member: what the disk then holds is unknown.
+/// Owns the write-ahead log. All waiting appends are written with one sync, and only then reported to the consensus loop. A failed write or sync throws
+/// and stops the member, because the content of the disk is then unknown.
 /// </summary>
 internal sealed class LogLoop(WriteAheadLog log, SnapshotFiles snapshotFiles, LogInbox inbox, ConsensusInbox consensus, WakeSignal upkeep, TimeProvider clock, EntryTimes times) : ITurn
 {
@@ -22,8 +22,8 @@ internal sealed class LogLoop(WriteAheadLog log, SnapshotFiles snapshotFiles, Lo
 
     public bool RunTurn()
     {
-        // Taken first and recorded last: the commit index that covers a snapshot was posted before it, so it is among the appends below.
-        // A record without it would not count after a crash, while the log before it may be gone.
+        // Snapshots are dequeued first and recorded last: the commit index that covers a snapshot was posted before it, so it is among the appends
+        // below. Without that commit index the record would be ignored after a crash, while the log before it may be deleted.
         List<WalSnapshot> snapshots = inbox.Snapshots.TakeAll();
         List<StorageAppend> appends = inbox.Appends.TakeAll();
         int from = 0;
@@ -48,7 +48,7 @@ internal sealed class LogLoop(WriteAheadLog log, SnapshotFiles snapshotFiles, Lo
     }
 
     /// <summary>
-    /// Several appends are one write: entries in their order, then the last hard state. Nobody has been promised anything in between.
+    /// Saves several appends in one write: their entries in order, then the last hard state. None of them has been acknowledged yet.
     /// </summary>
     private void Save(List<StorageAppend> appends, int from, int to)
     {
@@ -77,8 +77,8 @@ internal sealed class LogLoop(WriteAheadLog log, SnapshotFiles snapshotFiles, Lo
     }
 
     /// <summary>
-    /// A leader's snapshot, whose database lies beside the backend's by now: its file, then its record, then the hard state, whose commit
-    /// index makes the record count (docs/spec/storage.md, 2.7). After a crash in between, the member begins with what it had before.
+    /// Saves a leader's snapshot, whose database is already next to the backend's file. The order is: snapshot file, log record, hard state. The hard
+    /// state's commit index makes the record valid (docs/spec/storage.md, 2.7). After a crash in between, the member starts with its previous state.
     /// </summary>
     private void Install(StorageAppend append, Snapshot snapshot)
     {
@@ -94,7 +94,7 @@ internal sealed class LogLoop(WriteAheadLog log, SnapshotFiles snapshotFiles, Lo
     {
         foreach (WalSnapshot snapshot in snapshots)
         {
-            // A leader's snapshot has overtaken it. Recorded after that one it would be taken for the newest, and there is a gap after it.
+            // A leader's snapshot is newer. If this one were recorded after it, it would count as the newest, and the log has a gap after it.
             if (snapshot.Index <= _recordedIndex)
                 continue;
             log.SaveSnapshot(snapshot);

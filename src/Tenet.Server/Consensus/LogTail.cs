@@ -5,7 +5,7 @@ namespace Tenet.Server.Consensus;
 /// <summary>Counts the entries and bytes of the log in memory, to limit what is kept for slow followers.</summary>
 internal sealed class LogTail(ulong entriesMax, long bytesMax)
 {
-    /// <summary>For followers that are being sent a snapshot more is kept: with less they would need the next one at once, and so on.</summary>
+    /// <summary>More is kept while a follower is being sent a snapshot. Otherwise it would need the next snapshot at once, again and again.</summary>
     private const int BytesFactor = 8;
 
     private readonly Queue<(ulong Last, long Bytes)> _batches = new();
@@ -20,8 +20,8 @@ internal sealed class LogTail(ulong entriesMax, long bytesMax)
         _bytes += bytes;
     }
 
-    /// <summary>Up to where entries may go once everything up to <paramref name="applied"/> is in a snapshot; 0 if none may.</summary>
-    /// <param name="applied">The last index that a snapshot stands for.</param>
+    /// <summary>The index up to which entries may be removed once a snapshot covers <paramref name="applied"/>; 0 if none may.</summary>
+    /// <param name="applied">The last index that a snapshot covers.</param>
     /// <param name="neededAfter">Entries after this index are needed by followers with a snapshot under way; the largest number for none.</param>
     public ulong CompactionIndex(ulong applied, ulong neededAfter = ulong.MaxValue)
     {

@@ -21,7 +21,7 @@ internal sealed class PeerInbox(LocalMember member, MemberStore members, Consens
     private int _receiving;
 
     /// <summary>Posts a message to the consensus loop.</summary>
-    /// <returns>Null, or why not.</returns>
+    /// <returns>Null, or the reason why it was dropped.</returns>
     public string? Receive(Message message)
     {
         if (Refusal(message) is { } refusal)
@@ -33,7 +33,7 @@ internal sealed class PeerInbox(LocalMember member, MemberStore members, Consens
 
     /// <summary>Begins to receive a snapshot.</summary>
     /// <exception cref="RefusalException">It is not for this member, or too many arrive.</exception>
-    /// <exception cref="IOException">The disk refuses.</exception>
+    /// <exception cref="IOException">Writing to the disk failed.</exception>
     public IncomingSnapshot Receive(InstallSnapshot message)
     {
         if (Refusal(message) is { } refusal)

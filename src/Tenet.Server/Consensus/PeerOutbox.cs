@@ -7,8 +7,8 @@ using Tenet.State.Members;
 namespace Tenet.Server.Consensus;
 
 /// <summary>
-/// What happens to Raft's messages before they leave (docs/spec/consensus.md, 3.2). They keep their order. Snapshots do not go from here:
-/// the apply loop sends what is applied by then, as the state of an earlier moment may not name its receiver yet.
+/// Filters and sends Raft's messages (docs/spec/consensus.md, 3.2). They keep their order. Snapshots are passed to the apply loop, which sends its
+/// latest applied state, because an earlier state may not include the receiver as a member yet.
 /// </summary>
 /// <remarks>Belongs to the consensus loop.</remarks>
 internal sealed class PeerOutbox(LocalMember member, RaftNode node, MemberStore members, ApplyInbox apply, SnapshotsUnderWay snapshots)
@@ -73,7 +73,7 @@ internal sealed class PeerOutbox(LocalMember member, RaftNode node, MemberStore 
         Send(messages, now);
     }
 
-    /// <summary>An append without entries only tells the commit index; a later one to the same member tells it too.</summary>
+    /// <summary>An append without entries only carries the commit index, so a later append to the same member makes it redundant.</summary>
     private static bool IsSuperseded(IReadOnlyList<Message> messages, int at)
     {
         if (messages[at] is not AppendEntries { Entries.Count: 0 } append)

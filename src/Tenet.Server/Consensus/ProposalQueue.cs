@@ -20,7 +20,7 @@ internal sealed class ProposalQueue(LocalMember member, RaftNode node, Consensus
 
     private const int LedBytesMax = 512 * 1024;
 
-    /// <summary>Bytes that go to the leader in one message: etcd takes no more than twice that where a stream is down.</summary>
+    /// <summary>The bytes that are forwarded to the leader in one message. While a stream is down, etcd accepts at most twice as many.</summary>
     private const int ForwardedBytesMax = 32 * 1024;
 
     private static readonly EtcdError ProposalDropped = new(StatusCode.Unknown, "raft proposal dropped");
@@ -37,7 +37,7 @@ internal sealed class ProposalQueue(LocalMember member, RaftNode node, Consensus
     /// <summary>Tries again to propose: a tick has passed, or the leader has changed.</summary>
     public void Release() => _held = false;
 
-    /// <summary>Takes a proposal that another member has forwarded.</summary>
+    /// <summary>Passes a proposal that another member has forwarded to Raft, or queues it.</summary>
     public void Step(Proposal proposal, long now)
     {
         if (_held || node.Step(proposal) == StepResult.Dropped)
@@ -99,8 +99,8 @@ internal sealed class ProposalQueue(LocalMember member, RaftNode node, Consensus
         }
     }
 
-    /// <summary>Requests that arrived together go together: one append to the log and one message to each member, not one for each.</summary>
-    /// <returns>How many went; 0 if the first has to go by itself.</returns>
+    /// <summary>Proposes requests that arrived together as a group, with one append to the log and one message to each member.</summary>
+    /// <returns>The number proposed; 0 if the first has to be proposed separately.</returns>
     private int ProposeTogether(List<PendingRequest> arrived, int from, long now)
     {
         int bytesMax = node.Role == RaftRole.Leader ? LedBytesMax : ForwardedBytesMax;
@@ -139,7 +139,7 @@ internal sealed class ProposalQueue(LocalMember member, RaftNode node, Consensus
         if (result == StepResult.Accepted)
             return true;
 
-        // A leader that drops proposals hands over to somebody else, and that takes no longer than an election timeout.
+        // A leader that drops proposals is transferring leadership, which lasts at most an election timeout.
         _held = node.Role == RaftRole.Leader;
         if (_held)
             return false;

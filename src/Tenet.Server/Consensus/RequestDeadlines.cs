@@ -13,7 +13,7 @@ internal sealed class RequestDeadlines(LocalMember member, PendingRequests pendi
     private readonly long _timeout = member.Clock.TimestampsOf(member.Options.RequestTimeout);
     private readonly long _electionTime = member.Clock.TimestampsOf(2 * member.Options.ElectionTimeout);
 
-    /// <summary>Refuses whoever is due.</summary>
+    /// <summary>Refuses requests that have timed out or were cancelled.</summary>
     public void RefuseOverdue(long now, RaftNode node, ConfState members)
     {
         if (pending.Count == 0)
@@ -30,7 +30,7 @@ internal sealed class RequestDeadlines(LocalMember member, PendingRequests pendi
         _overdue.Clear();
     }
 
-    /// <summary>Refuses everybody: the member stops.</summary>
+    /// <summary>Refuses all requests, because the member stops.</summary>
     public void RefuseAll()
     {
         pending.FindOverdue(long.MaxValue, _overdue);
@@ -41,7 +41,7 @@ internal sealed class RequestDeadlines(LocalMember member, PendingRequests pendi
 
     private EtcdError TimeoutOf(PendingRequest request, RaftNode node, ConfState members)
     {
-        // Nobody led all the while. etcd's proposal waits for a leader too, and its own time-out is what the caller gets.
+        // There was no leader the whole time. In etcd the proposal also waits for a leader, and the caller gets the error of its timeout.
         if (request.ProposedAt == 0)
             return EtcdErrors.ContextDeadlineExceeded;
         long leaderSince = member.State.LeaderSince;

@@ -11,7 +11,7 @@ namespace Tenet.Server.Consensus;
 /// next one. If none takes over, it stops sending, so that the others elect a leader. A follower whose disk does not answer does not
 /// campaign.
 /// </summary>
-/// <remarks>Belongs to the consensus loop, and knows of the disk only which appends were not answered: it needs no clock of the log loop.</remarks>
+/// <remarks>Belongs to the consensus loop. It only tracks which appends are unanswered, so it needs no timing from the log loop.</remarks>
 internal sealed class StalledDisk(LocalMember member, RaftNode node)
 {
     private readonly long _timeout = member.Clock.TimestampsOf(member.Options.ElectionTimeout);

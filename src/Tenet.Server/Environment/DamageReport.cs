@@ -6,8 +6,8 @@ using Tenet.State.Members;
 namespace Tenet.Server;
 
 /// <summary>
-/// Says that the data of a member must not be used any more, and why. It is in the data directory until the member has been replaced; then it stays
-/// beside the damaged data.
+/// Records that the data of a member must not be used any more, and why. The file is in the data directory until the member has been replaced; then it
+/// is kept with the damaged data.
 /// </summary>
 internal sealed record DamageReport
 {
@@ -21,13 +21,13 @@ internal sealed record DamageReport
 
     public DateTimeOffset FoundAt { get; init; }
 
-    /// <summary>The member that the data belongs to; 0 if the data does not say.</summary>
+    /// <summary>The member that the data belongs to; 0 if unknown.</summary>
     public ulong MemberId { get; init; }
 
-    /// <summary>Its cluster; 0 if the data does not say.</summary>
+    /// <summary>Its cluster; 0 if unknown.</summary>
     public ulong ClusterId { get; init; }
 
-    /// <summary>The members of the cluster, if others have said who they are. Not written down.</summary>
+    /// <summary>The members of the cluster, if a peer has listed them. Not stored in the file.</summary>
     public IReadOnlyList<ClusterMember> Members { get; init; } = [];
 
     /// <summary>The peer URLs of the other members.</summary>
@@ -36,7 +36,7 @@ internal sealed record DamageReport
     /// <summary>True if there was no log: the disk was lost, or is not mounted yet.</summary>
     public bool IsEmpty { get; init; }
 
-    /// <summary>When a start last found the report. After a longer time, the machine may have been started again.</summary>
+    /// <summary>The time when a start last found the report. A long gap means that the machine may have been rebooted.</summary>
     public DateTimeOffset SeenAt { get; init; }
 
     /// <summary>When the other members were last asked to replace this one; null if never.</summary>

@@ -4,8 +4,8 @@ using Tenet.Foundation.Files;
 namespace Tenet.Server;
 
 /// <summary>
-/// Reads a database file to find places that the disk cannot deliver. Read through the mapping, such a place ends the process: the system sends a signal that
-/// .NET cannot turn into an exception.
+/// Reads a database file to find unreadable places on the disk. Reading such a place through the memory mapping ends the process: the system sends a
+/// signal that .NET cannot turn into an exception.
 /// </summary>
 internal static class DiskReading
 {

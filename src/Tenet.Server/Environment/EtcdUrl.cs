@@ -19,19 +19,19 @@ public sealed record EtcdUrl(string Text, string Scheme, string Host, string Por
     /// <summary>Whether the scheme asks for TLS.</summary>
     public bool IsSecure => Scheme is "https" or "unixs";
 
-    /// <summary>The text as identifiers are made of it.</summary>
+    /// <summary>The text from which member ids are computed.</summary>
     public string Printed => Text;
 
     /// <summary><c>host:port</c>, an IPv6 address in brackets; for a socket file its path.</summary>
     public string Address => IsSocketFile ? Host : Host.Contains(':') ? $"[{Host}]:{Port}" : $"{Host}:{Port}";
 
     /// <summary>Reads URLs with commas between them, in etcd's order (by text), each once.</summary>
-    /// <exception cref="FormatException">One of them is none; the message is etcd's.</exception>
+    /// <exception cref="FormatException">One of them is not a valid URL; the message is etcd's.</exception>
     public static IReadOnlyList<EtcdUrl> ParseList(string text) =>
         [.. text.Split(',').Select(Parse).DistinctBy(url => url.Text).OrderBy(url => url.Text, StringComparer.Ordinal)];
 
     /// <summary>Reads one URL.</summary>
-    /// <exception cref="FormatException">It is none that etcd would take; the message is etcd's.</exception>
+    /// <exception cref="FormatException">etcd would not accept this URL; the message is etcd's.</exception>
     public static EtcdUrl Parse(string text)
     {
         text = text.Trim();
@@ -61,7 +61,7 @@ public sealed record EtcdUrl(string Text, string Scheme, string Host, string Por
     /// <summary>What is wrong with this URL for listening, in etcd's words, or null.</summary>
     public string? ListenProblem()
     {
-        // An IPv4 address has one spelling: some read 127.0.0.010 as octal.
+        // An IPv4 address must be in canonical form: some programs read 127.0.0.010 as octal.
         if (IsSocketFile || Host == "localhost" || (IPAddress.TryParse(Host, out IPAddress? address) && (Host.Contains(':') || address.ToString() == Host)))
             return null;
         return $"expected IP in URL for binding ({Text})";
@@ -108,13 +108,13 @@ public sealed record EtcdUrl(string Text, string Scheme, string Host, string Por
         return (host, port);
     }
 
-    /// <summary>What Go finds wrong with a host's characters: what a template has left in it, most of the time. Null if nothing is.</summary>
+    /// <summary>Go's error for an invalid character in a host, usually left over from a template. Null if there is none.</summary>
     private static string? CharacterProblem(string authority)
     {
         for (int at = 0; at < authority.Length; at++)
         {
             char c = authority[at];
-            // Only the zone of an IPv6 address has an escape, and it begins with that of the percent sign.
+            // The only valid escape is %25, which starts the zone of an IPv6 address.
             if (c == '%' && !(authority.StartsWith('[') && string.CompareOrdinal(authority, at, "%25", 0, 3) == 0))
                 return $"invalid URL escape \"{authority.AsSpan(at, Math.Min(3, authority.Length - at))}\"";
             if (char.IsAscii(c) && !char.IsAsciiLetterOrDigit(c) && !"-_.~!$&'()*+,;=:[]<>\"%@".Contains(c))

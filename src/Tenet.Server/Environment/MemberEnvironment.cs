@@ -11,7 +11,7 @@ using Tenet.State.Mvcc;
 
 namespace Tenet.Server;
 
-/// <summary>What a member gets from outside: disk, clock, log, random numbers, the way to its peers. A simulation replaces all of it.</summary>
+/// <summary>The outside dependencies of a member: disk, clock, log, random numbers, peer transport. A simulation replaces all of them.</summary>
 public record MemberEnvironment
 {
     /// <summary>The disk.</summary>
@@ -23,22 +23,22 @@ public record MemberEnvironment
     /// <summary>Where log lines go.</summary>
     public ILog Log { get; init; } = NoLog.Instance;
 
-    /// <summary>Seed of everything that is drawn (election timeouts, jitter).</summary>
+    /// <summary>The seeded source of random values (election timeouts, jitter).</summary>
     public required SeededRandom Random { get; init; }
 
     /// <summary>Receives the member's metrics; one registry for each member.</summary>
     public MetricRegistry Metrics { get; init; } = new();
 
-    /// <summary>The way to the other members.</summary>
+    /// <summary>The transport to the other members.</summary>
     public IPeerTransport Peers { get; init; } = NoPeers.Instance;
 
     /// <summary>The addresses of a host name, for comparing URLs (docs/spec/consensus.md, 6.3). May fail in any way that a look-up does.</summary>
     public Func<string, CancellationToken, Task<IPAddress[]>> ResolveHost { get; init; } = Dns.GetHostAddressesAsync;
 
-    /// <summary>The service that the founders of a cluster meet in; null if there is none.</summary>
+    /// <summary>The discovery service for founding a cluster; null if there is none.</summary>
     public IDiscoveryClient? Discovery { get; init; }
 
-    /// <summary>Looks up who founds a cluster, for <see cref="MemberOptions.DiscoverySrv"/>; null if nobody is looked up.</summary>
+    /// <summary>Resolves the founding members for <see cref="MemberOptions.DiscoverySrv"/>; null if SRV discovery is not used.</summary>
     public ISrvResolver? Services { get; init; }
 
     /// <summary>Where the cluster is archived continuously; null if it is not.</summary>
@@ -48,30 +48,30 @@ public record MemberEnvironment
     public IParallelRunner? Parallel { get; init; }
 
     /// <summary>
-    /// Whether those who wait for a result go on in a thread of the pool (always, outside a simulation: a client's code must not run on
-    /// the loop that completed it).
+    /// True if continuations of waiting callers run on the thread pool. Always true outside a simulation: a client's code must not run on the loop that
+    /// completed its request.
     /// </summary>
     public bool CompleteOnPool { get; init; } = true;
 
     /// <summary>How long to wait for another process to let go of the backend's file before refusing to start.</summary>
     public TimeSpan BackendLockTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Size at which a segment of the write-ahead log is finished. Simulations make it small; everybody else leaves etcd's.</summary>
+    /// <summary>Size at which a segment of the write-ahead log is finished. The default is etcd's; only simulations lower it.</summary>
     internal long WalSegmentBytes { get; init; } = new Wal.WalOptions().SegmentBytes;
 
-    /// <summary>Records that a defragmentation copies in one step. Simulations make it small; everybody else leaves it.</summary>
+    /// <summary>Records that a defragmentation copies in one step. Only simulations lower it.</summary>
     internal int DefragmentStepRecords { get; init; } = 10_000;
 
-    /// <summary>Entries that are applied in one turn. Simulations make it small; everybody else leaves it.</summary>
+    /// <summary>Entries that are applied in one turn. Only simulations lower it.</summary>
     internal int ApplyStepEntries { get; init; } = 1_000;
 
-    /// <summary>Applied entries after which the log in memory may be cut again. Simulations make it small; everybody else leaves it.</summary>
+    /// <summary>Applied entries after which the log in memory may be cut again. Only simulations lower it.</summary>
     internal ulong EntriesPerCut { get; init; } = 100;
 
-    /// <summary>Is told what the member carries out; null for nobody.</summary>
+    /// <summary>Observes what the member applies; null if there is no observer.</summary>
     internal IMemberObserver? Observer { get; init; }
 
-    /// <summary>For a result that others wait for: those who wait go on where <see cref="CompleteOnPool"/> says.</summary>
+    /// <summary>The options for a completion source whose continuations follow <see cref="CompleteOnPool"/>.</summary>
     internal TaskCreationOptions Continuations => CompleteOnPool ? TaskCreationOptions.RunContinuationsAsynchronously : TaskCreationOptions.None;
 
     /// <summary>A result that others wait for.</summary>
@@ -80,7 +80,7 @@ public record MemberEnvironment
     /// <summary>A result that others wait for.</summary>
     internal TaskCompletionSource<T> NewCompletion<T>() => new(Continuations);
 
-    /// <summary>Cancels; those who registered for it run where <see cref="CompleteOnPool"/> says.</summary>
+    /// <summary>Cancels the source. Its callbacks run on the thread pool if <see cref="CompleteOnPool"/> is set, otherwise inline.</summary>
     internal Task CancelAsync(CancellationTokenSource source)
     {
         if (CompleteOnPool)

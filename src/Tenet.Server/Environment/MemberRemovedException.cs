@@ -1,12 +1,12 @@
 namespace Tenet.Server;
 
-/// <summary>The member is in its cluster no more: it stops, and does not start again from this data directory.</summary>
+/// <summary>The member was removed from its cluster: it stops, and does not start again from this data directory.</summary>
 public sealed class MemberRemovedException : Exception
 {
-    /// <summary>etcd's line.</summary>
+    /// <summary>etcd's message.</summary>
     public const string Line = "the member has been permanently removed from the cluster";
 
-    /// <summary>With etcd's line.</summary>
+    /// <summary>Creates the exception with etcd's message.</summary>
     public MemberRemovedException()
         : base(Line)
     {

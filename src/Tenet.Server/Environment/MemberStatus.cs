@@ -2,7 +2,7 @@ using Tenet.Protocol.Etcdserverpb;
 
 namespace Tenet.Server;
 
-/// <summary>What a member knows of itself at one moment, for the pages of docs/spec/api.md, 5.2. Reading it needs no consensus.</summary>
+/// <summary>The status of a member at one moment, for the pages of docs/spec/api.md, 5.2. Reading it needs no consensus.</summary>
 public sealed record MemberStatus
 {
     /// <summary>This member.</summary>
@@ -29,7 +29,7 @@ public sealed record MemberStatus
     /// <summary>The decided cluster version (<c>3.5.0</c>), or null before the decision.</summary>
     public required string? ClusterVersion { get; init; }
 
-    /// <summary>The storage version (<c>3.5.0</c>), or null if it cannot be told.</summary>
+    /// <summary>The storage version (<c>3.5.0</c>), or null if it cannot be determined.</summary>
     public required string? StorageVersion { get; init; }
 
     /// <summary>The kinds of the alarms that are raised, in the order of the alarm list.</summary>

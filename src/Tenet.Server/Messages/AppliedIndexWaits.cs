@@ -51,7 +51,7 @@ internal sealed class AppliedIndexWaits(LocalMember member)
             _waits.RemoveAll(waiting => waiting.Waiter.Task == wait);
     }
 
-    /// <summary>Releases whoever waits for an index up to this one.</summary>
+    /// <summary>Completes the waits for indexes up to this one.</summary>
     public void Reached(ulong applied)
     {
         if (!_any)

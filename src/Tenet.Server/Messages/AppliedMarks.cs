@@ -5,7 +5,9 @@ namespace Tenet.Server.Messages;
 
 /// <summary>Notes ten times a second how far the member has applied, so that an archive can tell which state was current at a time.</summary>
 /// <param name="clock">The member's clock.</param>
-/// <param name="countMax">The default is an hour of constant writes. If the archive is away for longer, every second mark goes, again and again.</param>
+/// <param name="countMax">
+/// The default covers an hour of constant writes. If the archive is unavailable for longer, every second mark is dropped each time the limit is reached.
+/// </param>
 internal sealed class AppliedMarks(TimeProvider clock, int countMax = 36_000)
 {
     private readonly long _shortestInterval = clock.TimestampsOf(TimeSpan.FromMilliseconds(100));

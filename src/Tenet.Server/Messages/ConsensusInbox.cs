@@ -79,7 +79,7 @@ internal sealed class ConsensusInbox(WakeSignal signal)
         return bytes;
     }
 
-    /// <summary>Callers that want to know how Raft stands. Nobody is answered after the loop has stopped.</summary>
+    /// <summary>Requests for Raft's status. They are not answered after the loop has stopped.</summary>
     public Mailbox<TaskCompletionSource<RaftStatus>> StatusDemands { get; } = new(signal);
 
     /// <summary>Wakes the loop: a read waits, or the member stops.</summary>
@@ -97,8 +97,8 @@ internal abstract record ApplyReport
     /// </summary>
     /// <param name="Change">What Raft is told.</param>
     /// <param name="Index">The entry.</param>
-    /// <param name="Waiter">Who waits for it on this member, if anybody.</param>
-    /// <param name="Refusal">Why it was refused, if it was. The waiter is told after Raft.</param>
+    /// <param name="Waiter">The request that waits for it on this member, if any.</param>
+    /// <param name="Refusal">The reason if it was refused. The waiter is answered after Raft has been informed.</param>
     /// <param name="RemovesSelf">This member is not in the cluster any more.</param>
     public sealed record Configuration(ConfChangeV2 Change, ulong Index, PendingRequest? Waiter, EtcdError? Refusal, bool RemovesSelf = false) : ApplyReport;
 
@@ -134,7 +134,7 @@ internal abstract record PeerReport
 internal sealed class LeaderTransferRequest(MemberId to, long deadline, TaskCreationOptions continuations, CancellationToken cancellation)
     : TaskCompletionSource<EtcdError?>(continuations)
 {
-    /// <summary>Who is to lead.</summary>
+    /// <summary>The member that is to become the leader.</summary>
     public MemberId To => to;
 
     /// <summary>The timestamp at which the request fails.</summary>

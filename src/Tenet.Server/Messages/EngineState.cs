@@ -66,9 +66,9 @@ internal sealed class EngineState
     }
 
     /// <summary>
-    /// True while this member leads a cluster whose only voter it is, and has applied an entry of its own term and everything that was committed while there
-    /// were others. Nobody else can commit anything then: another leader would need this member's vote, and the consensus loop clears the flag before it can
-    /// give one. Whatever was acknowledged to anyone has been applied here, so a local read is linearizable without asking.
+    /// True while this member is the leader and the only voter, and has applied an entry of its own term and everything that was committed while there
+    /// were other members. No other member can commit then: a new leader would need this member's vote, and the consensus loop clears the flag before
+    /// it can vote. Every acknowledged write has been applied here, so a local read is linearizable without a read index.
     /// </summary>
     public bool LeadsAlone
     {

@@ -5,7 +5,7 @@ using Tenet.Server.Telemetry;
 
 namespace Tenet.Server.Messages;
 
-/// <summary>What every part of a member knows: who it is, what it was given, and how it stands.</summary>
+/// <summary>The context that all parts of a member share: its identity, options, environment and status.</summary>
 /// <param name="options">Its options.</param>
 /// <param name="environment">Disk, clock, log and peers.</param>
 /// <param name="metrics">Where measurements go.</param>
@@ -40,7 +40,7 @@ internal sealed class LocalMember(
 
     public TimeProvider Clock { get; } = environment.Clock;
 
-    /// <summary>Damaged data that somebody found outside the loops; null if there is none. The corruption loop stops the member for it.</summary>
+    /// <summary>Damage that was found outside the loops; null if there is none. The corruption loop then stops the member.</summary>
     public CorruptionException? Damage { get; private set; }
 
     /// <summary>Wakes the corruption loop.</summary>

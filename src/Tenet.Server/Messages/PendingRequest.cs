@@ -34,18 +34,18 @@ internal sealed class PendingRequest : IValueTaskSource<ApplyOutcome>, IThreadPo
     /// <summary>The request as the client sent it, so that applying it needs no second parse. Null for configuration changes.</summary>
     public InternalRaftRequest? Request { get; }
 
-    /// <summary>The bytes that are replicated. The entry that holds these very bytes, not equal ones, carries <see cref="Request"/>.</summary>
+    /// <summary>The bytes that are replicated. <see cref="Request"/> is reused for an entry that holds this same buffer, not an equal copy.</summary>
     public ReadOnlyMemory<byte> Data { get; }
 
     /// <summary>
-    /// The request is proposed only while this member leads in this term; null for any leader. What a leader finds out by itself, such as a
-    /// lease that has run out, must not come from one that was deposed meanwhile: its successor may know better.
+    /// The request is proposed only while this member leads in this term; null for any leader. A leader's own decision, such as revoking an expired
+    /// lease, must not be proposed after it was deposed: its successor may have newer information.
     /// </summary>
     public ulong? LeaderTerm { get; init; }
 
     public CallContext? Context { get; }
 
-    /// <summary>The span that the request belongs to; null if nobody traces it.</summary>
+    /// <summary>The span that the request belongs to; null if it is not traced.</summary>
     public Activity? Span { get; init; }
 
     /// <summary>Timestamps of the steps, for the line about a slow request.</summary>
@@ -60,19 +60,19 @@ internal sealed class PendingRequest : IValueTaskSource<ApplyOutcome>, IThreadPo
     /// <summary>Awaited once, by the caller.</summary>
     public ValueTask<ApplyOutcome> Task => new(this, _result.Version);
 
-    /// <summary>Once, by who took it out of <see cref="PendingRequests"/>.</summary>
+    /// <summary>Called once, by the code that removed the request from <see cref="PendingRequests"/>.</summary>
     public void Complete(ApplyOutcome result) => _result.SetResult(result);
 
-    /// <summary>Whether the caller may go on in one thread of the pool with others, after each other.</summary>
+    /// <summary>True if the caller's continuation may run in sequence with others on one pool thread.</summary>
     public bool SharesThread => _result.RunContinuationsAsynchronously && Context is { OnlySendsAnswer: true };
 
     /// <summary>Appends a request that is to be completed after this one, in the same thread. Both must allow it (<see cref="SharesThread"/>).</summary>
     public void Chain(PendingRequest next) => _next = next;
 
-    /// <summary>What <see cref="IThreadPoolWorkItem.Execute"/> completes it with.</summary>
+    /// <summary>The result that <see cref="IThreadPoolWorkItem.Execute"/> completes the request with.</summary>
     public ApplyOutcome Outcome { get; set; }
 
-    /// <summary>Completes this request and those chained to it. Their callers go on here.</summary>
+    /// <summary>Completes this request and those chained to it. Their continuations run inline.</summary>
     void IThreadPoolWorkItem.Execute()
     {
         for (PendingRequest? request = this; request is not null;)

@@ -39,7 +39,7 @@ internal sealed class PendingRequests
         return request;
     }
 
-    /// <summary>Removes a request and completes it with a refusal, unless somebody else was first.</summary>
+    /// <summary>Removes a request and completes it with a refusal, unless it was removed already.</summary>
     public bool Refuse(ulong id, EtcdError error)
     {
         if (Remove(id) is not { } request)

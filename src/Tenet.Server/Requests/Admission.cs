@@ -12,16 +12,15 @@ using Tenet.State.Mvcc;
 namespace Tenet.Server.Requests;
 
 /// <summary>
-/// The checks of a request before it is proposed. They come in etcd's order, as a caller who fails several of them is told of the first:
+/// The checks of a request before it is proposed. They run in etcd's order, because a request that fails several gets the first error:
 /// <list type="number">
 /// <item>quota and arguments: the methods named <c>Check</c> and <c>CheckAsync</c>;</item>
 /// <item>load: <see cref="CheckLoad"/>;</item>
 /// <item>the caller's token and permissions: <see cref="Authorization.AdmitAsync"/>;</item>
 /// <item>size: <see cref="Encode"/>.</item>
 /// </list>
-/// What concerns calls rather than requests (is there a leader, is this member a learner) has been checked before. Changes of the membership
-/// have checks of their own, <see cref="ReconfigurationChecks"/>. After all this, <see cref="Proposals"/> refuses only if the member stops or
-/// its queue is full.
+/// The checks of the call itself (is there a leader, is this member a learner) have run before. Membership changes have their own checks,
+/// <see cref="ReconfigurationChecks"/>. After all this, <see cref="Proposals"/> refuses only if the member stops or its queue is full.
 /// </summary>
 internal sealed class Admission(LocalMember member, Quota quota, Proposals proposals)
 {
@@ -32,18 +31,18 @@ internal sealed class Admission(LocalMember member, Quota quota, Proposals propo
 
     private static readonly EtcdError PasswordTooLong = new(StatusCode.Unknown, "bcrypt: password length exceeds 72 bytes");
 
-    /// <summary>Whether a put fits and is well formed.</summary>
+    /// <summary>Checks the quota and the arguments of a put.</summary>
     public ValueTask<EtcdError?> CheckAsync(PutRequest request) =>
         quota.Allows(KvValidation.QuotaCost(request)) ? new(KvValidation.Check(request)) : RefuseForSpaceAsync();
 
-    /// <summary>Whether a transaction fits and is well formed.</summary>
+    /// <summary>Checks the quota and the arguments of a transaction.</summary>
     public ValueTask<EtcdError?> CheckAsync(TxnRequest request) =>
         quota.Allows(KvValidation.QuotaCost(request)) ? new(KvValidation.Check(request, member.Options.MaxTransactionOperations)) : RefuseForSpaceAsync();
 
-    /// <summary>Whether a lease fits.</summary>
+    /// <summary>Checks the quota for a new lease.</summary>
     public ValueTask<EtcdError?> CheckAsync(LeaseGrantRequest request) => quota.Allows(Quota.LeaseCost) ? default : RefuseForSpaceAsync();
 
-    /// <summary>Whether the member may change anything for a client. Logins and questions about users and alarms go through the log, but change nothing.</summary>
+    /// <summary>Refuses changes on a read-only member. Logins and queries of users and alarms pass: they go through the log, but change nothing.</summary>
     public static EtcdError? CheckReadOnly(MemberOptions options, InternalRaftRequest? request) =>
         options.ReadOnly && request is not ({ Authenticate: not null } or { AuthStatus: not null } or { AuthUserGet: not null } or { AuthUserList: not null }
             or { AuthRoleGet: not null } or { AuthRoleList: not null } or { Alarm.Action: AlarmRequest.Types.AlarmAction.Get }) ? IsReadOnly : null;
@@ -62,8 +61,8 @@ internal sealed class Admission(LocalMember member, Quota quota, Proposals propo
     public static EtcdError? CheckPassword(ReadOnlySpan<byte> password) => password.Length > Bcrypt.PasswordLengthMax ? PasswordTooLong : null;
 
     /// <summary>
-    /// The peer URLs of a member, sorted as its identifier is made of them. URLs that etcd cannot read would stop every etcd member that
-    /// applies them, now and at each restart.
+    /// Validates a member's peer URLs and sorts them in the order from which its id is computed. URLs that etcd cannot parse would stop every etcd
+    /// member that applies them, now and at each restart.
     /// </summary>
     public static Outcome<string[]> CheckPeerUrls(IReadOnlyCollection<string> texts)
     {
@@ -93,7 +92,7 @@ internal sealed class Admission(LocalMember member, Quota quota, Proposals propo
         return member.State.CommittedIndex > member.State.AppliedIndex + lagMax ? EtcdErrors.TooManyRequests : null;
     }
 
-    /// <summary>The one copy of keys and values between the transport and the log; null if the request is too large.</summary>
+    /// <summary>Serializes a request; null if it is too large. This is the only copy of keys and values between the transport and the log.</summary>
     public static byte[]? Encode(InternalRaftRequest request, int bytesMax)
     {
         if (request.Put is { } put)

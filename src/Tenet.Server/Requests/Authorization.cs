@@ -23,7 +23,7 @@ internal sealed class Authorization(
 
     private int _waiting;
 
-    /// <summary>Whether anybody has to say who they are.</summary>
+    /// <summary>True if authentication is enabled.</summary>
     public bool IsOn => store.Current.Enabled;
 
     /// <summary>Users and permissions as of the last applied entry.</summary>
@@ -31,12 +31,11 @@ internal sealed class Authorization(
 
     public TokenIssuer Tokens => tokens;
 
-    /// <summary>What somebody may do now.</summary>
+    /// <summary>The current permissions of a user.</summary>
     public Access For(AuthIdentity who) => new(store.Current, leases, who);
 
     /// <summary>
-    /// The caller's identity, from the token, or from the certificate if those are accepted. Nobody if authentication is off or the call
-    /// has neither.
+    /// The caller's identity, from the token, or from the certificate if those are accepted. Empty if authentication is off or the call has neither.
     /// </summary>
     /// <exception cref="RefusalException">The token is not valid.</exception>
     public ValueTask<AuthIdentity> IdentifyAsync(CallContext context)
@@ -48,7 +47,7 @@ internal sealed class Authorization(
             : new(ByCertificate(context));
     }
 
-    /// <summary>Whose token it is.</summary>
+    /// <summary>The identity of a token's user.</summary>
     /// <exception cref="RefusalException">It is not valid.</exception>
     public async ValueTask<AuthIdentity> IdentifyAsync(string token, CancellationToken cancellation)
     {
@@ -74,7 +73,7 @@ internal sealed class Authorization(
             throw refusal.ToException();
     }
 
-    /// <summary>As the other form, for a caller who came by way of another member.</summary>
+    /// <summary>Overload for a call that another member has forwarded.</summary>
     /// <exception cref="RefusalException">The caller is not root.</exception>
     public async ValueTask RequireRootAsync(string? token, CancellationToken cancellation)
     {
@@ -83,7 +82,7 @@ internal sealed class Authorization(
             throw refusal.ToException();
     }
 
-    /// <exception cref="RefusalException">The caller does not say who they are.</exception>
+    /// <exception cref="RefusalException">The caller has no credentials.</exception>
     public async ValueTask RequireUserAsync(CallContext context)
     {
         if (IsOn && (await IdentifyAsync(context)).IsNobody && IsOn)
@@ -91,11 +90,11 @@ internal sealed class Authorization(
     }
 
     /// <summary>
-    /// Who is calling, if they may propose what they ask for. Asked again when the entry is applied, which decides; asked here so that what
-    /// is not allowed does not fill the log. This member may have yet to hear that it is, so before it refuses it makes sure that it knows
-    /// what the cluster knows.
+    /// Identifies the caller and checks the permissions for the request. The deciding check runs when the entry is applied; this one keeps forbidden
+    /// requests out of the log. This member may not have applied a recent grant yet, so before it refuses, it waits as for a linearizable read and
+    /// checks again.
     /// </summary>
-    /// <exception cref="RefusalException">They may not.</exception>
+    /// <exception cref="RefusalException">The caller lacks the permission.</exception>
     public async ValueTask<AuthIdentity> AdmitAsync(InternalRaftRequest request, CallContext context)
     {
         AuthIdentity who = await IdentifyAsync(context);
@@ -106,14 +105,14 @@ internal sealed class Authorization(
         return For(who).Check(request) is { } refusal ? throw Refuse(who, AuthLines.FirstKey(request).Span, refusal) : who;
     }
 
-    /// <summary>Says why somebody may not read or write keys where the permissions are not the reason.</summary>
+    /// <summary>Creates the exception for a denied key access, and logs the reason if it is not simply a missing permission.</summary>
     public RefusalException Refuse(AuthIdentity who, ReadOnlySpan<byte> key, EtcdError refusal)
     {
         AuthLines.Denied(member.Log, store.Current, who, key, refusal);
         return refusal.ToException();
     }
 
-    /// <summary>After a local read: what it was allowed by must still hold, or what was read may not be shown.</summary>
+    /// <summary>Called after a local read. The result may be returned only if the permissions that allowed the read are unchanged.</summary>
     /// <exception cref="RefusalException">Users or roles have changed meanwhile.</exception>
     public void RequireUnchanged(AuthIdentity who)
     {

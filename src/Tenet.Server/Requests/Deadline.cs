@@ -2,7 +2,7 @@ using Tenet.Protocol.Errors;
 
 namespace Tenet.Server.Requests;
 
-/// <summary>How long something may be waited for: until a time has passed, the caller has gone or the member stops.</summary>
+/// <summary>Limits a wait: it ends when the timeout expires, the caller cancels or the member stops.</summary>
 internal sealed class Deadline : IDisposable
 {
     private readonly CancellationTokenSource _time;
@@ -22,7 +22,7 @@ internal sealed class Deadline : IDisposable
 
     public bool IsOver => _any.IsCancellationRequested;
 
-    /// <summary>What the caller is told when it is over.</summary>
+    /// <summary>The error for the caller once the wait has ended.</summary>
     public EtcdError Refusal =>
         _stopping.IsCancellationRequested ? EtcdErrors.Stopped : _caller.IsCancellationRequested ? EtcdErrors.RequestCanceled : EtcdErrors.Timeout;
 

@@ -8,13 +8,12 @@ using Tenet.State.Members;
 namespace Tenet.Server.Requests;
 
 /// <summary>
-/// Who leads, and how leadership is handed to another member: because somebody asks for it, or because this one stops
-/// (docs/spec/consensus.md, 3.7).
+/// Finds the leader, and transfers leadership on request or when this member stops (docs/spec/consensus.md, 3.7).
 /// </summary>
 internal sealed class Leadership(LocalMember member, MemberStore members, ConsensusInbox consensus)
 {
     /// <summary>Makes another voter the leader, as leader.</summary>
-    /// <returns>Null when this member has seen it lead; otherwise why it does not: etcd's error.</returns>
+    /// <returns>Null once this member sees the target as leader; otherwise etcd's error.</returns>
     public ValueTask<EtcdError?> MoveAsync(MemberId to, CancellationToken cancellation) => MoveAsync(to, needsConnection: false, cancellation);
 
     private async ValueTask<EtcdError?> MoveAsync(MemberId to, bool needsConnection, CancellationToken cancellation)
@@ -46,8 +45,8 @@ internal sealed class Leadership(LocalMember member, MemberStore members, Consen
     }
 
     /// <summary>
-    /// Before the member stops: transfers leadership to the member that has been connected longest. If that fails, the member stops all the
-    /// same, and if the other one stops too, it does so at once.
+    /// Before the member stops, transfers leadership to the voter that has been connected longest. If that fails, the member stops anyway. If the
+    /// target disconnects, the transfer fails at once.
     /// </summary>
     public async Task LeaveAsync()
     {
@@ -97,7 +96,7 @@ internal sealed class Leadership(LocalMember member, MemberStore members, Consen
         }
     }
 
-    /// <summary>How Raft stands.</summary>
+    /// <summary>Gets Raft's status.</summary>
     public Task<RaftStatus> RaftStatusAsync(CancellationToken cancellation)
     {
         TaskCompletionSource<RaftStatus> demand = member.Environment.NewCompletion<RaftStatus>();

@@ -7,8 +7,8 @@ using Tenet.Server.Messages;
 namespace Tenet.Server.Requests;
 
 /// <summary>
-/// Linearizable reads (docs/spec/consensus.md, 3.6): everybody who asks while a round is under way shares the next one; after its index is
-/// applied, each reads on its own thread. A member that leads alone needs no round (<see cref="EngineState.LeadsAlone"/>).
+/// Linearizable reads (docs/spec/consensus.md, 3.6). All reads that arrive during a read index round share the next round. After its index is applied,
+/// each read runs on its own thread. A member that leads alone needs no round (<see cref="EngineState.LeadsAlone"/>).
 /// </summary>
 /// <remarks><see cref="WaitAsync"/> is for any thread; all other members belong to the consensus loop.</remarks>
 internal sealed class LinearizableReads(LocalMember member, RequestIdGenerator ids, ConsensusInbox consensus)
@@ -24,7 +24,7 @@ internal sealed class LinearizableReads(LocalMember member, RequestIdGenerator i
     private long _askedAt;
 
     /// <summary>Completes when a read from the local store is linearizable.</summary>
-    /// <exception cref="RefusalException">It cannot be had: timeout, stopped.</exception>
+    /// <exception cref="RefusalException">The request timed out, or the member stops.</exception>
     /// <exception cref="OperationCanceledException">The caller gave up.</exception>
     public ValueTask WaitAsync(CancellationToken cancellation) => member.State.LeadsAlone && !member.State.Stopping ? default : JoinAsync(cancellation);
 
@@ -63,7 +63,7 @@ internal sealed class LinearizableReads(LocalMember member, RequestIdGenerator i
             Ask(now, ask);
     }
 
-    /// <summary>Takes the answer to any question of the round under way; others are too late.</summary>
+    /// <summary>Accepts the answer to any request of the current round. Answers for earlier rounds are ignored.</summary>
     public void OnReadState(ulong index, ReadOnlySpan<byte> context)
     {
         if (_current is not { } round || context.Length != sizeof(ulong) || !_asked.Contains(BinaryPrimitives.ReadUInt64BigEndian(context)))
@@ -98,7 +98,7 @@ internal sealed class LinearizableReads(LocalMember member, RequestIdGenerator i
         }
     }
 
-    /// <summary>Refuses everybody who waits, now and from now on: the member has set <see cref="EngineState.Stopping"/>.</summary>
+    /// <summary>Refuses all waiting and future reads. The member has already set <see cref="EngineState.Stopping"/>.</summary>
     public void Stop()
     {
         ReadRound next;
@@ -120,7 +120,7 @@ internal sealed class LinearizableReads(LocalMember member, RequestIdGenerator i
             round.Wanted = true;
         }
 
-        // Whoever joins after the member has begun to stop may find nobody to complete the round.
+        // If the member has begun to stop, the consensus loop may never complete this round.
         if (member.State.Stopping)
             throw EtcdErrors.Stopped.ToException();
         consensus.Wake();

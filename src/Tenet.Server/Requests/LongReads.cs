@@ -15,28 +15,27 @@ internal sealed class LongReads(int threadsMax, TimeProvider clock)
     /// <summary>The number of keys from which on a read is long. A shorter one takes about as long as waking another thread.</summary>
     public const long KeysMin = 2_000;
 
-    /// <summary>The size of a read of the whole history, in keys. It runs after all others that have not waited for seconds.</summary>
+    /// <summary>The nominal size, in keys, of a read of the whole history. Such a read yields to shorter ones until it has waited for seconds.</summary>
     public const long Everything = 1_000_000;
 
     /// <summary>The number of reads that may wait. Further ones are refused.</summary>
     private const int WaitingMax = 16_384;
 
-    /// <summary>The time that a key counts for in the order: about what it takes to sort it.</summary>
+    /// <summary>The weight of one key in the queue order: about the time needed to sort it.</summary>
     private static readonly long TicksPerKey = TimeSpan.FromMicroseconds(5).Ticks;
 
     private readonly Lock _lock = new();
     private readonly PriorityQueue<Job, long> _waiting = new();
     private int _threads;
 
-    /// <summary>As many as there are processors: then they take no more than their share, as the system divides it between threads.</summary>
+    /// <summary>One thread for each processor. The system's scheduler then gives long reads no more than a fair share.</summary>
     public static int DefaultThreads => Environment.ProcessorCount;
 
     /// <summary>Carries out a read: at once if it is short, else when it is its turn.</summary>
     /// <param name="keys">About how many keys it visits.</param>
     /// <param name="read">The read.</param>
     /// <param name="cancellation">Fires when the caller no longer waits. A read that has begun is finished.</param>
-    /// <param name="onlySends">Whether the caller may go on in the same thread (<see cref="CallContext.OnlySendsAnswer"/>); else it does so
-    /// in the thread pool.</param>
+    /// <param name="onlySends">True if the caller may continue on the same thread (<see cref="CallContext.OnlySendsAnswer"/>), not on the pool.</param>
     /// <exception cref="RefusalException">Too many wait.</exception>
     public ValueTask<T> RunAsync<T>(long keys, Func<T> read, CancellationToken cancellation, bool onlySends = false) =>
         threadsMax == 0 || keys < KeysMin ? new(read()) : RunInTurnAsync(keys, read, onlySends, cancellation);
@@ -60,7 +59,7 @@ internal sealed class LongReads(int threadsMax, TimeProvider clock)
         return await job.Result;
     }
 
-    /// <summary>Ends when nobody waits.</summary>
+    /// <summary>Runs jobs until the queue is empty.</summary>
     private void Work()
     {
         while (true)

@@ -11,7 +11,7 @@ using Tenet.State.Auth;
 namespace Tenet.Server.Requests;
 
 /// <summary>
-/// What a service asks the member for: to replicate a request, to wait until a read is linearizable, to say who is calling. Below this, a
+/// The request path as the services use it: replicating a request, waiting until a read is linearizable, identifying the caller. Below this class, a
 /// refusal is an <see cref="EtcdError"/> in a result; here it becomes the <see cref="RefusalException"/> that ends the call.
 /// </summary>
 internal sealed class MemberRequests
@@ -36,10 +36,10 @@ internal sealed class MemberRequests
 
     public RequestIdGenerator Ids { get; }
 
-    /// <summary>Who waits for an entry that carries their request.</summary>
+    /// <summary>The callers that wait for the entry with their request.</summary>
     public PendingRequests Pending { get; }
 
-    /// <summary>Who waits until an entry has been applied.</summary>
+    /// <summary>The callers that wait for an applied index.</summary>
     public AppliedIndexWaits Applied { get; }
 
     public Proposals Proposals { get; }
@@ -58,7 +58,7 @@ internal sealed class MemberRequests
 
     public ResponseHeaders Headers { get; }
 
-    /// <summary>Proposes a request, in the name of its caller if users are asked for.</summary>
+    /// <summary>Proposes a request, with its caller's identity if authentication is on.</summary>
     /// <exception cref="RefusalException">It is refused before it is proposed.</exception>
     public ValueTask<PendingRequest> SubmitAsync(InternalRaftRequest request, CallContext? context) =>
         context is not null && Access.IsOn ? SubmitAdmittedAsync(request, context) : new(Submit(request, context, default));
@@ -68,7 +68,7 @@ internal sealed class MemberRequests
     public async ValueTask<IMessage> ReplicateAsync(string kind, InternalRaftRequest request, CallContext? context) =>
         await ResultAsync(kind, await SubmitAsync(request, context));
 
-    /// <summary>As the other form, for what everybody may ask for, whatever token they have.</summary>
+    /// <summary>Replicates a request that any caller may make, without checking its token.</summary>
     /// <exception cref="RefusalException">It is refused.</exception>
     public ValueTask<IMessage> ReplicateUncheckedAsync(string kind, InternalRaftRequest request, CallContext context) =>
         ResultAsync(kind, Submit(request, context, default));

@@ -4,12 +4,11 @@ using Tenet.Protocol.Errors;
 namespace Tenet.Server.Requests;
 
 /// <summary>
-/// Runs what is made to be slow, hashing passwords, on a few threads that yield to all others, so that a stampede of logins has neither the
-/// threads nor the cores of everybody else. Who may wait and whose turn it is, <see cref="PasswordQueue"/> says; what is more than may wait
-/// is refused.
+/// Hashes passwords, which is slow by design, on a few low-priority threads, so that a flood of logins cannot use up the threads and cores that other
+/// requests need. <see cref="PasswordQueue"/> orders and limits the waiting jobs; further ones are refused.
 /// </summary>
 /// <param name="threadsMax">Passwords hashed at once.</param>
-/// <param name="continuations">Where those who wait go on.</param>
+/// <param name="continuations">Determines where the callers' continuations run.</param>
 internal sealed class PasswordPool(int threadsMax, TaskCreationOptions continuations)
 {
     private readonly Lock _lock = new();
@@ -19,15 +18,15 @@ internal sealed class PasswordPool(int threadsMax, TaskCreationOptions continuat
     /// <summary>The number of threads that leaves most of the machine to others.</summary>
     public static int DefaultThreads => Math.Max(1, Environment.ProcessorCount / 4);
 
-    /// <summary>Whether work would be refused now: cheaper to ask than to be refused, which is all that a flood gets.</summary>
+    /// <summary>True if work would be refused now. This check is cheaper than a refused job, which matters in a flood of logins.</summary>
     public bool IsFullFor(string source, string user)
     {
         lock (_lock)
             return !_waiting.Takes(source, user);
     }
 
-    /// <summary>Runs work when it is the caller's turn; what its caller no longer waits for is left out.</summary>
-    /// <param name="source">Where the caller calls from.</param>
+    /// <summary>Queues work. It is skipped if the caller cancels before it starts.</summary>
+    /// <param name="source">The caller's address.</param>
     /// <param name="user">Whose password it is.</param>
     /// <param name="work">The work.</param>
     /// <param name="cancellation">Fires when the caller no longer waits.</param>
@@ -70,7 +69,7 @@ internal sealed class PasswordPool(int threadsMax, TaskCreationOptions continuat
         }
     }
 
-    /// <summary>Ends when nobody waits.</summary>
+    /// <summary>Runs jobs until the queue is empty.</summary>
     private void Work()
     {
         CurrentThread.YieldToOthers();

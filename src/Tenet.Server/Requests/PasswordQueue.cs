@@ -18,7 +18,7 @@ internal sealed class PasswordQueue
     private readonly Queue<string> _turns = new();
     private int _count;
 
-    /// <summary>Whether a job would be taken now.</summary>
+    /// <summary>True if a job would be accepted now.</summary>
     public bool Takes(string source, string user)
     {
         Place? place = _places.GetValueOrDefault(source);
@@ -121,6 +121,6 @@ internal sealed class PasswordQueue
 }
 
 /// <summary>One password to be hashed.</summary>
-/// <param name="Run">Does it and tells the caller.</param>
-/// <param name="Refuse">Tells the caller that it is not done after all.</param>
+/// <param name="Run">Runs the job and completes the caller's task.</param>
+/// <param name="Refuse">Fails the caller's task without running the job.</param>
 internal sealed record PasswordJob(Action Run, Action Refuse);

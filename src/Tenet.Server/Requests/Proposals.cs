@@ -11,8 +11,8 @@ using Tenet.State.Mvcc;
 namespace Tenet.Server.Requests;
 
 /// <summary>
-/// The way of a replicated request to the consensus loop and back (docs/spec/consensus.md, 5.4): it gets an identifier and a waiter, which
-/// the apply loop completes. Every way out takes the waiter back.
+/// Passes requests to the consensus loop for replication (docs/spec/consensus.md, 5.4). Each gets an identifier and a waiter, which the apply loop
+/// completes. The waiter is unregistered on every path, also on failure.
 /// </summary>
 internal sealed class Proposals(LocalMember member, RequestIdGenerator ids, AuthStore auth, PendingRequests pending, ConsensusInbox consensus)
 {
@@ -31,7 +31,7 @@ internal sealed class Proposals(LocalMember member, RequestIdGenerator ids, Auth
     /// <returns>The request that waits, or why it was refused.</returns>
     /// <param name="request">What to replicate; its header is set here.</param>
     /// <param name="context">The call that it belongs to, if any.</param>
-    /// <param name="who">Who asks. What the member asks for itself, without a call, it asks as root.</param>
+    /// <param name="who">The caller. The member's own requests, which have no call, run as root.</param>
     /// <param name="leaderTerm">Propose it only while this member leads in this term.</param>
     public Outcome<PendingRequest> Submit(InternalRaftRequest request, CallContext? context, AuthIdentity who = default, ulong? leaderTerm = null)
     {

@@ -9,12 +9,12 @@ using ClusterMember = Tenet.State.Members.ClusterMember;
 namespace Tenet.Server.Requests;
 
 /// <summary>
-/// What is refused before a membership change is even proposed, because the cluster could lose its quorum by it (docs/spec/consensus.md, 6.5).
+/// Refuses membership changes that could cost the cluster its quorum, before they are proposed (docs/spec/consensus.md, 6.5).
 /// All but the check of a learner's progress can be switched off.
 /// </summary>
 internal sealed class ReconfigurationChecks(LocalMember local, MemberStore cluster)
 {
-    /// <summary>How long a connection must have stood to count.</summary>
+    /// <summary>The time for which a peer must have been connected to count as healthy.</summary>
     private static readonly TimeSpan HealthInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>The share of the leader's log that a learner must have.</summary>
@@ -31,7 +31,7 @@ internal sealed class ReconfigurationChecks(LocalMember local, MemberStore clust
         List<ClusterMember> voters = Voters();
         int started = Started(voters);
 
-        // A single member that was restored from another's data may take a second one before it has ever started.
+        // A single voter may add a second one although that has not started yet. Restoring a cluster from one member's data needs this.
         bool first = started == 1 && voters.Count == 1;
         if (!member.IsLearner && !first && started < Quorum(voters.Count + 1))
             throw Refused("rejecting member add request; not enough healthy members", new(member.Id), EtcdErrors.MemberNotEnoughStarted);
@@ -68,7 +68,7 @@ internal sealed class ReconfigurationChecks(LocalMember local, MemberStore clust
 
     /// <param name="id">The learner.</param>
     /// <param name="status">Raft's view on the leader.</param>
-    /// <exception cref="RefusalException">The learner may not have its vote now.</exception>
+    /// <exception cref="RefusalException">The learner may not be promoted now.</exception>
     public void RequirePromotable(MemberId id, RaftStatus status)
     {
         PeerStatus learner = status.Progress.FirstOrDefault(peer => peer.Id == id) ?? throw EtcdErrors.MemberNotFound.ToException();

@@ -1,9 +1,9 @@
 namespace Tenet.Server.Requests;
 
 /// <summary>
-/// Request identifiers, strictly increasing and different from those of other members and of earlier lives of this one
-/// (docs/spec/consensus.md, 5.3): 16 bits of the member's id, 40 bits of milliseconds at the start, 8 bits of counter that run over
-/// into the time.
+/// Generates request identifiers that are strictly increasing and differ from those of other members and of earlier runs of this one
+/// (docs/spec/consensus.md, 5.3): 16 bits of the member's id, 40 bits of the start time in milliseconds, and an 8-bit counter that overflows into the
+/// time.
 /// </summary>
 internal sealed class RequestIdGenerator(ulong memberId, DateTimeOffset startedAt)
 {

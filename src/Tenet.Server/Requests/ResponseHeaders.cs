@@ -4,7 +4,7 @@ using Tenet.State.Mvcc;
 
 namespace Tenet.Server.Requests;
 
-/// <summary>Fills what every response's header holds (docs/spec/api.md, 2.1): who answers, and where the store is unless the operation said so.</summary>
+/// <summary>Fills response headers (docs/spec/api.md, 2.1): cluster, member, term, and the current revision unless the operation set one.</summary>
 internal sealed class ResponseHeaders(LocalMember member, MvccStore store)
 {
     /// <summary>A new header with all four fields.</summary>

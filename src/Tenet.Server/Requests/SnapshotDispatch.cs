@@ -50,7 +50,10 @@ internal sealed class SnapshotDispatch(LocalMember member, MemberStore members, 
         return true;
     }
 
-    /// <summary>This member does not stop: the one that is behind could be needed for the quorum. It is replaced when the daily reading finds the damage.</summary>
+    /// <summary>
+    /// Gives up leadership but keeps running, because the lagging follower may be needed for the quorum. This member is replaced when the daily scrub
+    /// finds the damage.
+    /// </summary>
     private async Task LeaveAsync(Exception damage)
     {
         member.Log.Error("the database is damaged, so it is not sent to a follower", new LogField("damage", damage.Message));

@@ -48,7 +48,7 @@ public sealed class AuthService
         _hashOfNobody = ByteString.CopyFromUtf8($"$2a${_cost:00}${new string('.', 53)}");
     }
 
-    /// <summary>Asks for users from now on.</summary>
+    /// <summary>Enables authentication.</summary>
     public async ValueTask<AuthEnableResponse> AuthEnable(AuthEnableRequest request, CallContext context)
     {
         var response = await ReplicateAsync<AuthEnableResponse>("AuthEnable", new InternalRaftRequest { AuthEnable = request }, context);
@@ -56,7 +56,7 @@ public sealed class AuthService
         return response;
     }
 
-    /// <summary>Lets everybody in again.</summary>
+    /// <summary>Disables authentication.</summary>
     public async ValueTask<AuthDisableResponse> AuthDisable(AuthDisableRequest request, CallContext context)
     {
         var response = await ReplicateAsync<AuthDisableResponse>("AuthDisable", new InternalRaftRequest { AuthDisable = request }, context);
@@ -64,7 +64,7 @@ public sealed class AuthService
         return response;
     }
 
-    /// <summary>Whether users are asked for, and the auth revision; told to anybody.</summary>
+    /// <summary>Reports whether authentication is enabled, and the auth revision. Any caller may ask.</summary>
     public async ValueTask<AuthStatusResponse> AuthStatus(AuthStatusRequest request, CallContext context)
     {
         var response = await ReplicateAsync<AuthStatusResponse>("AuthStatus", new InternalRaftRequest { AuthStatus = request }, context);
@@ -172,7 +172,7 @@ public sealed class AuthService
         return response;
     }
 
-    /// <summary>Takes a role from a user.</summary>
+    /// <summary>Revokes a role from a user.</summary>
     public async ValueTask<AuthUserRevokeRoleResponse> UserRevokeRole(AuthUserRevokeRoleRequest request, CallContext context)
     {
         var response = await ReplicateAsync<AuthUserRevokeRoleResponse>("AuthUserRevokeRole", new InternalRaftRequest { AuthUserRevokeRole = request }, context);
@@ -205,7 +205,7 @@ public sealed class AuthService
         return response;
     }
 
-    /// <summary>Deletes a role, and takes it from everybody.</summary>
+    /// <summary>Deletes a role, and revokes it from all users.</summary>
     public async ValueTask<AuthRoleDeleteResponse> RoleDelete(AuthRoleDeleteRequest request, CallContext context)
     {
         var response = await ReplicateAsync<AuthRoleDeleteResponse>("AuthRoleDelete", new InternalRaftRequest { AuthRoleDelete = request }, context);
@@ -222,7 +222,7 @@ public sealed class AuthService
         return response;
     }
 
-    /// <summary>Takes a permission from a role.</summary>
+    /// <summary>Revokes a permission from a role.</summary>
     public async ValueTask<AuthRoleRevokePermissionResponse> RoleRevokePermission(AuthRoleRevokePermissionRequest request, CallContext context)
     {
         var response = await ReplicateAsync<AuthRoleRevokePermissionResponse>(
@@ -244,7 +244,7 @@ public sealed class AuthService
         User? user = view.FindUser(name);
         if (user?.Options is { NoPassword: true })
             refusal = EtcdErrors.NoPasswordUser;
-        // Who does not exist takes as long to be refused as who does.
+        // An unknown user is checked against a dummy hash, so that the refusal takes as long as for a wrong password.
         else if (await IsPasswordAsync(LaneOf(view, name), user?.Password ?? _hashOfNobody, password, context) && user is not null)
             return view.Revision;
         else if (user is not null)
@@ -257,7 +257,7 @@ public sealed class AuthService
     private Task<bool> IsPasswordAsync(string lane, ByteString hash, byte[] password, CallContext context) =>
         _passwords.RunAsync(SourceOf(context), lane, () => Bcrypt.Verify(password, hash.Span, CurrentThread.LetOthersGoFirst), context.Cancellation);
 
-    /// <summary>Names that are nobody's wait together, however many somebody thinks of.</summary>
+    /// <summary>All unknown user names share one queue, so inventing names gains nothing.</summary>
     private static string LaneOf(AuthView view, string name) => view.FindUser(name) is null ? "" : name;
 
     /// <summary>The caller's address without its port.</summary>
@@ -267,7 +267,7 @@ public sealed class AuthService
         return port < 0 ? context.Peer : context.Peer[..port];
     }
 
-    /// <summary>The work of hashing is not for everybody to ask for.</summary>
+    /// <summary>Hashing is expensive, so the caller's permission is checked first.</summary>
     private async ValueTask RequireRootBeforeHashingAsync(CallContext context)
     {
         if (_requests.Access.IsOn)
@@ -279,7 +279,7 @@ public sealed class AuthService
     {
         byte[] bytes = ByteText.Encode(password);
         Admission.CheckPassword(bytes).ThrowIfRefused();
-        // What root asks for has a turn of its own beside all places that logins come from.
+        // Root's requests use the empty address, so they get their own turn beside the addresses that logins come from.
         string hash = await _passwords.RunAsync(
             "", name, () => Bcrypt.Hash(bytes, _cost, RandomNumberGenerator.GetBytes(Bcrypt.SaltLength)), context.Cancellation);
         return Convert.ToBase64String(Encoding.ASCII.GetBytes(hash));

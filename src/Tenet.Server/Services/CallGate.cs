@@ -10,7 +10,7 @@ using Tenet.State.Members;
 
 namespace Tenet.Server.Services;
 
-/// <summary>What every call passes before its service is asked: the checks 2 to 5 of docs/spec/api.md, 2.1, in their order.</summary>
+/// <summary>Runs the checks that every call passes before it reaches its service: checks 2 to 5 of docs/spec/api.md, 2.1, in that order.</summary>
 internal sealed class CallGate(LocalMember member, MemberStore cluster, LeaderWatch leaderWatch)
 {
     private const string ApiVersionHeader = "client-api-version";
@@ -65,7 +65,7 @@ internal sealed class CallGate(LocalMember member, MemberStore cluster, LeaderWa
         }
     }
 
-    /// <summary>A call that finds damaged data stops the member. Its client is told so, and asks another one.</summary>
+    /// <summary>A call that finds damaged data stops the member. The client gets the error for a stopped server, and tries another member.</summary>
     private RefusalException Stopped(CorruptionException damage)
     {
         member.ReportDamage(damage);
@@ -108,7 +108,7 @@ internal sealed class CallGate(LocalMember member, MemberStore cluster, LeaderWa
         return standing.IsLearner;
     }
 
-    /// <returns>Whether the caller made a leader its condition.</returns>
+    /// <returns>True if the caller requires a leader.</returns>
     private bool RequireLeader(CallContext context)
     {
         if (context.RequestHeader(LeaderHeader) != "true")

@@ -17,7 +17,7 @@ using ListedMember = Tenet.Protocol.Etcdserverpb.Member;
 
 namespace Tenet.Server.Services;
 
-/// <summary>etcdserverpb.Cluster (docs/spec/api.md, 2.5; docs/spec/consensus.md, 6.5): who is in the cluster, and changes of that.</summary>
+/// <summary>etcdserverpb.Cluster (docs/spec/api.md, 2.5; docs/spec/consensus.md, 6.5): lists and changes the members.</summary>
 public sealed class ClusterService
 {
     /// <summary>Between two tries to reach the leader.</summary>
@@ -68,14 +68,14 @@ public sealed class ClusterService
         await _requests.Access.RequireRootAsync(context);
         string[] urls = Admission.CheckPeerUrls(request.PeerURLs).OrThrow();
 
-        // etcd up to 3.5.30 and 3.6.11 takes all that the context says of the member, so it has to say that a learner is one.
+        // etcd up to 3.5.30 and 3.6.11 copies all of the member's fields from the context, so the context must keep the learner flag.
         bool isLearner = _members.Current.Find(request.ID) is { IsLearner: true };
         byte[] change = MemberJson.Write(new ClusterMember(request.ID, urls, isLearner, "", []));
         IReadOnlyList<ClusterMember> members = await ChangeAsync(ConfChangeType.UpdateNode, new(request.ID), change, context);
         return new MemberUpdateResponse { Header = _requests.Headers.WithoutRevision(), Members = { members.Select(Listed) } };
     }
 
-    /// <summary>Gives a learner its vote. Only the leader knows whether it has caught up, so it decides.</summary>
+    /// <summary>Promotes a learner. Only the leader knows whether it has caught up, so the leader decides.</summary>
     public async ValueTask<MemberPromoteResponse> MemberPromote(MemberPromoteRequest request, CallContext context)
     {
         await _requests.Access.RequireRootAsync(context);
@@ -84,7 +84,7 @@ public sealed class ClusterService
         return new MemberPromoteResponse { Header = _requests.Headers.WithoutRevision(), Members = { members.Select(Listed) } };
     }
 
-    /// <summary>The members by ascending id; agreed upon with the cluster if the caller asks for that.</summary>
+    /// <summary>Lists the members by ascending id. The read is linearizable if the caller asks for that.</summary>
     public async ValueTask<MemberListResponse> MemberList(MemberListRequest request, CallContext context)
     {
         if (request.Linearizable)
@@ -93,7 +93,7 @@ public sealed class ClusterService
         return new MemberListResponse { Header = _requests.Headers.WithoutRevision(), Members = { _members.Current.Members.Select(Listed) } };
     }
 
-    /// <summary>Gives a learner its vote, here or by way of the leader.</summary>
+    /// <summary>Promotes a learner, here or by forwarding to the leader.</summary>
     /// <param name="id">The learner.</param>
     /// <param name="token">The caller's auth token, if any.</param>
     /// <param name="context">The caller's call; null if another member asks.</param>
@@ -163,14 +163,14 @@ public sealed class ClusterService
             await ChangeAsync(successor.IsLearner ? ConfChangeType.AddLearnerNode : ConfChangeType.AddNode, new(successor.Id), MemberJson.Write(successor), null);
         }
 
-        // One that has started already is not the one that asks.
+        // A member that has already started cannot be the requester.
         if (successor is null or { Name.Length: > 0 })
             throw EtcdErrors.MemberNotFound.ToException();
         await ClearAlarmsOfRemovedAsync();
         return new PeerReplacement(successor.Id, _member.ClusterId, _members.Current.Members);
     }
 
-    /// <summary>An id depends on URLs and second. One that was added and removed within this second cannot be used again.</summary>
+    /// <summary>An id is derived from the URLs and the current second. The id of a member that was removed within this second cannot be reused.</summary>
     private ulong NewId(IReadOnlyList<string> urls)
     {
         long second = _member.Clock.GetUtcNow().ToUnixTimeSeconds();
@@ -182,7 +182,7 @@ public sealed class ClusterService
     /// <summary>Clears the CORRUPT alarms of all members that are gone, also those that an earlier request did not get to.</summary>
     private async ValueTask ClearAlarmsOfRemovedAsync()
     {
-        // An alarm without a member says that no majority agrees.
+        // An alarm with member id 0 means that no hash had a majority.
         Alarm[] cleared = [.. _alarms.All.Where(alarm => alarm is { Type: AlarmType.Corrupt, MemberId: not 0 } && _members.Current.Find(alarm.MemberId) is null)];
         foreach (Alarm alarm in cleared)
         {
@@ -265,7 +265,7 @@ public sealed class ClusterService
     private static bool IsFinal(EtcdError error) =>
         error == EtcdErrors.LearnerNotReady || error == EtcdErrors.MemberNotFound || error == EtcdErrors.MemberNotLearner;
 
-    /// <summary>Replicates a change and waits until Raft itself goes by it, so that the caller's next change is not refused because of this one.</summary>
+    /// <summary>Replicates a change and waits until Raft has applied it, so that the caller's next change is not refused because of this one.</summary>
     private async ValueTask<IReadOnlyList<ClusterMember>> ChangeAsync(ConfChangeType type, MemberId id, ReadOnlyMemory<byte> change, CallContext? context)
     {
         Admission.CheckReadOnly(_member.Options, request: null).ThrowIfRefused();

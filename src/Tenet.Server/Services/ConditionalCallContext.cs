@@ -2,7 +2,7 @@ using Tenet.Protocol.Calls;
 
 namespace Tenet.Server.Services;
 
-/// <summary>A call that something else than its caller may end.</summary>
+/// <summary>Wraps a call with another cancellation token, so that events other than the caller's cancellation can end it.</summary>
 internal sealed class ConditionalCallContext(CallContext call, CancellationToken cancellation) : CallContext
 {
     public override string Method => call.Method;

@@ -8,14 +8,14 @@ using Tenet.Server.Services.Recipes;
 
 namespace Tenet.Server.Services.Elections;
 
-/// <summary>v3electionpb.Election (docs/spec/api.md, 2.8): who created its key first leads, and the key's value is what it has to say.</summary>
+/// <summary>v3electionpb.Election (docs/spec/api.md, 2.8): the candidate with the oldest key leads, and the key's value is its proclamation.</summary>
 public sealed class ElectionService
 {
     private readonly Func<CallContext, RecipeCall> _begin;
 
     internal ElectionService(Func<CallContext, RecipeCall> begin) => _begin = begin;
 
-    /// <summary>Completes when the caller leads. A call whose caller gives up takes its key away.</summary>
+    /// <summary>Completes when the caller leads. If the caller cancels, its key is deleted.</summary>
     public async ValueTask<CampaignResponse> Campaign(CampaignRequest request, CallContext context)
     {
         RecipeCall calls = _begin(context);
@@ -57,7 +57,7 @@ public sealed class ElectionService
         }
     }
 
-    /// <summary>Gives leadership up. No failure if somebody else has it.</summary>
+    /// <summary>Gives up leadership. Succeeds also if the caller is not the leader.</summary>
     public async ValueTask<ResignResponse> Resign(ResignRequest request, CallContext context)
     {
         LeaderKey leader = request.Leader ?? throw RecipeErrors.MissingLeader.ToException();
@@ -71,7 +71,7 @@ public sealed class ElectionService
         }
     }
 
-    /// <summary>Who leads, and its value.</summary>
+    /// <summary>Gets the leader's key and value.</summary>
     public async ValueTask<LeaderResponse> Leader(LeaderRequest request, CallContext context)
     {
         try
@@ -88,7 +88,7 @@ public sealed class ElectionService
     }
 
     /// <summary>
-    /// Tells who leads, every change of its value, and who comes after it. Not every value in between if leaders change quickly, but always the last.
+    /// Streams the current leader, every change of its value, and its successors. If leaders change quickly, values may be skipped, but never the last.
     /// Ends without a failure when the keys cannot be read or watched, as etcd's does.
     /// </summary>
     public async Task Observe(LeaderRequest request, IResponseWriter<LeaderResponse> responses, CallContext context)
@@ -105,7 +105,7 @@ public sealed class ElectionService
         }
         catch (RefusalException refusal) when (refusal.Error != EtcdErrors.Stopped)
         {
-            // The end of the stream says it.
+            // The stream just ends, without an error.
         }
     }
 
@@ -159,7 +159,7 @@ public sealed class ElectionService
         return txn.Header;
     }
 
-    /// <returns>Who leads, as soon as somebody does; null if the keys cannot be watched.</returns>
+    /// <returns>The leader, as soon as there is one; null if the keys cannot be watched.</returns>
     private static async ValueTask<LeaderResponse?> FindAsync(RecipeCall calls, ByteString name)
     {
         RangeResponse found = await calls.RangeAsync(RecipeCall.Oldest(name));

@@ -34,7 +34,7 @@ public sealed class KvService
         _compaction = compaction;
     }
 
-    /// <summary>Reads keys at one revision. Whoever gets the result disposes it; writing it through its codec does.</summary>
+    /// <summary>Reads keys at one revision. The caller must dispose the result; writing it through its codec does that.</summary>
     public async ValueTask<RangeResult> Range(RangeRequest request, CallContext context)
     {
         Admission.Check(request).ThrowIfRefused();
@@ -218,9 +218,9 @@ public sealed class KvService
     }
 
     /// <summary>
-    /// Members of etcd up to 3.6 leave the ranges out of a transaction that nobody on them waits for, and carry out its writes where the
-    /// member that was asked refuses all of it for a range that it cannot answer. Such a transaction is refused before it gets into the
-    /// log. One that the caller may not ask for is refused when it is applied.
+    /// Refuses a transaction with a range at an unavailable revision before it gets into the log. Members of etcd up to 3.6 skip the ranges of a
+    /// transaction that has no local caller, so they would apply its writes while the member that received it refuses all of it. A transaction that the
+    /// caller has no permission for is refused when it is applied.
     /// </summary>
     private async ValueTask RequireRevisionsAsync(TxnRequest request, CallContext context)
     {

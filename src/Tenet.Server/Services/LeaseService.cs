@@ -12,7 +12,7 @@ using ClusterMember = Tenet.State.Members.ClusterMember;
 
 namespace Tenet.Server.Services;
 
-/// <summary>etcdserverpb.Lease (docs/spec/api.md, 2.4). Time is counted by the leader, so the leader renews and tells.</summary>
+/// <summary>etcdserverpb.Lease (docs/spec/api.md, 2.4). Only the leader tracks expiry, so it handles renewals and time-to-live queries.</summary>
 public sealed class LeaseService
 {
     /// <summary>Between two tries to reach the leader.</summary>
@@ -72,7 +72,7 @@ public sealed class LeaseService
         }
     }
 
-    /// <summary>How a lease stands; a time to live of −1 means that there is none.</summary>
+    /// <summary>Gets a lease's time to live; −1 means that there is no such lease.</summary>
     public async ValueTask<LeaseTimeToLiveResponse> LeaseTimeToLive(LeaseTimeToLiveRequest request, CallContext context)
     {
         await _requests.Access.RequireUserAsync(context);
@@ -97,8 +97,8 @@ public sealed class LeaseService
         return response;
     }
 
-    /// <summary>How a lease stands by this member's own count; null if there is no such lease.</summary>
-    /// <exception cref="RefusalException">This member does not count time (any more), or what is committed is not applied in time.</exception>
+    /// <summary>Gets a lease's time to live from the local lessor; null if there is no such lease.</summary>
+    /// <exception cref="RefusalException">This member's lessor is not primary, or committed entries are not applied in time.</exception>
     internal async ValueTask<LeaseTimeToLiveResponse?> LookUpHereAsync(LeaseTimeToLiveRequest request, CancellationToken cancellation)
     {
         (await _requests.Applied.WaitCommittedAsync(cancellation)).ThrowIfRefused();
@@ -112,8 +112,8 @@ public sealed class LeaseService
         return response;
     }
 
-    /// <summary>Renews a lease by this member's own count.</summary>
-    /// <returns>The granted time to live in seconds, 0 if there is no such lease; null if this member does not count time.</returns>
+    /// <summary>Renews a lease in the local lessor.</summary>
+    /// <returns>The granted time to live in seconds, 0 if there is no such lease; null if this member's lessor is not primary.</returns>
     internal async ValueTask<long?> RenewHereAsync(LeaseId id, CancellationToken cancellation)
     {
         if (!_member.State.IsLeader)
@@ -190,7 +190,7 @@ public sealed class LeaseService
         return renewed.TtlSeconds;
     }
 
-    /// <summary>Renews a lease wherever time is counted; the leader may change meanwhile.</summary>
+    /// <summary>Renews a lease at the leader, which may be this member and may change meanwhile.</summary>
     /// <returns>The granted time to live in seconds, 0 if there is no such lease.</returns>
     private async ValueTask<long> RenewAsync(LeaseId id, CallContext context, CancellationToken cancellation)
     {

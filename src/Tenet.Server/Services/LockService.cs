@@ -18,8 +18,8 @@ public sealed class LockService
     internal LockService(Func<CallContext, RecipeCall> begin) => _begin = begin;
 
     /// <summary>
-    /// Completes when the caller has the lock. A call that ends before takes its key away, also one whose caller had the lock already with
-    /// the same lease: that one is answered at once.
+    /// Completes when the caller holds the lock. If the call ends earlier, its key is deleted, even if an earlier call with the same lease created it.
+    /// A caller that already holds the lock with the same lease is answered at once.
     /// </summary>
     public async ValueTask<LockResponse> Lock(LockRequest request, CallContext context)
     {
@@ -55,7 +55,7 @@ public sealed class LockService
         }
     }
 
-    /// <summary>Makes the key unless it is there, and tells who is first, so that a lock that nobody holds takes a single operation.</summary>
+    /// <summary>Creates the key unless it exists, and reads the oldest key, so that an uncontended lock needs only one operation.</summary>
     private static TxnRequest Contention(ByteString name, ByteString key, long lease)
     {
         RequestOp oldest = new() { RequestRange = RecipeCall.Oldest(name) };
@@ -77,7 +77,7 @@ public sealed class LockService
         }
         catch
         {
-            // Whoever does not wait any more must not keep those behind waiting.
+            // A caller that stops waiting must not block those behind it.
             await calls.CleanUpAsync(async late => await late.DeleteAsync(key));
             throw;
         }

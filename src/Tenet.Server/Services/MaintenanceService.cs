@@ -41,7 +41,7 @@ public sealed class MaintenanceService
     /// <summary>Called when the member starts or stops serving, for load balancers. Set once, before the first call.</summary>
     public Action<bool>? ServingChanged { get; set; }
 
-    /// <summary>How the member stands; no consensus.</summary>
+    /// <summary>Gets this member's status. Needs no consensus.</summary>
     public async ValueTask<StatusResponse> Status(StatusRequest request, CallContext context)
     {
         await _requests.Access.RequireUserAsync(context);
@@ -86,8 +86,8 @@ public sealed class MaintenanceService
     }
 
     /// <summary>
-    /// Says whether the cluster may be brought down by one minor version, begins that, or calls it off. Not below 3.5, which etcd would
-    /// begin: a 3.5 member ends itself when it learns of an older version.
+    /// Validates, enables or cancels a downgrade of the cluster by one minor version. Unlike etcd, it refuses targets below 3.5: a 3.5 member exits
+    /// when it learns of an older cluster version.
     /// </summary>
     public async ValueTask<DowngradeResponse> Downgrade(DowngradeRequest request, CallContext context)
     {
@@ -169,7 +169,7 @@ public sealed class MaintenanceService
         }
     }
 
-    /// <summary>Several may defragment at a time; as in etcd, the first that ends says so for all.</summary>
+    /// <summary>Several calls may defragment at a time. As in etcd, the first one that ends sets the status back to serving.</summary>
     private void TellServing(bool serving)
     {
         LogField service = new("service", "");
@@ -275,7 +275,7 @@ public sealed class MaintenanceService
         return cluster.Downgrade.Enabled ? throw EtcdErrors.DowngradeInProcess.ToException() : target;
     }
 
-    /// <summary>Without a downgrade under way there is nothing to call off, which is no failure.</summary>
+    /// <summary>Cancels a downgrade. Succeeds also if none is in progress.</summary>
     private async ValueTask CancelDowngradeAsync(CallContext context)
     {
         await _requests.Reads.WaitAsync(context.Cancellation);

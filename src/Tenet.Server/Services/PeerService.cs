@@ -13,7 +13,7 @@ using ClusterMember = Tenet.State.Members.ClusterMember;
 
 namespace Tenet.Server.Peers;
 
-/// <summary>What a member does for its peers.</summary>
+/// <summary>Handles the messages and requests of peers.</summary>
 public sealed class PeerService : IPeerService
 {
     private readonly LocalMember _member;

@@ -6,8 +6,8 @@ using Tenet.Server.Bootstrap;
 namespace Tenet.Server.Startup;
 
 /// <summary>
-/// Founders that do not know each other meet in the keys of an existing cluster (docs/spec/consensus.md, 6.4): each registers itself, and the
-/// first so many, in the order of their registering, found the new cluster.
+/// Finds the founding members through the keys of an existing cluster (docs/spec/consensus.md, 6.4). Each member registers itself, and the first to
+/// register, up to the configured size, found the new cluster.
 /// </summary>
 internal sealed class ClusterDiscovery(MemberOptions options, MemberEnvironment environment)
 {
@@ -20,8 +20,8 @@ internal sealed class ClusterDiscovery(MemberOptions options, MemberEnvironment 
     private int _failures;
 
     /// <summary>Registers this member and waits for the others.</summary>
-    /// <returns>Who founds the cluster.</returns>
-    /// <exception cref="MemberStartException">There is no place for this member, or the registry is not set up.</exception>
+    /// <returns>The founding members.</returns>
+    /// <exception cref="MemberStartException">The cluster is full, or the registry is not set up.</exception>
     public async Task<IReadOnlyList<InitialMember>> JoinAsync(IDiscoveryClient client, MemberId memberId)
     {
         string self = $"{_prefix}/members/{memberId}";
@@ -81,7 +81,7 @@ internal sealed class ClusterDiscovery(MemberOptions options, MemberEnvironment 
 
     private static MemberStartException Failed(string reason) => new($"failed to join discovery cluster ({reason})");
 
-    /// <summary>Whether there is, or will be, a place for this member: it has one, or fewer than all are taken.</summary>
+    /// <summary>Checks that this member is among the first to register, or that the cluster is not full yet.</summary>
     private async Task<(int Size, List<DiscoveryRecord> Members)> CheckAsync(IDiscoveryClient client, string self)
     {
         IReadOnlyList<DiscoveryRecord> found = await RetryAsync("cluster status check", token => client.GetAsync($"{_prefix}/_config/size", false, token));

@@ -5,12 +5,12 @@ using Tenet.State.Members;
 
 namespace Tenet.Server.Startup;
 
-/// <summary>A new cluster as its founding members agree on it without talking: ids and the first entries (docs/spec/consensus.md, 6.3.1).</summary>
+/// <summary>Founds a cluster. The founding members derive the same ids and first entries independently (docs/spec/consensus.md, 6.3.1).</summary>
 internal sealed class ClusterFounding(MemberOptions options, MemberEnvironment environment)
 {
     private readonly PeerQuestions _questions = new(environment);
 
-    /// <summary>What the options alone say, or null if they describe no cluster with this member in it.</summary>
+    /// <summary>The cluster as the options alone define it; null if they define no new cluster with this member in it.</summary>
     public static ClusterStart? FromOptions(MemberOptions options) =>
         options.InitialClusterState != InitialClusterState.New || options.InitialCluster.All(member => member.Name != options.Name)
             ? null
@@ -23,7 +23,7 @@ internal sealed class ClusterFounding(MemberOptions options, MemberEnvironment e
         string token = options.InitialClusterToken;
         if (environment.Discovery is not null)
         {
-            // Whoever is alone so far; the others are found under the same token.
+            // Only this member is known so far. Discovery finds the others under the same token.
             founders = [new InitialMember(options.Name, options.AdvertisePeerUrls)];
             token = options.DiscoveryToken;
         }
@@ -57,9 +57,9 @@ internal sealed class ClusterFounding(MemberOptions options, MemberEnvironment e
     private static ClusterStart Start(InitialMap map) => new(new MemberId(map.Self.Id), map.ClusterId, map.Members, []);
 
     /// <summary>
-    /// A member whose disk was lost must not found its cluster again: it would vote as if it had never promised anything. The others know
-    /// it by its client URLs once it has started, or by its peer URLs if it has another id because it was replaced before. If nobody answers, they
-    /// are founding too.
+    /// Refuses to found the cluster again after this member's disk was lost: it would have forgotten its votes. A member that has started before has
+    /// client URLs in the peers' member list. It is found there by id, or by peer URLs if it was replaced and has another id. If no peer answers, they
+    /// are assumed to be founding too.
     /// </summary>
     private async Task RequireNewAsync(InitialMap map)
     {
@@ -71,7 +71,7 @@ internal sealed class ClusterFounding(MemberOptions options, MemberEnvironment e
             throw ClusterJoin.AlreadyStarted(self, cluster!, map.OtherUrls);
     }
 
-    /// <summary>What the map says of this member's URLs must be what it advertises.</summary>
+    /// <summary>Checks that this member's URLs in the initial cluster are the ones that it advertises.</summary>
     /// <exception cref="MemberStartException">They differ; the text is etcd's.</exception>
     internal async Task RequireAdvertisedAsync(InitialMember own)
     {

@@ -8,12 +8,12 @@ using Tenet.State.Members;
 namespace Tenet.Server.Startup;
 
 /// <summary>
-/// Joining a cluster that has added this member already (docs/spec/consensus.md, 6.3.2): who is in it, which of them this member is, and
-/// whether it speaks a version that this member speaks too. Nothing is written before all of that is known.
+/// Joins a cluster that has already added this member (docs/spec/consensus.md, 6.3.2): fetches the members, finds this member among them, and checks
+/// that the versions are compatible. Nothing is written before that is done.
 /// </summary>
 internal sealed class ClusterJoin(MemberOptions options, MemberEnvironment environment)
 {
-    /// <summary>How long each URL may take to say who is in the cluster.</summary>
+    /// <summary>The timeout for fetching the members from one URL.</summary>
     private static readonly TimeSpan MembersTimeout = TimeSpan.FromSeconds(10);
 
     private readonly PeerQuestions _questions = new(environment);
@@ -56,9 +56,9 @@ internal sealed class ClusterJoin(MemberOptions options, MemberEnvironment envir
     }
 
     /// <summary>
-    /// Asks one member after another until one lists this member as one that has not started yet. A list in which it has (it has a name)
-    /// may be an old one: this machine's former member, which was removed since, at the same URLs. To come back as that one would be to
-    /// come back without memory of its votes and of what it confirmed to have stored.
+    /// Asks one peer after another until one lists this member as not started yet. A list that shows it as started (with a name) may be outdated and
+    /// refer to a removed member at the same URLs. Starting under that id would be unsafe, because its votes and the entries that it acknowledged are
+    /// lost.
     /// </summary>
     private async Task<(PeerMembership Cluster, MemberId Self)> FindSelfAsync(InitialMap map)
     {
@@ -94,7 +94,7 @@ internal sealed class ClusterJoin(MemberOptions options, MemberEnvironment envir
             ?? new MemberStartException("cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs");
     }
 
-    /// <summary>Which member of the cluster this one is: every member of the one list must be in the other.</summary>
+    /// <summary>Finds this member's id in the cluster. The initial cluster and the peer's list must have the same members.</summary>
     private async Task<MemberId> MatchAsync(InitialMap map, PeerMembership cluster)
     {
         if (cluster.Members.Count == 0)
@@ -125,7 +125,7 @@ internal sealed class ClusterJoin(MemberOptions options, MemberEnvironment envir
             }
         }
 
-        // Two members of the cluster whose URLs mean the same place would both be the same one here.
+        // Not found if two members of the cluster have equivalent URLs: both then match the same local entry.
         return self != 0 ? self : throw Mismatch(cluster, $"no existing member has the peer URLs of {options.Name}");
     }
 

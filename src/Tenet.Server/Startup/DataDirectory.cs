@@ -8,8 +8,8 @@ internal static class DataDirectory
 {
     private const string Probe = ".touch";
 
-    /// <summary>Makes what is missing and proves that the member may write.</summary>
-    /// <exception cref="MemberStartException">It may not, or the directory is something else's.</exception>
+    /// <summary>Creates missing directories and checks that they are writable.</summary>
+    /// <exception cref="MemberStartException">They are not writable, or the directory is not a member's data directory.</exception>
     public static void Prepare(MemberOptions options, MemberEnvironment environment)
     {
         try

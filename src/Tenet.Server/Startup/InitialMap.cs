@@ -3,7 +3,7 @@ using Tenet.State.Members;
 
 namespace Tenet.Server.Startup;
 
-/// <summary>What <c>--initial-cluster</c> says, checked, with the identifiers that follow from it (docs/spec/consensus.md, 6.1 and 6.3).</summary>
+/// <summary>The validated <c>--initial-cluster</c>, with the identifiers derived from it (docs/spec/consensus.md, 6.1 and 6.3).</summary>
 internal sealed class InitialMap
 {
     private InitialMap(ClusterMember self, IReadOnlyList<ClusterMember> members)
@@ -45,11 +45,11 @@ internal sealed class InitialMap
         return new InitialMap(members.First(member => member.Name == name), members);
     }
 
-    /// <summary>The map as a flag would give it.</summary>
+    /// <summary>Formats the map in the syntax of the flag.</summary>
     public static string Text(IEnumerable<InitialMember> cluster) =>
         string.Join(',', cluster.SelectMany(static member => member.PeerUrls.Select(url => $"{member.Name}={url}")).Order(StringComparer.Ordinal));
 
-    /// <summary>Whether two members, or one of them twice, are said to have the same URL.</summary>
+    /// <summary>True if a URL occurs twice, for the same member or for different ones.</summary>
     public static bool HasDuplicates(IEnumerable<InitialMember> cluster)
     {
         HashSet<string> seen = new(StringComparer.Ordinal);

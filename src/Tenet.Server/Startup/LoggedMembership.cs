@@ -6,16 +6,16 @@ using Tenet.Wal;
 namespace Tenet.Server.Startup;
 
 /// <summary>
-/// Who the members are by Raft's snapshot and the log after it, up to what the db holds. The two decide where the db says something else:
-/// etcd 3.5.0 to 3.5.19 kept its truth there and never changed a member in its db, so that a learner which was promoted still is one there,
-/// and a cluster restarted from it would count a majority wrongly.
+/// The membership according to the Raft snapshot and the log after it, up to the db's consistent index. It overrides the db where they differ. etcd
+/// 3.5.0 to 3.5.19 relied on snapshot and log and never updated a member in its db. A promoted learner is still a learner there, so a cluster restarted
+/// from the db would compute the wrong majority.
 /// </summary>
 internal sealed class LoggedMembership(SnapshotFiles snapshots, WalSnapshot from, ILog log)
 {
     /// <summary>Raft's configuration as of the consistent index; known once <see cref="Correct"/> has run.</summary>
     public ConfState ConfState { get; private set; } = from.ConfState ?? ConfState.Empty;
 
-    /// <summary>Brings the db's members to what the log says.</summary>
+    /// <summary>Corrects the db's members to match the log.</summary>
     /// <param name="stored">The db's members, as of the consistent index.</param>
     /// <param name="entries">The log after the snapshot.</param>
     /// <param name="consistentIndex">The index up to which entries had their effects in the db; null if the log does not hold them all:
@@ -25,7 +25,7 @@ internal sealed class LoggedMembership(SnapshotFiles snapshots, WalSnapshot from
     {
         ClusterView before = stored.Current;
 
-        // A db that has no members yet is told them by the entries to come.
+        // A db without members gets them from the entries that are still to be applied.
         if (before.Members.Count == 0)
             return before;
         if (consistentIndex is null || Documented() is not { } logged)
@@ -53,7 +53,7 @@ internal sealed class LoggedMembership(SnapshotFiles snapshots, WalSnapshot from
         return stored.Current;
     }
 
-    /// <summary>The members as of the snapshot; null if it does not tell them, as one of a leader from etcd 3.8 on, which sends no version 2 store.</summary>
+    /// <summary>The members as of the snapshot; null if it has none. Leaders from etcd 3.8 on send snapshots without a version 2 store.</summary>
     private ClusterView? Documented()
     {
         if (from.Index == 0)

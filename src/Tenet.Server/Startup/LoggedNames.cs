@@ -10,7 +10,7 @@ using Tenet.Wal.Reading;
 
 namespace Tenet.Server.Startup;
 
-/// <summary>What log and snapshots of a damaged member still say of the cluster, up to the damage.</summary>
+/// <summary>The ids and URLs that can still be read from the log and snapshots of a damaged member.</summary>
 /// <param name="MemberId">The member; 0 if it cannot be read.</param>
 /// <param name="ClusterId">Its cluster; 0 if it cannot be read.</param>
 /// <param name="PeerUrls">The peer URLs of everybody who was ever in the cluster, as far as they can be read.</param>
@@ -27,7 +27,7 @@ internal sealed record LoggedNames(ulong MemberId, ulong ClusterId, IReadOnlyCol
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {
-            // The log may say more.
+            // The log may still be readable.
         }
 
         try
@@ -45,7 +45,7 @@ internal sealed record LoggedNames(ulong MemberId, ulong ClusterId, IReadOnlyCol
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException or InvalidProtocolBufferException or RaftWireException)
         {
-            // The damage. What was read before it counts.
+            // The damage is reached. What was read before it is used.
         }
 
         return new LoggedNames(id, clusterId, urls);

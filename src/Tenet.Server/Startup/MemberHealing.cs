@@ -23,7 +23,7 @@ internal sealed class MemberHealing(MemberOptions options, MemberEnvironment env
 
     private static readonly TimeSpan LimitPeriod = TimeSpan.FromHours(1);
 
-    /// <summary>An unanswered request may have removed the member. If it was removed later than this, somebody else did it.</summary>
+    /// <summary>An unanswered request may have removed this member. After this time, a removal is no longer attributed to that request.</summary>
     private static readonly TimeSpan AnswerMax = TimeSpan.FromMinutes(10);
 
     /// <summary>The time that a disk gets to be mounted before the empty directory in its place counts as a lost disk.</summary>
@@ -114,7 +114,7 @@ internal sealed class MemberHealing(MemberOptions options, MemberEnvironment env
         if (!options.SelfHeal || DamageReport.Read(environment.Files, options.DataDirectory) is not { } report)
             return null;
 
-        // The disk is there again; the member was replaced, by the others or by hand; or it becomes a cluster of its own.
+        // The report is obsolete if the disk is back, the member was replaced (by its peers or by hand), or a new cluster is forced.
         bool isOver = report.IsEmpty || IsSetAside(report) || options.ForceNewCluster || IsOfAnother(report);
         if (!isOver || !WriteAheadLog.Exists(environment.Files, options.EffectiveWalDirectory))
             return report;
@@ -145,7 +145,7 @@ internal sealed class MemberHealing(MemberOptions options, MemberEnvironment env
         return (new ClusterStart(new(place.MemberId), place.ClusterId, [], [.. place.Members.Where(member => member.Id != place.MemberId)]), report);
     }
 
-    /// <summary>The log of the new member is durable: the report goes to the damaged data.</summary>
+    /// <summary>Moves the report to the damaged data. Called when the log of the new member is durable.</summary>
     public void End(DamageReport report)
     {
         string path = InData(DamageReport.FileName);
@@ -165,7 +165,7 @@ internal sealed class MemberHealing(MemberOptions options, MemberEnvironment env
     {
         DateTimeOffset now = environment.Clock.GetUtcNow();
 
-        // Which id it had, the lists of other members said, which may be old ones.
+        // The id of an empty member is not sent: it came from the peers' member lists, which may be outdated.
         LostMember lost = new(report.IsEmpty ? 0 : report.MemberId, report.ClusterId, options.AdvertisePeerUrls, now - report.AskedAt < AnswerMax);
         (report with { AskedAt = now }).Write(environment.Files, options.DataDirectory);
         string problem = "";
@@ -182,7 +182,7 @@ internal sealed class MemberHealing(MemberOptions options, MemberEnvironment env
             }
             catch (NotSupportedException)
             {
-                // A member of etcd. Somebody may have done by hand what it cannot do.
+                // An etcd member cannot replace this one, but an operator may have done it by hand.
                 if (await FindSuccessorAsync(url, report) is { } successor)
                     return successor;
             }
@@ -207,7 +207,7 @@ internal sealed class MemberHealing(MemberOptions options, MemberEnvironment env
             + $"'etcdctl member add {options.Name} --peer-urls={string.Join(',', options.AdvertisePeerUrls)}', then {start}");
     }
 
-    /// <summary>Writes down that the report still counts. If nobody has looked at it for a while, the time for its disk begins anew.</summary>
+    /// <summary>Updates the time when the report was last seen. After a long gap, the wait for the disk to be mounted starts again.</summary>
     private DamageReport See(DamageReport report)
     {
         DateTimeOffset now = environment.Clock.GetUtcNow();
@@ -219,7 +219,7 @@ internal sealed class MemberHealing(MemberOptions options, MemberEnvironment env
     /// <summary>The member that somebody has added in place of this one and that has not started yet; null if there is none.</summary>
     private async Task<PeerReplacement?> FindSuccessorAsync(string url, DamageReport report)
     {
-        // One without a name could be this very member, which has voted since it was added.
+        // Without the old id, a member without a name could be this same member, which may have voted since it was added.
         if (report.MemberId == 0)
             return null;
         try
@@ -295,7 +295,7 @@ internal sealed class MemberHealing(MemberOptions options, MemberEnvironment env
     private static DateTimeOffset TimeOf(string setAside) => DateTimeOffset.TryParseExact(
         setAside[DamageReport.SetAsidePrefix.Length..], TimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset time) ? time : default;
 
-    /// <summary>Reads the members from the database; null if it does not say.</summary>
+    /// <summary>Reads the members from the database; null if it has none or cannot be read.</summary>
     /// <returns>False if another process uses the data: what looks like damage is then what that process is writing.</returns>
     private bool TryReadMembers(out ClusterView? members)
     {

@@ -28,7 +28,7 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
     };
     private readonly SnapshotFiles _snapshots = new(environment.Files, options.SnapshotDirectory, environment.Log);
 
-    /// <summary>Asks other members first, if the member has yet to learn who it is; then the disk, on the thread that the last answer came on.</summary>
+    /// <summary>Asks other members first if this member's id is not known yet. The disk work then runs on the thread of the last answer.</summary>
     /// <exception cref="MemberStartException">The member cannot start; nothing on disk was damaged by trying.</exception>
     /// <exception cref="CorruptionException">A file is damaged beyond what may be repaired.</exception>
     public async Task<RecoveredMember> RunAsync()
@@ -71,7 +71,7 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
         try
         {
             CheckBackend(backend);
-            // Its entries would count as applied until the new log has passed them.
+            // With a used database, the entries of the new log would be skipped as already applied, up to its consistent index.
             if (backend.ConsistentIndex > 0)
                 throw new MemberStartException($"write-ahead log ({options.EffectiveWalDirectory}) of the database ({options.BackendPath}, index {backend.ConsistentIndex}) is missing");
             Metadata metadata = new() { NodeID = start.MemberId, ClusterID = start.ClusterId };
@@ -150,8 +150,9 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
         if (options.ForceNewCluster)
             hardState = new NewClusterForcing(self, from, environment.Log).Force(recovery.Log, hardState, entries, backend.ConsistentIndex);
 
-        // Only committed entries are ever applied, so what the backend holds is committed, whatever the log's last hard state knew of it. A member that did not
-        // count on it could wait without end: for a follower to confirm what that follower can only get with a snapshot of all the backend holds.
+        // Only committed entries are applied, so everything in the backend is committed, even if the last hard state has a lower commit index. Without
+        // this, the member could wait forever for a follower to acknowledge entries that the follower can only get from a snapshot of the whole
+        // backend.
         if (logHoldsApplied)
             hardState = hardState with { Commit = Math.Max(hardState.Commit, backend.ConsistentIndex) };
         return new RecoveredMember
@@ -162,7 +163,7 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
             SnapshotFiles = _snapshots,
             Backend = backend,
 
-            // No change up to the consistent index is told to Raft again.
+            // Configuration changes up to the consistent index are not passed to Raft again.
             Snapshot = new Snapshot(from.Index, from.Term, logged.ConfState, default),
             HardState = hardState,
             Entries = entries,
@@ -172,8 +173,8 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
     }
 
     /// <summary>
-    /// Whether the log has the very entry that the backend names as its last. If not, the backend got further than the log (its file came
-    /// from another member, or the log was not synced), and what the log has at that index may be what a deposed leader never committed.
+    /// True if the log has the backend's last applied entry, with the same term. If not, the backend is ahead of the log (its file came from another
+    /// member, or the log was not synced), and the log's entry at that index may be an uncommitted one from a deposed leader.
     /// </summary>
     private static bool HoldsLastApplied(WalSnapshot from, List<Entry> entries, Backend backend)
     {
@@ -182,10 +183,10 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
     }
 
     /// <summary>
-    /// A member applies an entry only when its log has it. So if the log lacks the last one that the database holds, it has lost entries that this member had
-    /// confirmed, and perhaps its vote: it must not vote again, and the others replace it. (A follower of etcd may have applied an entry earlier. To replace that
-    /// one does no harm.) With two voters there is no danger: the other one has everything that was confirmed, and nobody leads without its vote. Without
-    /// self-healing, a member of several starts as etcd does.
+    /// A member applies an entry only after its log has it. So if the log lacks the database's last entry, it has lost acknowledged entries, and
+    /// perhaps its vote: the member must not vote again, and the others replace it. (An etcd follower may apply an entry before its log has it.
+    /// Replacing such a member does no harm.) With two voters there is no danger: the other one has all acknowledged entries, and no member can lead
+    /// without its vote. Without self-healing, a member of a larger cluster starts anyway, as in etcd.
     /// </summary>
     private void RequireWholeLog(MemberId self, ClusterView members, Backend backend, ulong last, bool logHoldsApplied)
     {
@@ -203,8 +204,8 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
     }
 
     /// <summary>
-    /// The power failed after the log was made and before the founding entries, which are the first thing saved in it, were durable. Nothing
-    /// was acknowledged by then, and nothing would ever happen without them, so the cluster is founded again, if it is the same one.
+    /// Handles a power failure after the log was created but before its first entries, the founding ones, were durable. Nothing was acknowledged yet,
+    /// and the cluster cannot make progress without them. So it is founded again, if the options give the same ids.
     /// </summary>
     private ClusterStart? FoundAgain(Metadata metadata) =>
         ClusterFounding.FromOptions(options) is { } start && start.MemberId == metadata.NodeID && start.ClusterId == metadata.ClusterID ? start : null;
@@ -246,7 +247,7 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
                 LockTimeout = environment.BackendLockTimeout,
             });
 
-            // A new file's name must be there before the log is cut for the first time, or nothing could be recovered without it.
+            // A new file's directory entry must be durable before the log is first cut, because recovery needs the file from then on.
             environment.Files.SyncDirectory(options.SnapshotDirectory);
             return backend;
         }

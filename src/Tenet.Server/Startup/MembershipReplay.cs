@@ -5,10 +5,10 @@ using Tenet.State.Members;
 
 namespace Tenet.Server.Startup;
 
-/// <summary>Carries the membership of a snapshot on through the entries of the log after it.</summary>
+/// <summary>Replays the log after a snapshot on the snapshot's membership.</summary>
 /// <param name="cluster">The members as of the snapshot.</param>
 /// <param name="confState">Raft's configuration as of the snapshot.</param>
-/// <param name="stored">The db's members as of the last entry: by them it is seen which changes took effect.</param>
+/// <param name="stored">The db's members as of the last entry. They show which changes took effect.</param>
 internal sealed class MembershipReplay(ClusterView cluster, ConfState confState, ClusterView stored)
 {
     /// <summary>The members after the last entry.</summary>
@@ -17,7 +17,7 @@ internal sealed class MembershipReplay(ClusterView cluster, ConfState confState,
     /// <summary>Raft's configuration after the last entry.</summary>
     public ConfState ConfState { get; private set; } = confState;
 
-    /// <summary>Takes the next entry; one that does not concern the members changes nothing.</summary>
+    /// <summary>Applies the next entry. Entries that do not concern the membership are ignored.</summary>
     public void Apply(in Entry entry)
     {
         switch (entry.Type)
@@ -39,8 +39,8 @@ internal sealed class MembershipReplay(ClusterView cluster, ConfState confState,
     }
 
     /// <summary>
-    /// How many learners there may be is the option of another run, so whether one was refused for their number is seen by the db: every version
-    /// stores whom it adds and marks whom it removes.
+    /// Applies a change if it took effect. The learner limit of the earlier run is unknown, so only the db shows whether a learner was refused: every
+    /// version stores the members that it adds and marks those that it removes.
     /// </summary>
     private void Apply(MemberChange change)
     {

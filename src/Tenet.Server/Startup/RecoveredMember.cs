@@ -6,7 +6,7 @@ using Tenet.Wal;
 
 namespace Tenet.Server.Startup;
 
-/// <summary>What a member begins with: its identity, its log open for appending, its backend, and what of the log Raft has to know.</summary>
+/// <summary>The result of recovery: the member's identity, its log open for appending, its backend, and the log state that Raft starts with.</summary>
 internal sealed record RecoveredMember
 {
     public required MemberId MemberId { get; init; }
@@ -33,11 +33,10 @@ internal sealed record RecoveredMember
     public required IReadOnlyList<ClusterMember> Remotes { get; init; }
 }
 
-/// <summary>How a member without a log starts.</summary>
-/// <param name="MemberId">Who it is.</param>
-/// <param name="ClusterId">In which cluster.</param>
-/// <param name="Founders">By ascending id, the order in which their entries must be on every member: whoever founds the cluster. Empty for
-/// one that joins.</param>
-/// <param name="Remotes">For one that joins: whom it may answer before it has applied the membership.</param>
+/// <summary>The identity and cluster of a member that starts without a log.</summary>
+/// <param name="MemberId">The member's id.</param>
+/// <param name="ClusterId">The cluster's id.</param>
+/// <param name="Founders">The founding members by ascending id, the order that their entries must have on every member. Empty when joining.</param>
+/// <param name="Remotes">When joining: the peers that the member may answer before it has applied the membership.</param>
 internal sealed record ClusterStart(
     MemberId MemberId, ulong ClusterId, IReadOnlyList<ClusterMember> Founders, IReadOnlyList<ClusterMember> Remotes);

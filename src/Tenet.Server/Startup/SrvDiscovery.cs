@@ -7,8 +7,8 @@ using Tenet.Server.Bootstrap;
 namespace Tenet.Server.Startup;
 
 /// <summary>
-/// The founders as SRV records name them (docs/spec/consensus.md, 6.4). Records have no member names: the one whose address this member
-/// advertises gets its name, the others get numbers, which enter no identifier.
+/// Finds the founding members in SRV records (docs/spec/consensus.md, 6.4). Records have no member names: the one with this member's advertised address
+/// gets its name, and the others get numbers, which do not affect any id.
 /// </summary>
 internal sealed class SrvDiscovery(MemberOptions options, MemberEnvironment environment)
 {

@@ -4,8 +4,7 @@ using Tenet.Foundation.Logging;
 namespace Tenet.Server.Startup;
 
 /// <summary>
-/// Whether two lists of peer URLs mean the same places: by their texts, and if those differ, by the addresses that their host names
-/// stand for (docs/spec/consensus.md, 6.3).
+/// Compares two lists of peer URLs: first as text, and if that differs, by the addresses that their host names resolve to (docs/spec/consensus.md, 6.3).
 /// </summary>
 internal sealed class UrlComparison(MemberEnvironment environment)
 {
@@ -55,7 +54,7 @@ internal sealed class UrlComparison(MemberEnvironment environment)
 
     private static string Quoted(IEnumerable<string> urls) => $"[{string.Join(' ', urls.Select(static url => $"\"{url}\""))}]";
 
-    /// <summary>The URL with an address in its one usual spelling.</summary>
+    /// <summary>The URL with its IP address in canonical form.</summary>
     private static string Key(EtcdUrl url) => url.IsSocketFile ? url.Printed : Text(url, IPAddress.TryParse(url.Host, out IPAddress? address) ? address.ToString() : url.Host);
 
     private static string Text(EtcdUrl url, string host) => $"{url.Scheme}://{(host.Contains(':') ? $"[{host}]" : host)}:{url.Port}";

@@ -3,21 +3,21 @@ using Tenet.State.Members;
 
 namespace Tenet.Server.Tasks;
 
-/// <summary>Which cluster version a leader decides on (docs/spec/consensus.md, 7.2 and 7.4). Versions here are those of features: major, minor, 0.</summary>
+/// <summary>The rules by which a leader chooses the cluster version (docs/spec/consensus.md, 7.2 and 7.4). Versions here are major.minor.0.</summary>
 /// <remarks>
 /// <para>
-/// A cluster begins at 3.5.0, the oldest version that Tenet shares a cluster with, and a Tenet leader never raises a version that is in
-/// force above that: nothing that Tenet does needs a newer one, while an entry, a record or a snapshot that a newer version allows stops a
-/// 3.5 member for good, also one that is given this member's directory years later. So an own version counts as no more than what is in force.
+/// A cluster begins at 3.5.0, the oldest version that Tenet shares a cluster with, and a Tenet leader never raises the version above that. Tenet needs
+/// no newer one, and an entry, record or snapshot that a newer version allows would stop a 3.5 member permanently, even one that gets this member's
+/// directory years later. So server versions are capped at the current cluster version, or at 3.5.0 if that is higher.
 /// </para>
 /// <para>
-/// A cluster that came with a newer version keeps it, and can be brought down one minor version at a time, to 3.5.0 at the lowest: a 3.5
-/// member ends itself when it learns of an older one, and the files of 3.5 are not those of 3.4.
+/// A cluster that came with a newer version keeps it, and can be downgraded one minor version at a time, to 3.5.0 at the lowest: a 3.5 member exits
+/// when it learns of an older one, and the file formats of 3.5 and 3.4 differ.
 /// </para>
 /// </remarks>
 internal static class ClusterVersions
 {
-    /// <summary>What a leader decides on while it cannot reach everybody: etcd's oldest.</summary>
+    /// <summary>The version that a leader chooses while it cannot reach all members: etcd's oldest.</summary>
     public static readonly Version Oldest = new(3, 0, 0);
 
     /// <summary>What a new cluster begins with, and the lowest that a downgrade may lead to.</summary>
@@ -52,7 +52,7 @@ internal static class ClusterVersions
     /// <summary>Whether a cluster of this version may be brought down to the target.</summary>
     public static bool MayDowngrade(Version version, Version target) => target >= First && IsOneBelow(target, version);
 
-    /// <summary>The version of features that a server version stands for.</summary>
+    /// <summary>The cluster version that corresponds to a server version.</summary>
     public static Version Minor(Version version) => new(version.Major, version.Minor, 0);
 
     /// <summary>Reads <c>3.6</c> or <c>3.6.1</c>, also with a suffix as in <c>3.6.0-rc.1</c>; the patch does not count. Null if it is neither.</summary>

@@ -77,7 +77,7 @@ internal sealed class CompactionLoop(LocalMember member, MvccStore store, Backen
         return true;
     }
 
-    /// <summary>One observation for each compaction: what its steps in the index took together, the rests between them aside.</summary>
+    /// <summary>Records one observation for each compaction: the total time of its index steps, without the pauses between them.</summary>
     private void MeasurePruning(TimeSpan step)
     {
         _pruning += step;

@@ -64,7 +64,7 @@ internal sealed class CorruptionLoop : ITurn
 
     public long WakeAt => _member.Damage is not null ? 0 : _check is not null ? long.MaxValue : Math.Min(IsAccused ? _nextOwnAt : long.MaxValue, Math.Min(_nextFullAt, _nextCompactionAt));
 
-    /// <summary>Whether the cluster says that the data of this member differs.</summary>
+    /// <summary>True if self-healing is on and a CORRUPT alarm names this member.</summary>
     private bool IsAccused => _member.Options.SelfHeal && _data.Alarms.All.Contains(new Alarm(_member.MemberId, AlarmType.Corrupt));
 
     public bool RunTurn()
@@ -103,7 +103,7 @@ internal sealed class CorruptionLoop : ITurn
         _member.Log.Info("finished compaction hash check", new LogField("number-of-hashes-checked", await CheckAsync(hashes)));
     }
 
-    /// <returns>How many of them were looked at.</returns>
+    /// <returns>The number of hashes checked.</returns>
     private async Task<int> CheckAsync(HashKvResult[] hashes)
     {
         for (int i = 0; i < hashes.Length; i++)
@@ -192,7 +192,7 @@ internal sealed class CorruptionLoop : ITurn
                 _member.Log.Warn("failed to check hash KV", new LogField("error", check.Exception.InnerException.Message));
                 return true;
             default:
-                // This member contradicts itself: it must not go on.
+                // An unexpected failure, such as a violated invariant: rethrowing it stops the member.
                 check.GetAwaiter().GetResult();
                 return true;
         }
@@ -216,8 +216,8 @@ internal sealed class CorruptionLoop : ITurn
     }
 
     /// <summary>
-    /// Whether a follower holds revisions, or a compaction, that the cluster has not agreed on. What it holds was committed when it answered,
-    /// so a leader that has applied everything committed since then has it too.
+    /// True if a follower has revisions, or a compaction, that the cluster has not committed. A correct follower reports only committed state, so the
+    /// leader has that state too once it has applied everything that was committed by then.
     /// </summary>
     private async Task<bool> IsAheadAsync(HashAnswer answer)
     {

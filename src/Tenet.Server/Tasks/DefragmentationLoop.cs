@@ -10,8 +10,8 @@ using Tenet.State.Mvcc;
 namespace Tenet.Server.Tasks;
 
 /// <summary>
-/// Defragments the backend's file while the member serves: one step of copying at a time, with a rest after each that is twice as long as the step, so
-/// that the disk and a processor are free most of the time, and grows while the log's syncs are slow beside it; then the switch (see
+/// Defragments the backend's file while the member serves. It copies in steps and pauses after each for twice the step's duration, so that the disk and
+/// a processor are free most of the time. The pause grows while syncs of the log are slow. Finally it switches to the new file (see
 /// <see cref="BackendDefragmentation"/>).
 /// </summary>
 /// <remarks>
@@ -170,7 +170,7 @@ internal sealed class DefragmentationLoop(LocalMember member, MvccStore store, B
 
     private void Drop()
     {
-        // To release the files takes a while, and nobody waits for this thread.
+        // Releasing the files is slow, but nothing else runs on this thread.
         _current?.Dispose();
         _current = null;
         member.Metrics.DefragInFlight.Set(0);

@@ -8,8 +8,8 @@ using Tenet.State.Apply;
 namespace Tenet.Server.Tasks;
 
 /// <summary>
-/// The oldest version that understands what entries say (docs/spec/storage.md, 2.17): the newest of the versions that the messages, fields
-/// and values in them are marked with.
+/// Finds the oldest etcd version that can read the given entries (docs/spec/storage.md, 2.17): the highest version annotation on the messages, fields
+/// and values in them.
 /// </summary>
 internal static class EntryVersions
 {
@@ -17,7 +17,7 @@ internal static class EntryVersions
     private static readonly Version ConfChangeV2 = new(3, 4, 0);
 
     /// <returns>The version; null if nothing in the entries is marked.</returns>
-    /// <exception cref="UnsupportedEntryException">An entry is no request.</exception>
+    /// <exception cref="UnsupportedEntryException">An entry is not a valid request.</exception>
     public static Version? NeededFor(IEnumerable<Entry> entries)
     {
         Version? needed = null;
@@ -47,7 +47,7 @@ internal static class EntryVersions
         return request.DowngradeVersionTest is { } test ? Newer(needed, Read(test.Ver)) : needed;
     }
 
-    /// <summary>Lists are not looked into, as etcd does not.</summary>
+    /// <summary>Repeated fields are skipped, as in etcd.</summary>
     private static Version? Of(IMessage message)
     {
         Version? needed = Read(message.Descriptor.GetOptions()?.GetExtension(VersionExtensions.EtcdVersionMsg));

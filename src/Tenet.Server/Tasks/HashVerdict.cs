@@ -2,7 +2,7 @@ using Tenet.State.Mvcc;
 
 namespace Tenet.Server.Tasks;
 
-/// <summary>What follows when members compare the hashes of the same history.</summary>
+/// <summary>The result of comparing the members' hashes of the same history.</summary>
 /// <param name="Compared">Other members whose hash could be compared.</param>
 /// <param name="Agreeing">Members with this member's hash, itself included.</param>
 /// <param name="Divergent">Members whose hash is not that of the majority, ascending; 0 alone if they differ and no hash has a majority;

@@ -23,8 +23,8 @@ internal sealed class LeaderWatch(LocalMember member) : ITurn
     public long WakeAt => _nextAt;
 
     /// <summary>
-    /// Whether there has been no leader for longer than an election takes. Clients give a watch up when they are told so, and a leader that stops
-    /// or hands over leaves a moment without one.
+    /// True if there has been no leader for longer than an election takes. Shorter gaps are normal when a leader stops or transfers leadership, and
+    /// clients abandon a watch when they get the no-leader error.
     /// </summary>
     public bool IsLeaderless => member.State.Lead == 0 && _checksWithoutLeader > 1;
 
@@ -67,7 +67,7 @@ internal sealed class LeaderWatch(LocalMember member) : ITurn
             _conditions.Remove(condition);
     }
 
-    /// <summary>One stream's condition.</summary>
+    /// <summary>The registration of one stream that requires a leader.</summary>
     internal sealed class Condition : IDisposable
     {
         private readonly LeaderWatch _owner;
@@ -79,7 +79,7 @@ internal sealed class LeaderWatch(LocalMember member) : ITurn
             _ended = CancellationTokenSource.CreateLinkedTokenSource(call);
         }
 
-        /// <summary>Whether the stream was ended because nobody leads.</summary>
+        /// <summary>True if the stream was cancelled because there is no leader.</summary>
         public bool IsLost { get; private set; }
 
         /// <summary>Fires with the call's own token, or when the leader is lost.</summary>
@@ -89,7 +89,7 @@ internal sealed class LeaderWatch(LocalMember member) : ITurn
         {
             IsLost = true;
 
-            // The stream goes on in a thread of the pool: this loop has other things to do. Nobody waits for it.
+            // Not awaited: the stream continues on the thread pool, so that it does not delay this loop.
             _ = _owner.CancelAsync(_ended);
         }
 

@@ -10,8 +10,8 @@ using Tenet.State.Mvcc;
 namespace Tenet.Server.Tasks;
 
 /// <summary>
-/// Counts the time of leases while this member leads, and revokes those that have run out through the log, at a bounded rate
-/// (docs/spec/api.md, 2.4). The count itself is in <see cref="Lessor"/>; on other members it stands still.
+/// Tracks lease expiry while this member leads, and revokes expired leases through the log, at a bounded rate (docs/spec/api.md, 2.4). The remaining
+/// times are kept in <see cref="Lessor"/>; on other members they do not run down.
 /// </summary>
 internal sealed class LeaseClock(LocalMember member, Lessor lessor, Proposals proposals) : ITurn
 {
@@ -31,8 +31,8 @@ internal sealed class LeaseClock(LocalMember member, Lessor lessor, Proposals pr
     public long WakeAt => _expired.Count > 0 ? member.Clock.GetTimestamp() + _interval / 100 : _nextAt;
 
     /// <summary>
-    /// The entry that opens a term has been applied, so all leases that the former leader granted are known: if this member leads, it counts
-    /// from now on. Apply loop.
+    /// The entry that opens a term has been applied, so all leases that the former leader granted are known. If this member leads, it promotes the
+    /// lessor. Called on the apply loop.
     /// </summary>
     public void OnTermOpened(ulong term)
     {
@@ -40,13 +40,13 @@ internal sealed class LeaseClock(LocalMember member, Lessor lessor, Proposals pr
             return;
         lessor.Promote(member.Now, member.Options.ElectionTimeout);
 
-        // Leadership may have gone while the leases were being counted; its loss told the lessor before it was promoted. Should this
-        // member lead again by now, in another term, the entry that opens that one promotes the lessor again.
+        // Leadership may have been lost meanwhile, and its Demote may have come before this Promote. If this member already leads again in a later
+        // term, the entry that opens that term promotes the lessor again.
         if (!Leads(term))
             lessor.Demote();
     }
 
-    /// <summary>This member does not lead any more: it stops counting. Consensus loop.</summary>
+    /// <summary>Demotes the lessor, because this member no longer leads. Called on the consensus loop.</summary>
     public void OnLeadershipLost() => lessor.Demote();
 
     public bool RunTurn()
@@ -62,7 +62,7 @@ internal sealed class LeaseClock(LocalMember member, Lessor lessor, Proposals pr
             return worked;
         }
 
-        // Read before the leases: the lessor counts for this term or a later one, never for an earlier one.
+        // The term is read before the leases, so the lessor is primary for this term or a later one, never for an earlier one.
         ulong term = member.State.Term;
         TimeSpan time = member.Clock.GetElapsedTime(0, now);
         foreach (long id in lessor.ExpiredUpTo(time, _expiredPerTurn))
@@ -85,7 +85,7 @@ internal sealed class LeaseClock(LocalMember member, Lessor lessor, Proposals pr
         bool worked = false;
         while (_revocations.Count < RevocationsMax && _expired.TryDequeue(out (LeaseId Id, ulong Term) expired))
         {
-            // One that fails is handed out again later. A leader that was deposed meanwhile revokes nothing: its successor may have renewed it.
+            // If this fails, the lessor reports the lease again later. A deposed leader revokes nothing: its successor may have renewed the lease.
             InternalRaftRequest revoke = new() { LeaseRevoke = new LeaseRevokeRequest { ID = expired.Id } };
             Outcome<PendingRequest> submitted = proposals.Submit(revoke, null, leaderTerm: expired.Term);
             if (!submitted.IsRefused)

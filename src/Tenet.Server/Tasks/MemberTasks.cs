@@ -8,7 +8,7 @@ using Tenet.Wal;
 
 namespace Tenet.Server.Tasks;
 
-/// <summary>What a member does besides answering requests, and the threads that it takes.</summary>
+/// <summary>The background tasks of a member, and their threads.</summary>
 internal sealed class MemberTasks
 {
     public MemberTasks(LocalMember member, MemberData data, MemberRequests requests, WriteAheadLog log, Inboxes inboxes)
@@ -48,7 +48,7 @@ internal sealed class MemberTasks
                 .. member.Options.QuotaMode == QuotaMode.InUse ? [new SpaceLoop(member, data, requests.Proposals)] : Array.Empty<ITurn>(),
             ]),
 
-            // It waits for the store.
+            // It waits for the archive store.
             .. archive is null ? Array.Empty<LoopShell>() : [new("tenet archive", new WakeSignal(), [archive])],
         ];
     }

@@ -26,8 +26,8 @@ internal sealed class PeerHashes(LocalMember member, MemberStore members)
     }
 }
 
-/// <summary>What another member said of its history.</summary>
-/// <param name="Member">Who.</param>
+/// <summary>A peer's answer to a hash request.</summary>
+/// <param name="Member">The peer.</param>
 /// <param name="Hash">The answer; null if there was none.</param>
 /// <param name="Failure">Why there was none.</param>
 internal sealed record HashAnswer(ClusterMember Member, PeerHash? Hash, Exception? Failure);

@@ -14,7 +14,7 @@ internal sealed class PurgeLoop(MemberOptions options, MemberEnvironment environ
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(30);
 
-    /// <summary>The shortest rest between two steps that free space: some disks are told of each freed block.</summary>
+    /// <summary>The shortest pause between two steps that free space: on some disks each freed block causes a discard command.</summary>
     private static readonly TimeSpan ShortenRest = TimeSpan.FromMilliseconds(5);
 
     private readonly long _shortenRest = environment.Clock.TimestampsOf(ShortenRest);
@@ -50,7 +50,7 @@ internal sealed class PurgeLoop(MemberOptions options, MemberEnvironment environ
         }
         catch (IOException failure)
         {
-            // The present segment is not full yet. If the disk still refuses when that is used up, the log loop fails for good.
+            // The current segment is not full yet. If the disk still fails when it is full, the log loop fails and the member stops.
             _prepareAgainAt = now + _interval;
             environment.Log.Warn("failed to preallocate a log segment", new LogField("error", failure));
         }

@@ -13,7 +13,7 @@ namespace Tenet.Server.Tasks;
 /// <param name="member">The member.</param>
 /// <param name="backend">Its database.</param>
 /// <param name="othersHaveACopy">
-/// Tells whether damage stops the member, because the others can replace it. If not, it serves what can still be read, and the log tells of the damage.
+/// Returns true if the others can replace this member; damage then stops it. Otherwise it logs the damage and serves what can still be read.
 /// </param>
 internal sealed class ScrubLoop(LocalMember member, Backend backend, Func<bool> othersHaveACopy) : ITurn
 {

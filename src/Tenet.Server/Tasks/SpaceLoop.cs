@@ -11,8 +11,8 @@ using Tenet.State.Apply;
 namespace Tenet.Server.Tasks;
 
 /// <summary>
-/// Clears this member's NOSPACE alarm when a compaction has freed enough of its database. Only for <see cref="QuotaMode.InUse"/>. The alarms
-/// of other members are theirs: nobody else knows their size. As every change of an alarm, this one goes through the log.
+/// Clears this member's NOSPACE alarm when a compaction has freed enough of its database. Only for <see cref="QuotaMode.InUse"/>. Each member clears
+/// only its own alarm, because only it knows its size. Like every change of an alarm, this goes through the log.
 /// </summary>
 internal sealed class SpaceLoop(LocalMember member, MemberData data, Proposals proposals) : ITurn
 {
@@ -36,7 +36,7 @@ internal sealed class SpaceLoop(LocalMember member, MemberData data, Proposals p
         if (!_disarming.IsCompleted || !data.Alarms.All.Contains(_alarm))
             return true;
 
-        // While all writes are refused, no commit comes that would do it.
+        // A commit normally releases the pages, but there is none while all writes are refused.
         data.Backend.ReleasePages();
         if (data.Quota.HasSpace)
             _disarming = DisarmAsync();

@@ -8,7 +8,7 @@ using Tenet.Wal;
 namespace Tenet.Server.Tasks;
 
 /// <summary>
-/// Keeps what the backend says of itself at the cluster version (docs/spec/storage.md, 5.9): up at once, down only if no entry that would
+/// Keeps the storage version equal to the cluster version (docs/spec/storage.md, 5.9). It is raised at once, but lowered only if no entry that would
 /// have to be replayed is newer than the target.
 /// </summary>
 internal sealed class StorageMigration(LocalMember member, MemberStore members, StorageVersions storage, ApplyInbox apply)

@@ -4,11 +4,11 @@ using Tenet.Server.Threads;
 namespace Tenet.Server.Tasks;
 
 /// <summary>
-/// Files that were deleted while they were open: replaced databases, old segments of the log. To close a large one frees all its space at
-/// once, and every sync of the disk waits for that, so each is shortened in steps before.
+/// Files that were deleted while they were open: replaced databases, old segments of the log. Closing a large one frees all its space at once and
+/// blocks every sync on the disk, so each is first truncated in steps.
 /// </summary>
 /// <remarks>
-/// Files are added only after their deletion is durable: after a power failure no shortened file may have its name back. Any thread may add
+/// Files are added only after their deletion is durable, so that no truncated file reappears after a power failure. Any thread may add
 /// a file; one loop calls <see cref="Step"/>, and <see cref="Close"/> is called after its last turn.
 /// </remarks>
 internal sealed class UnlinkedFiles(WakeSignal signal)
@@ -68,12 +68,12 @@ internal sealed class UnlinkedFiles(WakeSignal signal)
     {
         lock (_lock)
             _isClosed = true;
-        // Nobody adds to it any more, nor takes from it.
+        // No other thread uses the queue any more.
         while (_files.TryDequeue(out IFile? file))
             file.Dispose();
     }
 
-    /// <returns>False if nothing is left of it, or it must go at once.</returns>
+    /// <returns>False if the file is empty now, or cannot be truncated.</returns>
     private static bool TryShorten(IFile file)
     {
         try

@@ -137,7 +137,7 @@ internal sealed class VersionLoop : ITurn
         return worked;
     }
 
-    /// <summary>Repeated until it has succeeded: clients of the other members learn of this one by it.</summary>
+    /// <summary>Publishes this member's name and client URLs, retrying until it succeeds. Clients of other members learn of it this way.</summary>
     private void Publish(long now)
     {
         if (_published || _publishing is not null || now < _publishAgainAt || _state.Lead == 0 || _members.Current.Find(_member.MemberId) is null)

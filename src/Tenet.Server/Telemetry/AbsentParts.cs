@@ -3,8 +3,8 @@ using Tenet.Foundation.Metrics;
 namespace Tenet.Server.Telemetry;
 
 /// <summary>
-/// Families of etcd's parts that a member of Tenet has not: the store of API version 2, and the proxy, which etcd registers in every server.
-/// Dashboards and checks find them, and find nothing in them, which is so.
+/// Metrics for parts of etcd that a Tenet member does not have: the version 2 store, and the proxy, whose metrics etcd registers in every server. They
+/// exist so that dashboards and checks find them, and are always zero.
 /// </summary>
 internal static class AbsentParts
 {

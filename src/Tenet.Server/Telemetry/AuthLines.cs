@@ -10,8 +10,8 @@ using Tenet.State.Auth;
 namespace Tenet.Server.Telemetry;
 
 /// <summary>
-/// What operators who watch over users and roles read in the log, on every member, whoever was asked: the lines of etcd's auth store. The
-/// state, which says nothing itself, is compared before and after the entry.
+/// Writes the log lines of etcd's auth store, for operators who audit users and roles. Every member writes them, whichever one received the request.
+/// The state does not log, so it is compared before and after the entry.
 /// </summary>
 internal static class AuthLines
 {
@@ -32,7 +32,7 @@ internal static class AuthLines
         }
     }
 
-    /// <summary>Somebody may not read or write keys, for a reason that is not the permissions.</summary>
+    /// <summary>Logs a denied key access whose cause is an old auth revision or an unknown user.</summary>
     public static void Denied(ILog log, AuthView view, AuthIdentity who, ReadOnlySpan<byte> key, EtcdError refusal)
     {
         if (refusal == EtcdErrors.AuthOldRevision)
@@ -50,21 +50,21 @@ internal static class AuthLines
         }
     }
 
-    /// <summary>Somebody has got a token, which itself is in no line.</summary>
+    /// <summary>Logs a login. The token itself is never logged.</summary>
     public static void Authenticated(ILog log, string user, string token)
     {
         if (log.IsEnabled(LogLevel.Debug))
             log.Debug("authenticated a user", new("user-name", user), new("token-fingerprint", Fingerprint(token)));
     }
 
-    /// <summary>By which a token is recognized by those who have it.</summary>
+    /// <summary>A short hash that identifies a token in log lines without revealing it.</summary>
     public static string Fingerprint(string token) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(token)))[..12];
 
-    /// <summary>The key of a request that is asked about first.</summary>
+    /// <summary>The first key of a request whose permission is checked.</summary>
     public static ReadOnlyMemory<byte> FirstKey(InternalRaftRequest request) =>
         (request.Put?.Key ?? request.DeleteRange?.Key ?? request.Range?.Key)?.Memory ?? (request.Txn is { } txn ? FirstKey(txn) : default);
 
-    /// <summary>The key of a transaction that is asked about first: comparisons come before both branches.</summary>
+    /// <summary>The first key of a transaction whose permission is checked: comparisons come before both branches.</summary>
     public static ReadOnlyMemory<byte> FirstKey(TxnRequest request)
     {
         if (request.Compare.Count > 0)
@@ -107,7 +107,7 @@ internal static class AuthLines
         else if (request.AuthDisable is not null && before.Enabled)
             log.Info("disabled authentication");
 
-        // Tokens of the other kind are made by the member that was asked, and are known there alone.
+        // Only simple tokens are logged here. A JWT is created by the member that received the login, and is known only there.
         else if (request.Authenticate is { } login && outcome.Response is AuthenticateResponse { Token.Length: > 0 } response)
             Authenticated(log, login.Name, response.Token);
     }
@@ -159,7 +159,7 @@ internal static class AuthLines
         }
         else if (request.AuthRoleGrantPermission is { } grant)
         {
-            // In etcd's line, the role is a user.
+            // etcd's line calls the role a user.
             log.Info(
                 "granted/updated a permission to a user",
                 new("user-name", grant.Name),

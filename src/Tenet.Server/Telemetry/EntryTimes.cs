@@ -37,7 +37,7 @@ internal sealed class EntryTimes
             return (Find(_synced, _syncs, index), Find(_committed, _commits, index)?.To);
     }
 
-    /// <summary>The oldest record that covers the entry; not the very oldest that is left, as an older one may have covered it already.</summary>
+    /// <summary>The oldest record that covers the entry. The oldest slot is skipped, because an overwritten record may have covered it already.</summary>
     private static (long From, long To)? Find((ulong Last, long From, long To)[]? records, int count, ulong index)
     {
         (long, long)? found = null;

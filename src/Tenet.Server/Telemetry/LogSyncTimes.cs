@@ -1,18 +1,17 @@
 namespace Tenet.Server.Telemetry;
 
 /// <summary>
-/// How long syncs of the log take, for whoever writes to the same disk and must not slow them. Told by the log's thread, asked by any one
-/// other.
+/// Tracks the duration of the log's syncs, for tasks that write to the same disk and must not slow them down. The log's thread writes; one other thread reads.
 /// </summary>
 internal sealed class LogSyncTimes
 {
-    /// <summary>A sync that is slow among its like is one that takes so many times the usual.</summary>
+    /// <summary>A sync is slow if it takes more than this many times the usual duration.</summary>
     private const int SlowFactor = 4;
 
-    /// <summary>The usual follows what is seen slowly, and outliers hardly.</summary>
+    /// <summary>The smoothing factor of the usual duration: it adapts slowly, and outliers hardly change it.</summary>
     private const int Inertia = 128;
 
-    /// <summary>Nobody minds less, however fast the disk usually is.</summary>
+    /// <summary>A shorter sync never counts as slow, however fast the disk usually is.</summary>
     private static readonly long SlowTicksMin = TimeSpan.FromMilliseconds(5).Ticks;
 
     private long _usual;
@@ -27,7 +26,7 @@ internal sealed class LogSyncTimes
             Interlocked.Exchange(ref _longest, ticks);
     }
 
-    /// <summary>Whether a sync since the last question was slow among its like.</summary>
+    /// <summary>True if a sync since the last call was slow.</summary>
     public bool TakeSlow()
     {
         long longest = Interlocked.Exchange(ref _longest, 0);

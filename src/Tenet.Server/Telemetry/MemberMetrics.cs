@@ -119,7 +119,7 @@ internal sealed class MemberMetrics
 
     public Histogram WalFsync { get; }
 
-    /// <summary>The same syncs, for who has to make way for them.</summary>
+    /// <summary>The durations of the same syncs, for tasks that must not slow them down.</summary>
     public LogSyncTimes LogSyncs { get; } = new();
 
     public Histogram WalWrite { get; }

@@ -2,7 +2,7 @@ using Tenet.Protocol.Etcdserverpb;
 
 namespace Tenet.Server.Telemetry;
 
-/// <summary>What a replicated request is called in the label <c>op</c> of etcd's metrics.</summary>
+/// <summary>The name of a replicated request in the label <c>op</c> of etcd's metrics.</summary>
 internal static class RequestKind
 {
     public static string Of(InternalRaftRequest request)
@@ -67,7 +67,7 @@ internal static class RequestKind
         if (request.AuthRoleDelete is not null)
             return "AuthRoleDelete";
 
-        // The status of authentication has no name of its own, in etcd neither.
+        // AuthStatus has no name of its own, as in etcd.
         return request.AuthRoleList is not null ? "AuthRoleList" : "unknown";
     }
 }

@@ -3,26 +3,26 @@ using System.Diagnostics;
 namespace Tenet.Server.Telemetry;
 
 /// <summary>
-/// Where the time of a replicated request went, as spans below the caller's: <c>queue</c> (waiting for Raft's turn), <c>propose</c> (from there to
-/// the log), <c>sync</c>, <c>commit</c> (until a majority has it) and <c>apply</c>. The sender of the answer adds <c>send</c>. Without a
-/// listener, which is without <c>--enable-distributed-tracing</c>, a request costs one look at a static field.
+/// Records the phases of a replicated request as child spans of the caller's span: <c>queue</c> (waiting for Raft's turn), <c>propose</c> (from there
+/// to the log), <c>sync</c>, <c>commit</c> (until a majority has it) and <c>apply</c>. The sender of the answer adds <c>send</c>. Without
+/// <c>--enable-distributed-tracing</c> there is no listener, and a request costs one read of a static field.
 /// </summary>
 internal static class RequestSpans
 {
     private static readonly ActivitySource Source = new("Tenet.Member", MemberOptions.ServerVersion);
 
-    /// <summary>Whether anybody listens.</summary>
+    /// <summary>True if there is a listener for spans.</summary>
     public static bool AreHeard => Source.HasListeners();
 
-    /// <summary>The span that a request's own are to stand below; null if nobody wants them.</summary>
+    /// <summary>The parent for a request's spans; null if the request is not traced.</summary>
     public static Activity? Parent => AreHeard && Activity.Current is { IsAllDataRequested: true } parent ? parent : null;
 
-    /// <summary>A span from here to its disposal, below the current one; null if nobody wants it.</summary>
+    /// <summary>Starts a child of the current span, which ends when it is disposed; null if the request is not traced.</summary>
     public static Activity? Begin(string name) => Parent is null ? null : Source.StartActivity(name);
 
     /// <summary>Writes the spans of a request that was applied as this entry.</summary>
-    /// <param name="parent">What they stand below.</param>
-    /// <param name="clock">Whose timestamps these are.</param>
+    /// <param name="parent">The parent span.</param>
+    /// <param name="clock">The clock of the timestamps.</param>
     /// <param name="index">The entry.</param>
     /// <param name="times">When it was synced and committed.</param>
     /// <param name="arrivedAt">When the request came.</param>

@@ -30,7 +30,7 @@ internal struct RequestTrace(TimeProvider clock)
     /// <summary>The time since the request began.</summary>
     public readonly TimeSpan Elapsed => clock.GetElapsedTime(StartedAt);
 
-    /// <summary>Whether <see cref="Log"/> would write; fields are only worth making then.</summary>
+    /// <summary>True if the request is slow enough for <see cref="Log"/>. Check it before building the fields.</summary>
     public readonly bool IsSlow => IsLong(Elapsed);
 
     /// <summary>Whether a request that took so long gets a line.</summary>
@@ -44,7 +44,7 @@ internal struct RequestTrace(TimeProvider clock)
 
         uint number = (uint)(ulong)StartedAt % int.MaxValue;
 
-        // Only steps that matter for the total are told, as in etcd.
+        // Only steps that matter for the total are listed, as in etcd.
         TimeSpan stepThreshold = Threshold / (_count + 1);
         List<string> steps = new();
         long last = StartedAt;

@@ -2,7 +2,7 @@ using Tenet.Wal;
 
 namespace Tenet.Server.Telemetry;
 
-/// <summary>What the log costs, as metrics.</summary>
+/// <summary>Records the writes and syncs of the write-ahead log as metrics.</summary>
 internal sealed class WalMeter(MemberMetrics metrics) : IWalObserver
 {
     public void Written(long bytes, TimeSpan elapsed)

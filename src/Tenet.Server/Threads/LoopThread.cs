@@ -24,7 +24,7 @@ internal sealed class LoopThread(LoopShell shell, TimeProvider clock, Action<Loo
         _ended.Wait();
     }
 
-    /// <summary>Runs no more than these turns from now on, not even in the present round. To be called from one of them.</summary>
+    /// <summary>Runs only these turns from now on, including the rest of the current round. Must be called from one of them.</summary>
     public void Keep(IReadOnlyList<ITurn> turns) => _turns = turns;
 
     public void Dispose() => _ended.Dispose();

@@ -28,12 +28,12 @@ internal sealed class WakeSignal : IDisposable
             _event.Set();
     }
 
-    /// <summary>The loop behind this signal runs on the thread of another one: that one is woken instead.</summary>
+    /// <summary>Forwards wake-ups to another signal, because this signal's loop runs on that signal's thread.</summary>
     public void JoinTo(WakeSignal host) => _host = host;
 
     /// <summary>
-    /// The loop gets a thread of its own, which must look at all its mailboxes once before it first waits: a producer that had seen the old
-    /// host has posted its message before.
+    /// Stops forwarding, because the loop gets its own thread. That thread must check all its mailboxes once before it first waits: a producer that
+    /// woke the old host has already posted its message.
     /// </summary>
     public void Split()
     {

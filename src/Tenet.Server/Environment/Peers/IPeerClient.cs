@@ -5,16 +5,15 @@ using Tenet.State.Members;
 namespace Tenet.Server.Peers;
 
 /// <summary>
-/// Questions to one member at one of its peer URLs (docs/spec/consensus.md, 4.8 and 4.9). A refusal that etcd's own clients know comes as
-/// <see cref="RefusalException"/>; no answer, or one that cannot be used, as <see cref="PeerRequestException"/>; the end of the wait is
-/// the token's.
+/// Requests to one member at one of its peer URLs (docs/spec/consensus.md, 4.8 and 4.9). A refusal that etcd's own clients know is thrown as
+/// <see cref="RefusalException"/>, a missing or unusable answer as <see cref="PeerRequestException"/>. Only the cancellation token limits the wait.
 /// </summary>
 public interface IPeerClient
 {
-    /// <summary>Who is in the cluster of the member there, and which cluster that is.</summary>
+    /// <summary>Gets the members and the id of the peer's cluster.</summary>
     Task<PeerMembership> GetMembersAsync(string url, CancellationToken cancellation);
 
-    /// <summary>Which versions the member there speaks.</summary>
+    /// <summary>Gets the peer's server version and cluster version.</summary>
     Task<PeerVersions> GetVersionsAsync(string url, CancellationToken cancellation);
 
     /// <summary>Whether the cluster is being downgraded.</summary>
@@ -27,10 +26,10 @@ public interface IPeerClient
     /// <returns>Its time to live in seconds. Refused (lease not found, not a primary lessor, time-out) as the leader refuses.</returns>
     Task<long> RenewLeaseAsync(string url, long id, CancellationToken cancellation);
 
-    /// <summary>How a lease stands at the leader.</summary>
+    /// <summary>Gets a lease's time to live from the leader.</summary>
     Task<LeaseTimeToLiveResponse> GetLeaseAsync(string url, LeaseTimeToLiveRequest request, CancellationToken cancellation);
 
-    /// <summary>Asks the leader to give a learner its vote.</summary>
+    /// <summary>Asks the leader to promote a learner.</summary>
     /// <param name="url">The leader's peer URL.</param>
     /// <param name="id">The learner.</param>
     /// <param name="token">The caller's auth token, if any.</param>
@@ -42,6 +41,6 @@ public interface IPeerClient
     /// Asks that a member which has lost its data is replaced by a new one at the same URLs. Refused while that could cost the cluster its quorum, and with
     /// <see cref="EtcdErrors.MemberNotFound"/> if the member was removed from the cluster.
     /// </summary>
-    /// <exception cref="NotSupportedException">The member there is one of etcd, which cannot do it.</exception>
+    /// <exception cref="NotSupportedException">The peer is an etcd member, which does not support this.</exception>
     Task<PeerReplacement> ReplaceAsync(string url, LostMember lost, CancellationToken cancellation) => Task.FromException<PeerReplacement>(new NotSupportedException());
 }

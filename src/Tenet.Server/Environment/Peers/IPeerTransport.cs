@@ -4,20 +4,19 @@ using Tenet.State.Members;
 namespace Tenet.Server.Peers;
 
 /// <summary>
-/// The way to the other members. A member that is alone has nobody behind it (<see cref="NoPeers"/>). Every method may be called from any
-/// thread and returns at once.
+/// The transport to the other members. A member that is alone uses <see cref="NoPeers"/>. Every method may be called from any thread and returns at once.
 /// </summary>
 public interface IPeerTransport
 {
-    /// <summary>Questions to members, by URL; also before the member itself exists.</summary>
+    /// <summary>The client for requests to members by URL. Usable before the local member exists.</summary>
     IPeerClient Client { get; }
 
-    /// <summary>The member behind this end. Called once, before anything is sent; messages may be handed to it from then on.</summary>
+    /// <summary>Sets the local member. Called once, before anything is sent; messages may be delivered to it from then on.</summary>
     void Start(IPeerService local);
 
     /// <summary>
-    /// Who is in the cluster now, this member included: after recovery, after each applied configuration change, after a snapshot.
-    /// Connections to members that are gone end, new ones begin, changed URLs are used from now on.
+    /// Sets the current membership, this member included. Called after recovery, after each applied configuration change, and after a snapshot.
+    /// Connections to removed members are closed, those to new members are opened, and changed URLs are used from now on.
     /// </summary>
     void Update(ClusterView members);
 

@@ -1,17 +1,17 @@
 namespace Tenet.Server.Peers;
 
 /// <summary>
-/// A snapshot that a leader sends: its database goes to disk piece by piece, and Raft hears of the message when that is durable. Whoever
-/// disposes of it before <see cref="Complete"/> leaves nothing behind.
+/// A snapshot that a leader sends. Its database is written to disk in pieces, and Raft gets the message once the database is durable. Disposing it
+/// before <see cref="Complete"/> deletes what was received.
 /// </summary>
 public abstract class IncomingSnapshot : IDisposable
 {
-    /// <summary>The next bytes of the database.</summary>
-    /// <exception cref="IOException">The disk refuses.</exception>
+    /// <summary>Writes the next bytes of the database.</summary>
+    /// <exception cref="IOException">Writing to the disk failed.</exception>
     public abstract void Write(ReadOnlySpan<byte> bytes);
 
-    /// <summary>All is there: makes it durable, names it, and hands the message to Raft.</summary>
-    /// <exception cref="IOException">The disk refuses.</exception>
+    /// <summary>Syncs the fully received database, renames it to its final name, and passes the message to Raft.</summary>
+    /// <exception cref="IOException">Writing to the disk failed.</exception>
     public abstract void Complete();
 
     /// <inheritdoc/>

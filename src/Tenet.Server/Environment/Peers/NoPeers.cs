@@ -4,7 +4,7 @@ using Tenet.State.Members;
 
 namespace Tenet.Server.Peers;
 
-/// <summary>Nobody: every message is dropped, every question fails.</summary>
+/// <summary>A transport without peers: every message is dropped, every request fails.</summary>
 public sealed class NoPeers : IPeerTransport
 {
     /// <summary>The one instance; it holds no state.</summary>
@@ -20,25 +20,25 @@ public sealed class NoPeers : IPeerTransport
     /// <inheritdoc/>
     public void Start(IPeerService local)
     {
-        // Nobody will ask.
+        // No peer will call.
     }
 
     /// <inheritdoc/>
     public void Update(ClusterView members)
     {
-        // Nobody is reached, whoever they are.
+        // There are no connections to update.
     }
 
     /// <inheritdoc/>
     public void AddRemotes(IReadOnlyList<ClusterMember> members)
     {
-        // Nobody is reached, whoever they are.
+        // There are no connections to open.
     }
 
     /// <inheritdoc/>
     public void Send(IReadOnlyList<Message> messages)
     {
-        // Raft repeats what matters.
+        // Dropped. Raft tolerates lost messages.
     }
 
     /// <inheritdoc/>
@@ -54,7 +54,7 @@ public sealed class NoPeers : IPeerTransport
     }
 }
 
-/// <summary>Reaches nobody.</summary>
+/// <summary>A client whose requests all fail.</summary>
 internal sealed class NoPeerClient : IPeerClient
 {
     public static NoPeerClient Instance { get; } = new();

@@ -1,6 +1,6 @@
 namespace Tenet.Server.Peers;
 
-/// <summary>What a member says of its history.</summary>
+/// <summary>The hash that a peer reports for its history.</summary>
 /// <param name="Hash">Over the revisions after <paramref name="CompactRevision"/>.</param>
 /// <param name="CompactRevision">The last compaction; −1 if there was none.</param>
 /// <param name="Revision">The revision that the header of the answer names: the member's newest.</param>

@@ -10,7 +10,7 @@ internal sealed class PeerQuestions(MemberEnvironment environment)
     /// <param name="urls">Where to ask, in this order.</param>
     /// <param name="timeout">How long each may take.</param>
     /// <param name="ask">The question.</param>
-    /// <param name="failed">What the log is told of each that gives no answer; null for nothing.</param>
+    /// <param name="failed">The message to log for each URL that gives no answer; null to log nothing.</param>
     /// <param name="cancellation">Ends all of it.</param>
     /// <returns>The first answer, or null with the last failure. A refusal is no answer.</returns>
     public async Task<(T? Answer, Exception? Failure)> FirstAsync<T>(

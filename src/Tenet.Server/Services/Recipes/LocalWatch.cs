@@ -23,12 +23,12 @@ internal sealed class LocalWatch : IRequestReader<WatchRequest>, IResponseWriter
         _ended = ended;
     }
 
-    /// <summary>Watches until <paramref name="take"/> has had enough.</summary>
+    /// <summary>Watches until <paramref name="take"/> returns true.</summary>
     /// <param name="member">The member.</param>
     /// <param name="watches">Its watch service.</param>
     /// <param name="create">What to watch.</param>
-    /// <param name="take">Gets each response in turn, one that cancels the watcher included, and says whether it was the last.</param>
-    /// <param name="call">In whose name.</param>
+    /// <param name="take">Receives each response, including one that cancels the watcher. Returns true to stop watching.</param>
+    /// <param name="call">The call whose credentials are used.</param>
     /// <exception cref="OperationCanceledException">The caller has gone.</exception>
     /// <exception cref="RefusalException">The member stops.</exception>
     public static async ValueTask RunAsync(

@@ -12,19 +12,18 @@ using Tenet.State.Mvcc;
 namespace Tenet.Server.Services.Recipes;
 
 /// <summary>
-/// One call of a recipe (docs/spec/api.md, 2.8): a sequence of ordinary operations on this member, in the caller's name, so that what the
-/// caller may not do its recipe may not do either. Who contends for a name has a key below it, named by a lease; the key that was
-/// created first holds what is contended for.
+/// One call of a recipe (docs/spec/api.md, 2.8): a sequence of ordinary operations on this member, with the caller's permissions. Each contender for a
+/// name has a key under that name, derived from its lease. The contender with the oldest key holds the lock or the leadership.
 /// </summary>
 internal sealed class RecipeCall(LocalMember member, KvService kv, LeaseService leases, WatchService watches, CallContext call)
 {
-    /// <summary>The time to live of a lease that is made for a caller who brings none. Nobody but the caller keeps it alive.</summary>
+    /// <summary>The time to live of the lease that is granted to a caller without one. Only the caller keeps it alive.</summary>
     private const long SessionSeconds = 60;
 
-    /// <summary>What the keys of all who contend for a name begin with.</summary>
+    /// <summary>The prefix of all contenders' keys for a name.</summary>
     public static ByteString Prefix(ByteString name) => Append(name, "/");
 
-    /// <summary>The key of who contends with a lease.</summary>
+    /// <summary>The key of the contender with this lease.</summary>
     public static ByteString OwnKey(ByteString name, long lease)
     {
         // Hexadecimal with a sign, as Go prints a signed number.
@@ -32,7 +31,7 @@ internal sealed class RecipeCall(LocalMember member, KvService kv, LeaseService 
         return Append(name, (lease < 0 ? "/-" : "/") + size.ToString("x", CultureInfo.InvariantCulture));
     }
 
-    /// <summary>Says that a key is the one that was created at this revision; 0 for none.</summary>
+    /// <summary>A comparison that is true if the key was created at this revision; with 0, if the key does not exist.</summary>
     public static Compare CreatedAt(ByteString key, long revision) => new()
     {
         Key = key,
@@ -41,7 +40,7 @@ internal sealed class RecipeCall(LocalMember member, KvService kv, LeaseService 
         CreateRevision = revision,
     };
 
-    /// <summary>The key created first among those who contend.</summary>
+    /// <summary>A request for the oldest contender's key.</summary>
     public static RangeRequest Oldest(ByteString name)
     {
         ByteString prefix = Prefix(name);
@@ -69,10 +68,10 @@ internal sealed class RecipeCall(LocalMember member, KvService kv, LeaseService 
         return found.ToResponse();
     }
 
-    /// <summary>Watches until <paramref name="take"/> has had enough or the watcher is cancelled, which it is told as well.</summary>
+    /// <summary>Watches until <paramref name="take"/> returns true or the watcher is cancelled. The callback also gets the cancellation.</summary>
     public ValueTask WatchAsync(WatchCreateRequest create, Func<WatchResponse, ValueTask<bool>> take) => LocalWatch.RunAsync(member, watches, create, take, call);
 
-    /// <summary>As the other form, for all keys of those who contend for a name.</summary>
+    /// <summary>Watches the keys of all contenders for a name.</summary>
     public ValueTask WatchNameAsync(ByteString name, long fromRevision, Func<WatchResponse, ValueTask<bool>> take)
     {
         ByteString prefix = Prefix(name);
@@ -80,8 +79,8 @@ internal sealed class RecipeCall(LocalMember member, KvService kv, LeaseService 
     }
 
     /// <summary>
-    /// Waits until everybody has gone who contended for the name before a revision. One key is watched at a time, the youngest of them, so
-    /// that a key which goes wakes one caller and not all.
+    /// Waits until all contenders' keys that were created before a revision are deleted. Only the newest of them is watched at a time, so that a
+    /// deletion wakes one caller and not all.
     /// </summary>
     public async ValueTask WaitForOlderAsync(ByteString name, long createRevision)
     {

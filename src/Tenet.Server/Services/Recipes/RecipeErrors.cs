@@ -3,8 +3,8 @@ using Tenet.Protocol.Errors;
 namespace Tenet.Server.Services.Recipes;
 
 /// <summary>
-/// What recipes refuse. etcd runs them as a client of itself, whose errors have lost their gRPC code: callers get UNKNOWN, whatever refused
-/// an operation of the recipe. What ended the call instead keeps its code, as clients decide by it whether to try again.
+/// The errors of recipes. etcd runs recipes through an internal client, whose errors lose their gRPC code, so callers get UNKNOWN for any refused
+/// operation. An error that ended the call itself keeps its code, because clients use it to decide whether to retry.
 /// </summary>
 internal static class RecipeErrors
 {
@@ -16,7 +16,7 @@ internal static class RecipeErrors
 
     public static EtcdError MissingLeader { get; } = new(StatusCode.Unknown, "\"leader\" field must be provided");
 
-    /// <summary>What the caller is told when an operation of its recipe was refused.</summary>
+    /// <summary>Converts the refusal of a recipe's operation into the error for the caller.</summary>
     public static RefusalException ToCaller(RefusalException refusal) =>
         refusal.Error.Code == StatusCode.Unknown || refusal.Error == EtcdErrors.Stopped || refusal.Error == EtcdErrors.ContextDeadlineExceeded
             ? refusal
