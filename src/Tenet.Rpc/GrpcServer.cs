@@ -13,30 +13,30 @@ using Tenet.Transport.Tls;
 namespace Tenet.Rpc;
 
 /// <summary>
-/// gRPC over HTTP/2, and HTTP/1.1 over Kestrel: every address of the options answers both on one port, with or without TLS. Knows methods
-/// and pages, not what they do.
+/// Serves gRPC over HTTP/2, and HTTP/1.1 through Kestrel. Every address of the options serves both on one port, with or without TLS. It dispatches to
+/// methods and pages without knowing what they do.
 /// </summary>
 public sealed class GrpcServer : IAsyncDisposable
 {
     /// <summary>Go's bound on the headers of a request.</summary>
     private const int HeaderBytesMax = 1024 * 1024;
 
-    // Of the ABI of Linux on all that .NET runs on.
+    // Linux's constants, which are the same on all architectures that .NET runs on.
     private const int LinuxTcp = 6;
     private const int LinuxNotSentLow = 25;
 
-    /// <summary>How much the system takes of a connection that it cannot send yet.</summary>
+    /// <summary>The maximum number of unsent bytes that the kernel buffers for a connection.</summary>
     private const int UnsentBytesMax = 128 * 1024;
 
     private static readonly TimeSpan TcpKeepAlive = TimeSpan.FromSeconds(30);
 
-    /// <summary>How often a stopping server looks whether calls are still open.</summary>
+    /// <summary>The interval at which a stopping server checks for open calls.</summary>
     private static readonly TimeSpan OpenCallsPoll = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>How long last answers may take to drain, and callers to close, after the last call has ended.</summary>
+    /// <summary>The time after the last call has ended for the last responses to drain and for callers to close.</summary>
     private static readonly TimeSpan LingerMax = TimeSpan.FromSeconds(3);
 
-    /// <summary>Long enough to be never. Kestrel's own infinity overflows and closes a connection within a second.</summary>
+    /// <summary>Practically infinite. Kestrel's own infinite timeout overflows and closes a connection within a second.</summary>
     private static readonly TimeSpan NoTimeout = TimeSpan.FromDays(3650);
 
     private readonly KestrelServer _kestrel;
@@ -93,8 +93,8 @@ public sealed class GrpcServer : IAsyncDisposable
     }
 
     /// <summary>
-    /// Takes no more connections and calls, tells the callers (GOAWAY), cancels endless calls (they end as <c>server stopped</c>) and
-    /// lets the others finish for at most <paramref name="grace"/>; then closes what is left. Later calls wait for the first.
+    /// Stops accepting connections and calls, sends GOAWAY, and cancels endless calls (they end as <c>server stopped</c>). Other calls get at most
+    /// <paramref name="grace"/> to finish; then the remaining connections are closed. Later calls of this method wait for the first.
     /// </summary>
     public Task StopAsync(TimeSpan grace)
     {
@@ -141,10 +141,10 @@ public sealed class GrpcServer : IAsyncDisposable
         Socket socket = ListenSocket.Bind(endPoint, reuse);
         if (socket.ProtocolType == ProtocolType.Tcp)
         {
-            // Accepted sockets inherit this, so that a peer that vanished without a word is noticed even with pings off.
+            // Accepted sockets inherit this, so that a client that vanished without closing is noticed even with pings off.
             socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, (int)TcpKeepAlive.TotalSeconds);
-            // So do they this: an event must not wait behind megabytes of a range that the system holds already.
+            // They inherit this too: a watch event must not wait behind megabytes of a range response in the kernel's buffer.
             if (OperatingSystem.IsLinux())
                 socket.SetRawSocketOption(LinuxTcp, LinuxNotSentLow, BitConverter.GetBytes(UnsentBytesMax));
         }

@@ -5,7 +5,7 @@ using Tenet.Transport.Listening;
 
 namespace Tenet.Rpc;
 
-/// <summary>What a <see cref="GrpcServer"/> serves, where, and within which limits (defaults: docs/spec/api.md, 3.2 and 3.3).</summary>
+/// <summary>The methods, addresses and limits of a <see cref="GrpcServer"/> (defaults: docs/spec/api.md, 3.2 and 3.3).</summary>
 public sealed record GrpcServerOptions
 {
     /// <summary>The addresses.</summary>
@@ -32,10 +32,10 @@ public sealed record GrpcServerOptions
     /// <summary>How many calls one connection may have open.</summary>
     public uint ConcurrentStreamsMax { get; init; } = uint.MaxValue;
 
-    /// <summary>The least time that a caller with an open call must leave between pings; zero takes five minutes, as grpc-go does.</summary>
+    /// <summary>The minimum time between two pings of a caller with an open call. Zero means five minutes, as in grpc-go.</summary>
     public TimeSpan KeepAliveMinTime { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>How the addresses are shared.</summary>
+    /// <summary>The socket options of the listeners.</summary>
     public SocketReuse SocketReuse { get; init; } = SocketReuse.None;
 
     /// <summary>How long a connection may be silent before it is pinged. If this or <see cref="KeepAliveTimeout"/> is zero, both have their defaults.</summary>

@@ -11,13 +11,13 @@ namespace Tenet.Rpc;
 /// </param>
 public sealed record RpcListener(string Url)
 {
-    /// <summary>How TLS is spoken, where <see cref="Url"/> asks for it.</summary>
+    /// <summary>Does the TLS handshakes if <see cref="Url"/> uses TLS.</summary>
     public TlsServer? Tls { get; init; }
 
-    /// <summary>Who is expected there. Clients are the first who have to wait when the process runs short of file descriptors.</summary>
+    /// <summary>The kind of callers. Clients are the first that have to wait if file descriptors run out.</summary>
     public TlsDoor Callers { get; init; } = TlsDoor.Clients;
 
-    /// <summary>The network within the process on which the address lies; null for the machine's.</summary>
+    /// <summary>The in-process network of the address; null for the machine's network.</summary>
     public InProcessHost? Host { get; init; }
 
     /// <summary>Whether connections without TLS are served on the same address as well.</summary>

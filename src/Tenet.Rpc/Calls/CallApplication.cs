@@ -3,8 +3,8 @@ using Tenet.Rpc.Http2;
 
 namespace Tenet.Rpc.Calls;
 
-/// <summary>Answers what comes over HTTP/2: calls, and behind TLS pages as well, on which browsers and scrapers agree there.</summary>
-/// <param name="services">What all calls share.</param>
+/// <summary>Handles HTTP/2 requests: gRPC calls, and with TLS also pages, because browsers and scrapers negotiate HTTP/2 there.</summary>
+/// <param name="services">The objects that all calls share.</param>
 /// <param name="pages">The pages; null where there are only calls.</param>
 internal sealed class CallApplication(CallServices services, PageTable? pages) : IHttp2Application
 {

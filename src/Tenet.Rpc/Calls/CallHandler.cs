@@ -2,7 +2,7 @@ using Tenet.Protocol.Calls;
 
 namespace Tenet.Rpc.Calls;
 
-/// <summary>How the calls of one method run. One subclass for each shape of call.</summary>
+/// <summary>Runs the calls of one method. There is one subclass for each call type: unary, server stream and duplex.</summary>
 internal abstract class CallHandler(MethodMetrics metrics)
 {
     /// <summary>The method's counters.</summary>
@@ -17,7 +17,7 @@ internal abstract class CallHandler(MethodMetrics metrics)
     /// <summary>Answers one call. The returned task never fails.</summary>
     public abstract ValueTask RunAsync(GrpcCall call);
 
-    /// <summary>The handler of a row of the method table.</summary>
+    /// <summary>Creates the handler for a row of the method table.</summary>
     public static CallHandler Of(Method method, RpcMetrics metrics) => method.Accept(new Maker(metrics));
 
     private sealed class Maker(RpcMetrics metrics) : IMethodVisitor<CallHandler>

@@ -4,7 +4,7 @@ using Tenet.Protocol.Calls;
 
 namespace Tenet.Rpc.Calls;
 
-/// <summary>The handlers of a method table, by path. Each is made for its first call: all of them together would be a third of what a start costs.</summary>
+/// <summary>The handlers of a method table, by path. Each is created at its first call: creating all of them would be a third of the cost of a start.</summary>
 internal sealed class CallHandlers
 {
     private readonly RpcMetrics _metrics;
@@ -36,7 +36,7 @@ internal sealed class CallHandlers
     /// <summary>The row of a path.</summary>
     public Method? MethodOf(string path) => _rows.GetValueOrDefault(path)?.Method;
 
-    // Two threads may make it at once: they count in the same series.
+    // Two threads may both create a handler. That is harmless: both handlers use the same metric series.
     private CallHandler HandlerOf(Row row) => row.Handler ??= CallHandler.Of(row.Method, _metrics);
 
     private sealed class Row(Method method)

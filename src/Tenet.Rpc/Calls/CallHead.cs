@@ -4,7 +4,7 @@ using Tenet.Rpc.Http2;
 
 namespace Tenet.Rpc.Calls;
 
-/// <summary>What the first fields of a call say. Callers that repeat them get the same object again.</summary>
+/// <summary>The parsed request headers of a call. The object is reused if a caller repeats the same headers.</summary>
 internal sealed class CallHead
 {
     private const string GzipEncoding = "gzip";
@@ -39,22 +39,22 @@ internal sealed class CallHead
     /// <summary>Answers the call; null if it is refused.</summary>
     public CallHandler? Handler { get; }
 
-    /// <summary>Why there is no handler.</summary>
+    /// <summary>The reason why there is no handler.</summary>
     public EtcdError? Refusal { get; }
 
     /// <summary>The HTTP status of a refusal.</summary>
     public int HttpStatus { get; } = Ok;
 
-    /// <summary>How long the caller waits; null if it says nothing.</summary>
+    /// <summary>The caller's timeout; null if it has set none.</summary>
     public TimeSpan? Timeout { get; private set; }
 
     /// <summary>Whether requests may be compressed, and responses are.</summary>
     public bool IsGzip { get; private set; }
 
-    /// <summary>The first fields of the answer.</summary>
+    /// <summary>The response headers.</summary>
     public ResponseField[] Answer { get; private set; } = s_plain;
 
-    /// <summary>What a request's first fields say.</summary>
+    /// <summary>Parses the headers of a request, or returns the cached result.</summary>
     public static CallHead Of(RequestHead head, CallServices services) => (CallHead)(head.Meaning ??= new CallHead(head, services));
 
     private EtcdError? RefuseFields(RequestHead head, out int status)

@@ -2,11 +2,11 @@ using Tenet.Foundation.Logging;
 
 namespace Tenet.Rpc.Calls;
 
-/// <summary>What all calls of a server share.</summary>
+/// <summary>The objects that all calls of a server share.</summary>
 /// <param name="Handlers">The method table by path.</param>
 /// <param name="Limits">The size limits.</param>
 /// <param name="Metrics">The byte counters.</param>
-/// <param name="Log">Where failures go.</param>
+/// <param name="Log">Receives failures.</param>
 /// <param name="Stopping">Fires when the server starts to stop.</param>
 internal sealed record CallServices(
     CallHandlers Handlers,

@@ -4,23 +4,23 @@ using Tenet.Protocol.Calls;
 namespace Tenet.Rpc.Calls;
 
 /// <summary>
-/// The span of a call, below the caller's if its <c>traceparent</c> header names one, and <c>send</c> below it: from the answer to its last
-/// byte.
+/// Creates the tracing span of a call, as a child of the caller's span if the <c>traceparent</c> header names one. Its child span <c>send</c> lasts
+/// from when the response is ready until its last byte.
 /// </summary>
 internal static class CallSpans
 {
     private static readonly ActivitySource Source = new("Tenet.Rpc");
 
-    /// <summary>Whether anybody listens.</summary>
+    /// <summary>True if the activity source has a listener.</summary>
     public static bool AreHeard => Source.HasListeners();
 
-    /// <summary>Begins the span of a call; the current one until it is disposed of.</summary>
+    /// <summary>Starts the span of a call. It is the current span until it is disposed.</summary>
     public static Activity? Begin(CallContext call)
     {
         ActivityContext parent = default;
         if (call.RequestHeader("traceparent") is { } header)
             ActivityContext.TryParse(header, call.RequestHeader("tracestate"), isRemote: true, out parent);
-        // Kestrel has a span of its own around each request, which nobody exports: it must not become the parent.
+        // Kestrel has its own span around each request. That span is not exported, so it must not become the parent.
         Activity.Current = null;
         string name = call.Method.TrimStart('/');
         Activity? span = Source.StartActivity(name, ActivityKind.Server, parent);

@@ -8,19 +8,19 @@ using Tenet.Rpc.Http2;
 
 namespace Tenet.Rpc.Calls;
 
-/// <summary>The messages of a call: taken from the request's data, put into the answer's.</summary>
+/// <summary>Reads the request messages of a call and writes its response messages.</summary>
 internal sealed partial class GrpcCall
 {
     /// <summary>Messages up to this size are encoded at once; larger ones piece by piece.</summary>
     private const int SpanBytesMax = 16 * 1024 - MessageFrame.HeaderBytes;
 
-    /// <summary>From here on it is worth a look whether there is memory for a message.</summary>
+    /// <summary>From this size on, the available memory is checked before a message is encoded.</summary>
     private const int LargeBytes = 32 * 1024 * 1024;
 
-    /// <summary>At this many bytes a message is not held back for the one that follows it.</summary>
+    /// <summary>Held-back messages are sent when they reach this number of bytes, even if another message follows.</summary>
     private const int HeldBackBytesMax = 64 * 1024;
 
-    /// <summary>Where short messages are encoded, before they are copied to where the answers of a connection leave together.</summary>
+    /// <summary>The buffer in which short messages are encoded before they are copied to the connection's output buffer.</summary>
     [ThreadStatic]
     private static byte[]? t_message;
 
@@ -29,18 +29,18 @@ internal sealed partial class GrpcCall
     /// <summary>Why reading failed, after <see cref="ReadOutcome.Refused"/>.</summary>
     public EtcdError? ReadRefusal { get; private set; }
 
-    /// <summary>Takes one message out of what has arrived, if it is there.</summary>
-    /// <param name="codec">How it is read.</param>
-    /// <param name="unary">Whether it is the only one.</param>
+    /// <summary>Reads one message from the received data, if it is complete.</summary>
+    /// <param name="codec">Decodes the message.</param>
+    /// <param name="unary">True if the call is unary.</param>
     /// <param name="message">The message.</param>
-    /// <param name="seen">How much has arrived, if more is needed.</param>
-    /// <param name="wanted">How much is needed.</param>
+    /// <param name="seen">The number of bytes that have arrived, if more are needed.</param>
+    /// <param name="wanted">The number of bytes that are needed.</param>
     public ReadOutcome Take<T>(IMessageCodec<T> codec, bool unary, out T? message, out long seen, out long wanted)
         where T : class
     {
         message = null;
         wanted = 0;
-        // In this order: what comes in between is seen.
+        // Check for the end before reading the data, so that data that arrives in between is not missed.
         bool isAll = _stream.HasAllData || _stream.IsGone;
         ReadOnlySequence<byte> bytes = _stream.Read();
         seen = bytes.Length;
@@ -64,7 +64,7 @@ internal sealed partial class GrpcCall
                     }
 
                     used = (int)seen;
-                    // grpc-go takes a header that is cut short for the end of the stream.
+                    // grpc-go treats a truncated header as the end of the stream.
                     if (frame.State == FrameState.NeedsHeader)
                         return ReadOutcome.End;
                     return Refuse(unary ? Refusals.CutMessage : Refusals.CutStreamMessage);
@@ -76,7 +76,7 @@ internal sealed partial class GrpcCall
         }
     }
 
-    /// <summary>Waits for the next message. <see cref="ReadOutcome.NeedsMore"/> does not come back.</summary>
+    /// <summary>Waits for the next message. Never returns <see cref="ReadOutcome.NeedsMore"/>.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<(ReadOutcome Outcome, T? Message)> ReadAsync<T>(IMessageCodec<T> codec, bool unary, CancellationToken cancellation)
         where T : class
@@ -92,7 +92,7 @@ internal sealed partial class GrpcCall
         }
     }
 
-    /// <summary>The whole answer of a unary call.</summary>
+    /// <summary>Sends the complete response of a unary call.</summary>
     public void Respond<T>(T message, IMessageCodec<T> codec, int size)
     {
         if (_traced)
@@ -101,8 +101,8 @@ internal sealed partial class GrpcCall
     }
 
     /// <summary>
-    /// Sends one message of a stream, with those held back before it, and waits until there is space for more. A message that another
-    /// follows at once is held back. One caller at a time; after a wait that was cancelled, none.
+    /// Sends one message of a stream, together with those held back before it, and waits until there is space for more. A message is held back if
+    /// another follows at once. Calls must not overlap, and no call may follow a cancelled wait.
     /// </summary>
     public ValueTask SendAsync<T>(T message, IMessageCodec<T> codec, bool moreFollows, CancellationToken cancellation)
     {
@@ -112,7 +112,7 @@ internal sealed partial class GrpcCall
         if (moreFollows || _heldBack is not null)
         {
             PooledPieces held = _heldBack ?? new PooledPieces();
-            // Should encoding fail, nothing of it may go out.
+            // If encoding fails, none of the buffer may be sent.
             _heldBack = null;
             Put(message, codec, CheckSize(message, codec), held);
             _heldBack = held;
@@ -129,7 +129,7 @@ internal sealed partial class GrpcCall
         return writable.IsCompletedSuccessfully ? writable : new ValueTask(writable.AsTask().WaitAsync(cancellation));
     }
 
-    /// <summary>Sends what is held back for a message that does not follow after all.</summary>
+    /// <summary>Sends the held-back messages when the announced next message does not come.</summary>
     public void SendHeldBack()
     {
         if (_heldBack is not { } held)
@@ -149,13 +149,13 @@ internal sealed partial class GrpcCall
         return size < LargeBytes || HasRoomFor(size) ? size : throw new CallRefusedException(Refusals.NoMemory);
     }
 
-    /// <summary>Asked before the first byte is written: after that the call could only be torn off, and its caller would not know why.</summary>
+    /// <summary>Checks for free memory before the first byte is written. Later the call could only be aborted, and its caller would not learn why.</summary>
     private static bool HasRoomFor(int size)
     {
         long most = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes - size;
         if (GC.GetTotalMemory(forceFullCollection: false) < most)
             return true;
-        // Some of it may be garbage. Seldom enough: it takes a response that hardly fits.
+        // Some of the used memory may be garbage. This collection is rare: it happens only for a response that hardly fits.
         GC.Collect();
         return GC.GetTotalMemory(forceFullCollection: false) < most;
     }

@@ -11,7 +11,7 @@ using Tenet.Transport.Tls;
 namespace Tenet.Rpc.Calls;
 
 /// <summary>
-/// One call on one HTTP/2 stream, from its first fields to its last. Lives as long as the stream's object, which is used for one call after another, so that
+/// One call on one HTTP/2 stream, from its headers to its trailers. It is reused for one call after another, together with the stream object, so that
 /// nothing is allocated for a call that needs neither token nor deadline.
 /// </summary>
 internal sealed partial class GrpcCall : CallContext, IThreadPoolWorkItem
@@ -51,10 +51,12 @@ internal sealed partial class GrpcCall : CallContext, IThreadPoolWorkItem
 
     public override CancellationToken Cancellation => _hasToken ? _token : MakeToken();
 
-    /// <summary>Fires when the call's deadline passes, if it has one: a caller that has gone ends a read by itself, and needs no token.</summary>
+    /// <summary>
+    /// Fires when the call's deadline passes, if it has one. Otherwise a read needs no token, because it ends by itself when the caller disconnects.
+    /// </summary>
     public CancellationToken Deadline => _head.Timeout is null ? CancellationToken.None : Cancellation;
 
-    /// <summary>Whether the handler goes on in the thread that brings the next request.</summary>
+    /// <summary>True to let the handler continue on the thread that receives the next request.</summary>
     public bool GoesOnAtOnce
     {
         set => _stream.ContinuesAtOnce = value;
@@ -62,7 +64,7 @@ internal sealed partial class GrpcCall : CallContext, IThreadPoolWorkItem
 
     public override string? RequestHeader(string name) => _head.Fields.Find(name);
 
-    /// <summary>Answers the call from beginning to end. Never fails for what a caller or a handler does.</summary>
+    /// <summary>Runs the call from beginning to end. Neither a caller nor a handler can make it throw.</summary>
     public void Begin()
     {
         _head = CallHead.Of(_stream.Head, _services);
@@ -80,10 +82,10 @@ internal sealed partial class GrpcCall : CallContext, IThreadPoolWorkItem
 
     void IThreadPoolWorkItem.Execute() => Run();
 
-    /// <summary>Ends a stream whose next request could not be read, so that the half of the handler that writes does not wait for ever.</summary>
+    /// <summary>Cancels a stream whose next request could not be read, so that the writing part of the handler does not wait forever.</summary>
     public Task EndUnreadableAsync() => _hasToken ? _stream.Cancellation.CancelAsync() : Task.CompletedTask;
 
-    /// <summary>Ends the call with a status other than OK: in the last fields, or in the only ones if no message was sent.</summary>
+    /// <summary>Ends the call with a status other than OK: in the trailers, or as a trailers-only response if no message was sent.</summary>
     public void Fail(EtcdError error)
     {
         _failure = error;
@@ -123,7 +125,7 @@ internal sealed partial class GrpcCall : CallContext, IThreadPoolWorkItem
 
     private static readonly string[] StatusNumbers = [.. Enumerable.Range(0, 17).Select(number => number.ToString(System.Globalization.CultureInfo.InvariantCulture))];
 
-    // The deadline's timer may fire a little before the clock says so; after the other reasons it is the only one left.
+    // The deadline's timer may fire slightly early, so the clock is not checked: if no other reason applies, it was the deadline.
     private EtcdError WhyCanceled() => CallEnd.Why(
         gone: _stream.IsAbandoned,
         unreadable: ReadRefusal,
@@ -143,7 +145,7 @@ internal sealed partial class GrpcCall : CallContext, IThreadPoolWorkItem
         _endless = handler.Endless;
         if (_endless && _services.Stopping.IsCancellationRequested)
         {
-            // Before the handler is asked: it may find a reason that clients take as final, such as that the other members have stopped already.
+            // Refuse before the handler runs. It could fail with an error that clients treat as final, such as that the other members have stopped already.
             Fail(EtcdErrors.Stopped);
             End();
             return;
@@ -190,7 +192,7 @@ internal sealed partial class GrpcCall : CallContext, IThreadPoolWorkItem
         _stream.Release();
     }
 
-    /// <summary>The answer's first fields, if they have not gone out yet.</summary>
+    /// <summary>Returns the response headers the first time, and null afterwards.</summary>
     private ResponseField[]? TakeAnswer()
     {
         if (_started)
@@ -209,7 +211,7 @@ internal sealed partial class GrpcCall : CallContext, IThreadPoolWorkItem
         if (_head.Timeout is { } timeout)
         {
             TimeSpan left = timeout - Stopwatch.GetElapsedTime(_begun);
-            // Beyond what a timer can wait (49 days) a deadline is none.
+            // A deadline beyond the range of a timer (49 days) is ignored.
             if (left <= TimeSpan.Zero)
                 source.Cancel();
             else if (left.TotalMilliseconds < uint.MaxValue - 1)

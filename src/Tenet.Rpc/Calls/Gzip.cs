@@ -3,7 +3,7 @@ using System.IO.Compression;
 
 namespace Tenet.Rpc.Calls;
 
-/// <summary>The one compression that is spoken. Bounded: a small message never grows into more than the limit.</summary>
+/// <summary>The only supported compression. Decompression is bounded: a small message never grows beyond the limit.</summary>
 internal static class Gzip
 {
     /// <summary>

@@ -27,7 +27,7 @@ internal sealed class MethodMetrics
 
     public Counter Sent { get; }
 
-    /// <summary>A time stamp if durations are kept.</summary>
+    /// <summary>Counts a started call. Returns a timestamp if durations are measured, otherwise 0.</summary>
     public long Start()
     {
         Started.Increment();

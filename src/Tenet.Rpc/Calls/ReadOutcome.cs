@@ -1,6 +1,6 @@
 namespace Tenet.Rpc.Calls;
 
-/// <summary>What an attempt to take a message from the request gave.</summary>
+/// <summary>The result of an attempt to read a request message.</summary>
 internal enum ReadOutcome
 {
     /// <summary>A message.</summary>
@@ -12,6 +12,6 @@ internal enum ReadOutcome
     /// <summary>The caller has closed its side and nothing is left.</summary>
     End,
 
-    /// <summary>Bytes that break the protocol; the call's refusal says how.</summary>
+    /// <summary>The bytes violate the protocol; the call's refusal has the reason.</summary>
     Refused,
 }

@@ -3,7 +3,7 @@ using Tenet.Protocol.Framing;
 
 namespace Tenet.Rpc.Calls;
 
-/// <summary>What the transport itself refuses, in grpc-go's words (captured; docs/spec/api.md, 1 and 3.1).</summary>
+/// <summary>The refusals of the transport itself, with grpc-go's texts (captured; docs/spec/api.md, 1 and 3.1).</summary>
 internal static class Refusals
 {
     public static EtcdError NoMessage { get; } = new(StatusCode.Unknown, "EOF");
@@ -64,7 +64,7 @@ internal static class Refusals
             StatusCode.Internal,
             $"malformed binary metadata {GoText.Quote(value)} in header {GoText.Quote(name)}: illegal base64 data at input byte {BinaryHeader.FirstIllegalByte(value)}");
 
-    /// <summary>A caller names the server more than once.</summary>
+    /// <summary>The request has more than one host header.</summary>
     public static EtcdError Hosts(int authorities, int hosts) =>
         new(StatusCode.Internal, $"num values of :authority: {authorities}, num values of host: {hosts}, both must only have 1 value as per HTTP/2 spec");
 

@@ -2,7 +2,7 @@ using Tenet.Foundation.Metrics;
 
 namespace Tenet.Rpc.Calls;
 
-/// <summary>The families of the transport (docs/spec/api.md, 7). Every method's series exist from the start, at zero.</summary>
+/// <summary>The metric families of the transport (docs/spec/api.md, 7). Every method's series exist from the start, at zero.</summary>
 internal sealed class RpcMetrics(MetricRegistry registry, bool extensive)
 {
     private static readonly double[] SecondsBounds = [.005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10];

@@ -2,7 +2,7 @@ using Tenet.Protocol.Errors;
 
 namespace Tenet.Rpc.Calls;
 
-/// <summary>What both shapes of stream have in common: how they begin, end and are counted.</summary>
+/// <summary>The base class for server streams and duplex streams: starts, ends and counts their calls.</summary>
 internal abstract class StreamHandler(MethodMetrics metrics) : CallHandler(metrics)
 {
     public sealed override async ValueTask RunAsync(GrpcCall call)
@@ -12,7 +12,7 @@ internal abstract class StreamHandler(MethodMetrics metrics) : CallHandler(metri
         try
         {
             await HandleAsync(call);
-            // A broken message ends the call with its own status even if the handler took it for the end.
+            // A malformed message ends the call with its own status, even if the handler treated it as the end of the stream.
             error = call.ReadRefusal;
         }
         catch (Exception failure)

@@ -48,7 +48,7 @@ internal sealed class UnaryHandler<TRequest, TResponse>(UnaryMethod<TRequest, TR
             ValueTask<TResponse> answering = method.Handler(request!, call);
             if (answering.IsFaulted)
             {
-                // A refusal that is known already is answered without being thrown: that is many times cheaper, and floods are refused so.
+                // A refusal that is known already is not rethrown. That is many times cheaper, and floods of requests are refused on this path.
                 Fail(call, answering.AsTask().Exception!.InnerException!, started);
                 return ValueTask.CompletedTask;
             }

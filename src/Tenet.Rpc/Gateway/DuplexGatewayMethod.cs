@@ -4,7 +4,7 @@ using Tenet.Rpc.Calls;
 
 namespace Tenet.Rpc.Gateway;
 
-/// <summary>Requests one after another in the body, which may stay open; a line for each answer.</summary>
+/// <summary>A duplex call: reads requests one after another from the body, which may stay open, and writes a line for each response.</summary>
 internal sealed class DuplexGatewayMethod<TRequest, TResponse>(
     MethodDescriptor descriptor, DuplexMethod<TRequest, TResponse> method, MethodMetrics metrics) : StreamGatewayMethod<TResponse>(descriptor, metrics)
     where TRequest : class
@@ -18,7 +18,7 @@ internal sealed class DuplexGatewayMethod<TRequest, TResponse>(
         await AnswerAsync(exchange, call, method.ResponseCodec, async output =>
         {
             await method.Handler(requests, output, call);
-            // What ended the requests ends the call, even if the handler took it for the caller's wish.
+            // A refused request ends the call with that refusal, even if the handler treated it as a normal end by the caller.
             requests.ThrowIfRefused();
         });
     }

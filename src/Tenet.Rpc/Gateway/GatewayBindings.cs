@@ -6,8 +6,8 @@ using Tenet.Protocol.V3lockpb;
 namespace Tenet.Rpc.Gateway;
 
 /// <summary>
-/// The paths that etcd's gateway binds (docs/spec/api.md, 1.2 and 4.1), all of them for POST with the request message as body. The .proto files hold
-/// no annotations, so this table is the one place.
+/// The paths that etcd's gateway binds (docs/spec/api.md, 1.2 and 4.1), all of them for POST with the request message as body. The .proto files have
+/// no annotations, so only this table defines them.
 /// </summary>
 internal static class GatewayBindings
 {

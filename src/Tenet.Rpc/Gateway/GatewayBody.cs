@@ -12,8 +12,8 @@ namespace Tenet.Rpc.Gateway;
 internal sealed class GatewayBody(PipeReader reader, CallServices services)
 {
     /// <summary>
-    /// JSON for one byte of a message, at most: a byte is 4/3 characters of base64, and six if a caller escapes every one of them is 8. A body beyond
-    /// that cannot hold a message that is let in.
+    /// The maximum bytes of JSON for one byte of a message: a byte is 4/3 characters of base64, and an escaped character has six bytes, which makes
+    /// 8. A longer body cannot contain a message within the size limit.
     /// </summary>
     private const int JsonBytesPerByte = 8;
 
@@ -22,7 +22,7 @@ internal sealed class GatewayBody(PipeReader reader, CallServices services)
     private long JsonBytesMax => (long)services.Limits.ReceiveBytesMax * JsonBytesPerByte;
 
     /// <summary>The next message, or null when the body is at its end.</summary>
-    /// <exception cref="RefusalException">What comes next is no such message.</exception>
+    /// <exception cref="RefusalException">The next data is not a valid message of this type.</exception>
     public async ValueTask<T?> ReadAsync<T>(IMessageCodec<T> codec, MessageShape shape, CancellationToken cancellation)
         where T : class
     {
@@ -32,7 +32,7 @@ internal sealed class GatewayBody(PipeReader reader, CallServices services)
         {
             ReadResult read = await reader.ReadAsync(cancellation);
             ReadOnlySequence<byte> buffer = read.Buffer;
-            // After a refusal nothing of what has arrived is of use.
+            // After a refusal, all received data is discarded.
             SequencePosition used = buffer.End;
             SequencePosition seen = buffer.End;
             try

@@ -43,13 +43,13 @@ internal sealed class GatewayCall : CallContext, IDisposable
 
     public override CancellationToken Cancellation { get; }
 
-    /// <summary>The call's span, if anybody listens; ends with the call.</summary>
+    /// <summary>The call's tracing span, if there is a listener. It ends with the call.</summary>
     public Activity? Span { get; set; }
 
-    /// <summary>What the call came to, if not to an answer.</summary>
+    /// <summary>The error that the call ended with; null if there is none.</summary>
     public EtcdError? Failure { get; set; }
 
-    /// <summary>Whether the caller has set a time.</summary>
+    /// <summary>True if the caller has set a timeout.</summary>
     public bool HasDeadline => _metadata.Timeout is { } timeout && timeout != Timeout.InfiniteTimeSpan;
 
     public override string? RequestHeader(string name) => _metadata.Find(name);

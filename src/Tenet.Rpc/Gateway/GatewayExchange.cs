@@ -5,7 +5,7 @@ using Tenet.Rpc.Calls;
 
 namespace Tenet.Rpc.Gateway;
 
-/// <summary>One request that came through the gateway, whatever carries it.</summary>
+/// <summary>One gateway request, over HTTP or a WebSocket.</summary>
 internal sealed record GatewayExchange(
     GatewayMetadata Metadata,
     GatewayBody Body,
@@ -14,7 +14,7 @@ internal sealed record GatewayExchange(
     CallServices Services,
     CancellationToken Aborted)
 {
-    /// <summary>The call behind it.</summary>
+    /// <summary>Creates the call for this request.</summary>
     public GatewayCall Open(string method, bool endless)
     {
         GatewayCall call = new(method, Caller?.ToString() ?? "@", Metadata, endless, Aborted, Services.Stopping);

@@ -7,7 +7,7 @@ using Tenet.Protocol.Framing;
 
 namespace Tenet.Rpc.Gateway;
 
-/// <summary>What the headers of an HTTP request are to the call behind it: its metadata and its deadline (docs/spec/api.md, 4.5).</summary>
+/// <summary>The metadata and the deadline of a call, read from the headers of its HTTP request (docs/spec/api.md, 4.5).</summary>
 internal sealed class GatewayMetadata
 {
     private const string MetadataPrefix = "Grpc-Metadata-";
@@ -16,7 +16,7 @@ internal sealed class GatewayMetadata
     private const string ForwardedFor = "x-forwarded-for";
     private const string ForwardedHost = "x-forwarded-host";
 
-    /// <summary>The permanent request headers of the IANA, which go on under a prefix.</summary>
+    /// <summary>The permanent request headers of the IANA, which are forwarded with a prefix.</summary>
     private static readonly HashSet<string> Permanent = new(
         [
             Accept, "Accept-Charset", "Accept-Language", "Accept-Ranges", "Authorization", "Cache-Control", "Content-Type", "Cookie", "Date", "Expect",
@@ -31,7 +31,7 @@ internal sealed class GatewayMetadata
     {
     }
 
-    /// <summary>How long the caller waits; null for as long as it takes. Not above zero means that the time is over.</summary>
+    /// <summary>The caller's timeout; null if it has set none. Zero or less means that it has expired.</summary>
     public TimeSpan? Timeout { get; private set; }
 
     public string? Find(string name) => _values.GetValueOrDefault(name);
@@ -111,7 +111,7 @@ internal sealed class GatewayMetadata
         };
         if (ticks == 0 || !long.TryParse(text.AsSpan(0, text.Length - 1), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long count))
             throw Refuse($"invalid grpc-timeout: {text}");
-        // Zero means none. What is beyond all measure is clamped; a fraction of a tick is over at once.
+        // Zero means no timeout. Extreme values are clamped; a fraction of a tick expires at once.
         return count == 0 ? System.Threading.Timeout.InfiniteTimeSpan : TimeSpan.FromTicks((long)Math.Clamp(count * ticks, long.MinValue / 2, long.MaxValue / 2));
     }
 

@@ -6,7 +6,7 @@ using Tenet.Rpc.Gateway.Json;
 
 namespace Tenet.Rpc.Gateway;
 
-/// <summary>How the calls of one method are answered in JSON. One subclass for each shape of call, and one for methods that the table lacks.</summary>
+/// <summary>Answers the calls of one method in JSON. There is one subclass for each call type, and one for methods that are not in the method table.</summary>
 internal abstract class GatewayMethod(MethodDescriptor descriptor)
 {
     /// <summary>The method's path in the table.</summary>
@@ -16,17 +16,17 @@ internal abstract class GatewayMethod(MethodDescriptor descriptor)
 
     protected MessageShape ResponseShape { get; } = MessageShape.Of(descriptor.OutputType);
 
-    /// <summary>Whether requests may go on coming while answers are sent.</summary>
+    /// <summary>True if more requests may arrive while responses are sent.</summary>
     public bool IsDuplex { get; } = descriptor.IsClientStreaming;
 
     /// <summary>Answers one request. Throws only when the caller is gone.</summary>
     public abstract Task RunAsync(GatewayExchange exchange);
 
-    /// <summary>The gateway's side of a method; <paramref name="row"/> is null where the table has none.</summary>
+    /// <summary>Creates the gateway handler of a method. <paramref name="row"/> is null if the method is not in the method table.</summary>
     public static GatewayMethod Of(MethodDescriptor descriptor, Method? row, CallHandler? handler) =>
         row is null ? new MissingGatewayMethod(descriptor) : row.Accept(new Maker(descriptor, handler!.Metrics));
 
-    /// <summary>Reads a message and refuses what is none. An empty body is an empty message.</summary>
+    /// <summary>Reads the only request message, and sends a refusal if it is invalid. An empty body is an empty message.</summary>
     /// <returns>The message, or null after a refusal.</returns>
     protected async ValueTask<T?> ReadOnlyRequestAsync<T>(GatewayExchange exchange, IMessageCodec<T> codec)
         where T : class
@@ -45,7 +45,7 @@ internal abstract class GatewayMethod(MethodDescriptor descriptor)
         return null;
     }
 
-    /// <summary>Refuses a call whose time is over before it has begun.</summary>
+    /// <summary>Refuses a call that has expired or was cancelled before it starts. Returns true if it did.</summary>
     protected static async ValueTask<bool> IsOverAsync(GatewayExchange exchange, GatewayCall call)
     {
         if (!call.Cancellation.IsCancellationRequested)

@@ -3,15 +3,15 @@ using Tenet.Rpc.Gateway.Json;
 
 namespace Tenet.Rpc.Gateway;
 
-/// <summary>The way back to the caller. One writer at a time.</summary>
+/// <summary>Sends the responses of a gateway call. One writer at a time.</summary>
 internal abstract class GatewayReply
 {
     private static readonly byte[] LineEnd = "\n"u8.ToArray();
 
-    /// <summary>Whether something has been sent already, so that no status can be given any more.</summary>
+    /// <summary>True if something has been sent already, so that the status can no longer be set.</summary>
     public bool HasStarted { get; protected set; }
 
-    /// <summary>Sends the one answer of a call; <paramref name="body"/> is empty then.</summary>
+    /// <summary>Sends the only response of a call. <paramref name="body"/> is empty afterwards.</summary>
     public abstract ValueTask AnswerAsync(JsonOutput body);
 
     /// <summary>Sends a refusal instead of an answer.</summary>
@@ -25,7 +25,7 @@ internal abstract class GatewayReply
     /// <summary>Sends one line of a stream, and waits until there is space for the next one unless that follows at once.</summary>
     public abstract ValueTask SendLineAsync(JsonOutput line, bool moreFollows, CancellationToken cancellation);
 
-    /// <summary>Ends a stream, with a line that says so if it did not end well.</summary>
+    /// <summary>Ends a stream, with an error line if it failed.</summary>
     public async ValueTask EndStreamAsync(EtcdError? error)
     {
         await DrainAsync();
@@ -64,10 +64,10 @@ internal abstract class GatewayReply
 
     protected abstract ValueTask SendRefusalAsync(EtcdError error, JsonOutput body);
 
-    /// <summary>Gives the status of a stream, unless that has been given.</summary>
+    /// <summary>Sends the status of a stream, unless it was sent already.</summary>
     protected abstract ValueTask BeginStreamAsync(StatusCode code, bool hasLines);
 
-    /// <summary>Waits until what was sent is on its way.</summary>
+    /// <summary>Waits until the last write has been flushed.</summary>
     protected abstract Task DrainAsync();
 
     private static void WriteError(JsonOutput output, EtcdError error, bool html)

@@ -5,7 +5,7 @@ using Tenet.Rpc.Gateway.Json;
 
 namespace Tenet.Rpc.Gateway;
 
-/// <summary>The requests of a stream. What is no JSON ends them, as the end of the body does; what is too large ends the call.</summary>
+/// <summary>Reads the requests of a stream. Invalid JSON ends the requests, like the end of the body. A request that is too large ends the call.</summary>
 internal sealed class GatewayRequestReader<T>(
     GatewayBody body, IMessageCodec<T> codec, MessageShape shape, MethodMetrics metrics, GatewayCall call) : IRequestReader<T>
     where T : class

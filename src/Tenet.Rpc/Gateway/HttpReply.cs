@@ -7,7 +7,7 @@ using Tenet.Rpc.Gateway.Json;
 
 namespace Tenet.Rpc.Gateway;
 
-/// <summary>The answer to an HTTP request. Single answers tell their length, streams are chunked and sent line by line.</summary>
+/// <summary>The response to an HTTP request. Single responses have a Content-Length; streams are chunked and sent line by line.</summary>
 internal sealed class HttpReply(IFeatureCollection features) : GatewayReply
 {
     private const string Json = "application/json";
@@ -35,9 +35,9 @@ internal sealed class HttpReply(IFeatureCollection features) : GatewayReply
             await BeginStreamAsync(StatusCode.Ok, hasLines: true);
         }
 
-        // Each is a chunk of its own, also if more follows: some clients take a chunk for a message, as etcd's always are.
+        // Each line is its own chunk, even if more follows: some clients expect one message per chunk, as etcd always sends them.
         line.MoveTo(Writer);
-        // The wait may be cancelled, the flush may not: a line that is half on its way must arrive whole.
+        // The wait may be cancelled, but not the flush: a partly sent line must arrive complete.
         _flushing = Writer.FlushAsync(CancellationToken.None).AsTask();
         await _flushing.WaitAsync(cancellation);
     }
@@ -67,7 +67,7 @@ internal sealed class HttpReply(IFeatureCollection features) : GatewayReply
         HasStarted = true;
         _response.StatusCode = status;
         _response.Headers.ContentType = Json;
-        // Who takes trailers gets chunks.
+        // A client that accepts trailers gets a chunked response.
         if (!_request.Headers.TE.ToString().Contains("trailers", StringComparison.OrdinalIgnoreCase))
             _response.Headers.ContentLength = body.Length;
         await _body.StartAsync();

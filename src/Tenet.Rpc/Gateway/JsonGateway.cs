@@ -11,15 +11,15 @@ using Tenet.Rpc.Calls;
 namespace Tenet.Rpc.Gateway;
 
 /// <summary>
-/// The method table once more, as JSON over HTTP under <c>/v3/</c> (docs/spec/api.md, 4). The handlers are called in the process; there is no
-/// connection in between.
+/// Serves the method table as JSON over HTTP under <c>/v3/</c> (docs/spec/api.md, 4). The handlers are called directly, without a connection in
+/// between.
 /// </summary>
 internal sealed class JsonGateway
 {
-    /// <summary>What the paths below this one are.</summary>
+    /// <summary>The common prefix of the gateway's paths.</summary>
     public const string Root = "/v3/";
 
-    /// <summary>A body of one message must go on arriving. Streams may be silent as long as they like.</summary>
+    /// <summary>The minimum data rate for a body with a single message. Streams may be idle for any time.</summary>
     private static readonly MinDataRate BodyRateMin = new(bytesPerSecond: 240, gracePeriod: TimeSpan.FromMinutes(1));
 
     private static readonly EtcdError NotFound = new(StatusCode.NotFound, "Not Found");
@@ -34,7 +34,7 @@ internal sealed class JsonGateway
     /// <summary>Answers a request for a path below <see cref="Root"/>.</summary>
     public async Task AnswerAsync(IFeatureCollection features, string path)
     {
-        // What a server has left of a path for the sake of its slashes.
+        // The HTTP server leaves escaped slashes in a path undecoded.
         path = path.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase);
         if (WebSocketGateway.IsAskedFor(features))
         {
@@ -76,7 +76,7 @@ internal sealed class JsonGateway
     public static IPEndPoint? CallerOf(IFeatureCollection features) =>
         features.Get<IHttpConnectionFeature>() is { RemoteIpAddress: { } address } connection ? new IPEndPoint(address, connection.RemotePort) : null;
 
-    /// <summary>What a path is bound to; made for its first request, as it has much to learn of its messages.</summary>
+    /// <summary>Gets the method of a path. It is created at its first request, because analysing its message types is expensive.</summary>
     private GatewayMethod? Find(string path)
     {
         if (!_methods.TryGetValue(path, out string? method))
@@ -92,8 +92,8 @@ internal sealed class JsonGateway
         Find(path) is { } method ? method.RunAsync(exchange) : exchange.Reply.RefuseAsync(NotFound).AsTask();
 
     /// <summary>
-    /// A form may name another method than its own, as browsers cannot. Looking for it takes the body as form fields, so that nothing is left for a
-    /// message.
+    /// Applies X-HTTP-Method-Override, with which a form can ask for a method that browsers cannot send. The body then counts as form fields, so
+    /// nothing is left for a message.
     /// </summary>
     private static bool TryOverrideMethod(IHttpRequestFeature request, ref string method)
     {

@@ -5,10 +5,10 @@ using Tenet.Rpc.Http;
 
 namespace Tenet.Rpc.Gateway;
 
-/// <summary>The gateway described for people and generators: OpenAPI 3.0, made from the descriptors when it is first asked for.</summary>
+/// <summary>The OpenAPI 3.0 description of the gateway, for people and code generators. It is built from the descriptors at the first request.</summary>
 internal static class OpenApiDocument
 {
-    /// <summary>Where it is served.</summary>
+    /// <summary>The path of the document.</summary>
     public const string Path = "/openapi.json";
 
     private static readonly Lazy<byte[]> Text = new(Write);

@@ -6,7 +6,7 @@ using Tenet.Rpc.Gateway.Json;
 
 namespace Tenet.Rpc.Gateway;
 
-/// <summary>What streams have in common: lines of <c>{"result":…}</c>, and at the end perhaps one of <c>{"error":…}</c>.</summary>
+/// <summary>The base class for streams: writes lines of <c>{"result":…}</c>, and a last line of <c>{"error":…}</c> if the call fails.</summary>
 internal abstract class StreamGatewayMethod<TResponse>(MethodDescriptor descriptor, MethodMetrics metrics) : GatewayMethod(descriptor)
 {
     protected MethodMetrics Metrics { get; } = metrics;

@@ -32,7 +32,7 @@ internal sealed class UnaryGatewayMethod<TRequest, TResponse>(
         {
             EtcdError error = exchange.Judge(failure, call);
             metrics.Handled(error.Code, started);
-            // It may hold the memory for want of which the answer failed.
+            // Release the buffer first: the call may have failed for lack of memory.
             body.Dispose();
             await exchange.Reply.RefuseAsync(error);
             return;

@@ -11,8 +11,8 @@ using Tenet.Rpc.Calls;
 namespace Tenet.Rpc.Gateway;
 
 /// <summary>
-/// Gateway calls over a WebSocket: a message that comes in is a line of the request's body, a line of the answer is a message that goes out
-/// (docs/spec/api.md, 4.7). The caller's token comes in the list of protocols or in a cookie, as browsers can set no other header.
+/// Serves gateway calls over a WebSocket. Each incoming message is a line of the request body, and each line of the response is an outgoing message
+/// (docs/spec/api.md, 4.7). The caller's token is in the list of protocols or in a cookie, because browsers can set no other header.
 /// </summary>
 internal static class WebSocketGateway
 {
@@ -92,7 +92,7 @@ internal static class WebSocketGateway
         }
     }
 
-    /// <summary>Takes messages until the caller says no more; that ends the call as well.</summary>
+    /// <summary>Receives messages until the caller closes the WebSocket, which also ends the call.</summary>
     private static async Task ReceiveAsync(WebSocket socket, PipeWriter body, CancellationTokenSource ended)
     {
         try
@@ -116,7 +116,7 @@ internal static class WebSocketGateway
         }
         catch (Exception gone) when (gone is WebSocketException or IOException or OperationCanceledException)
         {
-            // As good as a goodbye.
+            // Treated like a normal close.
         }
 
         await ended.CancelAsync();

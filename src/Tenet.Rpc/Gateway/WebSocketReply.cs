@@ -4,7 +4,7 @@ using Tenet.Rpc.Gateway.Json;
 
 namespace Tenet.Rpc.Gateway;
 
-/// <summary>Answers over a WebSocket: a line is a message, and there is no status but the one in an error's text.</summary>
+/// <summary>Sends responses over a WebSocket, one message for each line. There is no status except the one in the text of an error.</summary>
 internal sealed class WebSocketReply(WebSocket socket) : GatewayReply
 {
     private Task _sending = Task.CompletedTask;
@@ -19,12 +19,12 @@ internal sealed class WebSocketReply(WebSocket socket) : GatewayReply
         ReadOnlyMemory<byte> text = line.ToArray();
         if (text.Span is [.., (byte)'\n'])
             text = text[..^1];
-        // The wait may be cancelled, sending may not: a message that is half on its way must arrive whole.
+        // The wait may be cancelled, but not the send: a partly sent message must arrive complete.
         _sending = socket.SendAsync(text, WebSocketMessageType.Text, endOfMessage: true, CancellationToken.None).AsTask();
         await _sending.WaitAsync(cancellation);
     }
 
-    /// <summary>Says goodbye after the last message.</summary>
+    /// <summary>Sends the close frame after the last message.</summary>
     public async Task CloseAsync()
     {
         await _sending;

@@ -30,7 +30,7 @@ public sealed class HealthService(Action<CallContext>? admit = null)
         },
     ];
 
-    /// <summary>Changes what is answered from now on and tells those who watch. Serving at first.</summary>
+    /// <summary>Sets the serving status and notifies the watchers. The initial status is serving.</summary>
     public void SetServing(bool serving)
     {
         TaskCompletionSource changed;
@@ -60,7 +60,7 @@ public sealed class HealthService(Action<CallContext>? admit = null)
         CancellationToken cancellation = context.Cancellation;
         if (request.Service.Length > 0)
         {
-            // Not an error: the service may yet come. Here it never does, so the stream stays as it is.
+            // Not an error, because a service could be registered later. That never happens here, so the stream just stays open.
             await output.WriteAsync(new HealthCheckResponse { Status = HealthCheckResponse.Types.ServingStatus.ServiceUnknown }, cancellation);
             await Task.Delay(Timeout.Infinite, cancellation);
         }

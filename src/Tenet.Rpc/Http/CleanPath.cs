@@ -6,14 +6,14 @@ using Microsoft.AspNetCore.Http;
 namespace Tenet.Rpc.Http;
 
 /// <summary>
-/// Sends callers from a path with doubled slashes or dots to the one that is meant, as Go's HTTP server does for etcd: a base URL that ends in a slash
-/// makes <c>//health</c> of <c>/health</c>.
+/// Redirects a path with doubled slashes or dot segments to the clean path, as Go's HTTP server does for etcd. For example, a base URL that ends in a
+/// slash turns <c>/health</c> into <c>//health</c>.
 /// </summary>
 internal static class CleanPath
 {
     private const string Unescaped = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_.~$&+,/:;=@";
 
-    /// <summary>The way to the clean path; null if the path is clean.</summary>
+    /// <summary>Gets the redirect to the clean path; null if the path is clean.</summary>
     /// <param name="method">The request's method.</param>
     /// <param name="target">The request's target as it was sent: a path or a whole URL.</param>
     public static EndpointReply? Redirect(string method, string target)
@@ -42,7 +42,7 @@ internal static class CleanPath
         return reply with { Location = location };
     }
 
-    /// <summary>Without empty elements, <c>.</c> and <c>..</c>; a slash at the end stays.</summary>
+    /// <summary>Removes empty elements and resolves <c>.</c> and <c>..</c>. A trailing slash stays.</summary>
     private static string Clean(string path)
     {
         List<string> elements = [];

@@ -11,13 +11,13 @@ public sealed record EndpointReply(int Status, string ContentType, ReadOnlyMemor
     /// <summary>The content type of plain text.</summary>
     public const string PlainText = "text/plain; charset=utf-8";
 
-    /// <summary>The body instead of <see cref="Body"/>, if it is a large one; given back when it has been sent.</summary>
+    /// <summary>A large body, used instead of <see cref="Body"/>. It is disposed after it has been sent.</summary>
     public PooledBody? Pooled { get; init; }
 
     /// <summary>Whether browsers are told not to guess another content type.</summary>
     public bool NoSniff { get; init; }
 
-    /// <summary>Where the caller should ask instead, in an answer of status 301.</summary>
+    /// <summary>The target of the redirect, in an answer of status 301.</summary>
     public string? Location { get; init; }
 
     /// <summary>How the body is compressed; null if it is not.</summary>
@@ -32,12 +32,12 @@ public sealed record EndpointReply(int Status, string ContentType, ReadOnlyMemor
     /// <summary>Plain text.</summary>
     public static EndpointReply Text(int status, string text) => new(status, PlainText, Encoding.UTF8.GetBytes(text));
 
-    /// <summary>A refusal as Go's HTTP server words it: the text, a newline, and no sniffing.</summary>
+    /// <summary>A refusal in the format of Go's HTTP server: the text, a newline, and the nosniff header.</summary>
     public static EndpointReply Error(int status, string text) => Text(status, text + "\n") with { NoSniff = true };
 
-    /// <summary>What pages answer to anything but GET (docs/spec/api.md, 5.2).</summary>
+    /// <summary>The answer of pages to any method but GET (docs/spec/api.md, 5.2).</summary>
     public static EndpointReply MethodNotAllowed { get; } = Error(405, "Method Not Allowed") with { Allow = "GET" };
 
-    /// <summary>What an unknown path answers.</summary>
+    /// <summary>The answer for an unknown path.</summary>
     public static EndpointReply NotFound { get; } = Error(404, "404 page not found");
 }

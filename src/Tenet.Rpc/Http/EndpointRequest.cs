@@ -6,7 +6,9 @@ namespace Tenet.Rpc.Http;
 /// <param name="Method">The HTTP method.</param>
 /// <param name="Path">The decoded path.</param>
 /// <param name="Query">The query string as sent, without the question mark.</param>
-/// <param name="Cancellation">Fires when the caller is gone, a few seconds later over HTTP/1: he may only have said all that he had to say.</param>
+/// <param name="Cancellation">
+/// Fires when the caller has disconnected. Over HTTP/1 it fires a few seconds later, because the caller may have closed only its sending side.
+/// </param>
 public sealed record EndpointRequest(string Method, string Path, string Query, CancellationToken Cancellation)
 {
     /// <summary>Whether the answer may be compressed with gzip.</summary>

@@ -63,5 +63,5 @@ internal sealed class HealthProbes(MetricRegistry metrics, ILog log)
     }
 }
 
-/// <summary>One question about the member's health: null is well, else the text says what is wrong.</summary>
+/// <summary>One health check of the member. It returns null if it passes, otherwise the problem.</summary>
 internal sealed record HealthCheck(string Name, Func<CancellationToken, ValueTask<string?>> AskAsync);

@@ -2,7 +2,7 @@ using System.Text.Encodings.Web;
 
 namespace Tenet.Rpc.Http;
 
-/// <summary>What <c>/health</c> says.</summary>
+/// <summary>The response body of <c>/health</c>.</summary>
 public static class HealthText
 {
     /// <summary>The JSON text; <paramref name="reason"/> is null if all is well.</summary>

@@ -6,7 +6,7 @@ using Tenet.Transport.Tls;
 
 namespace Tenet.Rpc.Http;
 
-/// <summary>Who may use the pages of a client listener: the host check and the CORS headers (docs/spec/api.md, 4.6).</summary>
+/// <summary>The access rules for the pages of a client listener: the host check and the CORS headers (docs/spec/api.md, 4.6).</summary>
 /// <param name="AllowedOrigins">Origins that may read the answers; <c>*</c> is all.</param>
 /// <param name="AllowedHosts">Names under which the member may be addressed; empty or <c>*</c> is all.</param>
 public sealed record HttpAccess(IReadOnlyList<string> AllowedOrigins, IReadOnlyList<string> AllowedHosts)
@@ -15,15 +15,18 @@ public sealed record HttpAccess(IReadOnlyList<string> AllowedOrigins, IReadOnlyL
     public static HttpAccess Everybody { get; } = new(["*"], ["*"]);
 
     /// <summary>
-    /// Whether the names in callers' certificates are users just now. The gateway calls in its own name, so whoever shows such a name there
-    /// is refused rather than taken for nobody. Null if they never are.
+    /// Returns true if the common names of client certificates currently count as user names. The gateway does not pass such a name on, so a caller
+    /// that presents one is refused there instead of being treated as anonymous. Null if common names never count.
     /// </summary>
     public Func<bool>? NamesAreUsers { get; init; }
 
-    /// <summary>Hears of refused hosts.</summary>
+    /// <summary>Receives a line for each refused host.</summary>
     public ILog Log { get; init; } = NoLog.Instance;
 
-    /// <summary>Whom TLS has not shown the way must name a host that is known; behind TLS, a name in a certificate must not be meant for the gateway.</summary>
+    /// <summary>
+    /// Without TLS, the Host header must be on the allow list. With TLS, gateway requests are refused if the certificate's common name would be a
+    /// user name.
+    /// </summary>
     internal EndpointReply? Refuse(IHttpRequestFeature request, string path, TlsSession? tls)
     {
         if (tls is not null)

@@ -2,7 +2,7 @@ using Tenet.Protocol.Etcdserverpb;
 
 namespace Tenet.Rpc.Http;
 
-/// <summary>What the health pages ask of the member. Called from any thread.</summary>
+/// <summary>The state of the member that the health pages need. Called from any thread.</summary>
 public interface IMemberHealth
 {
     /// <summary>The kinds of the alarms that are raised, in the order of the alarm list.</summary>
@@ -15,8 +15,8 @@ public interface IMemberHealth
     bool IsLearner { get; }
 
     /// <summary>
-    /// Reads (keys only, limit 1, the empty key, root's rights) within the request timeout. Null if that went well, else the error's text.
-    /// A serializable read asks only this member; the other kind proves that the cluster agrees.
+    /// Does a read (keys only, limit 1, the empty key, root's rights) within the request timeout. Returns null if it succeeds, otherwise the error's
+    /// text. A serializable read involves only this member; a linearizable one proves that the cluster has a quorum.
     /// </summary>
     ValueTask<string?> ProbeReadAsync(bool serializable, CancellationToken cancellation);
 }

@@ -5,7 +5,7 @@ using Tenet.Protocol.Etcdserverpb;
 
 namespace Tenet.Rpc.Http;
 
-/// <summary>The member's own pages (docs/spec/api.md, 5.2), made once for each member and listed for as many listeners as want them.</summary>
+/// <summary>The member's own pages (docs/spec/api.md, 5.2). They are created once for each member and shared by its listeners.</summary>
 public sealed class MemberPages
 {
     private readonly IMemberHealth _health;
@@ -20,10 +20,10 @@ public sealed class MemberPages
     private readonly HealthCheck[] _ready;
 
     /// <summary>Makes the pages and registers their metrics.</summary>
-    /// <param name="health">How the member is.</param>
+    /// <param name="health">The state of the member.</param>
     /// <param name="versions">What /version shows.</param>
     /// <param name="metrics">What /metrics shows.</param>
-    /// <param name="log">Hears of unwell members.</param>
+    /// <param name="log">Receives the lines about failed health checks.</param>
     /// <param name="variables">The JSON text of /debug/vars; null leaves that page out.</param>
     public MemberPages(
         IMemberHealth health, IMemberVersions versions, MetricRegistry metrics, ILog log, Func<CancellationToken, ValueTask<ReadOnlyMemory<byte>>>? variables = null)
@@ -65,10 +65,10 @@ public sealed class MemberPages
     /// <summary>For metrics URLs: the same without /version and /debug/vars.</summary>
     public IReadOnlyList<HttpEndpoint> ForMetrics { get; }
 
-    /// <summary>What /livez finds wrong, a line for each check; null if all is well.</summary>
+    /// <summary>Runs the checks of /livez. Returns one line for each failed check, or null if all pass.</summary>
     public ValueTask<string?> CheckLiveAsync(CancellationToken cancellation) => FindProblemsAsync(_live, cancellation);
 
-    /// <summary>What /readyz finds wrong, a line for each check; null if all is well.</summary>
+    /// <summary>Runs the checks of /readyz. Returns one line for each failed check, or null if all pass.</summary>
     public ValueTask<string?> CheckReadyAsync(CancellationToken cancellation) => FindProblemsAsync(_ready, cancellation);
 
     private static async ValueTask<string?> FindProblemsAsync(HealthCheck[] checks, CancellationToken cancellation)

@@ -4,7 +4,7 @@ using Tenet.Foundation.Logging;
 
 namespace Tenet.Rpc.Http;
 
-/// <summary>What Kestrel runs for each request of HTTP/1: no routing, no middleware.</summary>
+/// <summary>The application that Kestrel runs for each HTTP/1 request, without routing or middleware.</summary>
 internal sealed class PageApplication(ILog log) : IHttpApplication<IFeatureCollection>
 {
     public IFeatureCollection CreateContext(IFeatureCollection contextFeatures) => contextFeatures;
@@ -13,7 +13,7 @@ internal sealed class PageApplication(ILog log) : IHttpApplication<IFeatureColle
 
     public void DisposeContext(IFeatureCollection context, Exception? exception)
     {
-        // Kestrel's own.
+        // Kestrel owns the features.
     }
 
     /// <summary>Answers a request for a page.</summary>

@@ -8,7 +8,7 @@ using Tenet.Rpc.Http2;
 
 namespace Tenet.Rpc.Http;
 
-/// <summary>A request for a page that came over HTTP/2, in the form in which pages know requests.</summary>
+/// <summary>Adapts an HTTP/2 request for a page to the ASP.NET Core features that pages use.</summary>
 internal sealed class PageExchange : IHttpResponseBodyFeature, IRequestBodyPipeFeature, IHttpRequestLifetimeFeature
 {
     private readonly Http2Stream _stream;
@@ -51,7 +51,7 @@ internal sealed class PageExchange : IHttpResponseBodyFeature, IRequestBodyPipeF
 
     public void DisableBuffering()
     {
-        // Nothing is held back.
+        // There is no buffering to disable.
     }
 
     public Task StartAsync(CancellationToken cancellationToken = default)

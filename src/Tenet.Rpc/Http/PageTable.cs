@@ -8,17 +8,17 @@ using Tenet.Transport.Tls;
 
 namespace Tenet.Rpc.Http;
 
-/// <summary>The HTTP/1.1 side of one listener: checks who may see it, finds the page or the gateway's call, writes the answer.</summary>
+/// <summary>The HTTP/1.1 side of one listener: checks access, finds the page or the gateway's call, and writes the response.</summary>
 internal sealed class PageTable(RpcListener options, Lazy<JsonGateway>? gateway)
 {
-    /// <summary>What the gateway's paths were called before they were stable.</summary>
+    /// <summary>The prefix of the gateway's paths before the API was stable.</summary>
     private const string BetaRoot = "/v3beta/";
 
     private readonly FrozenDictionary<string, HttpEndpoint> _pages = options.Endpoints.ToFrozenDictionary(page => page.Path, StringComparer.Ordinal);
     private readonly HttpAccess? _access = options.Access;
     private readonly bool _besideGrpc = options.Grpc;
 
-    /// <summary>Whether an HTTP/2 request of this content type is a call, where both share a connection.</summary>
+    /// <summary>True if an HTTP/2 request of this content type is a gRPC call, on a connection that serves both calls and pages.</summary>
     public bool LeavesToGrpc(string? contentType) => _besideGrpc && contentType?.Contains("application/grpc", StringComparison.Ordinal) == true;
 
     public bool IsEmpty => _pages.Count == 0 && gateway is null;

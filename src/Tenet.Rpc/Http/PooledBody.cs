@@ -5,8 +5,8 @@ using Tenet.Foundation;
 namespace Tenet.Rpc.Http;
 
 /// <summary>
-/// A body that is written anew for every request: bytes in pooled pieces. A page of half a megabyte in one array would lie where only a
-/// full collection looks, and so would each smaller array that it outgrew.
+/// A body that is written anew for every request, into pooled pieces. A page of half a megabyte in one array would be on the large object heap, which
+/// only a full collection frees, and so would the smaller arrays that it outgrew.
 /// </summary>
 public sealed class PooledBody : IBufferWriter<byte>, IDisposable
 {
@@ -51,7 +51,7 @@ public sealed class PooledBody : IBufferWriter<byte>, IDisposable
         yield return _piece.AsMemory(0, _used);
     }
 
-    /// <summary>The same, compressed with gzip, in the place of this one.</summary>
+    /// <summary>Returns a copy that is compressed with gzip, and disposes this body.</summary>
     public PooledBody Compress()
     {
         PooledBody compressed = new();

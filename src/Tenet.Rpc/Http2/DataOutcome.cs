@@ -1,18 +1,18 @@
 namespace Tenet.Rpc.Http2;
 
-/// <summary>What follows when a request's data has come.</summary>
+/// <summary>The result of adding received data to a stream.</summary>
 internal enum DataOutcome
 {
-    /// <summary>Nothing.</summary>
+    /// <summary>No further action is needed.</summary>
     Taken,
 
-    /// <summary>The request has not begun, and is whole.</summary>
+    /// <summary>The request is complete and has not been started yet.</summary>
     Whole,
 
     /// <summary>A reader waits for it.</summary>
     Awaited,
 
-    /// <summary>The caller had said that nothing follows.</summary>
+    /// <summary>The caller had already ended the stream.</summary>
     AfterTheEnd,
 
     /// <summary>More than the stream's window.</summary>

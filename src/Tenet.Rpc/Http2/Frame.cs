@@ -2,14 +2,14 @@ using System.Buffers.Binary;
 
 namespace Tenet.Rpc.Http2;
 
-/// <summary>The head of a frame.</summary>
-/// <param name="Length">The length of what follows it.</param>
-/// <param name="Type">What it is.</param>
+/// <summary>The header of a frame.</summary>
+/// <param name="Length">The length of the payload.</param>
+/// <param name="Type">The frame type.</param>
 /// <param name="Flags">The flags; their meaning depends on the type.</param>
 /// <param name="Stream">The stream that it concerns; 0 for the connection.</param>
 internal readonly record struct Frame(int Length, FrameType Type, byte Flags, int Stream)
 {
-    /// <summary>The size of the head.</summary>
+    /// <summary>The size of the header.</summary>
     public const int HeadBytes = 9;
 
     /// <summary>The largest frame that callers may send: the default of HTTP/2.</summary>

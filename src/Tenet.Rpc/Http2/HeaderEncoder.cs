@@ -1,25 +1,25 @@
 namespace Tenet.Rpc.Http2;
 
 /// <summary>
-/// Writes the header blocks of one connection, in the order in which they go out. A caller remembers the three fields that every call has, so that they take
-/// a byte each; nothing else is worth its memory.
+/// Encodes the header blocks of one connection (HPACK), in the order in which they are sent. The three fields that every call has go into the
+/// caller's dynamic table, so that they need one byte each. No other field is worth the memory.
 /// </summary>
 internal sealed class HeaderEncoder
 {
-    /// <summary><c>:status: 200</c> among the fixed fields.</summary>
+    /// <summary><c>:status: 200</c> in the static table.</summary>
     private const byte Status200 = 0x80 | 8;
 
-    /// <summary>What all fields that are remembered take there.</summary>
+    /// <summary>The size of a dynamic table that is enough for all three fields.</summary>
     private const int TableBytesMin = 256;
 
-    /// <summary>For each field that may be remembered: as which it was sent, from 1; 0 if it was not yet.</summary>
+    /// <summary>For each of the three fields: the order in which it was added to the dynamic table, from 1; 0 if it was not added yet.</summary>
     private readonly int[] _sent = new int[ResponseField.KeptCount];
 
     private int _sentCount;
     private int _tableBytes = HeaderTable.BytesMax;
     private int _resize = -1;
 
-    /// <summary>The caller says how much it remembers.</summary>
+    /// <summary>Applies the caller's limit for the size of the dynamic table.</summary>
     public void Resize(uint tableBytesMax)
     {
         int size = (int)Math.Min(tableBytesMax, HeaderTable.BytesMax);
@@ -31,7 +31,7 @@ internal sealed class HeaderEncoder
         _sentCount = 0;
     }
 
-    /// <summary>The most that a block can take.</summary>
+    /// <summary>Gets the maximum size of the encoded block.</summary>
     public static int SizeMax(ReadOnlySpan<ResponseField> fields)
     {
         // Changes of the table's size, and the status.
@@ -44,13 +44,13 @@ internal sealed class HeaderEncoder
     /// <summary>Writes a block and returns its length.</summary>
     /// <param name="isOk">Whether it begins with the HTTP status 200.</param>
     /// <param name="fields">The fields that follow.</param>
-    /// <param name="output">Where to; <see cref="SizeMax"/> bytes.</param>
+    /// <param name="output">Receives the block; needs <see cref="SizeMax"/> bytes.</param>
     public int Write(bool isOk, ReadOnlySpan<ResponseField> fields, Span<byte> output)
     {
         int length = 0;
         if (_resize >= 0)
         {
-            // First to nothing: the caller forgets what was sent before.
+            // Resize to zero first, which clears the caller's dynamic table.
             output[length++] = 0x20;
             byte[] size = Number(_resize, 5);
             size[0] |= 0x20;
@@ -82,7 +82,7 @@ internal sealed class HeaderEncoder
         return length;
     }
 
-    /// <summary>A number with a prefix of so many bits, the bits before it zero.</summary>
+    /// <summary>Encodes an HPACK integer with a prefix of this number of bits. The bits before the prefix are zero.</summary>
     public static byte[] Number(int number, int prefixBits)
     {
         int most = (1 << prefixBits) - 1;

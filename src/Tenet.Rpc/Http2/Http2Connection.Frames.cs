@@ -4,16 +4,16 @@ using System.Diagnostics;
 
 namespace Tenet.Rpc.Http2;
 
-/// <summary>What a caller sends, frame by frame.</summary>
+/// <summary>Processes the frames that a caller sends.</summary>
 internal sealed partial class Http2Connection
 {
-    /// <summary>How much may be on its way on all streams together. What has arrived counts no more, as each stream has a bound of its own.</summary>
+    /// <summary>The receive window of the connection. It is replenished as soon as data arrives, because each stream has its own limit.</summary>
     private const int WindowBytes = 1024 * 1024;
 
-    /// <summary>The least length of a header block that no list within the bound needs.</summary>
+    /// <summary>The maximum length of a header block. No header list within the size limit needs more.</summary>
     private const int BlockBytesMax = HeaderDecoder.ListBytesMax + 64 * 1024;
 
-    /// <summary>Frames in a row that ask for something and bring nothing. Honest callers send a few between two messages.</summary>
+    /// <summary>The maximum number of frames in a row that cause work but carry no data. Normal callers send a few between two messages.</summary>
     private const int IdleFramesMax = 10_000;
 
     private readonly HeaderDecoder _decoder = new();
@@ -27,8 +27,8 @@ internal sealed partial class Http2Connection
     private Frame _openHeaders;
 
     /// <summary>
-    /// Requests of the frames that are being taken, whose data may follow in the same read: most are whole then, and need no memory of
-    /// their own.
+    /// Requests that the current read has opened. They start after all its frames, because their data may follow in the same read. Most are complete
+    /// by then and need no buffer of their own.
     /// </summary>
     private readonly List<Http2Stream> _opened = [];
 
@@ -41,7 +41,7 @@ internal sealed partial class Http2Connection
 
     private static ReadOnlySpan<byte> Preface => "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8;
 
-    /// <summary>Takes all frames that have arrived whole.</summary>
+    /// <summary>Processes all complete frames in the receive buffer.</summary>
     /// <returns>How many bytes the next one needs.</returns>
     private int TakeFrames()
     {
@@ -63,7 +63,7 @@ internal sealed partial class Http2Connection
             int wanted;
             while ((wanted = TakeFrame()) == 0)
             {
-                // Each is used up.
+                // TakeFrame does the work.
             }
 
             BeginOpened();
@@ -75,8 +75,8 @@ internal sealed partial class Http2Connection
         }
     }
 
-    /// <summary>Takes the next frame. If it has not arrived whole, nothing happens.</summary>
-    /// <returns>How many bytes it needs, or 0 if it was taken.</returns>
+    /// <summary>Processes the next frame. Does nothing if it is incomplete.</summary>
+    /// <returns>The number of bytes that it needs, or 0 if it was processed.</returns>
     private int TakeFrame()
     {
         ArraySegment<byte> bytes = _input.Unused;
@@ -139,7 +139,7 @@ internal sealed partial class Http2Connection
             case FrameType.PushPromise:
                 throw Broken("a client promises to push");
             default:
-                // Of an extension that is not spoken here.
+                // A frame of an unsupported extension.
                 CheckIdle();
                 break;
         }
@@ -215,7 +215,7 @@ internal sealed partial class Http2Connection
         Begin(opened, block);
     }
 
-    /// <summary>A header block is whole: of a new request, or the last fields of one.</summary>
+    /// <summary>Handles a complete header block: the headers of a new request, or the trailers of an open one.</summary>
     private void Begin(in Frame frame, ReadOnlySpan<byte> block)
     {
         RequestHead head = Decode(block);
@@ -257,7 +257,7 @@ internal sealed partial class Http2Connection
             _opened.Add(stream);
     }
 
-    /// <summary>Does what has to follow when data has come.</summary>
+    /// <summary>Acts on the outcome of received data.</summary>
     private void GoOn(Http2Stream stream, DataOutcome outcome)
     {
         switch (outcome)
@@ -277,7 +277,7 @@ internal sealed partial class Http2Connection
         }
     }
 
-    /// <summary>The rest of these requests is still to come.</summary>
+    /// <summary>Starts the newly opened requests whose data is still incomplete.</summary>
     private void BeginOpened()
     {
         foreach (Http2Stream stream in _opened)
@@ -323,7 +323,9 @@ internal sealed partial class Http2Connection
             GoOn(stream, outcome);
     }
 
-    /// <summary>Callers repeat themselves: what a block meant is known if neither it nor the table has changed.</summary>
+    /// <summary>
+    /// Decodes a header block. Callers often repeat a block, so the last result is reused if neither the block nor the dynamic table has changed.
+    /// </summary>
     private RequestHead Decode(ReadOnlySpan<byte> block)
     {
         if (_lastHead is not null && _decoder.Version == _lastVersion && block.SequenceEqual(_lastBlock.AsSpan(0, _lastBlockLength)))
@@ -432,7 +434,7 @@ internal sealed partial class Http2Connection
         return padding < payload.Count ? payload[1..^padding] : throw Broken("a frame has more padding than bytes");
     }
 
-    /// <summary>Something came that takes work and brings nothing.</summary>
+    /// <summary>Counts a frame that causes work but carries no data. Ends the connection if there are too many in a row.</summary>
     private void CheckIdle()
     {
         if (++_idleFrames > IdleFramesMax)

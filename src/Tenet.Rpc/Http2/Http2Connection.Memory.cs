@@ -1,21 +1,21 @@
 namespace Tenet.Rpc.Http2;
 
 /// <summary>
-/// Bounds what a connection makes the server keep in memory. Nobody is left waiting for ever: the first long request may always go on, and
-/// requests begin again once answers have been read. All here but <see cref="IsPostponed"/> holds the lock.
+/// Limits the memory that a connection can use. No request waits forever: the first large request may always continue, and postponed requests start
+/// once the caller has read its responses. All methods here except <see cref="IsPostponed"/> are called under the lock.
 /// </summary>
 internal sealed partial class Http2Connection
 {
-    /// <summary>How much more than a stream's window may be on its way for requests that are longer.</summary>
+    /// <summary>The maximum total of extra window that is granted to requests larger than a stream's window.</summary>
     private const long PromisedMax = 64 * 1024 * 1024;
 
-    /// <summary>How much may have arrived of requests that are not whole.</summary>
+    /// <summary>The maximum number of buffered bytes of incomplete requests.</summary>
     private const long BufferedMax = 256 * 1024 * 1024;
 
-    /// <summary>How much of answers may wait for a caller to read them, before further requests wait to begin.</summary>
+    /// <summary>The number of unsent response bytes above which new requests are postponed.</summary>
     private const long AnswersMax = 64 * 1024 * 1024;
 
-    /// <summary>How many requests may wait for that.</summary>
+    /// <summary>The maximum number of postponed requests.</summary>
     private const int PostponedMax = 10_000;
 
     private readonly Queue<Http2Stream> _asking = new();
@@ -24,7 +24,7 @@ internal sealed partial class Http2Connection
     private long _buffered;
     private long _answers;
 
-    /// <summary>Data of requests has come to wait in memory, or has been used.</summary>
+    /// <summary>Counts request bytes that were buffered (positive) or consumed (negative).</summary>
     public void Buffered(int more)
     {
         _buffered += more;
@@ -32,7 +32,9 @@ internal sealed partial class Http2Connection
             throw new Http2Exception(Http2Error.EnhanceYourCalm, "too much data waits for the rest of its requests");
     }
 
-    /// <summary>A request is longer than its stream's window. It gets what it needs now, or when others have been taken.</summary>
+    /// <summary>
+    /// Asks for extra window for a request that is larger than its stream's window. It is granted now, or when other requests have been consumed.
+    /// </summary>
     public void Ask(Http2Stream stream, int bytes)
     {
         stream.Asked = bytes;
@@ -40,7 +42,7 @@ internal sealed partial class Http2Connection
         Promise();
     }
 
-    /// <summary>A long request has been taken, or is given up.</summary>
+    /// <summary>Releases the extra window of a large request that was consumed or abandoned.</summary>
     public void Fulfil(Http2Stream stream)
     {
         _promised -= stream.Promised;
@@ -62,7 +64,7 @@ internal sealed partial class Http2Connection
         }
     }
 
-    /// <summary>Whether a request has to wait until its caller has read the answers to others.</summary>
+    /// <summary>Postpones a request if its caller has too many unread responses. Returns true if it did.</summary>
     private bool IsPostponed(Http2Stream stream)
     {
         if (Volatile.Read(ref _answers) <= AnswersMax)
@@ -78,7 +80,7 @@ internal sealed partial class Http2Connection
         return true;
     }
 
-    /// <summary>Answers have come to wait for their caller, or have gone out.</summary>
+    /// <summary>Counts response bytes that were queued (positive) or sent (negative). Starts the postponed requests when few enough bytes are left.</summary>
     public void AnswersWait(long more)
     {
         _answers += more;

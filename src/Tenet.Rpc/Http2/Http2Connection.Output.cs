@@ -4,16 +4,15 @@ using System.Buffers.Binary;
 namespace Tenet.Rpc.Http2;
 
 /// <summary>
-/// What a caller is sent. Short answers are put together in one buffer as they are made. What is longer waits at its stream and goes out a
-/// frame at a time, each stream in turn, so that a short answer never waits behind a long one for more than one write. Everything here
-/// holds the lock.
+/// Sends frames to the caller. Short responses are collected in one buffer as they are produced. Longer ones are queued at their streams and sent
+/// round-robin, one frame at a time, so that a short response never waits behind a long one for more than one write. The lock guards all state here.
 /// </summary>
 internal sealed partial class Http2Connection
 {
-    /// <summary>How much of long answers goes out in one write.</summary>
+    /// <summary>The number of bytes of long responses that are sent in one write.</summary>
     private const int WriteBytes = 64 * 1024;
 
-    /// <summary>How much may wait for a caller that does not read, before it is not read either.</summary>
+    /// <summary>The number of unsent bytes above which the server stops reading from the connection.</summary>
     private const int CrowdedBytes = 1024 * 1024;
 
     private const int OutputBytesMin = 4 * 1024;
@@ -49,11 +48,11 @@ internal sealed partial class Http2Connection
 
     void IThreadPoolWorkItem.Execute() => SendAll(isReader: false);
 
-    /// <summary>Sends fields, data and last fields of an answer, as far as they are given. What does not fit into the windows waits.</summary>
+    /// <summary>Sends the headers, data and trailers of a response; each is optional. Data that does not fit into the windows is queued.</summary>
     /// <param name="stream">The stream.</param>
-    /// <param name="fields">The first fields, behind the HTTP status 200; null if they have gone out before.</param>
+    /// <param name="fields">The headers that follow the HTTP status 200; null if they were sent before.</param>
     /// <param name="data">The data.</param>
-    /// <param name="last">The last fields, which end the answer; null if more follows.</param>
+    /// <param name="last">The trailers, which end the response; null if more follows.</param>
     public void Send(Http2Stream stream, ResponseField[]? fields, ReadOnlySpan<byte> data, ResponseField[]? last)
     {
         _options.Pings?.Answered();
@@ -84,7 +83,7 @@ internal sealed partial class Http2Connection
         }
     }
 
-    /// <summary>The same with long data, which is taken over.</summary>
+    /// <summary>Same as the other overload, for long data. Takes ownership of the data.</summary>
     public void Send(Http2Stream stream, ResponseField[]? fields, PooledPieces data, ResponseField[]? last)
     {
         _options.Pings?.Answered();
@@ -110,7 +109,7 @@ internal sealed partial class Http2Connection
         }
     }
 
-    /// <summary>An answer that consists of fields only.</summary>
+    /// <summary>Sends a header block without data.</summary>
     public void SendFields(Http2Stream stream, ResponseField[] fields, bool isOk, bool isLast)
     {
         _options.Pings?.Answered();
@@ -125,7 +124,7 @@ internal sealed partial class Http2Connection
         }
     }
 
-    /// <summary>Ends a stream against the rules, or because of them.</summary>
+    /// <summary>Resets a stream with an error code and abandons its request.</summary>
     public void ResetStream(int id, Http2Error error)
     {
         Http2Stream? stream;
@@ -146,7 +145,7 @@ internal sealed partial class Http2Connection
         Schedule();
     }
 
-    /// <summary>The server's first words.</summary>
+    /// <summary>Sends the server's initial SETTINGS frame and widens the connection's window.</summary>
     private void SendSettings()
     {
         lock (_lock)
@@ -245,7 +244,7 @@ internal sealed partial class Http2Connection
         End(stream);
     }
 
-    /// <summary>The answer is complete. Whatever the caller still wants to say is not needed.</summary>
+    /// <summary>Ends a stream whose response is complete. Request data that has not arrived yet is not needed.</summary>
     private void End(Http2Stream stream)
     {
         if (!stream.HasAllData)
@@ -288,7 +287,7 @@ internal sealed partial class Http2Connection
         }
     }
 
-    /// <summary>Puts a frame into the output, and returns the place for what follows its head.</summary>
+    /// <summary>Adds a frame to the output, and returns the space for its payload.</summary>
     private Span<byte> PutFrame(in Frame frame)
     {
         Reserve(Frame.HeadBytes + frame.Length);
@@ -325,7 +324,7 @@ internal sealed partial class Http2Connection
         _output = larger;
     }
 
-    /// <summary>While the frames of one read are taken, answers are only gathered.</summary>
+    /// <summary>Holds responses back while the frames of one read are processed.</summary>
     private void HoldOutput() => Volatile.Write(ref _isHeld, true);
 
     private void ReleaseOutput()
@@ -341,7 +340,7 @@ internal sealed partial class Http2Connection
         SendAll(isReader: true);
     }
 
-    /// <summary>Something is there to be sent. Answers that are made meanwhile go with it.</summary>
+    /// <summary>Schedules sending on the thread pool. Responses that are produced in the meantime go into the same write.</summary>
     private void Schedule()
     {
         if (_isSending || _isHeld)
@@ -350,8 +349,10 @@ internal sealed partial class Http2Connection
         ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
 
-    /// <param name="isReader">Whether the thread reads the connection: it leaves long answers to another, as a caller that takes them
-    /// quickly would not be heard meanwhile.</param>
+    /// <param name="isReader">
+    /// True on the thread that reads the connection. It leaves long responses to another thread, because otherwise it would read nothing for as long
+    /// as a fast caller keeps accepting data.
+    /// </param>
     private void SendAll(bool isReader)
     {
         try
@@ -375,7 +376,7 @@ internal sealed partial class Http2Connection
         }
         catch (Exception)
         {
-            // The caller has gone, or there is no memory for it: in any case this connection is the only one that has to end.
+            // The caller has disconnected, or memory has run out. In either case only this connection has to end.
             Abort();
         }
     }
@@ -394,7 +395,7 @@ internal sealed partial class Http2Connection
         }
     }
 
-    /// <summary>The next bytes to be sent; false if there are none, and then nobody sends.</summary>
+    /// <summary>Gets the next bytes to send. If there are none, it returns false and marks the connection as not sending.</summary>
     private bool TryTakeOutput(out ReadOnlyMemory<byte> bytes)
     {
         TaskCompletionSource? taken = null;
@@ -430,7 +431,7 @@ internal sealed partial class Http2Connection
         while (_outputLength < WriteBytes && _sendWindow > 0 && _ready.TryDequeue(out Http2Stream? stream))
         {
             stream.IsReady = false;
-            // It may have ended, and be another request's by now.
+            // The stream may have ended, and its object may serve another request by now.
             if (stream.Waiting is not { } waiting)
                 continue;
             int count = (int)Math.Min(Math.Min(waiting.Length, Frame.LengthMax), Math.Min(_sendWindow, stream.SendWindow));

@@ -5,27 +5,27 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Tenet.Rpc.Http2;
 
 /// <summary>
-/// One caller's connection, from its first byte to its last (RFC 9113). One thread at a time reads it and begins its requests; answers come
-/// from any thread, and those that are ready at the same time leave together. The lock guards the streams and all that is to be sent.
+/// One caller's HTTP/2 connection (RFC 9113). One thread at a time reads it and starts its requests. Responses come from any thread, and those that
+/// are ready at the same time are sent together. The lock guards the streams and all output.
 /// </summary>
 internal sealed partial class Http2Connection : IThreadPoolWorkItem
 {
-    /// <summary>How long a caller that was dismissed has to read that and to close, as in grpc-go.</summary>
+    /// <summary>The time that a caller has to read a GOAWAY with an error and to close, as in grpc-go.</summary>
     private static readonly TimeSpan LingerMax = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long requests may be answered on the thread that reads them, before the others are given to the pool.</summary>
+    /// <summary>The time for which requests may be answered on the reading thread. Further ones go to the thread pool.</summary>
     private static readonly long s_sliceTicks = Stopwatch.Frequency / 5000;
 
-    /// <summary>How long a caller may take for a header block: etcd's bound.</summary>
+    /// <summary>The time limit for receiving a header block, as in etcd.</summary>
     private static readonly TimeSpan HeadersMax = TimeSpan.FromMinutes(5);
 
     /// <summary>Reads in a row after which other connections get the thread.</summary>
     private const int ReadsMax = 16;
 
-    /// <summary>Answers to requests that their callers have given up, and that are still being made. Beyond that the connection is not read.</summary>
+    /// <summary>The maximum number of abandoned requests whose handlers are still running. Above it the connection is not read.</summary>
     private const int AbandonedMax = 1024;
 
-    /// <summary>Objects for requests to come that a connection keeps.</summary>
+    /// <summary>The maximum number of stream objects that a connection keeps for reuse.</summary>
     private const int UnusedMax = 64;
 
     private readonly Stream _transport;
@@ -44,11 +44,11 @@ internal sealed partial class Http2Connection : IThreadPoolWorkItem
     private long _lastHeard;
     private long _pinged;
 
-    /// <param name="transport">The bytes.</param>
+    /// <param name="transport">The stream of the connection.</param>
     /// <param name="abort">Closes the transport at once, whatever is under way.</param>
-    /// <param name="features">What is known of the connection.</param>
+    /// <param name="features">The features of the connection.</param>
     /// <param name="remote">The caller's address; null if it has none.</param>
-    /// <param name="options">What holds for it.</param>
+    /// <param name="options">The limits of the connection.</param>
     /// <param name="application">Answers the requests.</param>
     public Http2Connection(Stream transport, Action abort, IFeatureCollection features, EndPoint? remote, Http2Options options, IHttp2Application application)
     {
@@ -62,7 +62,7 @@ internal sealed partial class Http2Connection : IThreadPoolWorkItem
         _lastHeard = Stopwatch.GetTimestamp();
     }
 
-    /// <summary>What is known of the connection.</summary>
+    /// <summary>The features of the connection.</summary>
     public IFeatureCollection Features { get; }
 
     /// <summary>The caller's address; null if it has none.</summary>
@@ -71,7 +71,7 @@ internal sealed partial class Http2Connection : IThreadPoolWorkItem
     /// <summary>The caller's address, for logs.</summary>
     public string Peer => field ??= Remote is IPEndPoint remote ? remote.ToString() : "@";
 
-    /// <summary>Whether requests have been answered on this thread for so long that the next one should be answered on another.</summary>
+    /// <summary>True if the reading thread has used up its time slice, so that the next request should run on another thread.</summary>
     public bool IsLate => Stopwatch.GetTimestamp() > _sliceEnd;
 
     /// <summary>How many requests are open.</summary>
@@ -84,7 +84,7 @@ internal sealed partial class Http2Connection : IThreadPoolWorkItem
         }
     }
 
-    /// <summary>Serves the connection until it has ended. Never fails for what a caller does.</summary>
+    /// <summary>Serves the connection until it has ended. A caller cannot make it throw.</summary>
     public async Task RunAsync()
     {
         try
@@ -98,7 +98,7 @@ internal sealed partial class Http2Connection : IThreadPoolWorkItem
         }
         catch (Exception gone) when (gone is IOException or OperationCanceledException or ObjectDisposedException or InvalidOperationException)
         {
-            // The caller, or the server that stops.
+            // The caller has disconnected, or the server is stopping.
         }
         finally
         {
@@ -107,7 +107,7 @@ internal sealed partial class Http2Connection : IThreadPoolWorkItem
         }
     }
 
-    /// <summary>Tells the caller to open no more requests here. The connection ends when those that are open have ended.</summary>
+    /// <summary>Sends GOAWAY, so that the caller opens no more requests here. The connection ends when the open requests have ended.</summary>
     public void Leave()
     {
         lock (_lock)
@@ -135,7 +135,7 @@ internal sealed partial class Http2Connection : IThreadPoolWorkItem
         _abort();
     }
 
-    /// <summary>Called now and then: pings a caller that is silent, and gives up one that does not answer.</summary>
+    /// <summary>Called periodically. Pings an idle caller, and aborts the connection if a ping or a header block times out.</summary>
     public void LookAfter(long now)
     {
         bool isDead = false;
@@ -163,7 +163,7 @@ internal sealed partial class Http2Connection : IThreadPoolWorkItem
             Abort();
     }
 
-    /// <summary>An object is ready for the next request. Holds the lock.</summary>
+    /// <summary>Keeps a stream object for the next request. Holds the lock.</summary>
     public void Recycle(Http2Stream stream)
     {
         Fulfil(stream);
@@ -171,7 +171,7 @@ internal sealed partial class Http2Connection : IThreadPoolWorkItem
             _unused.Push(stream);
     }
 
-    /// <summary>A request has been dealt with. Holds the lock.</summary>
+    /// <summary>Records that the handler of a request has finished. Holds the lock.</summary>
     public void Released()
     {
         _running--;
@@ -197,8 +197,8 @@ internal sealed partial class Http2Connection : IThreadPoolWorkItem
     }
 
     /// <summary>
-    /// Says why, and then reads and drops until the caller has closed: to close with bytes unread would reset the connection and could
-    /// destroy the reason.
+    /// Sends GOAWAY with the error, then reads and discards data until the caller closes. Closing with unread data would reset the connection, and
+    /// the GOAWAY could be lost.
     /// </summary>
     private async Task DismissAsync(Http2Exception broken)
     {
@@ -216,12 +216,12 @@ internal sealed partial class Http2Connection : IThreadPoolWorkItem
             using CancellationTokenSource timeout = new(LingerMax);
             while (await _transport.ReadAsync(dropped, timeout.Token) > 0)
             {
-                // It does not know yet.
+                // The caller has not seen the GOAWAY yet.
             }
         }
         catch (Exception gone) when (gone is IOException or OperationCanceledException or ObjectDisposedException or InvalidOperationException)
         {
-            // It had its time.
+            // The time is up, or the connection is lost.
         }
     }
 

@@ -17,19 +17,19 @@ internal sealed partial class Http2Stream : IValueTaskSource
     private int _credit;
     private bool _isAwaited;
 
-    /// <summary>Whether everything has arrived that the caller had to say.</summary>
+    /// <summary>True if all data of the request has arrived.</summary>
     public bool HasAllData { get; private set; }
 
-    /// <summary>Whether the application has the request.</summary>
+    /// <summary>True if the request has been started.</summary>
     public bool HasBegun { get; set; }
 
     /// <summary>True if the reader may continue on the thread that receives the data. It must not take long then.</summary>
     public bool ContinuesAtOnce { get; set; }
 
-    /// <summary>How much the request needs beyond the stream's window.</summary>
+    /// <summary>The extra window, in bytes, that the request is waiting for.</summary>
     public int Asked { get; set; }
 
-    /// <summary>How much of that it has got.</summary>
+    /// <summary>The extra window, in bytes, that it has been granted.</summary>
     public int Promised { get; set; }
 
     /// <summary>Hands the request to the application.</summary>
@@ -39,7 +39,10 @@ internal sealed partial class Http2Stream : IValueTaskSource
         _lent = default;
     }
 
-    /// <summary>The data lies in memory that is used again when <see cref="Begin"/> returns: whoever reads it later keeps it first.</summary>
+    /// <summary>
+    /// Copies the data out of the receive buffer, which is reused when <see cref="Begin"/> returns. Code that reads the data later must call this
+    /// first.
+    /// </summary>
     public void KeepData()
     {
         if (_lent.Count == 0)
@@ -49,9 +52,9 @@ internal sealed partial class Http2Stream : IValueTaskSource
         _lent = default;
     }
 
-    /// <summary>Data has come. Holds the lock.</summary>
-    /// <param name="data">The data. Of a request that has not begun it may be used where it lies, until <see cref="Begin"/> has returned.</param>
-    /// <param name="charged">What the caller counts for it.</param>
+    /// <summary>Adds received data. Holds the lock.</summary>
+    /// <param name="data">The data. If the request has not begun, it may be used in place until <see cref="Begin"/> has returned.</param>
+    /// <param name="charged">The number of bytes that count against the window, including padding.</param>
     /// <param name="isLast">Whether nothing follows.</param>
     public DataOutcome TakeData(ArraySegment<byte> data, int charged, bool isLast)
     {
@@ -78,7 +81,7 @@ internal sealed partial class Http2Stream : IValueTaskSource
         _more.SetResult(true);
     }
 
-    /// <summary>What has arrived. Valid until <see cref="Use"/>, which must follow.</summary>
+    /// <summary>Gets the received data. It is valid until <see cref="Use"/>, which must follow.</summary>
     public ReadOnlySequence<byte> Read()
     {
         if (_lent.Count > 0)
@@ -87,7 +90,7 @@ internal sealed partial class Http2Stream : IValueTaskSource
             return _data.Read();
     }
 
-    /// <summary>The first of it has been used.</summary>
+    /// <summary>Consumes the first bytes of the data.</summary>
     public void Use(int count)
     {
         if (_lent.Count > 0)
@@ -110,7 +113,7 @@ internal sealed partial class Http2Stream : IValueTaskSource
         }
     }
 
-    /// <summary>Completes when there is more than what was seen, or nothing more to come.</summary>
+    /// <summary>Completes when more data has arrived than the reader has seen, or when no more will arrive.</summary>
     /// <param name="seen">How much was seen.</param>
     /// <param name="wanted">How much is needed at once, if that is known.</param>
     /// <param name="cancellation">Ends the wait.</param>

@@ -22,7 +22,7 @@ internal sealed partial class Http2Stream(Http2Connection connection, Lock sync)
 
     public RequestHead Head { get; private set; } = null!;
 
-    /// <summary>What the application keeps with the object, from one request to the next.</summary>
+    /// <summary>The application's state, which is kept from one request to the next.</summary>
     public object? State { get; set; }
 
     /// <summary>True if the caller has gone or the answer is complete.</summary>
@@ -31,19 +31,19 @@ internal sealed partial class Http2Stream(Http2Connection connection, Lock sync)
     /// <summary>Whether the caller has given the request up, or its connection is lost.</summary>
     public bool IsAbandoned { get; private set; }
 
-    /// <summary>How much more the caller takes on this stream.</summary>
+    /// <summary>The number of bytes that the caller still accepts on this stream.</summary>
     public long SendWindow { get; set; }
 
-    /// <summary>What waits to be sent.</summary>
+    /// <summary>The data that waits to be sent.</summary>
     public PooledPieces? Waiting { get; set; }
 
-    /// <summary>The last fields, which go out when nothing waits any more.</summary>
+    /// <summary>The trailers, which are sent after all waiting data.</summary>
     public ResponseField[]? Last { get; set; }
 
-    /// <summary>Whether the stream stands in the row of those that have something to send.</summary>
+    /// <summary>True if the stream is in the queue of streams that have data to send.</summary>
     public bool IsReady { get; set; }
 
-    /// <summary>Fires when the caller has given up; whoever answers may fire it for reasons of its own.</summary>
+    /// <summary>Fires when the caller has abandoned the request. The handler's side may also cancel it for its own reasons.</summary>
     public CancellationTokenSource Cancellation
     {
         get
@@ -94,7 +94,7 @@ internal sealed partial class Http2Stream(Http2Connection connection, Lock sync)
             End();
         }
 
-        // What others do then must not hold up the connection.
+        // Cancellation callbacks must not hold up the connection.
         if (cancellation is not null)
             ThreadPool.UnsafeQueueUserWorkItem(static source => source.Cancel(), cancellation, preferLocal: false);
         writer?.TrySetResult();
@@ -140,7 +140,7 @@ internal sealed partial class Http2Stream(Http2Connection connection, Lock sync)
         }
     }
 
-    /// <summary>Some of what waited has gone out. Holds the lock.</summary>
+    /// <summary>Wakes a waiting writer if enough data has been sent. Holds the lock.</summary>
     public void SignalWriter()
     {
         if (_writer is null || IsFull)

@@ -4,8 +4,8 @@ namespace Tenet.Rpc.Http2;
 internal interface IHttp2Application
 {
     /// <summary>
-    /// A request has begun; its body may have arrived as well. Called on the thread that reads the connection, so whatever may take long goes elsewhere.
-    /// Ends with <see cref="Http2Stream.Release"/>, now or later.
+    /// Starts to handle a request, whose body may have arrived already. Called on the thread that reads the connection, so slow work must move to
+    /// another thread. The application must call <see cref="Http2Stream.Release"/> at the end, now or later.
     /// </summary>
     void Begin(Http2Stream stream);
 }

@@ -3,14 +3,12 @@ using Tenet.Protocol.Calls;
 
 namespace Tenet.Rpc.Http2;
 
-/// <summary>
-/// Bytes on their way, in pooled pieces, however many there are. One thread may add at the end while another reads what it was given.
-/// </summary>
+/// <summary>A byte queue of any length, in pooled pieces. One thread may append while another reads a sequence that it got earlier.</summary>
 internal sealed class PooledPieces : IRentedArrayWriter
 {
     private const int PieceBytesMin = 4 * 1024;
 
-    /// <summary>Below the size at which arrays are collected only with everything else.</summary>
+    /// <summary>Below the size at which the runtime puts arrays on the large object heap.</summary>
     private const int PieceBytesMax = 64 * 1024;
 
     private Piece? _first;
@@ -51,10 +49,10 @@ internal sealed class PooledPieces : IRentedArrayWriter
         Advance(length);
     }
 
-    /// <summary>What is there. Valid until <see cref="Use"/>.</summary>
+    /// <summary>Gets the content. It is valid until <see cref="Use"/>.</summary>
     public ReadOnlySequence<byte> Read() => _first is null ? default : new ReadOnlySequence<byte>(_first, _start, _last!, _end);
 
-    /// <summary>The first bytes are not needed any more.</summary>
+    /// <summary>Removes the first bytes.</summary>
     public void Use(long count)
     {
         Length -= count;
@@ -87,7 +85,7 @@ internal sealed class PooledPieces : IRentedArrayWriter
         Use(target.Length);
     }
 
-    /// <summary>Adds the bytes of another, which is empty then.</summary>
+    /// <summary>Appends the bytes of another queue, and empties that queue.</summary>
     public void TakeOver(PooledPieces other)
     {
         foreach (ReadOnlyMemory<byte> piece in other.Read())
@@ -109,9 +107,9 @@ internal sealed class PooledPieces : IRentedArrayWriter
         (_first, _last, _start, _end, Length) = (null, null, 0, 0, 0);
     }
 
-    /// <summary>Free memory behind the last byte.</summary>
-    /// <param name="least">How much there must be in one piece.</param>
-    /// <param name="expected">How much will come, if that is known.</param>
+    /// <summary>Gets free memory after the last byte.</summary>
+    /// <param name="least">The minimum number of contiguous bytes.</param>
+    /// <param name="expected">The number of bytes that will be written, if that is known.</param>
     private Memory<byte> Reserve(int least, int expected)
     {
         if (_last is null || _last.Array.Length - _end < least)

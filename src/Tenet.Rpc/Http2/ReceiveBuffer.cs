@@ -4,8 +4,8 @@ using System.Runtime.CompilerServices;
 namespace Tenet.Rpc.Http2;
 
 /// <summary>
-/// What has arrived on a connection and is not used up yet. A connection that waits for little holds little: ten thousand idle ones would otherwise cost
-/// hundreds of megabytes.
+/// The received bytes of a connection that are not consumed yet. The buffer is small unless much data is expected: ten thousand idle connections
+/// would otherwise cost hundreds of megabytes.
 /// </summary>
 internal sealed class ReceiveBuffer(Stream stream)
 {
@@ -17,15 +17,15 @@ internal sealed class ReceiveBuffer(Stream stream)
     private int _end;
     private bool _expectsMuch;
 
-    /// <summary>What is there. Valid until the next read.</summary>
+    /// <summary>The bytes that are not consumed yet. Valid until the next read.</summary>
     public ArraySegment<byte> Unused => new(_bytes, _start, _end - _start);
 
-    /// <summary>The first of it has been used.</summary>
+    /// <summary>Consumes the first bytes.</summary>
     public void Use(int count) => _start += count;
 
     /// <summary>Waits for more.</summary>
     /// <param name="wanted">How many bytes are needed in one piece.</param>
-    /// <returns>False if there comes nothing any more.</returns>
+    /// <returns>False at the end of the stream.</returns>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<bool> ReadAsync(int wanted)
     {
@@ -34,7 +34,7 @@ internal sealed class ReceiveBuffer(Stream stream)
             _start = _end = 0;
             if (_expectsMuch || _bytes.Length >= Large)
             {
-                // Callers send much at once, or nothing for a long time.
+                // Callers send much at once, or nothing for a long time. So wait without a buffer, and rent a large one when data arrives.
                 Return();
                 _ = await stream.ReadAsync(Memory<byte>.Empty);
                 _bytes = ArrayPool<byte>.Shared.Rent(Large);

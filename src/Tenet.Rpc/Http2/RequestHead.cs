@@ -2,10 +2,10 @@ using System.Buffers;
 
 namespace Tenet.Rpc.Http2;
 
-/// <summary>The header block that began a request. A caller that repeats a block gets the same object again, so what was made of it is kept there.</summary>
+/// <summary>The header block of a request. The object is reused if a caller repeats a block, so the application caches its parsed form here.</summary>
 internal sealed class RequestHead
 {
-    /// <summary>What may not stand in a value: control characters, but for the tab.</summary>
+    /// <summary>The characters that are forbidden in a value: control characters other than tab.</summary>
     private static readonly SearchValues<char> s_forbidden = SearchValues.Create([.. Enumerable.Range(0, 32).Where(static code => code != '\t').Select(static code => (char)code), '\x7f']);
 
     private static readonly SearchValues<char> s_name = SearchValues.Create("!#$%&'*+-.^_`|~0123456789abcdefghijklmnopqrstuvwxyz");
@@ -22,7 +22,7 @@ internal sealed class RequestHead
                 IsMalformed |= !pseudo || !TakePseudo(field);
             else
                 pseudo = false;
-            // What HTTP/1 says of connections is not for HTTP/2 (RFC 9113, 8.2.2); grpc-go minds this one.
+            // HTTP/1's connection headers are forbidden in HTTP/2 (RFC 9113, 8.2.2); grpc-go checks for this one.
             IsMalformed |= !pseudo && (!IsName(field.Name) || field.Name == "connection");
             IsMalformed |= field.Value.AsSpan().ContainsAny(s_forbidden);
         }
@@ -42,7 +42,7 @@ internal sealed class RequestHead
 
     public string? Authority { get; private set; }
 
-    /// <summary>What the application made of it.</summary>
+    /// <summary>The application's parsed form of the headers.</summary>
     public object? Meaning { get; set; }
 
     /// <summary>The first value of a name (in lower case); null if there is none.</summary>

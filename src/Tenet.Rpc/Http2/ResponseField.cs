@@ -2,12 +2,12 @@ using System.Text;
 
 namespace Tenet.Rpc.Http2;
 
-/// <summary>A field of an answer, ready to be sent. Those of every call are made once, and callers are told to remember them.</summary>
+/// <summary>An encoded header field of a response. The fields that every call has are created once, and go into the caller's HPACK dynamic table.</summary>
 internal sealed class ResponseField
 {
     private const int NotKept = -1;
 
-    /// <summary>How many fields callers are told to remember. Together they are far smaller than the smallest table worth having.</summary>
+    /// <summary>The number of fields that go into the dynamic table. Together they are far smaller than the smallest useful table.</summary>
     public const int KeptCount = 3;
 
     private ResponseField(string name, string value, int kept)
@@ -29,10 +29,10 @@ internal sealed class ResponseField
 
     public static ResponseField NoMessage { get; } = new("grpc-message", "", 2);
 
-    /// <summary>The field as a literal that is not remembered.</summary>
+    /// <summary>The field as an HPACK literal without indexing.</summary>
     public byte[] Bytes { get; }
 
-    /// <summary>Its place among those that are remembered; negative for the others.</summary>
+    /// <summary>The field's index among those that go into the dynamic table; negative for the others.</summary>
     public int Kept { get; }
 
     public static ResponseField HttpStatus(int status) => new(":status", status.ToString(System.Globalization.CultureInfo.InvariantCulture));

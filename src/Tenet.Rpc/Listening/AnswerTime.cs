@@ -1,15 +1,15 @@
 namespace Tenet.Rpc.Listening;
 
 /// <summary>
-/// The time that an answer still has when its caller says nothing more. It may be that he has gone; it may also be that he has closed his half of the
-/// connection and waits for the answer, as scripts with <c>nc</c> do, and etcd gives it to them. Kestrel takes both for his end.
+/// Gives a response extra time after the caller has stopped sending. The caller may have disconnected. It may also have closed only its sending side
+/// and still wait for the response, as scripts with <c>nc</c> do; etcd answers them. Kestrel treats both cases as a disconnect.
 /// </summary>
 internal static class AnswerTime
 {
-    /// <summary>Answers that take longer are those of a member that cannot serve.</summary>
+    /// <summary>The extra time. Only a member that cannot serve needs longer for a response.</summary>
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(5);
 
-    /// <summary>Signalled that much later than a token.</summary>
+    /// <summary>Returns a token that fires this much later than the given one.</summary>
     public static CancellationToken After(CancellationToken closed)
     {
         CancellationTokenSource later = new();

@@ -2,13 +2,13 @@ using System.Buffers;
 
 namespace Tenet.Rpc.Listening;
 
-/// <summary>Tells the protocol of a connection by its first bytes, as etcd's shared port does (docs/spec/api.md, 5.1). Pure.</summary>
+/// <summary>Detects the protocol of a connection from its first bytes, as etcd's shared port does (docs/spec/api.md, 5.1). It has no side effects.</summary>
 internal static class FirstBytes
 {
-    /// <summary>How far the first line of HTTP/1.x is looked for, in bytes.</summary>
+    /// <summary>The maximum number of bytes that are searched for the end of an HTTP/1.x request line.</summary>
     private const int LineBytesMax = 8192;
 
-    /// <summary>How many bytes tell HTTP/2.</summary>
+    /// <summary>The number of bytes that identify HTTP/2.</summary>
     public static int PrefaceLength => Preface.Length;
 
     private static ReadOnlySpan<byte> Preface => "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8;
@@ -45,7 +45,7 @@ internal static class FirstBytes
     }
 }
 
-/// <summary>What the first bytes of a connection say.</summary>
+/// <summary>The protocol that the first bytes of a connection indicate.</summary>
 internal enum FirstBytesVerdict
 {
     NeedsMore,

@@ -6,11 +6,11 @@ using Tenet.Transport.Tls;
 
 namespace Tenet.Rpc.Listening;
 
-/// <summary>The connections over which HTTP/2 is spoken.</summary>
-/// <param name="options">What holds for them.</param>
+/// <summary>The open HTTP/2 connections of a server.</summary>
+/// <param name="options">The options of the server.</param>
 internal sealed class Http2Callers(GrpcServerOptions options) : IAsyncDisposable
 {
-    /// <summary>How many times in the shortest of the connections' times it is looked after them.</summary>
+    /// <summary>The number of keep-alive checks within the ping interval or the ping timeout, whichever is shorter.</summary>
     private const int LooksPerTime = 4;
 
     private static readonly TimeSpan LookMax = TimeSpan.FromMinutes(1);
@@ -34,8 +34,8 @@ internal sealed class Http2Callers(GrpcServerOptions options) : IAsyncDisposable
     }
 
     /// <summary>Serves a connection until it ends, and closes it.</summary>
-    /// <param name="context">The connection. What was looked at of it has not been used up.</param>
-    /// <param name="mindsPings">Whether the caller may not ping as often as it likes.</param>
+    /// <param name="context">The connection. Bytes that were peeked at have not been consumed.</param>
+    /// <param name="mindsPings">True to limit how often the caller may ping.</param>
     /// <param name="application">Answers its requests.</param>
     public async Task ServeAsync(ConnectionContext context, bool mindsPings, IHttp2Application application)
     {
@@ -56,7 +56,7 @@ internal sealed class Http2Callers(GrpcServerOptions options) : IAsyncDisposable
         }
     }
 
-    /// <summary>Tells all callers to go once their calls have ended.</summary>
+    /// <summary>Sends GOAWAY on all connections. They close once their calls have ended.</summary>
     public void Leave()
     {
         Http2Connection[] open;
@@ -72,10 +72,10 @@ internal sealed class Http2Callers(GrpcServerOptions options) : IAsyncDisposable
             connection.Leave();
     }
 
-    /// <summary>Completes when all have gone, after <see cref="Leave"/>.</summary>
+    /// <summary>Completes when all connections have closed after <see cref="Leave"/>.</summary>
     public Task AllGone => _gone.Task;
 
-    /// <summary>Closes those that are left.</summary>
+    /// <summary>Closes the remaining connections.</summary>
     public async ValueTask DisposeAsync()
     {
         Leave();

@@ -10,13 +10,12 @@ using Tenet.Transport.Tls;
 namespace Tenet.Rpc.Listening;
 
 /// <summary>
-/// One bound address that serves gRPC and pages. Looks at the first bytes of each connection without consuming them, and passes it on to the
-/// server of its protocol; with TLS, both ends must have agreed on that protocol. A connection that speaks neither is closed without an answer,
-/// as etcd does.
+/// One bound address that serves gRPC and pages. Peeks at the first bytes of each connection, and passes it on to the server of its protocol. With
+/// TLS, that protocol must be the negotiated one. A connection with any other protocol is closed without an answer, as in etcd.
 /// </summary>
 internal sealed class SharedPort
 {
-    /// <summary>How long a connection may say nothing that tells its protocol: etcd's bound for reading headers.</summary>
+    /// <summary>The time limit for the bytes that identify the protocol. This is etcd's time limit for reading headers.</summary>
     private static readonly TimeSpan FirstBytesTimeout = TimeSpan.FromMinutes(5);
 
     private readonly Port _port;
@@ -50,10 +49,10 @@ internal sealed class SharedPort
         return new SharedPort(options, await Port.BindAsync(address, options.Tls, options.PlainToo, options.Host ?? sockets, services.Log, options.Callers), pages, services, callers);
     }
 
-    /// <summary>What Kestrel binds to get the connections that speak HTTP/1.</summary>
+    /// <summary>The endpoint that Kestrel binds to get the HTTP/1 connections.</summary>
     public PortEndPoint Http1 => new($"{Url} (HTTP/1)", _http1.Reader, UnbindAsync);
 
-    /// <summary>Stops accepting and closes the connections that have not spoken yet. Later calls wait for the first.</summary>
+    /// <summary>Stops accepting, and closes the connections whose protocol is not known yet. Later calls wait for the first.</summary>
     public async ValueTask UnbindAsync()
     {
         await _port.UnbindAsync();
@@ -66,11 +65,11 @@ internal sealed class SharedPort
         FirstBytesVerdict verdict = tls is { IsHttp2: true } ? FirstBytesVerdict.Http2 : await JudgeAsync(connection);
         if (tls is { IsHttp2: false } && verdict == FirstBytesVerdict.Http2)
             return false;
-        // Behind TLS there are pages for HTTP/2 as well: browsers and scrapers agree on it.
+        // With TLS, pages are served over HTTP/2 too, because browsers and scrapers negotiate it.
         bool paged = !_pages.IsEmpty && (verdict == FirstBytesVerdict.Http1 || tls is not null);
         if (verdict == FirstBytesVerdict.Http2 && (_grpc || paged))
         {
-            // Where pages are served behind TLS as well, etcd answers HTTP/2 by another server, which minds no pings.
+            // Where pages are served with TLS too, etcd handles HTTP/2 with a different server, which does not limit pings.
             _ = _callers.ServeAsync(connection, mindsPings: !paged, paged ? _callsAndPages : _calls);
             return true;
         }

@@ -10,8 +10,8 @@ using Tenet.Protocol.V3lockpb;
 namespace Tenet.Rpc.Reflection;
 
 /// <summary>
-/// The standard gRPC reflection service, in both versions that tools ask for: which services there are, and the descriptors of their messages. etcd
-/// has none, so it is served only where it is asked for.
+/// The standard gRPC reflection service, in both versions that tools use. It lists the services and returns the descriptors of their messages. etcd
+/// does not have it, so it is served only if it is enabled.
 /// </summary>
 public sealed class ReflectionService
 {

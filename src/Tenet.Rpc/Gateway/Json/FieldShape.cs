@@ -55,12 +55,12 @@ internal sealed class FieldShape
     /// <summary>The field's bit in a set of the message's fields.</summary>
     public ulong Bit { get; }
 
-    /// <summary>The bit of the oneof that it is part of, in a set of the message's oneofs; 0 without.</summary>
+    /// <summary>The bit of the field's oneof in a set of the message's oneofs; 0 if the field is not in a oneof.</summary>
     public ulong OneofBit { get; }
 
     public string OneofName { get; } = "";
 
-    /// <summary>What stands before its value.</summary>
+    /// <summary>The quoted name and the colon that are written before the value.</summary>
     public byte[] Label { get; }
 
     /// <summary>The message type of a field of messages.</summary>
@@ -72,7 +72,7 @@ internal sealed class FieldShape
     /// <summary>The number of an enum's name, or null if there is no such name.</summary>
     public int? EnumNumber(ReadOnlySpan<byte> name) => _enumNumbers!.TryGetValue(Encoding.UTF8.GetString(name), out int number) ? number : null;
 
-    /// <summary>The type as Go's messages name it.</summary>
+    /// <summary>The name of the type in Go's error messages.</summary>
     public string TypeName => Type switch
     {
         FieldType.Bool => "bool",

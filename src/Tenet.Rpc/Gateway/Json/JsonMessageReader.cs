@@ -9,10 +9,10 @@ namespace Tenet.Rpc.Gateway.Json;
 /// </summary>
 internal static class JsonMessageReader
 {
-    /// <summary>How deep messages may be nested: what the protobuf parser behind takes.</summary>
+    /// <summary>The maximum nesting depth of messages, which is the limit of the protobuf parser that reads the result.</summary>
     private const int DepthMax = Protocol.Calls.MessageParsing.NestingMax;
 
-    /// <summary>Reads a value that <see cref="JsonScanner"/> has passed.</summary>
+    /// <summary>Reads a value that <see cref="JsonScanner"/> has accepted.</summary>
     /// <exception cref="JsonRefusedException">It is not the JSON form of such a message.</exception>
     public static void Read(ReadOnlySpan<byte> json, MessageShape shape, WireBuffer output)
     {

@@ -7,9 +7,9 @@ using Tenet.Foundation.Binary;
 namespace Tenet.Rpc.Gateway.Json;
 
 /// <summary>
-/// From protobuf's wire format to JSON while it is being written: a codec writes a message into it, piece by piece, and what has arrived leaves
-/// as JSON at once. So the stored records of a large range become text without ever being messages. Names as in the .proto file, 64-bit numbers as
-/// strings, bytes in base64, enums by name; what is not on the wire is left out (docs/spec/api.md, 4.2).
+/// Converts protobuf's wire format to JSON while a codec writes a message into it, piece by piece. So the stored records of a large range become text
+/// without being parsed into message objects. Names are as in the .proto file, 64-bit numbers are strings, bytes are base64, enums are names. Fields
+/// that are not on the wire are left out (docs/spec/api.md, 4.2).
 /// </summary>
 /// <remarks>Relies on what every codec here does: fields in the order of their numbers, a repeated field's values one after another.</remarks>
 internal sealed class JsonMessageWriter(JsonOutput output) : IBufferWriter<byte>, IDisposable
@@ -108,7 +108,7 @@ internal sealed class JsonMessageWriter(JsonOutput output) : IBufferWriter<byte>
         _position += bytes;
     }
 
-    /// <returns>Whether anything could be done with what has arrived.</returns>
+    /// <returns>True if it made progress with the staged bytes.</returns>
     private bool Step()
     {
         if (_payload is not null)
@@ -160,7 +160,7 @@ internal sealed class JsonMessageWriter(JsonOutput output) : IBufferWriter<byte>
             staged = staged[..(int)_payloadLeft];
         if (field.Type == FieldType.String)
         {
-            // Strings are short, and escaping wants them whole.
+            // Strings are short, and escaping needs the whole string.
             if (staged.Length < _payloadLeft)
                 return false;
             JsonStrings.Write(output, staged, _html);

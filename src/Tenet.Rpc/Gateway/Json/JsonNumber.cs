@@ -65,7 +65,7 @@ internal static class JsonNumber
         return false;
     }
 
-    /// <summary>Writes a JSON number as a plain whole one, if it is one.</summary>
+    /// <summary>Rewrites a JSON number as a plain integer; false if it is not an integer.</summary>
     private static bool TryNormalize(ReadOnlySpan<byte> text, Span<char> digits, out int length)
     {
         length = 0;
@@ -99,7 +99,7 @@ internal static class JsonNumber
         bool negative, ReadOnlySpan<byte> whole, ReadOnlySpan<byte> fraction, int exponent, Span<char> digits, out int length)
     {
         length = 0;
-        // Digits that stay behind the point, digits that do not fit, and digits that are shifted out.
+        // Refuse digits that remain after the decimal point, too many digits, and non-zero digits that a negative exponent shifts out.
         if (fraction.Length > Math.Max(exponent, 0) || (long)whole.Length + exponent is > DigitsMax or < 0)
             return false;
         ReadOnlySpan<byte> shiftedOut = exponent < 0 ? whole[(whole.Length + exponent)..] : [];

@@ -3,7 +3,7 @@ using System.IO.Pipelines;
 
 namespace Tenet.Rpc.Gateway.Json;
 
-/// <summary>Bytes on their way out, in pooled pieces: as long as need be, never in one block, and given back piece by piece as they leave.</summary>
+/// <summary>An output buffer of any length. It consists of pooled pieces instead of one block, and returns each piece to the pool once it is written.</summary>
 internal sealed class JsonOutput : IDisposable
 {
     private const int FirstBytes = 4 * 1024;
@@ -34,7 +34,7 @@ internal sealed class JsonOutput : IDisposable
         Advance(1);
     }
 
-    /// <summary>Free space of at least so many bytes, which must be few.</summary>
+    /// <summary>Gets free space of at least this number of bytes, which must be small.</summary>
     public Span<byte> GetSpan(int bytes)
     {
         if (_last.Length - _used < bytes)
@@ -54,7 +54,7 @@ internal sealed class JsonOutput : IDisposable
         Length += bytes;
     }
 
-    /// <summary>Puts everything into a pipe without waiting for anybody to take it, and is empty then.</summary>
+    /// <summary>Writes everything to a pipe without waiting for its reader, and is empty afterwards.</summary>
     public void MoveTo(PipeWriter writer)
     {
         foreach (ArraySegment<byte> piece in _full)
@@ -74,7 +74,7 @@ internal sealed class JsonOutput : IDisposable
     {
         while (_full.Count > 0)
         {
-            // From the front, and few: a piece is large.
+            // Removing from the front is cheap: the pieces are large, so there are few.
             ArraySegment<byte> piece = _full[0];
             _full.RemoveAt(0);
             writer.Write(piece.AsSpan());
@@ -88,7 +88,7 @@ internal sealed class JsonOutput : IDisposable
         await writer.FlushAsync(cancellation);
     }
 
-    /// <summary>Everything as one block, for what must be one message.</summary>
+    /// <summary>Copies everything into one array, for data that must be sent as one message.</summary>
     public byte[] ToArray()
     {
         byte[] all = new byte[Length];

@@ -4,8 +4,8 @@ using System.Collections;
 namespace Tenet.Rpc.Gateway.Json;
 
 /// <summary>
-/// Finds where one JSON value ends, whatever pieces it arrives in, and refuses what is no JSON in the words of Go's parser. What passes is
-/// well-formed but for the inside of strings (escapes of surrogates, UTF-8), which is left to whoever takes the value apart.
+/// Finds the end of one JSON value that may arrive in pieces, and refuses invalid JSON with the texts of Go's parser. An accepted value is
+/// well-formed, except for the content of strings (surrogate escapes, UTF-8), which the code that parses the value must check.
 /// </summary>
 internal sealed class JsonScanner
 {
@@ -47,15 +47,14 @@ internal sealed class JsonScanner
         Complete,
     }
 
-    /// <summary>Why, after <see cref="ScanOutcome.Refused"/>.</summary>
+    /// <summary>The reason, after <see cref="ScanOutcome.Refused"/>.</summary>
     public string Refusal { get; private set; } = "";
 
     /// <summary>Whether nothing but white space has been seen.</summary>
     public bool IsBlank => _depth == 0 && _state == State.BeginValue;
 
     /// <summary>
-    /// Looks at the next bytes of the same value; <paramref name="consumed"/> tells how many of them belong to it, leading white space
-    /// included.
+    /// Scans the next bytes of the same value. <paramref name="consumed"/> is the number of bytes that belong to it, including leading white space.
     /// </summary>
     public ScanOutcome Feed(ReadOnlySpan<byte> bytes, out int consumed)
     {
@@ -70,7 +69,7 @@ internal sealed class JsonScanner
                     break;
             }
 
-            // A number at the top ends where something else begins.
+            // A top-level number ends at the first byte that cannot continue it.
             if (_depth == 0 && IsWholeNumber && !ContinuesNumber(bytes[at]))
             {
                 _state = State.Complete;
@@ -92,7 +91,7 @@ internal sealed class JsonScanner
         return _state == State.Complete ? ScanOutcome.Complete : ScanOutcome.NeedsMore;
     }
 
-    /// <summary>Nothing follows. Whether that ends the value.</summary>
+    /// <summary>Called at the end of the input. True if that completes the value.</summary>
     public bool End() => _depth == 0 && IsWholeNumber;
 
     /// <summary>Makes it ready for the next value.</summary>
@@ -263,7 +262,7 @@ internal sealed class JsonScanner
 
     private static bool IsSpace(byte one) => one is (byte)' ' or (byte)'\t' or (byte)'\r' or (byte)'\n';
 
-    /// <summary>A byte as Go quotes it here: the character of its number, escaped if it cannot be printed.</summary>
+    /// <summary>Quotes a byte as Go does here: as the character with that code, escaped if it is not printable.</summary>
     private static string Quote(byte one) => one switch
     {
         (byte)'\'' => "'\\''",
@@ -281,7 +280,7 @@ internal sealed class JsonScanner
     };
 }
 
-/// <summary>What <see cref="JsonScanner"/> found in the bytes so far.</summary>
+/// <summary>The result of <see cref="JsonScanner"/> for the bytes so far.</summary>
 internal enum ScanOutcome
 {
     /// <summary>The value goes on.</summary>
@@ -290,6 +289,6 @@ internal enum ScanOutcome
     /// <summary>The value is complete.</summary>
     Complete,
 
-    /// <summary>No JSON; the scanner's refusal says why.</summary>
+    /// <summary>Invalid JSON; the scanner's refusal has the reason.</summary>
     Refused,
 }

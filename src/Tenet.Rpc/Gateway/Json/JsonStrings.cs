@@ -14,12 +14,12 @@ internal static class JsonStrings
     private static readonly SearchValues<byte> EscapedForHtml = SearchValues.Create([.. Controls, .. "\"\\<>&"u8, 0xe2]);
 
     /// <summary>Writes a string of UTF-8 in quotes.</summary>
-    /// <param name="output">Where to.</param>
+    /// <param name="output">Receives the JSON.</param>
     /// <param name="text">The string.</param>
-    /// <param name="html">Whether what is special in HTML is escaped as well: so in the frames of streams, not in single answers.</param>
+    /// <param name="html">True to escape HTML's special characters too. That is done in the frames of streams, but not in single responses.</param>
     public static void Write(JsonOutput output, ReadOnlySpan<byte> text, bool html)
     {
-        // Names can be any bytes, JSON can not.
+        // Names can contain any bytes, but JSON must be valid UTF-8.
         if (!Utf8.IsValid(text))
             text = Encoding.UTF8.GetBytes(Encoding.UTF8.GetString(text));
         output.Write((byte)'"');
@@ -38,7 +38,7 @@ internal static class JsonStrings
 
     public static void Write(JsonOutput output, string text, bool html) => Write(output, Encoding.UTF8.GetBytes(text), html);
 
-    /// <returns>How many bytes of the text it was.</returns>
+    /// <returns>The number of bytes consumed from the text.</returns>
     private static int WriteSpecial(JsonOutput output, ReadOnlySpan<byte> text)
     {
         byte one = text[0];

@@ -8,8 +8,8 @@ using Tenet.Protocol.Framing;
 namespace Tenet.Rpc.Gateway.Json;
 
 /// <summary>
-/// One JSON value that <see cref="JsonScanner"/> has passed, token by token. So brackets match and commas are where they belong; what is left to
-/// refuse is strings whose characters cannot be. Refusals are worded as Go's protojson words them.
+/// Reads the tokens of one JSON value that <see cref="JsonScanner"/> has accepted. Brackets and commas are therefore correct; only strings with
+/// invalid characters remain to be refused. Refusals have the texts of Go's protojson.
 /// </summary>
 internal ref struct JsonText(ReadOnlySpan<byte> text)
 {
@@ -20,7 +20,7 @@ internal ref struct JsonText(ReadOnlySpan<byte> text)
     /// <summary>Where the next token begins, after <see cref="Peek"/>.</summary>
     public int At { get; private set; }
 
-    /// <summary>The next token's first byte. Commas and white space are passed over.</summary>
+    /// <summary>Gets the next token's first byte. Skips commas and white space.</summary>
     public byte Peek()
     {
         while (_text[At] is (byte)' ' or (byte)'\t' or (byte)'\r' or (byte)'\n' or (byte)',')
@@ -28,10 +28,10 @@ internal ref struct JsonText(ReadOnlySpan<byte> text)
         return _text[At];
     }
 
-    /// <summary>Passes over a bracket.</summary>
+    /// <summary>Skips a bracket.</summary>
     public void TakeBracket() => At++;
 
-    /// <summary>Reads the name of an object's member and passes over the colon; null at the object's end, which is passed over.</summary>
+    /// <summary>Reads the name of an object's member and skips the colon. At the end of the object it skips the brace and returns false.</summary>
     public bool TryReadName(out ReadOnlySpan<byte> raw, out ReadOnlySpan<byte> name, out int at)
     {
         at = At;
@@ -76,7 +76,7 @@ internal ref struct JsonText(ReadOnlySpan<byte> text)
         return word;
     }
 
-    /// <summary>Passes over a value, whatever it is. Strings in it must be sound even so.</summary>
+    /// <summary>Skips a value of any type. Strings in it must still be valid.</summary>
     public void Skip()
     {
         int depth = 0;
@@ -94,7 +94,7 @@ internal ref struct JsonText(ReadOnlySpan<byte> text)
                     break;
                 case (byte)':':
                     At++;
-                    // What stands before it was no value.
+                    // The string before the colon was a name, not a value.
                     continue;
                 case (byte)'"':
                     ReadString();
@@ -107,10 +107,10 @@ internal ref struct JsonText(ReadOnlySpan<byte> text)
         while (depth > 0);
     }
 
-    /// <summary>The text from a place to where reading has come.</summary>
+    /// <summary>Gets the text from a position up to the current position.</summary>
     public readonly string RawFrom(int start) => Encoding.UTF8.GetString(_text[start..At]);
 
-    /// <summary>Refuses the next token as one that must not stand there.</summary>
+    /// <summary>Creates the refusal for an unexpected next token.</summary>
     public JsonRefusedException Unexpected()
     {
         int start = At;

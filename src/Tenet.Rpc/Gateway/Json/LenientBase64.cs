@@ -3,13 +3,13 @@ using System.Buffers.Text;
 
 namespace Tenet.Rpc.Gateway.Json;
 
-/// <summary>Base64 as gateways take it: either alphabet, with padding or without, line ends ignored.</summary>
+/// <summary>Decodes base64 as gateways accept it: either alphabet, with or without padding. Line ends are ignored.</summary>
 internal static class LenientBase64
 {
-    /// <summary>Decodes into <paramref name="output"/>, which has space for three bytes for every four characters begun.</summary>
+    /// <summary>Decodes into <paramref name="output"/>, which must have three bytes for every four characters, rounded up.</summary>
     public static bool TryDecode(ReadOnlySpan<byte> text, Span<byte> output, out int written)
     {
-        // What most callers send. (The library skips more white space than is allowed here, so that goes the long way.)
+        // The fast path, for what most callers send. Text with white space uses the slow path, because the library skips more than is allowed here.
         if (text.Length % 4 == 0
             && text.IndexOfAny(" \t\r\n"u8) < 0
             && Base64.DecodeFromUtf8(text, output, out int consumed, out written) == OperationStatus.Done

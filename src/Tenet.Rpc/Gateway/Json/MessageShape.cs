@@ -24,7 +24,7 @@ internal sealed class MessageShape
             byName[field.Name] = field;
         }
 
-        // Where two fields claim a name, that of JSON wins.
+        // If two fields have the same name, the JSON name wins.
         foreach (FieldShape field in fields)
             byName[field.JsonName] = field;
         _byName = byName.ToFrozenDictionary(StringComparer.Ordinal).GetAlternateLookup<ReadOnlySpan<char>>();
@@ -38,10 +38,10 @@ internal sealed class MessageShape
 
     public FieldShape? Find(uint number) => number < _byNumber.Length ? _byNumber[number] : null;
 
-    /// <summary>The field that is called so, by its own name or in camel case.</summary>
+    /// <summary>Finds a field by its name in the .proto file or in camel case.</summary>
     public FieldShape? Find(ReadOnlySpan<byte> name)
     {
-        // No name of a field is longer, and none has more than one byte for a character.
+        // No field name is longer, and all are ASCII.
         Span<char> characters = stackalloc char[64];
         if (name.Length > characters.Length || Encoding.UTF8.GetCharCount(name) != name.Length)
             return null;

@@ -3,7 +3,7 @@ using Tenet.Foundation.Binary;
 
 namespace Tenet.Rpc.Gateway.Json;
 
-/// <summary>A protobuf message in the making. Dispose it to give its memory back.</summary>
+/// <summary>A buffer in which a protobuf message is built. Dispose it to return its memory to the pool.</summary>
 internal sealed class WireBuffer : IDisposable
 {
     private const int LengthDelimited = 2;
@@ -21,7 +21,7 @@ internal sealed class WireBuffer : IDisposable
         _bytes = [];
     }
 
-    /// <summary>Free space of at least so many bytes; <see cref="Advance"/> tells how many were used.</summary>
+    /// <summary>Gets free space of at least this number of bytes. Call <see cref="Advance"/> with the number that was used.</summary>
     public Span<byte> GetSpan(int bytes)
     {
         if (_bytes.Length - Length < bytes)
@@ -59,7 +59,7 @@ internal sealed class WireBuffer : IDisposable
         return Length;
     }
 
-    /// <summary>Ends it: the content moves aside for its length.</summary>
+    /// <summary>Ends the field: shifts its content and inserts the length before it.</summary>
     public void End(int start)
     {
         int content = Length - start;
