@@ -1,6 +1,6 @@
 namespace Tenet.WebConsole;
 
-/// <summary>What the console may do.</summary>
+/// <summary>The access level of the console.</summary>
 public enum ConsoleMode
 {
     /// <summary>There is no console.</summary>

@@ -1,6 +1,6 @@
 namespace Tenet.WebConsole;
 
-/// <summary>What the console has to know of a request.</summary>
+/// <summary>The parts of a request that the console needs.</summary>
 /// <param name="Method">The HTTP method.</param>
 /// <param name="Path">The decoded path.</param>
 /// <param name="Host">The Host header.</param>

@@ -7,11 +7,10 @@ using System.Text;
 namespace Tenet.WebConsole;
 
 /// <summary>
-/// Serves the files of the console, and decides which requests of its page go on to the JSON gateway. Requests of other programs are none of
-/// its business.
+/// Serves the files of the console, and decides which requests of its page are passed on to the JSON gateway. It ignores requests of other programs.
 /// </summary>
 /// <param name="mode">What the console may do.</param>
-/// <param name="authenticationIsOn">Whether users have to sign in at the moment. If not, the console is only for callers on the same machine.</param>
+/// <param name="authenticationIsOn">Returns true if users currently have to sign in. If not, the console is only for callers on the same machine.</param>
 internal sealed class ConsoleSite(ConsoleMode mode, Func<bool> authenticationIsOn)
 {
     /// <summary>
@@ -54,7 +53,9 @@ internal sealed class ConsoleSite(ConsoleMode mode, Func<bool> authenticationIsO
         .Where(static name => name.EndsWith(".js", StringComparison.Ordinal))
         .Select(static name => $"<link rel=\"modulepreload\" href=\"console/{name}\">"));
 
-    /// <summary>Answers a request for the page or a file of it, and refuses calls that the page may not make. Null: the request goes on.</summary>
+    /// <summary>
+    /// Answers a request for the page or one of its files, and refuses calls that the page may not make. Null means that the request is passed on.
+    /// </summary>
     public ConsoleReply? Answer(in ConsoleRequest request)
     {
         bool isFile = request.Path.StartsWith(Root, StringComparison.Ordinal);
@@ -90,14 +91,16 @@ internal sealed class ConsoleSite(ConsoleMode mode, Func<bool> authenticationIsO
         return path[slash..];
     }
 
-    /// <summary>A page of another site can give its own name the address of this machine (DNS rebinding), but not one of these names.</summary>
+    /// <summary>
+    /// True for localhost and loopback addresses. Another site can point its own name at this machine (DNS rebinding), but cannot use these names.
+    /// </summary>
     private static bool IsLoopback(string host)
     {
         string name = host.EndsWith(']') ? host : host.LastIndexOf(':') is var colon and >= 0 ? host[..colon] : host;
         return name.Equals("localhost", StringComparison.OrdinalIgnoreCase) || (IPAddress.TryParse(name.Trim('[', ']'), out IPAddress? address) && IPAddress.IsLoopback(address));
     }
 
-    /// <summary>Names that do not exist are not kept: anybody can ask for any number of them.</summary>
+    /// <summary>Gets a file. Missing names are not cached, because a caller can request any number of them.</summary>
     private ConsoleReply? File(string name)
     {
         if (!_files.TryGetValue(name, out ConsoleReply? file) && (file = Load(name)) is not null)

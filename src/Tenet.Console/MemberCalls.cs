@@ -4,7 +4,7 @@ using System.Net.Security;
 
 namespace Tenet.WebConsole;
 
-/// <summary>Passes calls of the page on to members whose addresses it may not call itself.</summary>
+/// <summary>Forwards calls of the page to other members, which the page may not call directly.</summary>
 /// <param name="tls">Gives the options of TLS for a host; null for those of the system.</param>
 internal sealed class MemberCalls(Func<string, SslClientAuthenticationOptions?> tls) : IDisposable
 {
@@ -17,7 +17,7 @@ internal sealed class MemberCalls(Func<string, SslClientAuthenticationOptions?> 
     /// <param name="path">The path, which begins with <c>/v3/</c>.</param>
     /// <param name="body">The request as JSON.</param>
     /// <param name="token">The Authorization header; empty for none.</param>
-    /// <param name="cancellation">Fires when the page has gone.</param>
+    /// <param name="cancellation">Cancelled when the page has disconnected.</param>
     public async Task<ConsoleReply> SendAsync(IReadOnlyList<string> urls, string path, ReadOnlyMemory<byte> body, string token, CancellationToken cancellation)
     {
         (HttpResponseMessage? answer, string problem) = await OpenAsync(urls, path, body, token, cancellation);
@@ -32,8 +32,8 @@ internal sealed class MemberCalls(Func<string, SslClientAuthenticationOptions?> 
     }
 
     /// <summary>
-    /// Sends a call to the first URL that answers. The answer may go on for as long as it likes; null if there is none. A call that may have been
-    /// carried out is not sent again.
+    /// Sends a call to the first URL that answers. The response may stream without a time limit; it is null if no URL answers. A call that may have
+    /// been carried out is not sent again.
     /// </summary>
     public async Task<(HttpResponseMessage? Answer, string Problem)> OpenAsync(
         IReadOnlyList<string> urls, string path, ReadOnlyMemory<byte> body, string token, CancellationToken cancellation)

@@ -4,7 +4,7 @@ using System.Text.Json;
 
 namespace Tenet.WebConsole;
 
-/// <summary>The last hour of some metrics, for the charts. It takes them from a page in the format of Prometheus, so any etcd will do.</summary>
+/// <summary>The last hour of some metrics, for the charts. It parses them from Prometheus text, so it works with any etcd.</summary>
 internal sealed class SampleRing
 {
     private const int Count = 360;
@@ -23,7 +23,7 @@ internal sealed class SampleRing
         "etcd_debugging_mvcc_watcher_total", "process_resident_memory_bytes", "etcd_mvcc_db_total_size_in_bytes", "etcd_mvcc_db_total_size_in_use_in_bytes",
     ];
 
-    /// <summary>Adds what a page says now, and forgets the oldest sample.</summary>
+    /// <summary>Adds a sample from a metrics page. Drops the oldest sample if the ring is full.</summary>
     public void Add(ReadOnlySpan<byte> page, DateTimeOffset now)
     {
         lock (_lock)

@@ -17,7 +17,7 @@ namespace Tenet.Hosting;
 /// <summary>The console on a member's client addresses.</summary>
 internal sealed class ConsoleAtMember : IDisposable
 {
-    /// <summary>The largest call that is passed on to another member. They are questions and orders, not data.</summary>
+    /// <summary>The maximum size of a call that is forwarded to another member. Such calls are queries and commands, and carry no data.</summary>
     private const int BodyBytesMax = 64 * 1024;
 
     private readonly ConsoleSite _site;
@@ -42,7 +42,7 @@ internal sealed class ConsoleAtMember : IDisposable
         _tls = tls;
         _log = log;
         _calls = new Lazy<MemberCalls>(Connect);
-        // Not at once: the member starts and has better things to do.
+        // The first sample is delayed, so that it does not compete with the member's start.
         _sampling = new Timer(_ => Sample(), null, TimeSpan.FromSeconds(1), SampleRing.Interval);
     }
 

@@ -84,7 +84,7 @@ public sealed record TenetOptions
     /// <summary>The time limit for connecting to the discovery cluster.</summary>
     public TimeSpan DiscoveryDialTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>Where the cluster is archived continuously, so that any past state can be restored; null for nowhere.</summary>
+    /// <summary>The store to which the cluster is archived continuously, so that any past state can be restored; null for no archive.</summary>
     public IArchiveStore? Archive { get; init; }
 
     /// <summary>True to measure the duration of each call (etcd's <c>--metrics extensive</c>).</summary>
@@ -113,8 +113,8 @@ public sealed record TenetOptions
     public bool JsonGateway { get; init; } = true;
 
     /// <summary>
-    /// What the console may do, a web page at the client URLs that shows keys and the cluster. It needs <see cref="JsonGateway"/>. A member in a
-    /// program has none unless this is set; <c>tenet</c> sets <see cref="ConsoleMode.Read"/>.
+    /// The access level of the console, a web page at the client URLs that shows keys and the cluster. It needs <see cref="JsonGateway"/>. An
+    /// embedded member has no console unless this is set; <c>tenet</c> sets <see cref="ConsoleMode.Read"/>.
     /// </summary>
     public ConsoleMode Console { get; init; }
 

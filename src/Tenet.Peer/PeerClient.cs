@@ -159,7 +159,7 @@ internal sealed class PeerClient(HttpMessageInvoker requests) : IPeerClient
         }
         catch (OperationCanceledException failure) when (failure.InnerException is TimeoutException && !cancellation.IsCancellationRequested)
         {
-            // No connection within the time that it may take.
+            // The connect timeout has expired.
             throw new PeerRequestException($"{url}: {failure.InnerException.Message}", failure) { IsUnsent = true };
         }
     }

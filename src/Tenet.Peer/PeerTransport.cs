@@ -215,7 +215,7 @@ public sealed class PeerTransport : IPeerTransport
     private static List<string> UsableUrls(IReadOnlyList<string> urls) =>
         [.. urls.Where(CanDial).Select(static url => url.Trim().TrimEnd('/'))];
 
-    /// <summary>In the background: changing the configuration does not wait for connections.</summary>
+    /// <summary>Closes a link in the background, so that a configuration change does not wait for connections.</summary>
     private static Task EndAsync(IAsyncDisposable link) => Task.Run(async () => await link.DisposeAsync());
 
     private void Watch()

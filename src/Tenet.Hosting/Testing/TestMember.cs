@@ -82,7 +82,7 @@ internal sealed class TestMember
         _host!.Unplug();
         _switch!.Fail("the power is off");
         _disk = _disk.Crash(random);
-        // It has neither network nor disk any more, so its end can run in the background.
+        // It has neither network nor disk any more, so it can be disposed in the background.
         Disposal = Task.WhenAll(Disposal, Task.Run(member.DisposeKilledAsync));
     }
 }

@@ -4,7 +4,7 @@ using Tenet.Foundation.Text;
 
 namespace Tenet.Peer.Sending;
 
-/// <summary>Whether a peer can be reached, and since when.</summary>
+/// <summary>Tracks whether a peer can be reached, and since when.</summary>
 internal sealed class PeerActivity
 {
     private readonly PeerContext _context;

@@ -84,7 +84,7 @@ internal sealed class Pipeline : IAsyncDisposable
         }
         catch (Exception failure) when (failure is not OperationCanceledException)
         {
-            // All exceptions, because a sender that ended would be missing forever.
+            // Catches all exceptions, because a sender task that ends is never restarted.
             problem = failure.Message;
         }
 

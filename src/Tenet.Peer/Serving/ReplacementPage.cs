@@ -10,7 +10,8 @@ using Tenet.State.Members;
 namespace Tenet.Peer.Serving;
 
 /// <summary>
-/// Replaces a member that has lost its data (docs/adr/0014). This path is Tenet's own: etcd answers it with status 404 and another text than this page.
+/// Replaces a member that has lost its data (docs/adr/0014). Only Tenet has this path. etcd answers it with status 404, but with a different text
+/// than this page's 404.
 /// </summary>
 internal static class ReplacementPage
 {

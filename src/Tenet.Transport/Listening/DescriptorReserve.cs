@@ -8,9 +8,9 @@ using Tenet.Transport.Tls;
 namespace Tenet.Transport.Listening;
 
 /// <summary>
-/// Reserves file descriptors for the member's own files, so that connections cannot use all of them: log, database and snapshots need
-/// descriptors at any time, and the runtime ends the process if there is none. The system assigns the lowest free number. The highest
-/// numbers therefore stay free as long as no connection that would get one is accepted, whoever uses the others.
+/// Reserves file descriptors for the member's own files, so that connections cannot use all of them: log, database and snapshots need descriptors at
+/// any time, and the runtime ends the process if there is none. The system assigns the lowest free number. So the highest numbers stay free as long
+/// as no connection is accepted that would get one of them. It does not matter what uses the lower numbers.
 /// </summary>
 public static class DescriptorReserve
 {

@@ -175,7 +175,7 @@ public sealed class TlsServer
         _log.Write(level, null, text, [from, name, new("ip-addresses", addresses.ConvertAll(static address => address.ToString())), new("dns-names", names), error]);
     }
 
-    /// <summary>What a handshake has found out about its client.</summary>
+    /// <summary>The information that a handshake has collected about its client.</summary>
     private sealed class Caller
     {
         public X509Certificate2? Leaf { get; set; }
