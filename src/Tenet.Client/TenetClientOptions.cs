@@ -63,7 +63,7 @@ public sealed class TenetClientOptions
     public string? ServerName { get; set; }
 
     /// <summary>
-    /// The TLS settings for endpoints with TLS, for what the files above cannot say; null uses the certificates that the system trusts. If <see
+    /// The TLS settings for endpoints with TLS, if the options above are not sufficient; null uses the certificates that the system trusts. If <see
     /// cref="SslClientAuthenticationOptions.TargetHost"/> is set, every member's certificate must be valid for that name.
     /// </summary>
     public SslClientAuthenticationOptions? Tls { get; set; }

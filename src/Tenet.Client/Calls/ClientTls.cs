@@ -24,7 +24,7 @@ internal sealed class ClientTls
     /// <summary>Reads the files. Null or an empty name stands for none.</summary>
     /// <param name="certificate">The client's certificate.</param>
     /// <param name="key">Its key.</param>
-    /// <param name="authority">The certificates of those who sign the members' certificates, instead of those that the system trusts.</param>
+    /// <param name="authority">The CA certificates for verifying members, instead of those that the system trusts.</param>
     /// <param name="serverName">The name for which each member's certificate must be valid, instead of its host.</param>
     /// <param name="log">Receives a line when renewed files cannot be used.</param>
     /// <exception cref="IOException">A file cannot be read.</exception>
@@ -40,7 +40,7 @@ internal sealed class ClientTls
     /// <summary>The settings for channels to any endpoint, as of the last reading.</summary>
     public SslClientAuthenticationOptions Options => new() { TargetHost = _serverName, ClientCertificateContext = _certificate, CertificateChainPolicy = _policy };
 
-    /// <summary>True if an exception says that files cannot be used.</summary>
+    /// <summary>True if the exception means that the files cannot be used.</summary>
     public static bool IsProblem(Exception failure) => failure is IOException or UnauthorizedAccessException or FormatException or CryptographicException;
 
     /// <summary>Opens TLS over a connection, with the certificates that the files have now.</summary>

@@ -16,8 +16,8 @@ internal sealed class Dialer(EndpointAddress address, ChannelOptions options)
     private readonly HostDialer _hosts = new(TcpSocket);
 
     /// <summary>
-    /// Creates a socket that keeps its connection alive, as Go's clients do: balancers forget connections without traffic, and clients send no pings of HTTP/2
-    /// while there are no calls.
+    /// Creates a socket with TCP keep-alive, as Go's clients do: load balancers drop idle connections, and clients send no HTTP/2 pings while there
+    /// are no calls.
     /// </summary>
     public static Socket TcpSocket(AddressFamily family)
     {
@@ -43,7 +43,7 @@ internal sealed class Dialer(EndpointAddress address, ChannelOptions options)
     /// <summary>True if <see cref="ConnectAgainAsync"/> opens connections that block: always, except with a custom <see cref="ChannelOptions.Connect"/>.</summary>
     public bool CanBlock => _reached is not null;
 
-    /// <summary>Opens a connection to where the last one has gone, for a thread that reads from it and may block.</summary>
+    /// <summary>Opens another connection to the address of the last one, for a dedicated thread whose reads may block.</summary>
     public async ValueTask<Stream> ConnectAgainAsync(CancellationToken cancellation) => _reached is { } reached
         ? await SecureAsync(BlockingConnection.Open(reached, cancellation), cancellation).ConfigureAwait(false)
         : await ConnectAsync(cancellation).ConfigureAwait(false);
@@ -55,7 +55,7 @@ internal sealed class Dialer(EndpointAddress address, ChannelOptions options)
             : connection;
     }
 
-    /// <summary>Connects. HttpClient cancels only when the same time is over, so a cancellation is always told as that.</summary>
+    /// <summary>Connects. HttpClient cancels only after the same dial timeout, so a cancellation is always reported as a timeout.</summary>
     private async ValueTask<Stream> OpenAsync(CancellationToken cancellation)
     {
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);

@@ -23,8 +23,8 @@ internal static class FailureText
     }
 
     /// <summary>
-    /// Gets the text for a known cause; null for causes that only say that the connection has ended. One is a cancellation that nobody asked for:
-    /// the transport cancels its writes when a connection ends.
+    /// Gets the text for a known cause; null for causes that only mean that the connection has ended. This includes a cancellation that the caller
+    /// did not request: the transport cancels its writes when a connection ends.
     /// </summary>
     private static string? Known(Exception cause) => cause switch
     {
@@ -43,7 +43,7 @@ internal static class FailureText
     private static string OfSocket(SocketException failure) => failure.SocketErrorCode switch
     {
         SocketError.ConnectionRefused => "connection refused",
-        // NotConnected: it was reset before anybody used it.
+        // NotConnected: the connection was reset before its first use.
         SocketError.ConnectionReset or SocketError.NotConnected => "connection reset by peer",
         SocketError.Shutdown => "broken pipe",
         SocketError.TimedOut => "connection timed out",

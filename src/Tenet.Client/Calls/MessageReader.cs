@@ -21,7 +21,7 @@ internal sealed class MessageReader : IDisposable
     private int _start;
     private int _end;
 
-    /// <summary>Reads a body that has come whole, in an array from the shared pool, which it returns there.</summary>
+    /// <summary>Reads a complete body from an array of the shared pool, and returns the array to the pool afterwards.</summary>
     public MessageReader(byte[] body, int length, int bytesMax)
         : this(Stream.Null, bytesMax, body) => _end = length;
 

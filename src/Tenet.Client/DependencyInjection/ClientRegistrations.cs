@@ -3,8 +3,8 @@ using Tenet.Client.Calls;
 namespace Tenet.Client;
 
 /// <summary>
-/// Keeps what each registration of a client says of its keys' place separate, so that those of two clusters, or of two prefixes, are never
-/// merged: writes would go to the wrong place.
+/// Keeps the endpoints and prefix of each registration of a client separate, so that two clusters or two prefixes are never merged: writes would go
+/// to the wrong place.
 /// </summary>
 internal sealed class ClientRegistrations
 {
@@ -58,7 +58,7 @@ internal sealed class ClientRegistrations
         return address.SocketPath ?? address.Root.Authority;
     }
 
-    /// <summary>What one registration says of the place of its keys.</summary>
+    /// <summary>The endpoints, discovery domain and prefix of one registration.</summary>
     private sealed record Registration(IList<string> Endpoints, string? Domain, string Prefix)
     {
         public IList<string> Cluster => string.IsNullOrEmpty(Domain) ? Endpoints : [.. Endpoints, $"the domain {Domain}"];

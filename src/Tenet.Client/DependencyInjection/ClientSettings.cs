@@ -4,7 +4,7 @@ using Microsoft.Extensions.Configuration;
 
 namespace Tenet.Client;
 
-/// <summary>Reads the options of a client from a configuration, without reflection. Whatever cannot be read becomes a problem that names the key.</summary>
+/// <summary>Reads the options of a client from a configuration, without reflection. An invalid setting is recorded as a problem with its key.</summary>
 internal static class ClientSettings
 {
     private static readonly Dictionary<string, Action<TenetClientOptions, string>> s_settings = new(StringComparer.OrdinalIgnoreCase)
@@ -102,7 +102,7 @@ internal static class ClientSettings
         }
     }
 
-    /// <summary>A list that a program can add to.</summary>
+    /// <summary>Splits a comma-separated value into a list that the program can modify.</summary>
     private static List<string> Listed(string value) => [.. value.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)];
 
     private static TimeSpan Time(string value) => TimeSpan.TryParse(value, CultureInfo.InvariantCulture, out TimeSpan time)

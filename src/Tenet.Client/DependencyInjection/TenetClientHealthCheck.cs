@@ -3,7 +3,7 @@ using Tenet.Protocol.Errors;
 
 namespace Tenet.Client;
 
-/// <summary>Healthy while the cluster answers a linearizable read. A refusal for want of a permission is an answer too.</summary>
+/// <summary>Healthy while the cluster answers a linearizable read. "Permission denied" counts as an answer.</summary>
 internal sealed class TenetClientHealthCheck(TenetClient client) : IHealthCheck
 {
     // The key that etcdctl endpoint health reads.

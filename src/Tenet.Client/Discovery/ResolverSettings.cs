@@ -82,7 +82,7 @@ internal sealed record ResolverSettings(IReadOnlyList<IPEndPoint> Servers, TimeS
         };
     }
 
-    /// <summary>Windows names site-local addresses where no server is set; nobody answers there.</summary>
+    /// <summary>Gets the DNS servers of the network interfaces. Skips site-local addresses, which Windows lists if no server is set; they never answer.</summary>
     private static IPEndPoint[] OfInterfaces() =>
     [
         .. NetworkInterface.GetAllNetworkInterfaces().Where(static one => one.OperationalStatus == OperationalStatus.Up)

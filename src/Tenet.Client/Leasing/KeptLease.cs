@@ -144,7 +144,7 @@ public sealed class KeptLease : IAsyncDisposable
         StopAlarm();
         _log.LogWarning("lease {Lease} is lost: {Reason}", Id.ToString("x", null), reason);
         ClientTelemetry.LeaseLost();
-        // The token is cancelled at once. Its callbacks run on another thread, and their exceptions are not ours.
+        // The token is cancelled at once. Its callbacks run on another thread, and their exceptions are ignored.
         _ = _lost.CancelAsync();
     }
 

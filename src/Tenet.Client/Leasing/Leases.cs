@@ -24,7 +24,7 @@ public sealed class Leases
     /// <summary>Grants a lease and keeps it alive until it is disposed or lost.</summary>
     public Task<KeptLease> HoldAsync(TimeSpan timeToLive, CancellationToken cancellation = default) => HoldAsync(timeToLive, _options, cancellation);
 
-    /// <summary>The same with another time limit, because a client that waits for a lock also waits for its lease.</summary>
+    /// <summary>Grants and keeps a lease with other call options: a client that waits for a lock also waits for its lease.</summary>
     internal async Task<KeptLease> HoldAsync(TimeSpan timeToLive, CallOptions options, CancellationToken cancellation)
     {
         // The server cannot have started the time to live before this moment.

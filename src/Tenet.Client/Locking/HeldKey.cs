@@ -5,8 +5,8 @@ using Tenet.Client.Calls;
 namespace Tenet.Client;
 
 /// <summary>
-/// The key behind a lock or a leadership: the oldest one under its name. It is watched, so that its deletion by others is noticed. A put without its lease
-/// counts as one: nobody waits for such a key.
+/// The key behind a lock or a leadership: the oldest one under its name. It is watched to detect its deletion by another client. A put without its
+/// lease counts as a deletion, because waiters ignore such a key.
 /// </summary>
 internal sealed class HeldKey : IAsyncDisposable
 {
@@ -65,7 +65,7 @@ internal sealed class HeldKey : IAsyncDisposable
                 next = await WatchAsync(revision).ConfigureAwait(false);
             Lose("somebody deleted its key, or wrote it without its lease");
 
-            // What is left of it would count as held in conditions, and Go's clients would wait for it forever.
+            // Deletes a key that was overwritten without its lease: conditions would still treat it as held, and Go's clients would wait for it forever.
             await _client.Kv.Txn().If(Condition).Then(Operation.Delete(KeyRange.Single(Key.Memory))).CommitAsync(CancellationToken.None).ConfigureAwait(false);
         }
         catch (CallException failure)

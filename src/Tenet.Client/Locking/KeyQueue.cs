@@ -8,7 +8,7 @@ namespace Tenet.Client;
 
 /// <summary>
 /// The queue of clients that wait for a lock or an election. Each has a key with its lease, and the order of creation is the order of the
-/// queue. <see cref="QueueRule"/> says who waits for whom.
+/// queue. <see cref="QueueRule"/> defines which keys a client waits for.
 /// </summary>
 internal sealed class KeyQueue(TenetClient client, ClientInvoker invoker, ILogger log)
 {
@@ -21,7 +21,7 @@ internal sealed class KeyQueue(TenetClient client, ClientInvoker invoker, ILogge
     public static async Task<(IReadOnlyList<KeyValue> Keys, long Revision)> ReadAsync(Kv kv, QueueRule rule, RangeOptions options, CancellationToken cancellation)
     {
         RangeResult found = await kv.RangeAsync(rule.Ahead, options, cancellation).ConfigureAwait(false);
-        // Others' keys used up the limit.
+        // Keys that are not part of this queue used up the limit.
         if (found.More && !found.Items.All(rule.Counts))
             found = await kv.RangeAsync(rule.Ahead, options with { Limit = 0 }, cancellation).ConfigureAwait(false);
         return ([.. found.Items.Where(rule.Counts)], found.Revision);
@@ -143,16 +143,16 @@ internal sealed class KeyQueue(TenetClient client, ClientInvoker invoker, ILogge
     }
 
     /// <summary>
-    /// The newest keys first. With one place, it is enough to know one key that has to go. Values are read too, because members may leave
-    /// out the lease otherwise.
+    /// The options for reading the newest keys first. With one place, a single older key is enough to wait for. Values are read too, because members
+    /// may leave out the lease otherwise.
     /// </summary>
     private static RangeOptions Ordered(QueueRule rule) => new() { Sort = SortBy.CreateRevision, Descending = true, Limit = rule.Places == 1 ? 1 : 0 };
 
-    /// <summary>Waits until so many of these keys are deleted that there is a place.</summary>
+    /// <summary>Waits until enough of these keys are deleted to free a place.</summary>
     private async Task DeletedAsync(QueueRule rule, IReadOnlyList<KeyValue> keys, long from, CancellationToken cancellation)
     {
         HashSet<ByteString> left = [.. keys.Select(static item => Bytes.Of(item.Key))];
-        // A client that waits for one key hears of no other, however long the queue is.
+        // A client that waits for one key watches only that key, however long the queue is.
         KeyRange watched = left.Count == 1 ? KeyRange.Single(keys[0].Key) : rule.Ahead;
         IAsyncEnumerator<WatchEvent> deletions = client.Watch
             .EventsAsync(watched, new WatchOptions { StartRevision = from, WithoutPuts = true }, cancellation).GetAsyncEnumerator(cancellation);

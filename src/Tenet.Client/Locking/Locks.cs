@@ -38,7 +38,7 @@ public sealed class Locks
     public Task<HeldLock> AcquireWriteAsync(string name, LockOptions? options = null, CancellationToken cancellation = default) =>
         EnterAsync(QueueRule.Writer(name), options, cancellation);
 
-    /// <summary>Takes a reader-writer lock for writing if nobody has it; returns null otherwise.</summary>
+    /// <summary>Takes a reader-writer lock for writing if it is free; returns null otherwise.</summary>
     public Task<HeldLock?> TryAcquireWriteAsync(string name, LockOptions? options = null, CancellationToken cancellation = default) =>
         TryEnterAsync(QueueRule.Writer(name), options, cancellation);
 

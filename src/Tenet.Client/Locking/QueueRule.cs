@@ -4,7 +4,7 @@ using Google.Protobuf;
 namespace Tenet.Client;
 
 /// <summary>
-/// Who waits for whom: a client has its turn when fewer than <see cref="Places"/> keys of <see cref="Ahead"/> are older than its own. The
+/// The waiting rule of a queue: a client has its turn when fewer than <see cref="Places"/> keys of <see cref="Ahead"/> are older than its own. The
 /// keys are those of Go's <c>concurrency</c> and <c>recipes</c> packages, so clients of both wait for each other.
 /// </summary>
 internal sealed class QueueRule
@@ -17,8 +17,8 @@ internal sealed class QueueRule
     private readonly bool _isNumbered;
 
     /// <param name="name">The name of the lock.</param>
-    /// <param name="own">What stands between the name and the number of the client's own key.</param>
-    /// <param name="ahead">The same for the keys that it waits for, in the order of keys.</param>
+    /// <param name="own">The text between the name and the number of the client's own key.</param>
+    /// <param name="ahead">The same for the keys that it waits for, in key order.</param>
     private QueueRule(string name, string own, params string[] ahead)
     {
         Name = name;
@@ -37,13 +37,13 @@ internal sealed class QueueRule
     /// <summary>How many clients can have their turn at the same time.</summary>
     public int Places { get; private init; } = 1;
 
-    /// <summary>One after another: a lock or an election.</summary>
+    /// <summary>One client at a time: a lock or an election.</summary>
     public static QueueRule Exclusive(string name) => new(name, "/", "/");
 
     /// <summary>Readers wait for older writers.</summary>
     public static QueueRule Reader(string name) => new(name, "/read/", "/write/");
 
-    /// <summary>Writers wait for everybody who is older.</summary>
+    /// <summary>Writers wait for all older readers and writers.</summary>
     public static QueueRule Writer(string name) => new(name, "/write/", "/read/", "/write/");
 
     /// <summary>A number of clients at a time.</summary>

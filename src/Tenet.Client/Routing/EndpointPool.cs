@@ -29,7 +29,7 @@ internal sealed class EndpointPool
 
     public int Count => _asked.Length;
 
-    /// <summary>Keeps the endpoints up to date; null if nobody does.</summary>
+    /// <summary>Keeps the endpoints up to date; null if they are not updated automatically.</summary>
     public EndpointSource? Source { get; set; }
 
     /// <summary>True if no endpoint has answered since its last failure.</summary>

@@ -98,7 +98,7 @@ internal sealed class EndpointSource : IAsyncDisposable
                 .Where(url => isLocal || !IsThisMachine(url)).Order(StringComparer.Ordinal),
         ];
 
-        // A list that is known is not used again: its addresses may be unreachable from here, and others in use for that reason.
+        // An unchanged list is not applied again: its addresses may be unreachable from here, and the client may have switched to others.
         if (urls.Length == 0 || urls.SequenceEqual(_members))
             return;
         Use(urls);
@@ -108,8 +108,7 @@ internal sealed class EndpointSource : IAsyncDisposable
     private static bool IsThisMachine(string endpoint) => EndpointAddress.Parse(endpoint, hasTls: false).Root is { IsLoopback: true } or { Host: "0.0.0.0" or "[::]" };
 
     /// <summary>
-    /// Takes turns between the members' own addresses, which may be unreachable from here, and those from the options, whose members may be
-    /// gone.
+    /// Alternates between the members' own addresses, which may be unreachable from here, and those from the options, whose members may be gone.
     /// </summary>
     private async Task UseOthersAsync()
     {

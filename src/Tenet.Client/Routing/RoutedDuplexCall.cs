@@ -103,7 +103,7 @@ internal sealed class RoutedDuplexCall<TRequest, TResponse> : IDuplexCall<TReque
         }
     }
 
-    /// <summary>Uses the end of this call for later ones: a failed endpoint pauses, a refused token is replaced.</summary>
+    /// <summary>Records why this call ended, for later calls: a failed endpoint pauses, a refused token is replaced.</summary>
     public void RecordEnd(CallException failure)
     {
         if (failure.Code == StatusCode.Unavailable && !_invoker.IsDisposed)

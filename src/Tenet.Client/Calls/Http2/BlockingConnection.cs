@@ -6,11 +6,11 @@ namespace Tenet.Client.Calls.Http2;
 
 /// <summary>
 /// A connection whose asynchronous reads block. Code that awaits them stays on its own thread, which the system wakes directly. Otherwise a
-/// thread of the runtime would be woken first, and then one of the pool.
+/// thread of the runtime would be woken first, and then a pool thread.
 /// </summary>
 internal sealed class BlockingConnection : SequentialStream
 {
-    /// <summary>The system's buffer has space for as much whenever it says that it can be written to. A record of TLS is shorter.</summary>
+    /// <summary>The socket's send buffer has space for this many bytes whenever the socket is writable. A TLS record is shorter.</summary>
     private const int BytesAtOnceMax = 20_000;
 
     private readonly Socket _socket;
@@ -23,9 +23,9 @@ internal sealed class BlockingConnection : SequentialStream
 
     public override bool CanWrite => true;
 
-    /// <summary>Connects, and blocks until then. An asynchronous method of the socket would change it so that all later reads take longer.</summary>
+    /// <summary>Connects synchronously. Calling an asynchronous method of the socket would make all later reads slower.</summary>
     /// <param name="endPoint">Where to connect.</param>
-    /// <param name="limit">Closes the connection, whatever it is used for then: nothing else ends an operation that blocks.</param>
+    /// <param name="limit">Closes the connection when it is cancelled, even after this call: nothing else ends a blocking operation.</param>
     /// <exception cref="SocketException">There is no answer.</exception>
     public static BlockingConnection Open(EndPoint endPoint, CancellationToken limit)
     {
@@ -44,7 +44,7 @@ internal sealed class BlockingConnection : SequentialStream
         }
     }
 
-    /// <summary>Nothing is held back. The method of the base class would continue on a thread of the pool, which later reads would block.</summary>
+    /// <summary>Does nothing, because nothing is buffered. The base method would continue on a pool thread, which later reads would block.</summary>
     public override Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
@@ -60,7 +60,7 @@ internal sealed class BlockingConnection : SequentialStream
     }
 
     /// <summary>
-    /// Sends from this thread, or from one of the pool if that might block: the server may wait until its responses are read, by this thread.
+    /// Sends on this thread, or on a pool thread if the write might block: the server may be waiting for this thread to read its responses.
     /// </summary>
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {

@@ -4,7 +4,7 @@ namespace Tenet.Client.Calls.Http2;
 
 /// <summary>
 /// Opens a <see cref="UnaryConnection"/> for a client that makes many calls, and again after it has ended. Until it is open, and whenever it cannot be
-/// opened, calls go through HttpClient, which also tells what is wrong.
+/// opened, calls go through HttpClient, which also reports the errors.
 /// </summary>
 internal sealed class DirectConnection(Dialer dialer, Uri root, ChannelOptions options, SslClientAuthenticationOptions tls) : IDisposable
 {
@@ -47,7 +47,7 @@ internal sealed class DirectConnection(Dialer dialer, Uri root, ChannelOptions o
                 limit.CancelAfter(Timeout.InfiniteTimeSpan);
                 _connection = opened;
 
-                // Here too: if a caller does not return, neither does what follows.
+                // Reset here too: if a caller blocks this thread forever, the finally block below never runs.
                 Volatile.Write(ref _calls, 0);
                 if (_isDisposed)
                     opened.Dispose();
@@ -57,7 +57,7 @@ internal sealed class DirectConnection(Dialer dialer, Uri root, ChannelOptions o
         }
         catch (Exception)
         {
-            // Tried again after as many calls.
+            // The next attempt follows after another CallsBefore calls.
             stream?.Dispose();
         }
         finally

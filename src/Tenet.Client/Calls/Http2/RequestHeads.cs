@@ -4,7 +4,7 @@ using Tenet.Protocol.Framing;
 
 namespace Tenet.Client.Calls.Http2;
 
-/// <summary>The header blocks of requests to one endpoint. One is made for each method and serves until the timeout or the token changes.</summary>
+/// <summary>The header blocks of requests to one endpoint. One is cached for each method until the timeout or the token changes.</summary>
 internal sealed class RequestHeads(Uri root)
 {
     private readonly ConcurrentDictionary<string, Head> _heads = new(StringComparer.Ordinal);
@@ -37,7 +37,7 @@ internal sealed class RequestHeads(Uri root)
         return block;
     }
 
-    /// <summary>A field that the server does not remember (RFC 7541, 6.2.2).</summary>
+    /// <summary>Encodes a header field that the server does not add to its dynamic table (RFC 7541, 6.2.2).</summary>
     private static byte[] Field(string name, string value) => [0, .. Text(name), .. Text(value)];
 
     private static byte[] Text(string text)

@@ -3,19 +3,19 @@ using System.Diagnostics;
 namespace Tenet.Client.Calls.Http2;
 
 /// <content>
-/// Where callers continue after their calls have ended. While the thread that reads has time, they continue there one after another, and their
-/// next requests go out together. So no thread of the pool has to be woken, which would also look for further work for a while afterwards. If
-/// the callers keep that thread busy, they continue on the pool.
+/// Chooses the thread on which callers continue after their calls. While the reader thread has spare time, they continue on it one after another, and
+/// their next requests are sent together. This avoids waking a pool thread, which would also spin for more work afterwards. If the callers keep the
+/// reader thread busy, they continue on the pool.
 /// </content>
 internal sealed partial class UnaryConnection
 {
     /// <summary>The longest time that callers may keep the responses of others waiting.</summary>
     private static readonly long BusyMax = Stopwatch.Frequency / 4_000;
 
-    /// <summary>After this time a caller that does not come back is taken for one that blocks, perhaps until another call ends.</summary>
+    /// <summary>A caller that has not returned after this time counts as blocked; it may be waiting for another call.</summary>
     private static readonly TimeSpan BlockedAfter = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>The number of calls that continue on the pool before it is tried again on the thread that reads.</summary>
+    /// <summary>The number of calls that continue on the pool before the reader thread is tried again.</summary>
     private const int CallsOnPool = 100;
 
     private readonly Queue<UnaryExchange> _ended = new();
@@ -23,18 +23,18 @@ internal sealed partial class UnaryConnection
     private bool _isWatched;
     private int _onPool;
 
-    /// <summary>The same after a caller has blocked the thread that reads. It grows each time, as some programs always do that.</summary>
+    /// <summary>The same number after a caller has blocked the reader thread. It grows each time, because some programs always block.</summary>
     private int _onPoolAfterBlocking = 1_000;
 
-    /// <summary>The thread that reads; 0 if that may change with each read.</summary>
+    /// <summary>The ID of the reader thread; 0 if the thread may change with each read.</summary>
     private int _reader;
 
-    /// <summary>Odd while callers run on the thread that reads.</summary>
+    /// <summary>Odd while callers run on the reader thread.</summary>
     private long _turn, _turnSeen;
 
-    /// <summary>Lets the callers continue whose calls have ended.</summary>
+    /// <summary>Runs the continuations of completed calls.</summary>
     /// <param name="waited">How long the last read has waited.</param>
-    /// <returns>False if another thread reads by now.</returns>
+    /// <returns>False if another thread has taken over the reading.</returns>
     private bool ContinueCallers(long waited)
     {
         if (_ended.Count == 0)

@@ -7,7 +7,7 @@ using Tenet.Protocol.Http2;
 
 namespace Tenet.Client.Calls.Http2;
 
-/// <content>What the server sends, read by one thread at a time.</content>
+/// <content>Reads the server's frames, on one thread at a time.</content>
 internal sealed partial class UnaryConnection
 {
     private const int FrameHeadBytes = 9;
@@ -19,19 +19,19 @@ internal sealed partial class UnaryConnection
     private readonly List<HeaderField> _fields = [];
     private readonly List<byte> _block = [];
 
-    /// <summary>The last blocks that said that all is well. The same bytes mean the same until the decoder's table changes.</summary>
+    /// <summary>The last header and trailer blocks that reported success. Equal bytes decode equally until the decoder's table changes.</summary>
     private byte[] _goodHead = [], _goodEnd = [];
 
     private readonly byte[] _input = new byte[4 * (FrameHeadBytes + FrameBytesMax)];
     private int _inputBytes;
 
-    /// <summary>How often something has come.</summary>
+    /// <summary>The number of reads that returned data.</summary>
     private int _reads;
     private bool _endsStream;
     private int _received;
     private Http2Error? _goAway;
 
-    /// <summary>What a client says first: the server may not push, and responses have no limit, because only whole ones are of use.</summary>
+    /// <summary>Creates the connection preface. It disables push and sets the largest windows, because only complete responses are useful.</summary>
     private static byte[] Preface()
     {
         ReadOnlySpan<byte> magic = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8;
@@ -67,7 +67,7 @@ internal sealed partial class UnaryConnection
         }
     }
 
-    /// <summary>True if the server has answered all calls, and takes no more.</summary>
+    /// <summary>True if the server has answered all calls, and accepts no more.</summary>
     private bool IsDone
     {
         get
@@ -108,7 +108,7 @@ internal sealed partial class UnaryConnection
         }
     }
 
-    /// <summary>Takes all whole frames and returns their length.</summary>
+    /// <summary>Processes all complete frames and returns their total length.</summary>
     private int Take(ReadOnlySpan<byte> input)
     {
         int taken = 0;
@@ -183,7 +183,7 @@ internal sealed partial class UnaryConnection
         }
     }
 
-    /// <summary>Ends an exchange whose body was the last that came. A head that was not good, as from a balancer without a server, says more than that.</summary>
+    /// <summary>Ends an exchange without trailers. Error headers, as from a load balancer without a server, are reported instead of the missing trailers.</summary>
     private void EndWithoutTrailers(int stream)
     {
         UnaryExchange? exchange = Find(stream, ends: true);
@@ -233,7 +233,7 @@ internal sealed partial class UnaryConnection
         Interlocked.Exchange(ref _opened, null)?.Invoke(this);
     }
 
-    /// <summary>The server takes no further calls. Those after <paramref name="last"/> it has not looked at; the others go on.</summary>
+    /// <summary>Handles GOAWAY: the server accepts no more calls. It has not processed streams after <paramref name="last"/>; the others continue.</summary>
     private void TakeGoAway(int last, Http2Error code)
     {
         List<UnaryExchange> left = [];
@@ -254,7 +254,7 @@ internal sealed partial class UnaryConnection
             exchange.Fail(new NotProcessedException());
     }
 
-    /// <summary>Takes the headers or the trailers of a response.</summary>
+    /// <summary>Processes the headers or the trailers of a response.</summary>
     private void TakeFields(int stream, ReadOnlySpan<byte> block)
     {
         UnaryExchange? exchange = Find(stream, _endsStream);
@@ -287,7 +287,7 @@ internal sealed partial class UnaryConnection
         if (isGood)
             return;
 
-        // As HttpClient would tell it, so that both have the same errors.
+        // Builds the response as HttpClient would, so that both paths give the same errors.
         HttpResponseMessage response = exchange.Response ??= new HttpResponseMessage { Content = new ByteArrayContent([]) };
         if (isHead)
             response.StatusCode = (HttpStatusCode)int.Parse(Value(":status"), CultureInfo.InvariantCulture);

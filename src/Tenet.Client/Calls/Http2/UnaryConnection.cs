@@ -3,17 +3,19 @@ using Tenet.Protocol.Http2;
 namespace Tenet.Client.Calls.Http2;
 
 /// <summary>
-/// An HTTP/2 connection for calls with one request and one response, at a fraction of what HttpClient takes for each: all requests that are ready
-/// go out with one write, and headers that repeat are neither encoded nor decoded again.
-/// It takes only what it can send at once. Everything else is for HttpClient: <see cref="TryStart"/> returns null.
+/// An HTTP/2 connection for unary calls, at a fraction of HttpClient's cost per call: all pending requests are sent with one write, and repeated
+/// headers are neither encoded nor decoded again. It accepts only requests that it can send at once. For all others <see cref="TryStart"/> returns
+/// null, and HttpClient is used.
 /// </summary>
 internal sealed partial class UnaryConnection : IThreadPoolWorkItem, IDisposable
 {
-    /// <summary>What HTTP/2 allows for a frame and for a window as long as nobody has said otherwise.</summary>
+    /// <summary>HTTP/2's defaults for the maximum frame size and the window size.</summary>
     private const int FrameBytesMax = 16 * 1024, WindowBytes = 65_535;
     private const int WaitingBytesMax = 1024 * 1024;
 
-    /// <summary>A ping is sent after so many ticks without a frame from the server. More ticks notice sooner that a call gets no answer after a long silence.</summary>
+    /// <summary>
+    /// A ping is sent after this many ticks without a frame from the server. With more ticks, an unanswered call after a long idle time is detected sooner.
+    /// </summary>
     private const int QuietTicksMax = 4;
 
     private readonly Lock _lock = new();
@@ -39,7 +41,7 @@ internal sealed partial class UnaryConnection : IThreadPoolWorkItem, IDisposable
     /// <param name="stream">A new connection to the server.</param>
     /// <param name="options">Settings of the connection.</param>
     /// <param name="hasThread">True if reads block, so that there is a thread for them.</param>
-    /// <param name="opened">Called when the server has told its limits. From then on there can be calls.</param>
+    /// <param name="opened">Called when the server has sent its settings. Calls can start from then on.</param>
     public UnaryConnection(Stream stream, ChannelOptions options, bool hasThread, Action<UnaryConnection> opened)
     {
         (_stream, _opened) = (stream, opened);
@@ -68,7 +70,7 @@ internal sealed partial class UnaryConnection : IThreadPoolWorkItem, IDisposable
             exchange = new UnaryExchange(this, _nextStream);
             _nextStream += 2;
 
-            // That was the last number: later calls need another connection.
+            // That was the last stream ID: later calls need another connection.
             _isClosing = _nextStream > int.MaxValue - 2;
             _window -= body.Length;
             _exchanges.Add(exchange.Stream, exchange);
@@ -78,8 +80,8 @@ internal sealed partial class UnaryConnection : IThreadPoolWorkItem, IDisposable
                 (writes, alone) = (BeginsToWrite(), _exchanges.Count == 1);
         }
 
-        // On the thread that reads, requests go out when all callers there have had their turn. Elsewhere a single request goes out at once, and
-        // others together with those whose callers are about to run.
+        // On the reader thread, requests are sent after all callers there have run. On other threads a lone request is sent at once; otherwise the
+        // write is queued, so that it includes the requests of callers that are about to run.
         if (writes && alone)
             _ = WriteAsync();
         else if (writes)
@@ -89,7 +91,7 @@ internal sealed partial class UnaryConnection : IThreadPoolWorkItem, IDisposable
 
     /// <summary>Ends an exchange, unless it has ended already, and tells the server.</summary>
     /// <param name="exchange">The exchange.</param>
-    /// <param name="failure">How it fails; null if what has come of the response is to be read.</param>
+    /// <param name="failure">The exception for the caller; null to let it read the part of the response that has arrived.</param>
     public void Cancel(UnaryExchange exchange, Exception? failure)
     {
         lock (_lock)
@@ -120,7 +122,7 @@ internal sealed partial class UnaryConnection : IThreadPoolWorkItem, IDisposable
             _ = WriteAsync();
     }
 
-    /// <summary>True for the one who has to call <see cref="WriteAsync"/>. Under the lock.</summary>
+    /// <summary>True if the caller must call <see cref="WriteAsync"/>. Called under the lock.</summary>
     private bool BeginsToWrite()
     {
         if (_isWriting || _outputBytes == 0)
@@ -155,7 +157,7 @@ internal sealed partial class UnaryConnection : IThreadPoolWorkItem, IDisposable
         }
     }
 
-    /// <summary>Adds a frame to what goes out. Under the lock.</summary>
+    /// <summary>Adds a frame to the output buffer. Called under the lock.</summary>
     private void Append(FrameType type, byte flags, int stream, ReadOnlySpan<byte> payload)
     {
         int end = _outputBytes + FrameHeadBytes + payload.Length;
@@ -186,7 +188,7 @@ internal sealed partial class UnaryConnection : IThreadPoolWorkItem, IDisposable
             exchange.Fail(_goAway is { } code and not Http2Error.None ? new HttpProtocolException((long)code, "the server has closed the connection", failure) : failure);
     }
 
-    /// <summary>Asks whether the server is there if nothing has come for a while.</summary>
+    /// <summary>Pings the server if nothing has been received for a while.</summary>
     private void Ping()
     {
         int reads = Volatile.Read(ref _reads);
@@ -204,7 +206,7 @@ internal sealed partial class UnaryConnection : IThreadPoolWorkItem, IDisposable
         _ = CheckAsync(reads);
     }
 
-    /// <summary>After the ping something must come: its answer at least.</summary>
+    /// <summary>Ends the connection if nothing, not even the ping's answer, arrives within the ping timeout.</summary>
     private async Task CheckAsync(int reads)
     {
         await Task.Delay(_pingTimeout).ConfigureAwait(false);

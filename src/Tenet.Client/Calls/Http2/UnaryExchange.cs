@@ -12,23 +12,23 @@ internal sealed class UnaryExchange(UnaryConnection connection, int stream) : IV
     public int Stream => stream;
 
     /// <summary>
-    /// What came of the body, in an array from the shared pool, or in an empty one. Only an exchange that succeeded may return it: after a
-    /// cancellation, the thread that reads may still write to it.
+    /// The body received so far, in an array from the shared pool or an empty one. Only a successful exchange may return it to the pool: after a
+    /// cancellation, the reader thread may still write to it.
     /// </summary>
     public byte[] Body { get; private set; } = [];
 
     public int BodyBytes { get; private set; }
 
-    /// <summary>Headers and trailers; null if they say that all is well.</summary>
+    /// <summary>Headers and trailers; null if they report success.</summary>
     public HttpResponseMessage? Response { get; set; }
 
     /// <summary>True once the headers of the response have come.</summary>
     public bool HasHead { get; set; }
 
-    /// <summary>Completes when the response is whole, or fails with what ended it.</summary>
+    /// <summary>Completes when the whole response has arrived, or fails with the error that ended the call.</summary>
     public ValueTask EndAsync() => new(this, _end.Version);
 
-    /// <summary>Gives up the call.</summary>
+    /// <summary>Cancels the call.</summary>
     public void Cancel() => connection.Cancel(this, new OperationCanceledException());
 
     public void Append(ReadOnlySpan<byte> data)
