@@ -3,7 +3,7 @@ using Tenet.Client;
 
 namespace Tenet.DistributedLock;
 
-/// <summary>The four ways in which the library takes a lock, made of two of the client.</summary>
+/// <summary>Implements the library's four acquire methods with two methods of the client.</summary>
 /// <param name="wait">Waits for the lock.</param>
 /// <param name="attempt">Takes the lock if it is free.</param>
 internal sealed class Acquisition(Func<CancellationToken, Task<HeldLock>> wait, Func<CancellationToken, Task<HeldLock?>> attempt)
@@ -32,7 +32,7 @@ internal sealed class Acquisition(Func<CancellationToken, Task<HeldLock>> wait, 
 
     private static TimeoutException TookTooLong(TimeSpan? timeout) => new($"the lock was not free within {timeout}");
 
-    /// <summary>Takes the lock within a time. Null if others had it.</summary>
+    /// <summary>Acquires the lock within the timeout; null if the timeout passed first.</summary>
     private Task<HeldLock?> HoldAsync(TimeSpan timeout, CancellationToken cancellation)
     {
         if ((long)timeout.TotalMilliseconds is < Timeout.Infinite or > int.MaxValue)
@@ -54,7 +54,7 @@ internal sealed class Acquisition(Func<CancellationToken, Task<HeldLock>> wait, 
             }
             catch (OwnershipLostException)
             {
-                // It was a place in the queue that was lost, for example because the network was cut: wait again, from the end.
+                // Only the place in the queue was lost, for example because the network was cut: wait again at the end of the queue.
             }
             catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
             {

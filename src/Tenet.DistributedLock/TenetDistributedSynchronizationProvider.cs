@@ -4,7 +4,7 @@ using Tenet.Client;
 namespace Tenet.DistributedLock;
 
 /// <summary>
-/// Creates the locks of a cluster for the DistributedLock library. Any string is a name. Those who wait get a lock in the order of their
+/// Creates the locks of a cluster for the DistributedLock library. Any string is a valid name. Waiters get a lock in the order of their
 /// requests. Locks exclude holders of <see cref="TenetClient.Locks"/> with the same name, and so those of <c>etcdctl lock</c> and Go's
 /// <c>concurrency</c> package. Handles are <see cref="TenetLockHandle"/>s.
 /// </summary>

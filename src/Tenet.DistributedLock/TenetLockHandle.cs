@@ -16,7 +16,7 @@ public sealed class TenetLockHandle : IDistributedSynchronizationHandle
     internal TenetLockHandle(HeldLock held)
     {
         _held = held;
-        // Not a method of this object: the client would keep it alive.
+        // The callback must not refer to this object: the client would keep it alive, and the finalizer would never run.
         _loss = held.Lost.UnsafeRegister(static lost => ((CancellationTokenSource)lost!).Cancel(), _lost);
     }
 
@@ -24,7 +24,7 @@ public sealed class TenetLockHandle : IDistributedSynchronizationHandle
     ~TenetLockHandle() => _ = Task.Run(ReleaseAsync);
 
     /// <summary>
-    /// Cancelled when the lock is lost, before another client can take it: the network was cut for too long, or somebody deleted its key.
+    /// Cancelled when the lock is lost, before another client can take it: the network was cut for too long, or its key was deleted.
     /// </summary>
     /// <exception cref="ObjectDisposedException">The lock was released.</exception>
     public CancellationToken HandleLostToken
@@ -60,7 +60,7 @@ public sealed class TenetLockHandle : IDistributedSynchronizationHandle
     {
         if (Interlocked.Exchange(ref _isReleased, 1) != 0)
             return;
-        // A release is no loss.
+        // Releasing the lock must not cancel HandleLostToken.
         _loss.Unregister();
         await _held.DisposeAsync().ConfigureAwait(false);
     }

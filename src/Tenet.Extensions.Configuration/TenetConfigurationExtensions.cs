@@ -14,25 +14,25 @@ public static class TenetConfigurationExtensions
     /// <param name="builder">The configuration.</param>
     /// <param name="client">The cluster. The configuration does not dispose it.</param>
     /// <param name="prefix">The beginning of the keys.</param>
-    /// <param name="configure">Sets what is unusual.</param>
+    /// <param name="configure">Sets further options.</param>
     public static IConfigurationBuilder AddTenet(this IConfigurationBuilder builder, TenetClient client, string prefix, Action<TenetConfigurationOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(client);
         return Add(builder, () => client, ownsClient: false, prefix, configure);
     }
 
-    /// <summary>As the other form, with a client of its own.</summary>
+    /// <summary>Like the other overload, but creates its own client.</summary>
     /// <param name="builder">The configuration.</param>
     /// <param name="endpoints">
     /// A connection string: the cluster's endpoints, separated by commas, or <c>Endpoints=…;User=…;Password=…;TrustedCaFile=…</c>.
     /// </param>
     /// <param name="prefix">The beginning of the keys.</param>
-    /// <param name="configure">Sets what is unusual.</param>
+    /// <param name="configure">Sets further options.</param>
     public static IConfigurationBuilder AddTenet(this IConfigurationBuilder builder, string endpoints, string prefix, Action<TenetConfigurationOptions>? configure = null)
     {
         ArgumentException.ThrowIfNullOrEmpty(endpoints);
 
-        // Each provider has one of its own, since it disposes it. This one only finds a wrong text at once.
+        // Each provider creates and disposes its own client. This one only makes an invalid connection string fail at once.
         new TenetClient(endpoints).Dispose();
         return Add(builder, () => new TenetClient(endpoints), ownsClient: true, prefix, configure);
     }

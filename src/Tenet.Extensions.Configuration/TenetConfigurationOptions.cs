@@ -1,12 +1,12 @@
 namespace Tenet.Extensions.Configuration;
 
-/// <summary>How keys become settings.</summary>
+/// <summary>Options for converting keys to settings.</summary>
 public sealed class TenetConfigurationOptions
 {
     /// <summary>Separates the parts of a key; it becomes the colon of a setting's name.</summary>
     public string Separator { get; set; } = "/";
 
-    /// <summary>What values are. A key with the prefix itself as its name may hold the whole configuration.</summary>
+    /// <summary>The format of the values. A key that equals the prefix may hold the whole configuration.</summary>
     public TenetValueFormat Format { get; set; }
 
     /// <summary>True if the application may start while the cluster does not answer; the settings are added when it does.</summary>
@@ -22,7 +22,7 @@ public sealed class TenetConfigurationOptions
     public string? CacheFile { get; set; }
 
     /// <summary>
-    /// Called when settings could not be read or followed, and when a value is not of the <see cref="Format"/>. The last good settings
+    /// Called when settings could not be read or followed, and when a value does not match the <see cref="Format"/>. The last good settings
     /// stay, and another attempt follows.
     /// </summary>
     public Action<Exception>? Failed { get; set; }

@@ -18,7 +18,7 @@ internal sealed class TenetConfigurationProvider(TenetClient client, bool ownsCl
     private Task? _following;
 
     /// <summary>Reads the settings. A configuration is read before anything runs, so this waits.</summary>
-    /// <exception cref="InvalidOperationException">The cluster does not answer, or a value is not of the format, and the settings are not optional.</exception>
+    /// <exception cref="InvalidOperationException">The cluster does not answer, or a value is malformed, and the settings are not optional.</exception>
     public override void Load()
     {
         if (_following is not null)
@@ -43,7 +43,7 @@ internal sealed class TenetConfigurationProvider(TenetClient client, bool ownsCl
     {
         _stopping.Cancel();
         _stopping.Dispose();
-        // Not waited for: the caller may be in a callback of a change, which the task waits for.
+        // Not awaited: the caller may be inside a change callback, which the task waits for.
         if (ownsClient)
             _ = CloseAsync();
     }
@@ -94,7 +94,7 @@ internal sealed class TenetConfigurationProvider(TenetClient client, bool ownsCl
 
                 await foreach (WatchBatch batch in client.Watch.BatchesAsync(_range, new WatchOptions { StartRevision = revision.Value + 1 }, stop).ConfigureAwait(false))
                 {
-                    // First: a batch that cannot be used is not read again, the next one may mend it.
+                    // Advances first: a malformed batch is not read again, and the next one may correct it.
                     revision = batch.Revision;
                     Apply(batch);
                 }
@@ -129,14 +129,14 @@ internal sealed class TenetConfigurationProvider(TenetClient client, bool ownsCl
                 values[change.Item.KeyText] = change.Item.ValueText;
         }
 
-        // Kept also if one of them cannot be read: the change that mends it may touch only that key.
+        // Stored even if a value is malformed: the change that corrects it may touch only that key.
         _values = values;
         Show(values);
         Keep();
         OnReload();
     }
 
-    /// <summary>Shows the settings that the last run kept. Returns false if there are none that can be used.</summary>
+    /// <summary>Loads the settings from the cache file of the last run. Returns false if there are none that can be used.</summary>
     private bool TryRestore()
     {
         if (options.CacheFile is null || !File.Exists(options.CacheFile))

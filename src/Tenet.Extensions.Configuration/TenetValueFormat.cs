@@ -1,6 +1,6 @@
 namespace Tenet.Extensions.Configuration;
 
-/// <summary>What the values of keys are.</summary>
+/// <summary>The format of the values of keys.</summary>
 public enum TenetValueFormat
 {
     /// <summary>Each value is one setting.</summary>

@@ -6,12 +6,12 @@ using YamlDotNet.RepresentationModel;
 
 namespace Tenet.Extensions.Configuration;
 
-/// <summary>Makes settings of a key and its value.</summary>
+/// <summary>Converts a key and its value to settings.</summary>
 internal sealed class ValueReader(TenetConfigurationOptions options)
 {
     /// <param name="key">The key without the prefix.</param>
     /// <param name="value">Its value.</param>
-    /// <exception cref="FormatException">The value is not of the format.</exception>
+    /// <exception cref="FormatException">The value does not match the format.</exception>
     public IEnumerable<KeyValuePair<string, string?>> Read(string key, string value)
     {
         string name = string.Join(ConfigurationPath.KeyDelimiter, key.Split(options.Separator, StringSplitOptions.RemoveEmptyEntries));
@@ -33,7 +33,7 @@ internal sealed class ValueReader(TenetConfigurationOptions options)
     private static KeyValuePair<string, string?> Below(string name, string setting, string? value) =>
         new(name.Length == 0 ? setting : setting.Length == 0 ? name : ConfigurationPath.Combine(name, setting), value);
 
-    /// <summary>As .NET reads appsettings.json.</summary>
+    /// <summary>Parses JSON as .NET parses appsettings.json.</summary>
     private static IEnumerable<KeyValuePair<string, string?>> Json(string value)
     {
         using MemoryStream stream = new(Encoding.UTF8.GetBytes(value));

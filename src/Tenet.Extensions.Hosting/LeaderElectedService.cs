@@ -7,19 +7,19 @@ namespace Tenet.Extensions.Hosting;
 /// <summary>A background service that works in one process at a time. The others wait, and one of them takes over if it stops or fails.</summary>
 /// <param name="client">The cluster that elects.</param>
 /// <param name="election">The name of the election, the same for all instances of the service.</param>
-/// <param name="log">Is told when leadership begins and ends, and what failed.</param>
+/// <param name="log">Receives lines when leadership begins and ends, and about failures.</param>
 /// <param name="candidate">The name of this instance that others see; null for the name of the machine with the process ID.</param>
 public abstract partial class LeaderElectedService(TenetClient client, string election, ILogger log, string? candidate = null) : BackgroundService
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
 
-    // The generator of .NET 8 finds no logger among a constructor's parameters.
+    // The logging generator of .NET 8 does not find a logger in a primary constructor.
     private readonly ILogger _log = log;
 
     /// <summary>The name of this instance that others see.</summary>
     protected string Candidate { get; } = candidate ?? $"{Environment.MachineName}/{Environment.ProcessId}";
 
-    /// <summary>How long the work rests if this process dies without resigning.</summary>
+    /// <summary>The time until another instance takes over if this process dies without resigning.</summary>
     protected virtual TimeSpan TimeToLive => TimeSpan.FromSeconds(10);
 
     /// <summary>The work. Another instance begins only after <paramref name="term"/> has been cancelled. Returning resigns.</summary>

@@ -13,6 +13,6 @@ internal sealed class ProtectionKeys(TenetClient client, string prefix) : IXmlRe
     public void StoreElement(XElement element, string friendlyName) =>
         Wait(() => client.Kv.PutAsync(prefix + (string.IsNullOrEmpty(friendlyName) ? Guid.NewGuid().ToString() : friendlyName), element.ToString(SaveOptions.DisableFormatting)));
 
-    /// <summary>The interface is synchronous. In the pool, where no caller's context can stop the call.</summary>
+    /// <summary>Blocks, because the interface is synchronous. The call runs on the pool, where the caller's context cannot deadlock it.</summary>
     private static T Wait<T>(Func<Task<T>> call) => Task.Run(call).GetAwaiter().GetResult();
 }

@@ -4,12 +4,12 @@ using Tenet.Client;
 
 namespace Tenet.Extensions.Hosting;
 
-/// <summary>Keeps a key while the host runs. It goes when the host stops, and after the time to live if the process dies.</summary>
+/// <summary>Keeps a key while the host runs. It is deleted when the host stops, or after the time to live if the process dies.</summary>
 internal sealed partial class ServiceRegistration(TenetClient client, string key, string value, TimeSpan timeToLive, ILogger<ServiceRegistration> log) : BackgroundService
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
 
-    // The generator of .NET 8 finds no logger among a constructor's parameters.
+    // The logging generator of .NET 8 does not find a logger in a primary constructor.
     private readonly ILogger _log = log;
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)

@@ -8,7 +8,7 @@ using Tenet.Extensions.Hosting;
 // In this namespace, so that the methods appear wherever services are registered.
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Adds to a host what it can do with its <see cref="TenetClient"/>.</summary>
+/// <summary>Adds features to a host that use its <see cref="TenetClient"/>.</summary>
 public static class TenetHostingExtensions
 {
     private static readonly TimeSpan s_timeToLive = TimeSpan.FromSeconds(10);
@@ -32,7 +32,7 @@ public static class TenetHostingExtensions
 
     /// <summary>Keeps the keys of data protection in the cluster, so that all instances read each other's cookies and tokens.</summary>
     /// <param name="builder">From <c>AddDataProtection</c>, with a <see cref="TenetClient"/> among the services.</param>
-    /// <param name="prefix">The beginning of the keys in the cluster. Whoever may read them can make cookies.</param>
+    /// <param name="prefix">The beginning of the keys in the cluster. Any user who may read them can forge cookies.</param>
     public static IDataProtectionBuilder PersistKeysToTenet(this IDataProtectionBuilder builder, string prefix)
     {
         ArgumentNullException.ThrowIfNull(builder);
