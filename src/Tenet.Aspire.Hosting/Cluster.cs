@@ -5,14 +5,14 @@ using Aspire.Hosting.ApplicationModel;
 
 namespace Tenet.Aspire.Hosting;
 
-/// <summary>The members of a cluster, and what they have in common: a directory, and ports among themselves.</summary>
+/// <summary>The members of a cluster, with their common directory and their peer ports.</summary>
 internal sealed class Cluster
 {
     public const string Command = "dotnet";
 
     private const string ClientEndpointName = "client";
 
-    // Systems take the ports of outgoing connections from above.
+    // Operating systems use higher ports for outgoing connections.
     private const int FirstPort = 20_000;
     private const int LastPort = 30_000;
 
@@ -59,9 +59,9 @@ internal sealed class Cluster
         Add("--listen-peer-urls", PeerUrl(number));
         Add("--initial-advertise-peer-urls", PeerUrl(number));
         Add("--initial-cluster", string.Join(',', Members.Select((each, i) => $"{each.Name}={PeerUrl(i)}")));
-        // The link of the endpoint in the dashboard opens it.
+        // The endpoint's link in the dashboard opens this console.
         Add("--console", "write");
-        // What is written to the standard error is an error for the dashboard.
+        // The dashboard shows everything on standard error as an error.
         Add("--log-outputs", "stdout");
         Add("--log-format", "console");
 
@@ -88,7 +88,7 @@ internal sealed class Cluster
             }
             catch (SocketException)
             {
-                // In use: another one.
+                // The port is in use: try another one.
             }
         }
 

@@ -3,12 +3,12 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Tenet.Orleans;
 
-/// <summary>Finds the client that a section of Orleans' configuration names, by the settings that Orleans' other providers have.</summary>
+/// <summary>Finds the client for a section of Orleans' configuration. It uses the same setting names as Orleans' other providers.</summary>
 internal static class ConfiguredClient
 {
     /// <summary>
-    /// The service key of the client: <c>ServiceKey</c> names one of the host's, <c>ConnectionName</c> one in the configuration, and
-    /// <c>ConnectionString</c> describes one. Null, if there is none of them, for the host's client without a key.
+    /// Gets the service key of the client: <c>ServiceKey</c> names a client of the host, <c>ConnectionName</c> names one in the configuration, and
+    /// <c>ConnectionString</c> describes one. Null if none is set, which means the host's client without a key.
     /// </summary>
     public static string? KeyOf(IServiceCollection services, IConfiguration configuration, IConfigurationSection section)
     {

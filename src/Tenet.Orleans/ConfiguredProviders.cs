@@ -11,7 +11,7 @@ using Tenet.Orleans;
 
 namespace Tenet.Orleans;
 
-/// <summary>What Orleans uses for <c>Orleans:Clustering:ProviderType</c> = <c>Tenet</c>.</summary>
+/// <summary>The provider builder for <c>Orleans:Clustering:ProviderType</c> = <c>Tenet</c>.</summary>
 internal sealed class ConfiguredClustering : IProviderBuilder<ISiloBuilder>, IProviderBuilder<IClientBuilder>
 {
     public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection) =>

@@ -15,12 +15,12 @@ internal static class ServiceKeys
 
     public static string Storage(ClusterOptions options, string name) => $"{Root(options)}/storage/{Escaped(name)}/";
 
-    /// <summary>Keeps a name from reaching over the slash that ends it in a key.</summary>
+    /// <summary>Escapes slashes in a name, because a slash separates the parts of a key.</summary>
     public static string Escaped(string name) => name.Replace("%", "%25", StringComparison.Ordinal).Replace("/", "%2F", StringComparison.Ordinal);
 
     public static string ETag(long revision) => revision.ToString(CultureInfo.InvariantCulture);
 
-    /// <summary>True if the key was last changed at this revision. An ETag that is no revision is never true.</summary>
+    /// <summary>True if the key was last changed at this revision. Always false for an ETag that is not a revision.</summary>
     public static Condition HasETag(string key, string? etag) => Condition.ModRevision(
         key, Comparison.Equal, long.TryParse(etag, NumberStyles.None, CultureInfo.InvariantCulture, out long revision) ? revision : -1);
 

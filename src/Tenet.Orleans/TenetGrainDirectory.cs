@@ -5,7 +5,7 @@ using Tenet.Client;
 
 namespace Tenet.Orleans;
 
-/// <summary>Where each grain is active: a key for each grain.</summary>
+/// <summary>Records the silo on which each grain is active, with one key for each grain.</summary>
 internal sealed class TenetGrainDirectory(TenetClient client, ClusterOptions options, string name) : IGrainDirectory
 {
     private readonly string _prefix = ServiceKeys.Directory(options, name);
@@ -37,7 +37,7 @@ internal sealed class TenetGrainDirectory(TenetClient client, ClusterOptions opt
 
     public async Task<GrainAddress?> Lookup(GrainId grainId) => await client.Kv.GetAsync(KeyOf(grainId)).ConfigureAwait(false) is { } stored ? Read(stored) : null;
 
-    /// <summary>Removes what dead silos have left. Grains that are called again would replace it, others never.</summary>
+    /// <summary>Removes the entries of dead silos. Otherwise an entry would be replaced only if its grain is called again.</summary>
     public async Task UnregisterSilos(List<SiloAddress> siloAddresses)
     {
         List<KeyValue> left = [];

@@ -6,7 +6,7 @@ using Tenet.Client;
 
 namespace Tenet.Orleans;
 
-/// <summary>The state of grains: a key for each state of a grain. A write fails if another one came between.</summary>
+/// <summary>The state of grains: a key for each state of a grain. A write fails if the state has changed since it was read.</summary>
 internal sealed class TenetGrainStorage(TenetClient client, ClusterOptions options, string name, IGrainStorageSerializer serializer, IActivatorProvider activators) : IGrainStorage
 {
     private readonly string _prefix = ServiceKeys.Storage(options, name);

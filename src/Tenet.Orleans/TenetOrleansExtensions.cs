@@ -14,7 +14,7 @@ using Tenet.Orleans;
 // In this namespace, so that the methods appear wherever UseOrleans does.
 namespace Microsoft.Extensions.Hosting;
 
-/// <summary>Keeps what Orleans must agree on in a Tenet or etcd cluster.</summary>
+/// <summary>Stores Orleans' membership, reminders, grain directory and grain state in a Tenet or etcd cluster.</summary>
 /// <remarks>
 /// Each method uses the host's <see cref="TenetClient"/>, or the one with a service key. Add it with <c>builder.AddTenetClient("NAME")</c> or
 /// <c>builder.AddKeyedTenetClient("NAME")</c>.

@@ -57,7 +57,7 @@ internal sealed class TenetReminderTable(TenetClient client, IOptions<ClusterOpt
 
     private string KeyOf(GrainId grain, string name) => $"{_prefix}{Hash(grain.GetUniformHashCode())}/{grain}/{ServiceKeys.Escaped(name)}";
 
-    /// <summary>The place after all keys with this hash: '0' follows '/'.</summary>
+    /// <summary>The first key after all keys with this hash: '0' follows '/'.</summary>
     private string AfterHash(uint hash) => $"{_prefix}{Hash(hash)}0";
 
     private async Task<ReminderTableData> ReadAsync(params KeyRange[] ranges)

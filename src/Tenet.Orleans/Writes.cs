@@ -15,8 +15,7 @@ internal static class Writes
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// Repeats a write while members are restarted. The client does not, because the write may have been carried out; here that makes no
-    /// difference.
+    /// Repeats a write while members restart. The client does not repeat it, because it may have been executed; for these writes a repetition is harmless.
     /// </summary>
     public static async Task<T> RepeatedAsync<T>(Func<Task<T>> write)
     {

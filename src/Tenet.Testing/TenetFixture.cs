@@ -25,7 +25,7 @@ public class TenetFixture : IAsyncDisposable, IDisposable
     {
         ArgumentNullException.ThrowIfNull(options);
         _ports = [.. Enumerable.Range(0, options.Members).Select(static _ => new MemberPort())];
-        // On the thread pool, because a test framework may let continuations wait for this constructor.
+        // Runs on the thread pool, because a test framework may hold back continuations until this constructor returns.
         Cluster = Task.Run(() => TenetTestCluster.StartAsync(options with { Configure = member => Advertise(options.Configure?.Invoke(member) ?? member) }))
             .GetAwaiter().GetResult();
         for (int i = 0; i < _ports.Length; i++)
@@ -73,7 +73,7 @@ public class TenetFixture : IAsyncDisposable, IDisposable
         Task.Run(async () => await DisposeAsync()).GetAwaiter().GetResult();
     }
 
-    /// <summary>Clients that ask for the members are told the ports.</summary>
+    /// <summary>Makes a member advertise its loopback port as its client URL.</summary>
     private TenetOptions Advertise(TenetOptions member)
     {
         int index = int.Parse(member.Member.Name.AsSpan(1), CultureInfo.InvariantCulture) - 1;
