@@ -2,14 +2,13 @@ using Tenet.Foundation.Files;
 
 namespace Tenet.Archive;
 
-/// <summary>The address of an archive, as flags have it.</summary>
+/// <summary>Parses the URL of an archive, as given in flags.</summary>
 public static class ArchiveUrl
 {
     /// <summary>
-    /// Opens the store at <c>file:///directory</c> or <c>s3://bucket/prefix</c>; with <c>?endpoint=http://host:port</c> in a store that is
-    /// compatible with Amazon's.
+    /// Opens the store at <c>file:///directory</c> or <c>s3://bucket/prefix</c>. Add <c>?endpoint=http://host:port</c> for an S3-compatible store.
     /// </summary>
-    /// <exception cref="FormatException">It is no such address.</exception>
+    /// <exception cref="FormatException">The URL is malformed.</exception>
     public static IArchiveStore Open(string text, IFileSystem files)
     {
         if (!Uri.TryCreate(text, UriKind.Absolute, out Uri? url) || url.Fragment.Length > 0)
@@ -27,7 +26,7 @@ public static class ArchiveUrl
                 : throw Malformed();
     }
 
-    // The address is not repeated, because any part of it might be a secret.
+    // The message does not contain the address, because any part of it might be a secret.
     private static FormatException Malformed() =>
         new("this is not the address of an archive: use file:///DIRECTORY or s3://BUCKET/PREFIX?endpoint=http://HOST:PORT. "
             + "Credentials and region belong in the AWS_* variables or in ~/.aws");

@@ -5,12 +5,12 @@ using Tenet.Foundation;
 namespace Tenet.Archive;
 
 /// <summary>
-/// An object that is sent in parts, so that neither its size must be known nor all of it be in memory. A small one is sent at once. Requests
-/// have one signature: some compatible stores keep the signatures of chunks as if they were content.
+/// Uploads an object in parts, so that its size need not be known and it need not fit in memory. A small object is sent in one request. Requests are
+/// signed as a whole, not in chunks: some compatible stores save the chunk signatures as content.
 /// </summary>
 internal sealed class PartedObject(IAmazonS3 client, string bucket, string key, CancellationToken cancellation) : SequentialStream
 {
-    /// <summary>Amazon allows 10,000 parts of at least 5 MB: with this size, an object of 160 GB.</summary>
+    /// <summary>Amazon allows 10,000 parts of at least 5 MB: with this size, an object can have 160 GB.</summary>
     private const int PartBytes = 16 << 20;
 
     private static readonly TimeSpan AbortMax = TimeSpan.FromSeconds(5);
@@ -35,7 +35,7 @@ internal sealed class PartedObject(IAmazonS3 client, string bucket, string key, 
 
     public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
 
-    /// <summary>Makes the object appear.</summary>
+    /// <summary>Completes the upload, which makes the object visible.</summary>
     public async Task<bool> CompleteAsync()
     {
         if (_upload is null)
@@ -54,20 +54,20 @@ internal sealed class PartedObject(IAmazonS3 client, string bucket, string key, 
         return true;
     }
 
-    /// <summary>Gives up what has been sent. Nothing of it would ever be seen, but it would be paid for.</summary>
+    /// <summary>Aborts the upload. Otherwise its parts would stay invisible, but would be billed.</summary>
     public void Abort()
     {
         if (_upload is null)
             return;
         try
         {
-            // The member may be stopping, so neither its token nor the usual time will do.
+            // Uses its own short timeout: the member may be stopping, so its token may be cancelled and the usual timeout is too long.
             using CancellationTokenSource end = new(AbortMax);
             S3Store.Run(() => client.AbortMultipartUploadAsync(bucket, key, _upload, end.Token), end.Token);
         }
         catch (Exception failure) when (failure is IOException or OperationCanceledException)
         {
-            // The failure before this one is the one to report. Buckets can delete unfinished uploads by a rule.
+            // The earlier failure is the one to report. A lifecycle rule of the bucket can delete unfinished uploads.
         }
     }
 

@@ -12,7 +12,7 @@ namespace Tenet.Archive;
 /// </remarks>
 public sealed class S3Store : IArchiveStore, IDisposable
 {
-    /// <summary>Longest time for one request: a part of 16 MB passes at 450 kbit/s. The SDK would wait for weeks.</summary>
+    /// <summary>The timeout of one request: enough for a part of 16 MB at 450 kbit/s. The SDK would wait for weeks.</summary>
     private static readonly TimeSpan RequestMax = TimeSpan.FromMinutes(5);
 
     private static readonly TimeSpan ConnectMax = TimeSpan.FromSeconds(30);
@@ -111,7 +111,7 @@ public sealed class S3Store : IArchiveStore, IDisposable
     /// <inheritdoc/>
     public void Dispose() => _client.Dispose();
 
-    /// <summary>Waits for a call. Whatever the SDK throws, and it has many kinds, becomes the failure of a store.</summary>
+    /// <summary>Waits for a call, and converts the SDK's many kinds of exceptions to an IOException.</summary>
     internal static T Run<T>(Func<Task<T>> call, CancellationToken cancellation)
     {
         try
@@ -124,7 +124,7 @@ public sealed class S3Store : IArchiveStore, IDisposable
         }
     }
 
-    /// <summary>The content of an object. Each piece must come in time.</summary>
+    /// <summary>The content of an object. Each read has its own timeout.</summary>
     private sealed class Content(GetObjectResponse response, CancellationToken cancellation) : SequentialStream
     {
         public override bool CanRead => true;
