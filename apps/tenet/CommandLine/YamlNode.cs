@@ -44,7 +44,7 @@ internal sealed partial record YamlScalar(long Line, string Value, bool IsPlain)
                 return number.ToString(CultureInfo.InvariantCulture);
             if (!Float().IsMatch(text) || !double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out double value) || !double.IsFinite(value))
                 return null;
-            // The shortest digits that mean this value, as it passes through JSON in etcd.
+            // The shortest digits that round-trip, because etcd converts the value through JSON.
             string digits = value.ToString("R", CultureInfo.InvariantCulture);
             return BigInteger.TryParse(digits, NumberStyles.Float, CultureInfo.InvariantCulture, out BigInteger whole) ? whole.ToString(CultureInfo.InvariantCulture) : null;
         }

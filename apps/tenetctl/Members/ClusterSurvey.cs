@@ -21,7 +21,7 @@ internal sealed class ClusterSurvey
 
     public IEnumerable<Member> Voters => Members.Where(static member => !member.IsLearner);
 
-    /// <summary>The leader; 0 if nobody names one.</summary>
+    /// <summary>The leader; 0 if no member reports one.</summary>
     public ulong Leader => _answers.Values.Select(static answer => answer.Status?.Leader ?? 0).FirstOrDefault(static leader => leader != 0);
 
     /// <summary>The newest entry that a member knows to be committed.</summary>
@@ -30,7 +30,7 @@ internal sealed class ClusterSurvey
     /// <summary>Asks for the members, and then each of them, at its client URLs and at the session's endpoints.</summary>
     /// <param name="session">The session.</param>
     /// <param name="client">A client for the cluster that writes no warnings.</param>
-    /// <param name="anonymous">The same without a user, for learners: they do not know the tokens that others have given.</param>
+    /// <param name="anonymous">The same without a user, for learners: they do not know the tokens that other members have issued.</param>
     /// <param name="linearizable">True for the members that the cluster agrees on, false for those that any member knows.</param>
     /// <exception cref="CallException">The list of members could not be read.</exception>
     public static async Task<ClusterSurvey> TakeAsync(Session session, TenetClient client, TenetClient anonymous, bool linearizable)
@@ -55,7 +55,7 @@ internal sealed class ClusterSurvey
 
     /// <summary>Refuses a change after which fewer than a majority of the voters would answer.</summary>
     /// <param name="voters">The voters after the change.</param>
-    /// <param name="change">The change, as the subject of "needs".</param>
+    /// <param name="change">The change, as the start of the message "… needs N healthy voting members".</param>
     /// <exception cref="CommandException">Too few answer. The message names the others.</exception>
     public void RequireQuorum(IEnumerable<Member> voters, string change)
     {
@@ -66,7 +66,7 @@ internal sealed class ClusterSurvey
             throw new CommandException(ExitCode.Error, $"{change} needs {quorum} healthy voting members of {all.Length}, and has {healthy}. {DescribeMissing(all)}");
     }
 
-    /// <summary>Says who of these members does not answer, and where.</summary>
+    /// <summary>Lists the members that do not answer, with their client URLs.</summary>
     public string DescribeMissing(IEnumerable<Member> members)
     {
         string missing = string.Join(", ", members.Where(member => AnswerOf(member) is null).Select(static member =>
@@ -95,8 +95,8 @@ internal sealed class ClusterSurvey
     }
 }
 
-/// <summary>What a member says when it is asked.</summary>
+/// <summary>A member's answer to a status request.</summary>
 /// <param name="MemberId">The member.</param>
 /// <param name="Url">The address at which it answers.</param>
-/// <param name="Status">Its status; null if it is a learner that says nothing without a user.</param>
+/// <param name="Status">Its status; null if it is a learner that refuses requests without a user.</param>
 internal sealed record MemberAnswer(ulong MemberId, string Url, StatusResponse? Status);

@@ -10,9 +10,7 @@ using Tenet.Protocol.Etcdserverpb;
 
 namespace Tenet.Ctl.Members;
 
-/// <summary>
-/// Replaces a member. What to do next follows only from the members that the cluster has, so the same command continues after an interruption.
-/// </summary>
+/// <summary>Replaces a member. The next step depends only on the current member list, so the same command continues after an interruption.</summary>
 internal sealed class Replacement(Session session, string old, string[] peerUrls, string givenName, CancellationToken interrupted) : IAsyncDisposable
 {
     /// <summary>A learner with at most this many entries to apply has caught up; a busy cluster always has some.</summary>
@@ -27,7 +25,7 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
     private readonly TenetClient _anonymous = session.AnonymousClient();
     private readonly OutputWriter _steps = session.Display.Format == OutputFormat.Simple ? session.Console.Out : session.Console.Error;
 
-    /// <summary>Takes all steps that are missing.</summary>
+    /// <summary>Performs all remaining steps.</summary>
     /// <returns>The members afterwards.</returns>
     /// <exception cref="CommandException">The replacement is impossible, or would cost the quorum.</exception>
     /// <exception cref="CallException">A request failed.</exception>
@@ -86,11 +84,11 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
         if (leaving is { IsLearner: true })
             throw new CommandException(ExitCode.Error, $"{ClusterSurvey.NameOf(leaving)} is a learner. Remove it with `member remove`, and add another one");
 
-        // By default a cluster takes only one learner. The old member must not be removed if the new one cannot be added.
+        // By default a cluster accepts only one learner. The old member must not be removed if the new one cannot be added.
         if (joining is null && survey.AnswerOf(leaving!) is null && survey.Members.FirstOrDefault(static member => member.IsLearner) is { } learner)
             throw new CommandException(ExitCode.Error, $"{ClusterSurvey.NameOf(learner)} is a learner, and the new member has to be one first. Promote or remove the other one before");
 
-        // An interrupted replacement leaves one voter more than before. Without it, these may be the URLs of a member that has nothing to do with it.
+        // An interrupted replacement leaves one extra voter, normally an even number. Otherwise these URLs may belong to an unrelated member.
         if (leaving is not null && joining is { IsLearner: false } && survey.Voters.Count() % 2 != 0)
         {
             throw new CommandException(ExitCode.Error, $"{ClusterSurvey.NameOf(joining)} has these peer URLs, and is a voting member already. "
@@ -117,7 +115,8 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
         }
         catch (CallException)
         {
-            // Without a quorum the members do not agree on who they are, but each one knows who is missing. With one, they have just lost their leader.
+            // Without a quorum the linearizable list fails, but a member's own list shows which ones are missing. With a quorum, the cluster has only
+            // just lost its leader: try again.
             survey = await SurveyAsync(linearizable: false);
             survey.RequireQuorum(survey.Voters, Subject);
             survey = await SurveyAsync();
@@ -134,7 +133,7 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
         MemberAddResponse added;
         try
         {
-            // Between the removal of the old member and this, an interruption has to wait: the same command could not continue.
+            // If the old member is removed already, an interruption must wait for this step: the same command could not continue otherwise.
             MemberAddRequest request = new() { IsLearner = true, PeerURLs = { peerUrls } };
             added = await ChangeAsync(ClusterMethods.MemberAdd, request, isGone ? CancellationToken.None : interrupted);
         }
@@ -210,7 +209,7 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
             return false;
         }
 
-        // Without a status, the leader alone knows, and refuses the promotion of a learner that is behind.
+        // Without a status the leader decides: it refuses to promote a learner that is behind.
         if (answer.Status is not { } status || status.RaftAppliedIndex + LagMax >= survey.CommittedIndex)
             return true;
         progress.Show($"the new member has {status.RaftAppliedIndex:N0} of {survey.CommittedIndex:N0} entries");
@@ -232,7 +231,7 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
         Say($"Member {leaving.ID:x} removed from cluster {removed.Header.ClusterId:x}");
     }
 
-    /// <summary>Without it, the cluster would be without a leader until an election timeout has passed.</summary>
+    /// <summary>Transfers the leadership before the removal. Otherwise the cluster would have no leader for an election timeout.</summary>
     private async Task HandOverAsync(MemberAnswer leader, ulong successor)
     {
         try

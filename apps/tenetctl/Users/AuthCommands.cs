@@ -30,7 +30,7 @@ internal static class AuthCommands
             }
             catch (CallException exception) when (exception.Message == EtcdErrors.RootUserDoesNotHaveRootRole.Message)
             {
-                // Without the role nobody could disable authentication again.
+                // Without the role, no user could disable authentication again.
                 await session.CallAsync(AuthMethods.RoleAdd, new AuthRoleAddRequest { Name = Root });
                 await session.CallAsync(AuthMethods.UserGrantRole, new AuthUserGrantRoleRequest { User = Root, Role = Root });
                 await session.CallAsync(AuthMethods.AuthEnable, new AuthEnableRequest());

@@ -95,7 +95,7 @@ internal sealed class BackupCommands
         return command;
     }
 
-    /// <summary>Refuses what would mix the histories of two clusters, or begin one with members that differ.</summary>
+    /// <summary>Refuses a restore that would mix the histories of two clusters, or give the new members different states.</summary>
     private void RequireOwnHistory(RestoreFlags flags, bool hasRevision)
     {
         (ulong clusterId, int members) = flags.Cluster();

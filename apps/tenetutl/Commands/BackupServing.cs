@@ -60,7 +60,7 @@ internal static class BackupServing
         }
     }
 
-    /// <summary>Returns a whole path. Given only the name, .NET would start whatever has that name in the current directory.</summary>
+    /// <summary>Returns a full path. Given only the name, .NET would start whatever has that name in the current directory.</summary>
     private static string Find()
     {
         string name = OperatingSystem.IsWindows() ? $"{Program}.exe" : Program;
