@@ -83,7 +83,7 @@ internal sealed class LeasingKv(Upstream upstream, LeasingKeys keys, OwnedKeys o
     {
         if (written.Count == 0)
             return await upstream.CallAsync(KvMethods.Txn, request, caller, cancellation);
-        // If the transaction has no conditions, those of the ownership are used directly, which leaves more space for operations.
+        // If the transaction has no conditions, the ownership conditions are added to it directly, which leaves more space for operations.
         if (request.Compare.Count == 0)
             return await WriteAsync(written, new TxnRequest { Success = { request.Success } }, caller, cancellation);
         TxnResponse done = await WriteAsync(written, new TxnRequest { Success = { new RequestOp { RequestTxn = request } } }, caller, cancellation);
@@ -197,7 +197,7 @@ internal sealed class LeasingKv(Upstream upstream, LeasingKeys keys, OwnedKeys o
     private void Release(IReadOnlyList<OwnedKey> lost) => ReleaseWritten([.. lost.Select(key => (keys.Of(key.Key), key.Revision))]);
 
     /// <summary>
-    /// Deletes the leasing keys of keys that are no longer cached. Nobody waits for it: clients that need such a key ask for its release if
+    /// Deletes the leasing keys of keys that are no longer cached. It is not awaited: clients that need such a key ask for its release if
     /// the leasing key still exists.
     /// </summary>
     private void ReleaseWritten(IReadOnlyList<(ByteString LeasingKey, long Revision)> leasing)

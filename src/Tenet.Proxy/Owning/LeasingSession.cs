@@ -146,7 +146,7 @@ internal sealed class LeasingSession(Upstream upstream, LeasingKeys keys, OwnedK
                 {
                     if (response.Canceled)
                         throw new EtcdError(StatusCode.Aborted, response.CancelReason).ToException();
-                    // A response without events means that none is missing, except for the first response to a watch of old revisions.
+                    // A response without events means that no event is missing, except for the first response to a watch of old revisions.
                     if (response.Events.Count > 0)
                         next = response.Events[^1].Kv.ModRevision + 1;
                     else if (!response.Created || next == 0)

@@ -17,7 +17,7 @@ internal sealed class SharedWatch
     private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(1);
 
-    /// <summary>The interval for checking whether a slow watcher has read on.</summary>
+    /// <summary>The interval for checking whether a slow watcher has read more.</summary>
     private static readonly TimeSpan CrowdedPoll = TimeSpan.FromMilliseconds(10);
 
     private readonly Upstream _upstream;
@@ -84,7 +84,7 @@ internal sealed class SharedWatch
         _watchers.Remove(watcher);
     }
 
-    /// <summary>Takes the watchers of another watch and ends that watch.</summary>
+    /// <summary>Takes over the watchers of another watch and ends that watch.</summary>
     public void Absorb(SharedWatch other)
     {
         foreach (Watcher watcher in other._watchers)
@@ -246,7 +246,7 @@ internal sealed class SharedWatch
     }
 
     /// <summary>
-    /// Waits until a single watcher has read its events, which slows down the server and affects nobody else. If several watchers share the
+    /// Waits until a single watcher has read its events, which slows down the server and affects no other client. If several watchers share the
     /// watch, it does not wait for the slowest; that one's stream is ended if too much is queued.
     /// </summary>
     private async ValueTask LetSoleWatcherReadAsync(CancellationToken cancellation)

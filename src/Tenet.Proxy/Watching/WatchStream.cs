@@ -29,7 +29,7 @@ internal sealed class WatchStream(WatchProxy proxy, Caller caller, CancellationT
     private long _queuedBytes;
     private long _nextId;
 
-    /// <summary>True if more responses are queued than for a client that reads in time.</summary>
+    /// <summary>True if the queue is more than half full, which means that the client reads too slowly.</summary>
     public bool IsCrowded => _outgoing.Reader.Count > ResponsesMax / 2 || Volatile.Read(ref _queuedBytes) > BytesMax / 2;
 
     /// <summary>Serves the stream until it ends. A client that has closed its stream of requests still gets responses.</summary>
