@@ -65,7 +65,7 @@ public sealed class AlarmStore
         return true;
     }
 
-    /// <summary>Takes the alarms of another store, which were read from a leader's snapshot; apply thread.</summary>
+    /// <summary>Replaces the alarms with those of another store, which were read from a leader's snapshot; apply thread.</summary>
     internal void Replace(AlarmStore received) => _alarms = received._alarms;
 
     private static Alarm[] Load(Backend backend)

@@ -20,13 +20,11 @@ namespace Tenet.State.Apply;
 /// </summary>
 /// <remarks>
 /// <para>
-/// An entry's index and term are written with its effects, in one batch of the backend, which is sealed only between entries. So an entry
-/// at or below the backend's consistent index has had its effects and is not carried out again; only cluster version, member attributes and
-/// downgrade are taken over into memory once more.
+/// An entry's index and term are written with its effects in one batch of the backend, which is sealed only between entries. So an entry at or below
+/// the backend's consistent index is not applied again; only cluster version, member attributes and downgrade are set in memory again.
 /// </para>
 /// <para>
-/// A refusal is a result. An exception means that the member must stop: what the entry has done by then is not complete, and the backend
-/// must not be committed any more.
+/// A refusal is a result. An exception means that the member must stop: the entry's effects are incomplete, and the backend must not be committed any more.
 /// </para>
 /// </remarks>
 public sealed class Applier
@@ -97,10 +95,10 @@ public sealed class Applier
         Apply(new EntryId(term, index), request, hasWaiter, now);
 
     /// <summary>
-    /// Puts a leader's snapshot in the place of the whole state: keys and their index, leases, alarms, members, users and roles. Everything
-    /// is read from the received database before anything is replaced, so what cannot be used harms nothing; and readers on any thread
-    /// have, part by part, the old state or the new. Reads, images and hashes under way go on with what they began with; watchers miss
-    /// nothing, or are canceled with the compact revision. Apply thread, between entries, and no commit under way.
+    /// Replaces the whole state with a leader's snapshot: keys and their index, leases, alarms, members, users and roles. The received database is
+    /// read completely before anything is replaced, so an unusable one changes nothing. Readers on any thread see either the old or the new state of
+    /// each part. Running reads, images and hashes continue with the old data; watchers miss nothing, or are canceled with the compact revision.
+    /// Apply thread, between entries, while no commit is running.
     /// </summary>
     /// <param name="receivedPath">
     /// The received database in the directory of the backend's file. It must not be open. It becomes the backend's file.

@@ -46,8 +46,8 @@ public static class EntryDecoder
 
         try
         {
-            // A v2 request has its method in field 2, where a replicated request of 3.5 can have a whole v2 request. Neither is told apart
-            // by parsing: a SYNC request would pass for a replicated one.
+            // Field 2 is the method in a v2 request, and may be a whole v2 request in a replicated request of 3.5. Parsing alone cannot distinguish
+            // them: a SYNC request also parses as a replicated one.
             if (!TryFindMethodField(data, out ReadOnlySpan<byte> field))
                 return InternalRaftRequest.Parser.ParseChecked(data, NestingMax);
             return Translate(Request.Parser.ParseChecked(IsMethod(field) ? data : field), index);

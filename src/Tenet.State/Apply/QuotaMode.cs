@@ -1,6 +1,6 @@
 namespace Tenet.State.Apply;
 
-/// <summary>What counts towards the quota.</summary>
+/// <summary>Selects the size that counts towards the quota.</summary>
 public enum QuotaMode
 {
     /// <summary>The size of the database file, as in etcd. Only a defragmentation makes it smaller.</summary>

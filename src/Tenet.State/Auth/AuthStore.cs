@@ -257,8 +257,8 @@ public sealed class AuthStore
     }
 
     /// <summary>
-    /// Takes the data of a leader's snapshot; apply thread. Users that were deleted or whose password changed have to log in again, because
-    /// the entries that say so are before the snapshot.
+    /// Replaces the data with that of a leader's snapshot; apply thread. Users that were deleted or whose password changed have to log in again,
+    /// because the entries with these changes are before the snapshot.
     /// </summary>
     internal void Replace(AuthView received)
     {

@@ -5,9 +5,10 @@ using Tenet.Foundation.Files;
 
 namespace Tenet.State.Backends;
 
-/// <content> Defragmentation (docs/spec/storage.md, 6.8): <see cref="BackendDefragmentation"/> copies, here it gets its views and takes the
-/// file's place. <c>_commitGate</c> is held for a moment at the beginning of each round, and at the end for what the last batches have
-/// written, the rename and its sync. Writes gather in the open batch meanwhile; <c>_gate</c> is taken only to exchange the files.
+/// <content>
+/// Defragmentation (docs/spec/storage.md, 6.8): <see cref="BackendDefragmentation"/> copies the data; this part provides its views and replaces the
+/// file with the copy. <c>_commitGate</c> is held briefly at the start of each round, and at the end for copying the last batches, the rename and its
+/// sync. Writes collect in the open batch meanwhile; <c>_gate</c> is taken only to exchange the files.
 /// </content>
 public sealed partial class Backend
 {
@@ -90,8 +91,8 @@ public sealed partial class Backend
             _files.Rename(defragmentation.Copy.Path, _path);
             try
             {
-                // The old file has lost its name, so nothing may be committed into it any more, whatever happens from here on. And nothing into
-                // the new one before its name is durable: a power cut would bring the old one back.
+                // After the rename nothing may be committed to the old file, even if a later step fails. Nothing may be committed to the new file
+                // until the rename is durable: a power cut would bring the old one back.
                 _files.SyncDirectory(System.IO.Path.GetDirectoryName(_path)!);
                 BoltDatabase copy = defragmentation.Copy;
                 copy.Renamed(_path, _options.UnsafeNoFsync);

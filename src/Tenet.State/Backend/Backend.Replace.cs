@@ -4,9 +4,9 @@ using Tenet.Foundation;
 namespace Tenet.State.Backends;
 
 /// <content>
-/// A leader's snapshot in the place of the file (docs/spec/consensus.md, 3.4). Until the rename the old file stands under its name and the received
-/// one under another; from the rename on the received one, which is complete, stands there alone. Reads that are open, images being streamed
-/// included, go on from the old file, which closes with the last of them.
+/// Replaces the file with a leader's snapshot (docs/spec/consensus.md, 3.4). Until the rename, the old file has the database's name and the received
+/// file has another; after it, only the complete received file exists. Open reads, including images being streamed, continue on the old file, which
+/// is closed when the last of them ends.
 /// </content>
 public sealed partial class Backend
 {
@@ -49,7 +49,7 @@ public sealed partial class Backend
             ObjectDisposedException.ThrowIf(_disposed, this);
             ThrowIfFailed();
 
-            // It copies the old file. Its owner notices this and disposes it.
+            // A running defragmentation copies the old file. Its owner notices that it is obsolete and disposes it.
             _defragmentation?.BecomeObsolete();
             _defragmentation = null;
             try
@@ -82,7 +82,7 @@ public sealed partial class Backend
             _database = database;
             _open = new WriteBatch();
 
-            // If a sealed batch is committed after this, it is found to be done.
+            // A later commit of the sealed batch does nothing.
             if (_sealed is { } dropped)
                 dropped.IsCommitted = true;
             Volatile.Write(ref _sealed, null);

@@ -208,8 +208,8 @@ public sealed partial class Backend : IDisposable
     }
 
     /// <summary>
-    /// Takes pages that no reader needs any more out of <see cref="SizeInUse"/>. The next commit does the same; this writes nothing. Waits for
-    /// a commit that is under way.
+    /// Frees pages that no reader needs any more, which lowers <see cref="SizeInUse"/>. The next commit does the same; this writes nothing. Waits for
+    /// a running commit.
     /// </summary>
     public void ReleasePages()
     {

@@ -5,15 +5,15 @@ using Tenet.State.Mvcc;
 namespace Tenet.State.Backends;
 
 /// <summary>
-/// A defragmentation (docs/spec/storage.md, 6.8, without its pause). <see cref="Step"/> copies a view of the file into another one, and
-/// then, in rounds, what batches have changed meanwhile, each round from a newer view. When little is missing, <see cref="Switch"/> copies
-/// that between two commits and gives the copy the name of the file.
+/// A defragmentation (docs/spec/storage.md, 6.8, without its pause). <see cref="Step"/> copies a view of the file into a new file, and then copies
+/// later changes in rounds, each from a newer view. When little is left, <see cref="Switch"/> copies the rest between two commits and renames the
+/// copy over the file.
 /// </summary>
 /// <remarks>
 /// <para>
-/// Steps, switch and disposal belong to one thread, which need not be the one that commits; reads, writes and commits go on. Every commit of the copy is
-/// synced, so at the switch nothing is left to be made durable but the name. Until the rename the old file stands under its name with all
-/// that was committed, and so does the new one from then on; what lies beside them after a crash is removed at the next opening.
+/// One thread runs the steps, the switch and the disposal; it need not be the committing thread. Reads, writes and commits continue. Every commit of
+/// the copy is synced, so the switch only has to make the rename durable. The file with the database's name always contains all commits: the old one
+/// until the rename, the new one after it. Leftovers of a crash are removed at the next opening.
 /// </para>
 /// <para>Disposing it before the switch changes nothing. After the switch it closes the old file, which may take a while.</para>
 /// </remarks>

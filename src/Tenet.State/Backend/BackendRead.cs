@@ -9,7 +9,7 @@ namespace Tenet.State.Backends;
 /// </summary>
 public sealed class BackendRead : IDisposable
 {
-    // The maximum distance of a revision that is looked for at the next position before it is searched.
+    // For a revision at most this far ahead, the cursor's next position is tried before a search.
     private const ulong NearRevisions = 16;
 
     private readonly CommittedState _committed;

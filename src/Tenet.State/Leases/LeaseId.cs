@@ -2,9 +2,7 @@ using System.Globalization;
 
 namespace Tenet.State.Leases;
 
-/// <summary>
-/// The id of a lease, where it stands beside other numbers: it can be used as a number, but no number can be used in its place.
-/// </summary>
+/// <summary>A lease ID, for places where it could be confused with other numbers. It converts implicitly to a number, but not from one.</summary>
 /// <param name="Value">The number: any but 0, which is no lease.</param>
 public readonly record struct LeaseId(long Value)
 {

@@ -14,15 +14,16 @@ namespace Tenet.State.Leases;
 /// <summary>All leases of a member with their keys (docs/spec/api.md, 2.4; docs/spec/storage.md, 5.4).</summary>
 /// <remarks>
 /// <para>
-/// Grants, revocations and checkpoints come from the log and are the same on every member. Time is not: only the primary (the leader) counts it, everyone else
-/// keeps every expiry at "never". A renewal changes the primary's count and nothing else; after a change of leader every lease starts over.
+/// Grants, revocations and checkpoints come from the log and are the same on every member. Expiry times are not: only the primary (the leader)
+/// measures time, and other members keep every expiry at "never". A renewal changes only the primary's expiry; after a leader change every lease
+/// starts over.
 /// </para>
 /// <para>
 /// The lessor has no clock. Each call that needs the time gets <c>now</c>, a reading of the member's monotonic clock, the same clock in every call.
-/// A lease is never handed out for revoking before its expiry.
+/// A lease is never returned for revocation before its expiry.
 /// </para>
 /// <para>
-/// Calls marked "apply thread" come from there alone, as they write to the backend; all others may come from any thread.
+/// Methods marked "apply thread" write to the backend and must run on that thread; all others may run on any thread.
 /// The lock is a leaf: nothing is called while it is held.
 /// </para>
 /// </remarks>
@@ -345,8 +346,8 @@ public sealed class Lessor : ILeaseAttachments
     }
 
     /// <summary>
-    /// Takes the leases of another lessor, which were read from a leader's snapshot with their keys; apply thread. A member that receives a
-    /// snapshot is not the leader, so it does not measure time.
+    /// Replaces the leases with those of another lessor, which were read from a leader's snapshot with their keys; apply thread. A member that
+    /// receives a snapshot is not the leader, so it does not measure time.
     /// </summary>
     internal void Replace(Lessor received)
     {
@@ -457,7 +458,7 @@ public sealed class Lessor : ILeaseAttachments
     {
         lease.Expiry = expiry;
 
-        // A lease that was renewed keeps its place and moves when its turn comes (ExpiredUpTo): most are renewed several times before that.
+        // A renewed lease keeps its position in the queue until ExpiredUpTo reaches and moves it: most are renewed several times before that.
         if (lease.OfferAt > expiry)
         {
             _due.Remove(lease);

@@ -41,7 +41,7 @@ public sealed class MemberStore
         SetCurrent(MembershipRules.AfterAttributes(_current, id, name, clientUrls), persist);
 
     /// <summary>
-    /// Takes the members and removed members from a more reliable source of the same moment, and stores the differences. The database of
+    /// Copies the members and removed members from a more reliable source of the same moment, and stores the differences. The database of
     /// etcd 3.5.0 to 3.5.19 contains members as they were added, without name, later URLs and promotion; the Raft snapshot and the log have
     /// the correct data.
     /// </summary>
@@ -64,7 +64,7 @@ public sealed class MemberStore
         _current = _current with { Downgrade = info };
     }
 
-    /// <summary>Takes the data of another store, which was read from a leader's snapshot; apply thread.</summary>
+    /// <summary>Replaces the data with that of another store, which was read from a leader's snapshot; apply thread.</summary>
     internal void Replace(MemberStore received) => _current = received._current;
 
     private static ClusterView Load(Backend backend)

@@ -10,10 +10,10 @@ internal sealed class ChunkedBuffer : IDisposable
 {
     private const int FirstChunk = 512;
 
-    /// <summary>Below the size at which arrays are collected only with everything else.</summary>
+    /// <summary>Below the threshold of the large object heap.</summary>
     private const int ChunkMax = 64 * 1024;
 
-    /// <summary>Less is copied: an array would cost more.</summary>
+    /// <summary>Smaller chunks are copied, because handing over their array would cost more.</summary>
     private const int HandedOverMin = 4 * 1024;
 
     private readonly List<byte[]> _full = [];
@@ -53,7 +53,7 @@ internal sealed class ChunkedBuffer : IDisposable
 
     public ReadOnlySpan<byte> Piece(int index) => index < _full.Count ? _full[index].AsSpan(0, _fullLengths[index]) : _chunk.AsSpan(0, _used);
 
-    /// <summary>Writes everything, and is empty then. A writer that can keep whole chunks gets them.</summary>
+    /// <summary>Writes all data and empties the buffer. A writer that can keep whole chunks gets them without a copy.</summary>
     public void MoveTo(IBufferWriter<byte> output)
     {
         for (int i = 0; i < _full.Count; i++)

@@ -51,8 +51,8 @@ internal sealed class HistoryRestore(Backend backend, IParallelRunner runner)
         return cursor.MoveNext() && cursor.Key.Length >= sizeof(long) ? BinaryPrimitives.ReadInt64BigEndian(cursor.Key) : long.MaxValue;
     }
 
-    // The next parts are decoded while the last ones are indexed. How wide a part is, in revisions, follows from how many records the parts
-    // before it held; revisions that compaction emptied cost next to nothing.
+    // The next parts are decoded while the previous ones are indexed. The number of revisions in a part depends on how many records the previous
+    // parts had, so compacted revisions cost almost nothing.
     private long RestoreRecords(long next)
     {
         int parallelism = Math.Max(1, runner.Parallelism);

@@ -5,7 +5,7 @@ using Tenet.State.Mvcc.Index;
 
 namespace Tenet.State.Mvcc;
 
-/// <content>Compaction (docs/spec/storage.md, 6.3): accepted at once, then done in batches as large and as often as the owner likes.</content>
+/// <content>Compaction (docs/spec/storage.md, 6.3): accepted at once, then done in batches whose size and timing the owner chooses.</content>
 public sealed partial class MvccStore
 {
     // Held during a batch, so that none is incomplete when a leader's snapshot replaces its data. Taken before all other locks.
@@ -137,7 +137,7 @@ public sealed partial class MvccStore
         _backend.Put(Bucket.Meta, key, stored);
     }
 
-    // In slices, so that nobody waits for more than one; a put is as long as a few dozen keys here.
+    // In slices, so that other threads wait for at most one. A put takes as long as a few dozen keys here.
     private void PruneIndex(CompactionJob job, int limit)
     {
         for (int left = limit; left > 0 && job.NextKey != null; left -= SliceKeys)
@@ -194,8 +194,8 @@ public sealed partial class MvccStore
         return ended;
     }
 
-    // "Kept" follows the rule of 6.2, which the hash is made of. A record is deleted only if, besides, the index does not refer to it: a
-    // transaction that deletes a key and puts it again has two revisions with one main part, and the rule knows only the first.
+    // "Kept" follows the rule of 6.2, which defines the hash. A record is deleted only if the index does not refer to it either: a transaction that
+    // deletes a key and puts it again has two revisions with the same main part, and the rule covers only the first.
     private bool IsKept(ReadOnlySpan<byte> key, Revision revision, long at, out bool isReferred)
     {
         _indexLock.EnterReadLock();

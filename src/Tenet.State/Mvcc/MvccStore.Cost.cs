@@ -4,7 +4,7 @@ using Tenet.State.Mvcc.Index;
 
 namespace Tenet.State.Mvcc;
 
-/// <content>What a read will cost.</content>
+/// <content>Estimates the cost of reads.</content>
 public sealed partial class MvccStore
 {
     /// <summary>Estimates from the index how many keys a read has to visit. Any thread.</summary>

@@ -3,7 +3,7 @@ using Tenet.State.Mvcc.Index;
 
 namespace Tenet.State.Mvcc;
 
-/// <content>Questions to the index.</content>
+/// <content>Queries of the key index.</content>
 public sealed partial class MvccStore
 {
     /// <summary>Finds keys of a range at a revision. Any thread.</summary>
@@ -64,7 +64,7 @@ public sealed partial class MvccStore
         return null;
     }
 
-    // Counts without walking where the index's own counts are those of the revision; −1 where they are not.
+    // Counts without visiting keys if the index's own counts are valid for the revision; −1 otherwise.
     private long CountNow(KeyIndex index, KeyRange range, long at)
     {
         if (index.LatestRevision <= at)

@@ -50,8 +50,8 @@ public sealed partial class MvccStore
 
     private uint HashHistory(KeyIndex index, BackendRead read, long compact, long revision)
     {
-        // Of what was compacted, the records that still count at the revision are hashed. Where none does, etcd hashes whatever is left there,
-        // which is what the compaction keeps once it is finished: a compaction under way must not show in the hash.
+        // In the compacted range, the records that are still live at the revision are hashed. If there is none, etcd hashes all records left there,
+        // which are those that the finished compaction keeps: a running compaction must not affect the hash.
         long keptAt = compact >= 0 && KeepsAny(index, revision) ? revision : compact;
         HistoryHash hash = HistoryHash.Empty;
         BackendCursor cursor = read.Scan(Bucket.Key, []);

@@ -44,7 +44,7 @@ public sealed partial class MvccStore
         if (tombstone)
             return MvccEvent.Deletion(revision, fields.Key, out _);
 
-        // Stored records are canonical, whoever wrote them; one that were not would not begin with its key.
+        // Stored records are canonical, whichever program wrote them; a non-canonical one would not begin with its key.
         byte[] record = stored[..Math.Min(stored.Length, KeyValueRecord.KeyOffset(fields.Key.Length) + fields.Key.Length)].EndsWith(fields.Key)
             ? stored.ToArray()
             : KeyValueRecord.Encode(fields);

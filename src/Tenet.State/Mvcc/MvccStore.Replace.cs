@@ -2,7 +2,7 @@ using Tenet.Foundation;
 
 namespace Tenet.State.Mvcc;
 
-/// <content>A leader's snapshot in the place of everything (docs/spec/storage.md, 6.4).</content>
+/// <content>Replaces the store with a leader's snapshot (docs/spec/storage.md, 6.4).</content>
 public sealed partial class MvccStore
 {
     /// <summary>

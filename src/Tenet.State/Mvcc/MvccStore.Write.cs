@@ -4,7 +4,7 @@ using Tenet.State.Mvcc.Index;
 
 namespace Tenet.State.Mvcc;
 
-/// <content>What a write transaction does. Apply thread.</content>
+/// <content>The operations of a write transaction. Apply thread.</content>
 public sealed partial class MvccStore
 {
     internal MvccEvent WritePut(Revision revision, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease)
@@ -13,7 +13,7 @@ public sealed partial class MvccStore
         _indexLock.EnterWriteLock();
         try
         {
-            // Readers do not see the revision yet, so the record may follow the index.
+            // Readers do not see the revision yet, so the record may be written after the index is updated.
             before = _index.Put(key, revision);
             if (before == default)
                 _unpublished.Add((key.ToArray(), 1));

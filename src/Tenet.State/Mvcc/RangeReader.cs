@@ -115,8 +115,8 @@ internal sealed class RangeReader(MvccStore store)
         return true;
     }
 
-    // The limit stops the search only where the first found are the ones to be shown; one more is looked for, to know whether there is more.
-    // With order NONE it stops the search even if another target is to be sorted by: that is how etcd has it.
+    // The limit stops the search only if the first keys found are the ones to return; one extra key is read to set "more". With order NONE it stops
+    // the search even if there is another sort target, as in etcd.
     internal static long LimitOf(RangeRequest request)
     {
         bool keyAscending = request.SortTarget == RangeRequest.Types.SortTarget.Key && request.SortOrder != RangeRequest.Types.SortOrder.Descend;
@@ -125,7 +125,7 @@ internal sealed class RangeReader(MvccStore store)
         return request.Limit == long.MaxValue ? request.Limit : request.Limit + 1;
     }
 
-    // The places of the findings in the order asked for; null if that is the order they are in.
+    // The indexes of the found keys in the requested order; null if they are in that order already.
     private int[]? Sort(RangeRequest request, RangeFindings findings)
     {
         bool descending = request.SortOrder == RangeRequest.Types.SortOrder.Descend;
@@ -135,7 +135,7 @@ internal sealed class RangeReader(MvccStore store)
         for (int i = 0; i < order.Length; i++)
             order[i] = i;
 
-        // What compares equal keeps the order of its keys, in both directions.
+        // Equal items stay in key order, for both sort directions.
         int direction = descending ? -1 : 1;
         switch (request.SortTarget)
         {
@@ -203,7 +203,7 @@ internal sealed class RangeReader(MvccStore store)
         }
     }
 
-    // Without the lease, which the index does not know (docs/spec/api.md, 2.2: so does etcd 3.7, unlike 3.6).
+    // Without the lease, which is not in the index (docs/spec/api.md, 2.2: as in etcd 3.7, unlike 3.6).
     private static void AddKey(RangeResult result, RangeFindings findings, int index)
     {
         ref readonly RangeFindings.Details details = ref findings.DetailsAt(index);

@@ -85,7 +85,7 @@ public sealed class RangeResult : IDisposable
         WriteCounts(output);
     }
 
-    /// <summary>Writes the response and gives the buffers away, to the writer if it keeps such: large ranges are not copied once more.</summary>
+    /// <summary>Writes the response and releases the buffers. A writer that can keep them gets them, so large ranges are not copied again.</summary>
     internal void MoveTo(IBufferWriter<byte> output)
     {
         WriteHeader(output);

@@ -63,7 +63,7 @@ internal sealed class RestorePart(long from, long end)
         (_keys, _order, _records) = ([], [], []);
     }
 
-    // Records come in the order of their revisions, so a record's place decides between those of one key.
+    // Records are read in revision order, so their position orders the records of one key.
     private void SortByKey()
     {
         RestoredRecord[] records = _records;

@@ -15,9 +15,8 @@ namespace Tenet.State.Watch;
 /// <para>
 /// A <em>synced</em> watcher is served from each write as it happens; writes find their watchers through a <see cref="RangeIndex{T}"/>, and
 /// all watchers of one range share the events of a response. An <em>unsynced</em> one is served from history by <see cref="RunCatchUp"/>,
-/// together with all others that are about as far. A watcher whose stream is full becomes a <em>victim</em>: it is sent nothing and
-/// remembers nothing but the revision it has come to, and turns unsynced when its client has read on. So a slow client costs its bounded
-/// queue and no more.
+/// together with all others at nearby revisions. A watcher whose stream is full becomes a <em>victim</em>: it gets no events, keeps only its next
+/// revision, and becomes unsynced when its client has read more. So a slow client costs only its bounded queue.
 /// </para>
 /// <para>
 /// The hub has no thread and no clock. The apply thread calls <see cref="Written"/>; one loop of the Server calls <see cref="RunCatchUp"/>,

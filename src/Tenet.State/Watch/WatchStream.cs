@@ -9,15 +9,15 @@ namespace Tenet.State.Watch;
 /// </summary>
 /// <remarks>
 /// <para>
-/// Requests come from one reader: <see cref="Handle"/> for each, and before the next <see cref="WaitForRequestRoomAsync"/>, so that a
-/// client that asks and does not read is held back. Responses go to one writer: <see cref="TryTake"/> until it is empty, then
+/// One reader handles requests: it calls <see cref="Handle"/> for each, and <see cref="WaitForRequestRoomAsync"/> before the next, which slows down a
+/// client that sends without reading. One writer sends responses: it calls <see cref="TryTake"/> until the queue is empty, then
 /// <see cref="WaitAsync"/>. The two may be on different threads.
 /// </para>
 /// <para>
-/// Everything goes through one queue in the order in which it came about: a watcher's "created" before its events, a progress notification
-/// after all events up to its revision, nothing after "canceled". The queue is bounded (see <see cref="WatchHubOptions"/>); a watcher whose
-/// events do not fit goes on from history later. Waiters are completed on the thread pool, never on the thread that found something for
-/// them (but see <see cref="WatchHubOptions.CompleteOnPool"/>).
+/// All responses pass through one queue in the order of their creation: a watcher's "created" before its events, a progress notification after all
+/// events up to its revision, nothing after "canceled". The queue is bounded (see <see cref="WatchHubOptions"/>); a watcher whose events do not fit
+/// continues from history later. Waiters are completed on the thread pool, never on the thread that queued the response (but see
+/// <see cref="WatchHubOptions.CompleteOnPool"/>).
 /// </para>
 /// </remarks>
 public sealed class WatchStream : IDisposable, IValueTaskSource<bool>

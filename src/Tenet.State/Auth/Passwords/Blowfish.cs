@@ -38,7 +38,7 @@ internal sealed class Blowfish
     }
 
     /// <summary>Encrypts one block in place.</summary>
-    // Runs a million times for the first password already: too often for code that is compiled well only once it has been used.
+    // Runs a million times even for the first password, so it must not wait for tiered compilation.
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public void Encrypt(ref uint left, ref uint right)
     {
