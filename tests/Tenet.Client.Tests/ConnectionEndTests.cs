@@ -1,10 +1,14 @@
+using System.Net;
+using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Tenet.Client.Calls;
+using Tenet.Client.Calls.Http2;
 using Tenet.Client.Calls.Methods;
 using Tenet.Client.Routing;
 using Tenet.Client.Tests.Servers;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.TestSupport.Http2;
 
 namespace Tenet.Client.Tests;
 
@@ -17,7 +21,7 @@ public sealed class ConnectionEndTests
     public async Task A_watch_goes_on_whatever_code_its_connection_ended_with()
     {
         int[] codes = [EnhanceYourCalm, ProtocolError, InternalError, 0, InadequateSecurity];
-        await using ImpatientServer server = new(codes);
+        await using GoAwayServer server = new(codes);
         await using TenetClient client = new(server.Endpoint);
         using CancellationTokenSource limit = new(TimeSpan.FromSeconds(30));
         await foreach (WatchEvent change in client.Watch.EventsAsync(KeyRange.All, cancellation: limit.Token))
@@ -35,13 +39,14 @@ public sealed class ConnectionEndTests
     [InlineData(ProtocolError, 1)]
     public async Task A_server_that_has_had_enough_of_pings_gets_half_as_many(int code, int factor)
     {
-        await using ImpatientServer server = new(code);
+        await using GoAwayServer server = new(code);
         TimeSpan interval = TimeSpan.FromSeconds(10);
         await using RoutedEndpoint endpoint = new(new Channel(server.Endpoint, new ChannelOptions { KeepAliveTime = interval }), NullLogger.Instance);
-        await using IDuplexCall<WatchRequest, WatchResponse> watch = endpoint.Channel.Duplex(WatchMethods.Watch, CallOptions.None);
+        await using DuplexCall<WatchRequest, WatchResponse> watch = endpoint.Channel.Duplex(WatchMethods.Watch, CallOptions.None, token: null, default);
         CallException end = await Assert.ThrowsAsync<CallException>(async () =>
         {
-            await watch.WriteAsync(new WatchRequest());
+            // As in a watch: the connection may end before the write returns, and only the read has the reason.
+            await watch.TryWriteAsync(new WatchRequest(), default);
             while (await watch.ReadAsync() is not null)
             {
                 // Until the connection ends.
@@ -52,5 +57,28 @@ public sealed class ConnectionEndTests
         // Another call that the same end has met.
         endpoint.Failed(end);
         Assert.Equal(factor * interval, endpoint.Channel.KeepAliveTime);
+    }
+
+    [Theory]
+    [InlineData(new byte[] { 0xFF })]
+    [InlineData(new byte[] { 0x82 })]
+    [InlineData(new byte[] { 0x88, 0, 0, 0 })]
+    public async Task A_call_ends_if_its_only_headers_are_malformed(byte[] headers)
+    {
+        using TcpListener listener = new(IPAddress.Loopback, 0);
+        listener.Start();
+        using TcpClient client = new();
+        await client.ConnectAsync((IPEndPoint)listener.LocalEndpoint);
+        using Socket server = await listener.AcceptSocketAsync();
+        TaskCompletionSource opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        using UnaryConnection connection = new(client.GetStream(), new ChannelOptions(), false, _ => opened.SetResult());
+        Task running = connection.RunAsync();
+        await server.SendAsync(Frame.Bytes(FrameType.Settings, 0, 0, []));
+        await opened.Task.WaitAsync(Eventually.Limit);
+        UnaryExchange call = connection.TryStart(new RequestHeads(new Uri("http://a")).For(KvMethods.Range.Path, null, null), [0, 0, 0, 0, 0])!;
+        await server.SendAsync(Frame.Bytes(FrameType.Headers, Frame.EndHeaders | Frame.EndStream, 1, headers));
+        Task ended = Task.Run(async () => await call.EndAsync());
+        await Eventually.TrueAsync("the call fails", () => ended.IsFaulted);
+        await running;
     }
 }

@@ -257,7 +257,8 @@ internal sealed partial class UnaryConnection
     /// <summary>Processes the headers or the trailers of a response.</summary>
     private void TakeFields(int stream, ReadOnlySpan<byte> block)
     {
-        UnaryExchange? exchange = Find(stream, _endsStream);
+        // The exchange is removed only after decoding: if that fails, the end of the connection must find it.
+        UnaryExchange? exchange = Find(stream, ends: false);
         bool isHead = exchange is { HasHead: false };
         byte[] good = isHead ? _goodHead : _goodEnd;
         if (good.Length == 0 || isHead == _endsStream || !block.SequenceEqual(good))
@@ -268,7 +269,10 @@ internal sealed partial class UnaryConnection
         if (!_endsStream)
             return;
         lock (_lock)
-            _ended.Enqueue(exchange);
+        {
+            if (_exchanges.Remove(stream))
+                _ended.Enqueue(exchange);
+        }
     }
 
     private void Decode(UnaryExchange? exchange, bool isHead, ReadOnlySpan<byte> block)

@@ -8,7 +8,7 @@ using Tenet.Protocol.Framing;
 namespace Tenet.Client.Tests.Servers;
 
 /// <summary>Creates one watch for each connection, tells one event, and ends the first connections with an HTTP/2 error code.</summary>
-internal sealed class ImpatientServer : IAsyncDisposable
+internal sealed class GoAwayServer : IAsyncDisposable
 {
     private const byte Data = 0, Headers = 1, Settings = 4, Ping = 6, GoAway = 7;
 
@@ -17,7 +17,7 @@ internal sealed class ImpatientServer : IAsyncDisposable
     private readonly Task _serving;
 
     /// <param name="errors">With which code each connection ends; those after the last go on.</param>
-    public ImpatientServer(params int[] errors)
+    public GoAwayServer(params int[] errors)
     {
         _listener.Start();
         _serving = ServeAsync(errors);
