@@ -30,4 +30,20 @@ public sealed class WaitingTests
         foreach (Task task in waiting)
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => task);
     }
+
+    [Fact]
+    public async Task A_lock_is_acquired_after_an_outage_that_is_longer_than_its_time_to_live()
+    {
+        await using TestServer server = await TestServer.StartAsync(ServerKind.Tenet);
+        await server.StopAsync();
+        await using TenetClient client = server.Client();
+        LockOptions options = new() { TimeToLive = TimeSpan.FromSeconds(3) };
+        Task<HeldLock> waiting = client.Locks.AcquireAsync("job", options);
+
+        // The length of the outage is what is tested.
+        await Task.Delay(options.TimeToLive);
+        await server.StartAsync();
+        await using HeldLock held = await waiting.WaitAsync(Eventually.Limit);
+        Assert.NotNull(await client.Kv.GetAsync(held.Key));
+    }
 }

@@ -18,7 +18,6 @@ public sealed class KeptLease : IAsyncDisposable
     private readonly Leases _leases;
     private readonly ILogger _log;
     private readonly CancellationTokenSource _lost = new();
-    private readonly Timer _alarm;
     private readonly Lock _lock = new();
     private long _deadline;
     private long _sentAt = NothingSent;
@@ -28,7 +27,6 @@ public sealed class KeptLease : IAsyncDisposable
     {
         (Id, TimeToLive, _loop, _leases, _log) = (id, timeToLive, loop, leases, log);
         Lost = _lost.Token;
-        _alarm = new Timer(static lease => ((KeptLease)lease!).CheckExpiry(), this, Timeout.Infinite, Timeout.Infinite);
         Renew(askedAt, timeToLive);
     }
 
@@ -53,10 +51,8 @@ public sealed class KeptLease : IAsyncDisposable
     /// <summary>Stops the renewals without revoking the lease. It expires unless another client keeps it alive.</summary>
     public async Task AbandonAsync()
     {
-        if (Interlocked.Exchange(ref _ended, 1) == 0)
+        if (TryEnd())
         {
-            _loop.Forget(this);
-            StopAlarm();
             await _lost.CancelAsync().ConfigureAwait(false);
             _lost.Dispose();
         }
@@ -138,49 +134,58 @@ public sealed class KeptLease : IAsyncDisposable
 
     internal void Lose(string reason)
     {
-        if (Interlocked.Exchange(ref _ended, 1) != 0)
+        if (!TryEnd())
             return;
-        _loop.Forget(this);
-        StopAlarm();
-        _log.LogWarning("lease {Lease} is lost: {Reason}", Id.ToString("x", null), reason);
         ClientTelemetry.LeaseLost();
         // The token is cancelled at once. Its callbacks run on another thread, and their exceptions are ignored.
         _ = _lost.CancelAsync();
+        LogLoss(reason);
+    }
+
+    /// <summary>Ends the lease at its deadline. Runs the callbacks of <see cref="Lost"/> on this thread, because linked tokens are cancelled by them.</summary>
+    internal void Expire()
+    {
+        if (!TryEnd())
+            return;
+        ClientTelemetry.LeaseLost();
+        try
+        {
+            _lost.Cancel();
+        }
+        catch (AggregateException)
+        {
+            // Exceptions of the owner's callbacks are ignored, as above.
+        }
+
+        LogLoss("no renewal was answered in time");
     }
 
     private long Third => (long)TimeToLive.TotalMilliseconds / 3;
 
+    private void LogLoss(string reason) => _log.LogWarning("lease {Lease} is lost: {Reason}", Id.ToString("x", null), reason);
+
     private void Renew(long sentAt, TimeSpan timeToLive)
     {
         TimeToLive = timeToLive;
-        // Leaves time for a late timer, and for the owner to stop its work.
+        // Leaves time for a late alarm, and for the owner to stop its work.
         long margin = Math.Min((long)timeToLive.TotalMilliseconds / 10, 1000);
-        Interlocked.Exchange(ref _deadline, sentAt + (long)timeToLive.TotalMilliseconds - margin);
+        long deadline = sentAt + (long)timeToLive.TotalMilliseconds - margin;
+        Interlocked.Exchange(ref _deadline, deadline);
         NextRenewal = sentAt + Third;
-        SetAlarm();
+
+        // An answer may arrive while the lease is released: then no alarm is set any more.
+        if (Volatile.Read(ref _ended) == 0)
+            LeaseAlarms.Set(this, deadline);
     }
 
-    private void CheckExpiry()
+    /// <summary>Stops renewals and the alarm. False if that has been done before.</summary>
+    private bool TryEnd()
     {
-        if (Environment.TickCount64 >= Interlocked.Read(ref _deadline))
-            Lose("no renewal was answered in time");
-        else
-            SetAlarm();
-    }
-
-    private void SetAlarm()
-    {
-        // An answer may arrive while the lease is released: then nothing is set any more.
+        if (Interlocked.Exchange(ref _ended, 1) != 0)
+            return false;
+        _loop.Forget(this);
         lock (_lock)
-        {
-            if (Volatile.Read(ref _ended) == 0)
-                _alarm.Change(Math.Max(0, Interlocked.Read(ref _deadline) - Environment.TickCount64), Timeout.Infinite);
-        }
-    }
-
-    private void StopAlarm()
-    {
-        lock (_lock)
-            _alarm.Dispose();
+            LeaseAlarms.Remove(this);
+        return true;
     }
 }

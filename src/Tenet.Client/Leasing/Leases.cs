@@ -9,6 +9,8 @@ namespace Tenet.Client;
 /// <summary>Manages leases. Keys that are attached to a lease are deleted when it expires or is revoked.</summary>
 public sealed class Leases
 {
+    private const int GrantsMax = 2;
+
     private readonly ClientInvoker _invoker;
     private readonly CallOptions _options;
     private readonly KeepAliveLoop _loop;
@@ -27,10 +29,16 @@ public sealed class Leases
     /// <summary>Grants and keeps a lease with other call options: a client that waits for a lock also waits for its lease.</summary>
     internal async Task<KeptLease> HoldAsync(TimeSpan timeToLive, CallOptions options, CancellationToken cancellation)
     {
-        // The server cannot have started the time to live before this moment.
-        long askedAt = Environment.TickCount64;
-        LeaseGrant grant = await GrantAsync(timeToLive, 0, options, cancellation).ConfigureAwait(false);
-        return _loop.Keep(grant.Id, grant.TimeToLive, askedAt, this);
+        for (int attempt = 1; ; attempt++)
+        {
+            // The server cannot have started the time to live before this moment.
+            long askedAt = Environment.TickCount64;
+            LeaseGrant grant = await GrantAsync(timeToLive, 0, options, cancellation).ConfigureAwait(false);
+
+            // After an outage that moment is so long ago that the lease would count as lost. Then it is left to expire, and another one is used.
+            if (attempt == GrantsMax || Environment.TickCount64 - askedAt < grant.TimeToLive.TotalMilliseconds / 2)
+                return _loop.Keep(grant.Id, grant.TimeToLive, askedAt, this);
+        }
     }
 
     /// <summary>

@@ -19,10 +19,13 @@ public sealed class HeldLock : IAsyncDisposable
     /// <summary>The lease of the lock. Keys that are attached to it are deleted when the lock ends.</summary>
     public long LeaseId => _held.LeaseId;
 
-    /// <summary>Cancelled when the lock is released or lost. A loss is signalled before another client can take the lock.</summary>
+    /// <summary>
+    /// Cancelled when the lock is released or lost. If its lease cannot be renewed, that happens before another client can take the lock. If another
+    /// client deletes the key or revokes the lease, it may happen after: use <see cref="StillHeld"/> for writes.
+    /// </summary>
     public CancellationToken Lost => _held.Lost;
 
-    /// <summary>True if the lock is certainly held at this moment.</summary>
+    /// <summary>True if the lease cannot have expired, and no deletion of the key has been seen.</summary>
     public bool IsHeld => _held.IsHeld;
 
     /// <summary>

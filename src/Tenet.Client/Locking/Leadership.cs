@@ -20,11 +20,12 @@ public sealed class Leadership : IAsyncDisposable
     public long LeaseId => _held.LeaseId;
 
     /// <summary>
-    /// Cancelled when the leadership is resigned or lost. A loss is signalled before another candidate can become the leader.
+    /// Cancelled when the leadership is resigned or lost. If its lease cannot be renewed, that happens before another candidate can
+    /// become the leader. If another client deletes the key or revokes the lease, it may happen after.
     /// </summary>
     public CancellationToken Lost => _held.Lost;
 
-    /// <summary>True if this is certainly the leader at this moment.</summary>
+    /// <summary>True if the lease cannot have expired, and no deletion of the key has been seen.</summary>
     public bool IsHeld => _held.IsHeld;
 
     /// <summary>A condition that is true in a transaction only while this is the leader.</summary>
