@@ -67,6 +67,30 @@ public sealed class KvTests(SharedServers servers)
     [Theory]
     [OnTenet]
     [OnEtcd]
+    public async Task A_scan_returns_each_key_once_in_any_order(ServerKind kind)
+    {
+        await using TenetClient whole = await servers.ClientAsync(kind);
+        TenetClient client = whole.WithPrefix("sorted/");
+        foreach (string key in (string[])["\0", "d", "a", "f", "c", "g", "b"])
+            await client.Kv.PutAsync(key, "");
+        Assert.Equal("\0abcdfg", await KeysAsync(new RangeOptions { Sort = SortBy.Key }));
+        Assert.Equal("gfdcba\0", await KeysAsync(new RangeOptions { Sort = SortBy.Key, Descending = true }));
+        Assert.Equal("gfdcba\0", await KeysAsync(new RangeOptions { Descending = true }));
+        Assert.Equal("\0dafcgb", await KeysAsync(new RangeOptions { Sort = SortBy.CreateRevision }));
+        Assert.Equal("bgcfad\0", await KeysAsync(new RangeOptions { Sort = SortBy.ModRevision, Descending = true }));
+
+        async Task<string> KeysAsync(RangeOptions options)
+        {
+            string keys = "";
+            await foreach (KeyValue item in client.Kv.ScanAsync(KeyRange.All, options with { Limit = 2 }))
+                keys += item.KeyText;
+            return keys;
+        }
+    }
+
+    [Theory]
+    [OnTenet]
+    [OnEtcd]
     public async Task A_transaction_takes_one_branch_at_one_revision(ServerKind kind)
     {
         await using TenetClient client = await servers.ClientAsync(kind);

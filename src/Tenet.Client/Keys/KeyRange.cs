@@ -64,6 +64,9 @@ public readonly record struct KeyRange
         return new KeyRange(UnsafeByteOperations.UnsafeWrap(next), End);
     }
 
+    /// <summary>Gets the part of this range before one of its keys, which must not be its first.</summary>
+    internal KeyRange Before(ByteString key) => new(Key, key);
+
     internal static KeyRange Prefix(ByteString prefix) => prefix.IsEmpty ? All : new KeyRange(prefix, PrefixRange.EndOf(prefix));
 
     private static ByteString NotEmpty(ByteString key) => key.IsEmpty ? Zero : key;

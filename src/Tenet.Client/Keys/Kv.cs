@@ -35,11 +35,15 @@ public sealed class Kv
     }
 
     /// <summary>Gets the keys of a range page by page, all at the same revision. For ranges of any size.</summary>
+    /// <remarks>
+    /// <see cref="RangeOptions.Limit"/> is the size of a page. Pages need the order of keys, ascending or descending: with another
+    /// <see cref="RangeOptions.Sort"/> all keys come in one response.
+    /// </remarks>
     /// <exception cref="CallException">For example OUT_OF_RANGE: the revision was compacted during the scan.</exception>
     public async IAsyncEnumerable<KeyValue> ScanAsync(KeyRange range, RangeOptions? options = null, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
         RangeOptions page = options ?? RangeOptions.Default;
-        page = page.Limit == 0 ? page with { Limit = PageKeys } : page;
+        page = page with { Limit = page.Sort is not (null or SortBy.Key) ? 0 : page.Limit == 0 ? PageKeys : page.Limit };
         while (true)
         {
             RangeResponse response = await _invoker.UnaryAsync(KvMethods.Range, page.ToRequest(range), _options, cancellation).ConfigureAwait(false);
@@ -47,7 +51,7 @@ public sealed class Kv
                 yield return new KeyValue(item);
             if (!response.More || response.Kvs.Count == 0)
                 yield break;
-            range = range.After(response.Kvs[^1].Key);
+            range = page.Descending ? range.Before(response.Kvs[^1].Key) : range.After(response.Kvs[^1].Key);
             page = page.Revision == 0 ? page with { Revision = response.Header.Revision } : page;
         }
     }

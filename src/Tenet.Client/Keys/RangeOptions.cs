@@ -50,11 +50,11 @@ public sealed record RangeOptions
             MaxCreateRevision = MaxCreateRevision,
             MinModRevision = MinModRevision,
         };
-        if (Sort is { } sort)
+        if (Sort is not null || Descending)
         {
-            request.SortTarget = sort switch
+            request.SortTarget = Sort switch
             {
-                SortBy.Key => RangeRequest.Types.SortTarget.Key,
+                null or SortBy.Key => RangeRequest.Types.SortTarget.Key,
                 SortBy.Version => RangeRequest.Types.SortTarget.Version,
                 SortBy.CreateRevision => RangeRequest.Types.SortTarget.Create,
                 SortBy.ModRevision => RangeRequest.Types.SortTarget.Mod,
