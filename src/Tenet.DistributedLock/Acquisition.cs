@@ -8,6 +8,9 @@ namespace Tenet.DistributedLock;
 /// <param name="attempt">Takes the lock if it is free.</param>
 internal sealed class Acquisition(Func<CancellationToken, Task<HeldLock>> wait, Func<CancellationToken, Task<HeldLock?>> attempt)
 {
+    /// <summary>A shorter timeout may pass before the cluster has answered, although the lock is free.</summary>
+    private static readonly TimeSpan s_attemptTime = TimeSpan.FromSeconds(1);
+
     public IDistributedSynchronizationHandle? Try(TimeSpan timeout, CancellationToken cancellation) => Handle(HoldAsync(timeout, cancellation).GetAwaiter().GetResult());
 
     public IDistributedSynchronizationHandle Take(TimeSpan? timeout, CancellationToken cancellation) =>
@@ -42,7 +45,11 @@ internal sealed class Acquisition(Func<CancellationToken, Task<HeldLock>> wait, 
         return timeout == TimeSpan.Zero ? attempt(cancellation) : WaitAsync(timeout, cancellation);
     }
 
-    private async Task<HeldLock?> WaitAsync(TimeSpan timeout, CancellationToken cancellation)
+    private async Task<HeldLock?> WaitAsync(TimeSpan timeout, CancellationToken cancellation) =>
+        await WithinAsync(timeout, async limit => await wait(limit).ConfigureAwait(false), cancellation).ConfigureAwait(false)
+        ?? (timeout < s_attemptTime ? await WithinAsync(s_attemptTime, attempt, cancellation).ConfigureAwait(false) : null);
+
+    private static async Task<HeldLock?> WithinAsync(TimeSpan timeout, Func<CancellationToken, Task<HeldLock?>> acquire, CancellationToken cancellation)
     {
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(timeout);
@@ -50,7 +57,7 @@ internal sealed class Acquisition(Func<CancellationToken, Task<HeldLock>> wait, 
         {
             try
             {
-                return await wait(limit.Token).ConfigureAwait(false);
+                return await acquire(limit.Token).ConfigureAwait(false);
             }
             catch (OwnershipLostException)
             {

@@ -24,7 +24,7 @@ public sealed class TenetLockHandle : IDistributedSynchronizationHandle
     ~TenetLockHandle() => _ = Task.Run(ReleaseAsync);
 
     /// <summary>
-    /// Cancelled when the lock is lost, before another client can take it: the network was cut for too long, or its key was deleted.
+    /// Cancelled when the lock is lost. If the network is cut, that happens before another client can take the lock; if its key is deleted, maybe after.
     /// </summary>
     /// <exception cref="ObjectDisposedException">The lock was released.</exception>
     public CancellationToken HandleLostToken

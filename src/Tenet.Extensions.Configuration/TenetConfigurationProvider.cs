@@ -41,6 +41,8 @@ internal sealed class TenetConfigurationProvider(TenetClient client, bool ownsCl
     /// <summary>Stops following. The last settings stay.</summary>
     public void Dispose()
     {
+        if (_stopping.IsCancellationRequested)
+            return;
         _stopping.Cancel();
         _stopping.Dispose();
         // Not awaited: the caller may be inside a change callback, which the task waits for.

@@ -22,7 +22,7 @@ public abstract partial class LeaderElectedService(TenetClient client, string el
     /// <summary>The time until another instance takes over if this process dies without resigning.</summary>
     protected virtual TimeSpan TimeToLive => TimeSpan.FromSeconds(10);
 
-    /// <summary>The work. Another instance begins only after <paramref name="term"/> has been cancelled. Returning resigns.</summary>
+    /// <summary>The work. <paramref name="term"/> is cancelled before the lease can expire and another instance begin. Returning resigns.</summary>
     /// <param name="leadership">The leadership, for conditions of writes and for fencing.</param>
     /// <param name="term">Cancelled when leadership is lost or the service stops.</param>
     protected abstract Task LeadAsync(Leadership leadership, CancellationToken term);
@@ -38,10 +38,18 @@ public abstract partial class LeaderElectedService(TenetClient client, string el
                     .CampaignAsync(election, Candidate, new LockOptions { TimeToLive = TimeToLive }, stoppingToken).ConfigureAwait(false);
                 using CancellationTokenSource term = CancellationTokenSource.CreateLinkedTokenSource(leadership.Lost, stoppingToken);
                 LogBegun(Candidate, election);
-                await LeadAsync(leadership, term.Token).ConfigureAwait(false);
+                try
+                {
+                    await LeadAsync(leadership, term.Token).ConfigureAwait(false);
+                }
+                catch (OperationCanceledException) when (leadership.Lost.IsCancellationRequested)
+                {
+                    // The term is over. Any other cancellation, such as the timeout of a request, is a failure of the work.
+                }
+
                 LogEnded(Candidate, election);
             }
-            catch (OperationCanceledException)
+            catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
             {
                 LogEnded(Candidate, election);
             }

@@ -41,6 +41,10 @@ public sealed class ConfigurationTests(SharedServers servers)
         await Eventually.TrueAsync("the deletion is seen", () => Seen().Length > 1);
         Assert.Equal(["black white", "black "], Seen());
 
+        // The settings stay, and the second disposal at the end does no harm.
+        stop.Dispose();
+        Assert.Equal("black", configuration["Colour:Back"]);
+
         string[] Seen()
         {
             lock (seen)

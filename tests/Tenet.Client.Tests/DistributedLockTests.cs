@@ -51,6 +51,18 @@ public sealed class DistributedLockTests(SharedServers servers)
             Assert.Null(await locks.TryAcquireSemaphoreAsync(name, 1));
     }
 
+    [Fact]
+    public async Task A_free_lock_is_acquired_even_with_a_timeout_that_is_shorter_than_a_call()
+    {
+        await using TenetClient client = await servers.ClientAsync(ServerKind.Tenet);
+        TenetDistributedSynchronizationProvider locks = new(client);
+        for (int i = 0; i < 5; i++)
+        {
+            await using IDistributedSynchronizationHandle? held = await locks.TryAcquireLockAsync($"dl/quick{i}", TimeSpan.FromTicks(1));
+            Assert.NotNull(held);
+        }
+    }
+
     [Theory]
     [OnTenet]
     [OnEtcd]

@@ -47,6 +47,19 @@ public sealed class HostingExtensionsTests(SharedServers servers)
     }
 
     [Fact]
+    public async Task A_timeout_in_the_leader_s_work_is_logged_as_a_failure()
+    {
+        await using TenetClient client = await servers.ClientAsync(ServerKind.Tenet);
+        Channel<(string Host, TaskCompletionSource End)> terms = Channel.CreateUnbounded<(string, TaskCompletionSource)>();
+        RecordedLines log = new();
+        using IHost host = await StartAsync(client, services => services.AddSingleton<IHostedService>(_ => new Worker(client, log, "one", terms.Writer)));
+        (await terms.Reader.ReadAsync()).End.SetException(new TaskCanceledException("a request timed out"));
+        await terms.Reader.ReadAsync();
+        await host.StopAsync();
+        Assert.Single(log.Told, static line => line.Contains("one failed in jobs/test", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task What_one_instance_protects_another_reads()
     {
         await using TenetClient client = await servers.ClientAsync(ServerKind.Tenet);
