@@ -15,7 +15,7 @@ public static class ArchiveUrl
             throw Malformed();
         if (url.IsFile && url.Host.Length == 0 && url.Query.Length == 0)
             return new DirectoryStore(files, Uri.UnescapeDataString(url.AbsolutePath));
-        if (url.Scheme != "s3" || url.Host.Length == 0 || url.UserInfo.Length > 0)
+        if (url.Scheme != "s3" || url.Host.Length == 0 || url.UserInfo.Length > 0 || !url.IsDefaultPort)
             throw Malformed();
         const string Endpoint = "?endpoint=";
         if (url.Query.Length == 0)

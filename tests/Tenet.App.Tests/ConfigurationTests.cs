@@ -188,6 +188,7 @@ public sealed class ConfigurationTests
     [Theory]
     [InlineData("file://host/backup")]
     [InlineData("s3://")]
+    [InlineData("s3://host:9000/bucket")]
     [InlineData("s3://bucket/prefix?key=secret")]
     [InlineData("s3://bucket/prefix?endpoint=http://127.0.0.1:9000/&key=secret")]
     [InlineData("s3://bucket/prefix?endpoint=http://key:secret@127.0.0.1:9000")]

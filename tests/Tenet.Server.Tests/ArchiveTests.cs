@@ -376,6 +376,43 @@ public sealed class ArchiveTests
     }
 
     [Fact]
+    public void A_busy_cluster_is_copied_more_often_so_that_a_restore_applies_few_entries()
+    {
+        using TestMember member = Started(_store, static options => options with { ArchiveCopyEntries = 1_000 });
+        for (int i = 1; i <= 5_000; i++)
+        {
+            long revision = member.Put("k", "v").Header.Revision;
+            if (i % 100 != 0)
+                continue;
+            member.Run(member.Member.Kv.Compact(new CompactionRequest { Revision = revision }, member.Call));
+            member.RunFor(Interval);
+        }
+
+        IReadOnlyList<ObjectName> way = Catalog().WaysTo(default)[0];
+        Assert.InRange(way[^1].Last.Index - way[0].Last.Index, 0ul, 1_200ul);
+        Assert.InRange(Catalog().Bases.Count, 4, 6);
+        Assert.Equal(5_001, Assert.Single(ArchiveExamination.Windows(Catalog())).To.Revision);
+        Assert.Equal(5_001, Restored(default));
+    }
+
+    [Fact]
+    public void The_progress_of_a_restore_tells_how_much_is_done()
+    {
+        using TestMember member = Started();
+        member.RunFor(2 * Interval);
+        foreach (int puts in (int[])[90, 10])
+        {
+            for (int i = 0; i < puts; i++)
+                member.Put("k", "v");
+            member.RunFor(Interval);
+        }
+
+        RecordedProgress progress = new();
+        new ArchivedDatabase(_disk, NoLog.Instance, progress).Build(_store, Catalog().Tail!.Cluster, default, "/made", default);
+        Assert.Equal(["megabytes copied 0/0", "applying 90/100", "applying 100/100"], progress.Lines.Distinct());
+    }
+
+    [Fact]
     public void Old_objects_are_deleted_and_the_rest_is_whole()
     {
         using TestMember member = Started(_store, static options => OftenCopied(options) with { ArchiveRetention = TimeSpan.FromMinutes(3) });
@@ -495,16 +532,19 @@ public sealed class ArchiveTests
         Assert.Equal(20, Restored(new ArchiveTarget(20, null)));
     }
 
-    [Fact]
-    public void A_clock_that_is_wrong_for_a_while_deletes_no_history()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(400)]
+    public void A_clock_that_is_wrong_for_a_while_deletes_no_history(int putsPerInterval)
     {
-        Func<MemberOptions, MemberOptions> configure = static options => OftenCopied(options) with { ArchiveRetention = TimeSpan.FromMinutes(5) };
+        Func<MemberOptions, MemberOptions> configure = static options => OftenCopied(options) with { ArchiveRetention = TimeSpan.FromMinutes(5), ArchiveCopyEntries = 500 };
         DateTimeOffset now;
         using (TestMember member = Started(_store, configure))
         {
             for (int i = 0; i < 40; i++)
             {
-                member.Put("k", $"{i}");
+                long revision = Enumerable.Range(0, putsPerInterval).Max(_ => member.Put("k", $"{i}").Header.Revision);
+                member.Run(member.Member.Kv.Compact(new CompactionRequest { Revision = revision }, member.Call));
                 member.RunFor(Interval);
             }
 
@@ -515,7 +555,12 @@ public sealed class ArchiveTests
         using TestMember ahead = new(_disk, configure, clock: new VirtualClock(now.AddDays(8)), replace: environment => environment with { Archive = _store });
         ahead.Run(ahead.Member.Ready);
         ahead.RunFor(2 * Interval);
-        Assert.InRange(Catalog().Bases.Count, copies, copies + 1);
+        Assert.True(Catalog().Bases[^1].Last.Time > now.AddDays(7), "there is no new copy");
+        if (putsPerInterval == 1)
+            Assert.InRange(Catalog().Bases.Count, copies, copies + 1);
+
+        // Of five copy intervals, one is that of the wrong time, and the last one before it has only begun.
+        Assert.InRange(now - Catalog().Bases[0].Last.Time, TimeSpan.FromMinutes(3), TimeSpan.FromMinutes(7));
     }
 
     private static MemberOptions OftenCopied(MemberOptions options) => options with { ArchiveCopyInterval = TimeSpan.FromMinutes(1) };
@@ -587,6 +632,13 @@ public sealed class ArchiveTests
             BeforeChange?.Invoke();
             Store.Delete(name, cancellation);
         }
+    }
+
+    private sealed class RecordedProgress : IProgressLine
+    {
+        public List<string> Lines { get; } = [];
+
+        public void Report(string what, long done, long all) => Lines.Add($"{what} {done}/{all}");
     }
 
     private sealed class Undo(Action undo) : IDisposable

@@ -95,7 +95,8 @@ internal sealed class ArchivedDatabase(IFileSystem files, ILog log, IProgressLin
             ulong last = target.Time is { } wanted && i == objects.Count - 1 ? LastBefore(wanted, store, objects[i], cancellation) : ulong.MaxValue;
             try
             {
-                Replay(backend, commits, data, EntriesObject.Read(store, objects[i], previous, link => previous = link, cancellation), target.Revision, last, ref time);
+                IEnumerable<ArchivedItem> items = EntriesObject.Read(store, objects[i], previous, link => previous = link, cancellation);
+                Replay(backend, commits, data, ReadAhead.Of(items), target.Revision, last, ref time);
             }
             catch (Exception failure) when (failure is not (IOException or OperationCanceledException or OutOfMemoryException))
             {
@@ -105,7 +106,8 @@ internal sealed class ArchivedDatabase(IFileSystem files, ILog log, IProgressLin
                 throw new ArchiveException($"{objects[i]}: {failure.Message}");
             }
 
-            progress.Report("applying", i, objects.Count - 1);
+            ulong first = objects[0].Last.Index;
+            progress.Report("applying", (long)(objects[i].Last.Index - first), (long)(objects[^1].Last.Index - first));
         }
 
         commits.Wait();
@@ -197,7 +199,9 @@ internal sealed class ArchivedDatabase(IFileSystem files, ILog log, IProgressLin
             if (_written / SyncBytes != (_written + buffer.Length) / SyncBytes)
                 syncs.Start(file.SyncData);
             _written += buffer.Length;
-            progress.Report("copying", _written, _written);
+
+            // An object does not store the size of its body.
+            progress.Report("megabytes copied", _written / 1_000_000, all: 0);
         }
 
         public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));

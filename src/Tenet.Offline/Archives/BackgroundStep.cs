@@ -1,6 +1,6 @@
 namespace Tenet.Offline.Archives;
 
-/// <summary>Runs one step at a time on another thread, so that the caller computes while the disk writes.</summary>
+/// <summary>Runs one step at a time on another thread, so that the caller can go on meanwhile.</summary>
 internal sealed class BackgroundStep : IDisposable
 {
     private Task _running = Task.CompletedTask;

@@ -241,6 +241,9 @@ public sealed record MemberOptions
     /// <summary>Time between two copies of the database in the archive. Simulations use a short one.</summary>
     internal TimeSpan ArchiveCopyInterval { get; init; } = TimeSpan.FromDays(1);
 
+    /// <summary>The number of entries after which a small database is copied again before that time is over. Tests use a small one.</summary>
+    internal ulong ArchiveCopyEntries { get; init; } = 5_000_000;
+
     /// <summary>Refuse all changes by clients, and let leases never end: to look at the state of a backup.</summary>
     public bool ReadOnly { get; init; }
 

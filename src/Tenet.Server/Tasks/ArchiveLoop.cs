@@ -13,8 +13,8 @@ using Tenet.Wal.Reading;
 namespace Tenet.Server.Tasks;
 
 /// <summary>
-/// As leader, copies what was committed into an archive (docs/spec/archive.md): the database once a day, and all entries in between. It
-/// reads the write-ahead log from its files, so it takes nothing from the loops that serve requests.
+/// As leader, copies what was committed into an archive (docs/spec/archive.md): the database at least once a day, and all entries in between.
+/// It reads the write-ahead log from its files, so it takes nothing from the loops that serve requests.
 /// </summary>
 /// <remarks>
 /// <para>
@@ -33,6 +33,9 @@ internal sealed class ArchiveLoop : ITurn
 
     /// <summary>Segments of 64 MB that are kept for the archive beyond those that are kept anyway.</summary>
     private const int ExtraSegmentsMax = 32;
+
+    /// <summary>An early copy needs one entry for this many bytes of the database, so copies take about as much space as the entries at most.</summary>
+    private const int CopyBytesPerEntry = 100;
 
     /// <summary>The time between two writes, as a share of the interval. The rest is for the write, which must be durable within the interval.</summary>
     private const double PeriodShare = 0.75;
@@ -171,7 +174,7 @@ internal sealed class ArchiveLoop : ITurn
             }
         }
 
-        if (_tail is null || (now >= _copyAt && (_member.Clock.GetUtcNow() - _tail.BaseTime).Duration() > _member.Options.ArchiveCopyInterval))
+        if (_tail is null || (now >= _copyAt && IsCopyDue(_tail)))
         {
             // If the copy fails, the next turns archive entries only.
             _copyAt = now + _lookInterval;
@@ -181,6 +184,10 @@ internal sealed class ArchiveLoop : ITurn
 
         return true;
     }
+
+    /// <summary>A restore applies all entries after the last copy, so a busy cluster needs more than one a day.</summary>
+    private bool IsCopyDue(Tail tail) => (_member.Clock.GetUtcNow() - tail.Base.Time).Duration() > _member.Options.ArchiveCopyInterval
+        || tail.Last.Index - tail.Base.Index > Math.Max(_member.Options.ArchiveCopyEntries, (ulong)_backend.Size / CopyBytesPerEntry);
 
     /// <summary>
     /// Finds where the archive ends, and compares that entry with this member's log: another cluster may have the same ID. Objects written next
@@ -234,7 +241,7 @@ internal sealed class ArchiveLoop : ITurn
                     $"it has the history of another cluster with the ID {_cluster}, up to {ArchiveCatalog.Text(last.Last)}; give this cluster a --backup-url of its own");
             }
 
-            _tail = new Tail(last.Last, link, catalog.Bases[^1].Last.Time, damagedIndex);
+            _tail = new Tail(last.Last, link, catalog.Bases[^1].Last, damagedIndex);
             return true;
         }
 
@@ -277,7 +284,7 @@ internal sealed class ArchiveLoop : ITurn
 
         // Entries come first: whoever continues after a copy would skip earlier ones that the archive lacks. A new archive begins with the last
         // entry that is in the copy, if the log has it, so that the next writer can tell whose archive it is.
-        Tail beginning = new(point, null, point.Time, 0);
+        Tail beginning = new(point, null, point, 0);
         Tail? tail = _tail is null ? Continue(beginning with { Last = point with { Index = point.Index - 1 } }) ?? Continue(beginning) : _tail = Continue(_tail);
 
         // The copy may have more than the latest mark. Then the next turn tries again.
@@ -289,7 +296,7 @@ internal sealed class ArchiveLoop : ITurn
         ObjectName name = new(_cluster, IsBase: true, point.Index, point);
         ArchiveObject.Write(_store, name, previous: null, body => tail = Copy(image, body, tail), _member.StoppingToken);
         _member.Log.Info("archived the database", new LogField("archive", _store.Place), new LogField("revision", point.Revision), new LogField("total-bytes", image.Length));
-        _tail = tail with { BaseTime = point.Time };
+        _tail = tail with { Base = point };
         _retention.FindExpired(tail.Last.Index);
     }
 
@@ -361,7 +368,7 @@ internal sealed class ArchiveLoop : ITurn
     /// <summary>The end of the archive.</summary>
     /// <param name="Last">The last state in it.</param>
     /// <param name="Link">The last object with entries; null if there is none that the next one continues.</param>
-    /// <param name="BaseTime">The time of the last copy of the database.</param>
+    /// <param name="Base">The state in the last copy of the database.</param>
     /// <param name="DamagedIndex">The last entry in a damaged object after this end; 0 if there is none.</param>
-    private sealed record Tail(ArchivePoint Last, ArchiveLink? Link, DateTimeOffset BaseTime, ulong DamagedIndex);
+    private sealed record Tail(ArchivePoint Last, ArchiveLink? Link, ArchivePoint Base, ulong DamagedIndex);
 }

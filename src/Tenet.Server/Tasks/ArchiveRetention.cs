@@ -27,10 +27,11 @@ internal sealed class ArchiveRetention(LocalMember member, IArchiveStore store, 
         if (catalog.Tail?.Last.Index != archivedIndex)
             return;
 
-        // So many copies stay in any case, as the clock may be wrong.
-        int newest = (int)Math.Ceiling(retention / member.Options.ArchiveCopyInterval);
+        // The clock may be wrong, so the copies of as many days as the retention has stay in any case. Days without a copy do not count.
+        TimeSpan day = member.Options.ArchiveCopyInterval;
+        IEnumerable<ObjectName> older = catalog.Bases.GroupBy(each => each.Last.Time.UtcTicks / day.Ticks).SkipLast((int)Math.Ceiling(retention / day)).SelectMany(static copies => copies);
         DateTimeOffset oldest = member.Clock.GetUtcNow() - retention;
-        if (catalog.Bases.SkipLast(newest).LastOrDefault(each => each.Last.Time <= oldest) is { } kept)
+        if (older.OrderBy(static each => each.Last.Index).LastOrDefault(each => each.Last.Time <= oldest) is { } kept)
             _expired = new(catalog.Bases.Concat(catalog.Entries).Where(each => each.Last.Index < kept.Last.Index).OrderBy(static each => each.Last.Index));
     });
 
