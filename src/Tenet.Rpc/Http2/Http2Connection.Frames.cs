@@ -13,9 +13,6 @@ internal sealed partial class Http2Connection
     /// <summary>The maximum length of a header block. No header list within the size limit needs more.</summary>
     private const int BlockBytesMax = HeaderDecoder.ListBytesMax + 64 * 1024;
 
-    /// <summary>The maximum number of frames in a row that cause work but carry no data. Normal callers send a few between two messages.</summary>
-    private const int IdleFramesMax = 10_000;
-
     private readonly HeaderDecoder _decoder = new();
     private readonly List<HeaderField> _fields = [];
     private ArrayBufferWriter<byte>? _block;
@@ -34,7 +31,7 @@ internal sealed partial class Http2Connection
 
     private int _lastStream;
     private int _window = ushort.MaxValue;
-    private int _idleFrames;
+    private readonly IdleFrames _idleFrames = new();
     private bool _begun;
     private bool _hasSettings;
     private bool _leaveHeard;
@@ -164,7 +161,7 @@ internal sealed partial class Http2Connection
         if (payload.Count == 0 && !frame.Has(Frame.EndStream))
             CheckIdle();
         else
-            _idleFrames = 0;
+            _idleFrames.Reset();
         Http2Stream? stream;
         DataOutcome outcome = DataOutcome.Taken;
         lock (_lock)
@@ -434,10 +431,10 @@ internal sealed partial class Http2Connection
         return padding < payload.Count ? payload[1..^padding] : throw Broken("a frame has more padding than bytes");
     }
 
-    /// <summary>Counts a frame that causes work but carries no data. Ends the connection if there are too many in a row.</summary>
+    /// <summary>Counts a frame that causes work but carries no data. Ends the connection if it is part of a flood.</summary>
     private void CheckIdle()
     {
-        if (++_idleFrames > IdleFramesMax)
+        if (!_idleFrames.Allows(Stopwatch.GetTimestamp()))
             throw new Http2Exception(Http2Error.EnhanceYourCalm, "too many frames that bring nothing");
     }
 

@@ -91,12 +91,13 @@ internal sealed partial class Http2Connection
         ThreadPool.UnsafeQueueUserWorkItem(
             static begun =>
             {
+                // Not through Http2Stream.Begin, which touches the stream afterwards: by then the reading thread may use it for another request.
                 foreach (Http2Stream stream in begun.streams)
                 {
                     if (stream.IsAbandoned)
                         stream.Release();
                     else
-                        stream.Begin(begun._application);
+                        begun._application.Begin(stream);
                 }
             },
             (streams, _application),

@@ -216,7 +216,7 @@ internal sealed partial class Http2Connection
 
     private void Charge(Http2Stream stream, int bytes)
     {
-        _idleFrames = 0;
+        _idleFrames.Reset();
         _sendWindow -= bytes;
         stream.SendWindow -= bytes;
     }

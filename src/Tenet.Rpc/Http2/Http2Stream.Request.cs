@@ -32,7 +32,7 @@ internal sealed partial class Http2Stream : IValueTaskSource
     /// <summary>The extra window, in bytes, that it has been granted.</summary>
     public int Promised { get; set; }
 
-    /// <summary>Hands the request to the application.</summary>
+    /// <summary>Hands the request to the application. Only for the thread that reads the connection.</summary>
     public void Begin(IHttp2Application application)
     {
         application.Begin(this);
