@@ -143,6 +143,8 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
         ulong last = entries.Count > 0 ? entries[^1].Index : from.Index;
         if (!options.ForceNewCluster)
             RequireWholeLog(self, members, backend, last, logHoldsApplied);
+        else if (backend.ConsistentIndex > last)
+            throw CannotForce(last, backend.ConsistentIndex);
         bool neverFounded = from.Index == 0 && hardState.Commit == 0 && backend.ConsistentIndex == 0 && members.Members.Count == 0;
         if (neverFounded && FoundAgain(metadata) is { } start)
             return Begin(start, recovery.Log, backend);
@@ -231,6 +233,11 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
         taken.Dispose();
         throw Damaged($"database file ({options.BackendPath} index {found}) does not match with snapshot (index {index})");
     }
+
+    /// <summary>New entries would get indexes that the database counts as applied. They would be acknowledged and have no effect.</summary>
+    private MemberStartException CannotForce(ulong last, ulong applied) => new(
+        $"--force-new-cluster cannot use this directory: its log ends at index {last}, before the database's index {applied}. "
+        + $"Make a new cluster from the database instead: tenetutl snapshot restore {options.BackendPath} --skip-hash-check --data-dir <new directory>");
 
     private static MemberStartException Damaged(string what) => new(what) { Damage = new DamageReport { Damage = what } };
 

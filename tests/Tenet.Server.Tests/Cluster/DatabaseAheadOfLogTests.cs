@@ -50,6 +50,23 @@ public sealed class DatabaseAheadOfLogTests
         Assert.Equal([learner.Id], behind.Running.Peers.Members.Learners);
     }
 
+    [Fact]
+    public void A_new_cluster_is_not_forced_from_a_log_that_ends_before_the_database()
+    {
+        TestCluster cluster = TestCluster.Started();
+        ClusterMemberUnderTest leader = cluster.Leader;
+        ClusterMemberUnderTest behind = cluster.FollowerOf(leader);
+        cluster.Network.Connects = (from, to) => from != behind.Id && to != behind.Id;
+        cluster.PutMany(leader, 10);
+        TakeDatabase(cluster, behind, leader);
+        behind.Options = behind.Options with { ForceNewCluster = true };
+        Assert.Contains("tenetutl snapshot restore /data/member/snap/db --skip-hash-check", Assert.Throws<MemberStartException>(behind.Start).Message, StringComparison.Ordinal);
+
+        // The refusal has changed nothing.
+        behind.Options = behind.Options with { ForceNewCluster = false };
+        Follow(cluster, behind, leader);
+    }
+
     private static void TakeDatabase(TestCluster cluster, ClusterMemberUnderTest member, ClusterMemberUnderTest from)
     {
         Task commit = from.Running.Engine.Requests.Commits.CommitAsync();
