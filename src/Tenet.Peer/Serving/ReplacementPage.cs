@@ -61,6 +61,7 @@ internal static class ReplacementPage
             json.WriteStringValue(url);
         json.WriteEndArray();
         json.WriteBoolean("wasAsked", lost.WasAsked);
+        json.WriteBoolean("isLearner", lost.IsLearner);
     });
 
     private static byte[] Write(PeerReplacement replacement) => Write(json =>
@@ -94,6 +95,10 @@ internal static class ReplacementPage
             string[] urls = [.. root.GetProperty("peerURLs").EnumerateArray().Select(static url => url.GetString() ?? "")];
             return urls.Length > 0 && urls.All(PeerTransport.CanDial)
                 ? new LostMember(root.GetProperty("id").GetUInt64(), root.GetProperty("clusterID").GetUInt64(), urls, root.GetProperty("wasAsked").GetBoolean())
+                {
+                    // Older members do not send it.
+                    IsLearner = root.TryGetProperty("isLearner", out JsonElement learner) && learner.GetBoolean(),
+                }
                 : null;
         }
         catch (Exception malformed) when (malformed is JsonException or InvalidOperationException or FormatException or KeyNotFoundException)

@@ -33,6 +33,9 @@ internal sealed record DamageReport
     /// <summary>The peer URLs of the other members.</summary>
     public IReadOnlyList<string> PeerUrls { get; init; } = [];
 
+    /// <summary>True if the member is a learner, as far as is known.</summary>
+    public bool IsLearner { get; init; }
+
     /// <summary>True if there was no log: the disk was lost, or is not mounted yet.</summary>
     public bool IsEmpty { get; init; }
 
@@ -70,6 +73,7 @@ internal sealed record DamageReport
                 MemberId = HexId.TryParse(root.GetProperty("member-id").GetString(), out ulong id) ? id : 0,
                 ClusterId = root.TryGetProperty("cluster-id", out JsonElement cluster) && HexId.TryParse(cluster.GetString(), out ulong clusterId) ? clusterId : 0,
                 PeerUrls = [.. root.GetProperty("peer-urls").EnumerateArray().Select(static url => url.GetString() ?? "")],
+                IsLearner = root.TryGetProperty("learner", out JsonElement learner) && learner.GetBoolean(),
                 IsEmpty = root.GetProperty("empty").GetBoolean(),
                 SeenAt = root.TryGetProperty("seen-at", out JsonElement seen) ? seen.GetDateTimeOffset() : default,
                 AskedAt = root.TryGetProperty("asked-at", out JsonElement asked) ? asked.GetDateTimeOffset() : null,
@@ -110,6 +114,7 @@ internal sealed record DamageReport
             foreach (string url in PeerUrls)
                 json.WriteStringValue(url);
             json.WriteEndArray();
+            json.WriteBoolean("learner", IsLearner);
             json.WriteBoolean("empty", IsEmpty);
             json.WriteString("seen-at", SeenAt);
             if (AskedAt is { } asked)

@@ -159,7 +159,7 @@ public sealed class ClusterService
         ClusterMember? successor = At(urls);
         if (successor is null && (old is not null || lost.WasAsked))
         {
-            successor = new ClusterMember(NewId(urls), urls, old is { IsLearner: true }, "", []);
+            successor = new ClusterMember(NewId(urls), urls, old?.IsLearner ?? lost.IsLearner, "", []);
             await ChangeAsync(successor.IsLearner ? ConfChangeType.AddLearnerNode : ConfChangeType.AddNode, new(successor.Id), MemberJson.Write(successor), null);
         }
 

@@ -68,6 +68,7 @@ internal sealed class MemberHealing(MemberOptions options, MemberEnvironment env
             FoundAt = now,
             SeenAt = now,
             MemberId = id,
+            IsLearner = (members?.Members ?? report.Members).Any(member => member.IsLearner && IsThis(member, id)),
             ClusterId = report.ClusterId != 0 ? report.ClusterId : log.ClusterId,
             PeerUrls =
             [
@@ -166,7 +167,7 @@ internal sealed class MemberHealing(MemberOptions options, MemberEnvironment env
         DateTimeOffset now = environment.Clock.GetUtcNow();
 
         // The id of an empty member is not sent: it came from the peers' member lists, which may be outdated.
-        LostMember lost = new(report.IsEmpty ? 0 : report.MemberId, report.ClusterId, options.AdvertisePeerUrls, now - report.AskedAt < AnswerMax);
+        LostMember lost = new(report.IsEmpty ? 0 : report.MemberId, report.ClusterId, options.AdvertisePeerUrls, now - report.AskedAt < AnswerMax) { IsLearner = report.IsLearner };
         (report with { AskedAt = now }).Write(environment.Files, options.DataDirectory);
         string problem = "";
         bool isDecided = true;
@@ -286,9 +287,11 @@ internal sealed class MemberHealing(MemberOptions options, MemberEnvironment env
     private bool HasMajorityWithout(ulong id, IReadOnlyList<ClusterMember> members)
     {
         ClusterMember[] voters = [.. members.Where(static member => !member.IsLearner)];
-        int others = voters.Count(member => id != 0 ? member.Id != id : !member.PeerUrls.Intersect(options.AdvertisePeerUrls).Any());
+        int others = voters.Count(member => !IsThis(member, id));
         return voters.Length == 0 || others > voters.Length / 2;
     }
+
+    private bool IsThis(ClusterMember member, ulong id) => id != 0 ? member.Id == id : member.PeerUrls.Intersect(options.AdvertisePeerUrls).Any();
 
     private string InData(string name) => Path.Combine(options.DataDirectory, name);
 

@@ -192,6 +192,27 @@ public sealed class HealingLimitsTests
     }
 
     [Fact]
+    public void A_learner_stays_one_if_its_replacement_was_interrupted_after_the_removal()
+    {
+        TestCluster cluster = TestCluster.Started();
+        (ClusterMemberUnderTest learner, State.Members.ClusterMember description) = cluster.Newcomer(isLearner: true);
+        cluster.Change(cluster.Leader, Raft.ConfChangeType.AddLearnerNode, description);
+        learner.Start();
+        cluster.PutMany(cluster.Leader, 40);
+        cluster.Settle();
+        learner.Stop();
+        learner.Disk.FlipBit(Log, 1000, 3);
+        Assert.True(Assert.Throws<MemberStartException>(learner.Start).HealsOnNextStart);
+
+        // An earlier request has removed it, and its answer was lost.
+        (DamageReport.Read(learner.Disk, "/data")! with { AskedAt = cluster.Clock.GetUtcNow() }).Write(learner.Disk, "/data");
+        cluster.Run(cluster.Leader.Running.Cluster.MemberRemove(new MemberRemoveRequest { ID = description.Id }, cluster.Call));
+        learner.StartHealing();
+        Assert.NotEqual(description.Id, learner.Id);
+        Assert.Equal([learner.Id], cluster.Leader.Running.Peers.Members.Learners);
+    }
+
+    [Fact]
     public void A_member_of_another_cluster_is_not_taken_in()
     {
         TestCluster cluster = TestCluster.Started();
