@@ -183,9 +183,12 @@ public sealed class Member : IAsyncDisposable
             return EtcdErrors.Stopped.Message;
         if (serializable)
             return null;
+
+        // A read by itself waits without a limit until its index is applied, as in etcd.
+        using Deadline deadline = new(_engine.Local.Clock, _engine.Local.Options.RequestTimeout, cancellation, _engine.Local.StoppingToken);
         try
         {
-            await _engine.Requests.Reads.WaitAsync(cancellation);
+            await _engine.Requests.Reads.WaitAsync(deadline.Token);
             return null;
         }
         catch (RefusalException refusal)
@@ -194,7 +197,7 @@ public sealed class Member : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            return EtcdErrors.ContextDeadlineExceeded.Message;
+            return (cancellation.IsCancellationRequested ? EtcdErrors.ContextDeadlineExceeded : deadline.Refusal).Message;
         }
     }
 

@@ -224,4 +224,17 @@ public sealed class MaintenanceTests
         Assert.Equal((-1L, 2L, 2L), (hash.CompactRevision, hash.HashRevision, hash.Header.Revision));
         Assert.Equal(EtcdErrors.FutureRevision, member.Refused(() => member.Member.Maintenance.HashKv(new HashKVRequest { Revision = 9 }, member.Call)));
     }
+
+    [Fact]
+    public void Calls_that_wait_for_the_disk_are_refused_when_the_member_stops()
+    {
+        TestMember member = TestMember.Started();
+        long revision = member.Put("k", "v").Header.Revision;
+        member.Stalled = "compaction";
+        Task compaction = member.Member.Kv.Compact(new CompactionRequest { Revision = revision, Physical = true }, member.Call).AsTask();
+        member.RunFor(TimeSpan.FromSeconds(1));
+        Task hash = member.Member.Maintenance.Hash(new HashRequest(), member.Call).AsTask();
+        member.Dispose();
+        Assert.All([compaction, hash], static call => Assert.Equal(EtcdErrors.Stopped, Assert.IsType<RefusalException>(call.Exception?.InnerException).Error));
+    }
 }

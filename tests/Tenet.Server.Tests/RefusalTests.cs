@@ -203,4 +203,23 @@ public sealed class RefusalTests
         Assert.Equal(paths.Distinct(), paths);
         Assert.Equal(49, paths.Length);
     }
+
+    [Fact]
+    public void Callers_cannot_fill_the_metrics_with_invented_API_versions()
+    {
+        using TestMember member = TestMember.Started();
+        var status = member.Member.Gate.Unary<StatusRequest, StatusResponse>(member.Member.Maintenance.Status);
+        foreach (string version in Enumerable.Range(0, 1_000).Select(static minor => $"3.{minor}").Prepend(new string('9', 100_000)).Append("3.5"))
+        {
+            member.Call.Headers["client-api-version"] = version;
+            member.Run(status(new StatusRequest(), member.Call));
+        }
+
+        System.Buffers.ArrayBufferWriter<byte> page = new();
+        member.Member.Engine.Local.Metrics.Registry.WriteText(page);
+        string[] lines = [.. System.Text.Encoding.UTF8.GetString(page.WrittenSpan).Split('\n').Where(static line => line.StartsWith("etcd_server_client_requests_total", StringComparison.Ordinal))];
+        Assert.InRange(lines.Sum(static line => line.Length), 1, 10_000);
+        Assert.Contains("etcd_server_client_requests_total{client_api_version=\"3.5\",type=\"unary\"} 2", lines);
+        Assert.Contains("etcd_server_client_requests_total{client_api_version=\"other\",type=\"unary\"} 937", lines);
+    }
 }

@@ -13,6 +13,9 @@ namespace Tenet.Server.Requests;
 /// <remarks><see cref="WaitAsync"/> is for any thread; all other members belong to the consensus loop.</remarks>
 internal sealed class LinearizableReads(LocalMember member, RequestIdGenerator ids, ConsensusInbox consensus)
 {
+    /// <summary>While this many rounds wait for the apply loop, new reads share one round that starts later.</summary>
+    private const int WaitingRoundsMax = 1_024;
+
     /// <summary>A round without an answer is asked again, under a new identifier, after this long.</summary>
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(500);
 
@@ -34,7 +37,7 @@ internal sealed class LinearizableReads(LocalMember member, RequestIdGenerator i
     public bool Run(long now, Action<ReadOnlyMemory<byte>> ask)
     {
         if (_current is null)
-            return Start(now, ask);
+            return _waitingForApply.Count < WaitingRoundsMax && Start(now, ask);
         if (member.Clock.GetElapsedTime(_current.StartedAt, now) > member.Options.RequestTimeout)
         {
             member.Metrics.FailedReadIndexes.Increment();

@@ -58,6 +58,21 @@ internal sealed class MemberRequests
 
     public ResponseHeaders Headers { get; }
 
+    /// <summary>Waits for work of the member's loops, which never ends if the member stops before.</summary>
+    /// <exception cref="RefusalException">The member stops.</exception>
+    public async Task WaitAsync(Task work, CallContext context)
+    {
+        using Deadline deadline = new(_member.Clock, Timeout.InfiniteTimeSpan, context.Cancellation, _member.StoppingToken);
+        try
+        {
+            await work.WaitAsync(deadline.Token);
+        }
+        catch (OperationCanceledException) when (!context.Cancellation.IsCancellationRequested)
+        {
+            throw deadline.Refusal.ToException();
+        }
+    }
+
     /// <summary>Proposes a request, with its caller's identity if authentication is on.</summary>
     /// <exception cref="RefusalException">It is refused before it is proposed.</exception>
     public ValueTask<PendingRequest> SubmitAsync(InternalRaftRequest request, CallContext? context) =>

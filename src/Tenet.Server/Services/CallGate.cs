@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Google.Protobuf;
 using Tenet.Foundation;
 using Tenet.Protocol.Calls;
@@ -15,7 +16,10 @@ internal sealed class CallGate(LocalMember member, MemberStore cluster, LeaderWa
 {
     private const string ApiVersionHeader = "client-api-version";
     private const string LeaderHeader = "hasleader";
+    private const int VersionsMax = 64;
+    private const int VersionLengthMax = 64;
 
+    private readonly ConcurrentDictionary<string, bool> _versions = new(StringComparer.Ordinal);
     private readonly ReconfigurationChecks _checks = new(member, cluster);
     private volatile Standing? _standing;
 
@@ -97,8 +101,12 @@ internal sealed class CallGate(LocalMember member, MemberStore cluster, LeaderWa
         string version = context.RequestHeader(ApiVersionHeader) ?? "unknown";
         if (version.Contains('\uFFFD', StringComparison.Ordinal))
             throw EtcdErrors.InvalidClientApiVersion.ToException();
-        member.Metrics.ClientRequests.With(type, version).Increment();
+        member.Metrics.ClientRequests.With(type, LabelOf(version)).Increment();
     }
+
+    /// <summary>Any caller can send any version, and a series of a metric stays forever.</summary>
+    private string LabelOf(string version) =>
+        _versions.ContainsKey(version) || (version.Length <= VersionLengthMax && _versions.Count < VersionsMax && _versions.GetOrAdd(version, true)) ? version : "other";
 
     /// <summary>Looked up once for each membership, not for each call.</summary>
     private bool IsLearner(ClusterView members)

@@ -158,8 +158,8 @@ public sealed class KvService
         if (request.Physical)
         {
             // Committed, so that the compaction does not start again after a crash.
-            await _compaction.WhenFinished(request.Revision).WaitAsync(context.Cancellation);
-            await _requests.Commits.CommitAsync().WaitAsync(context.Cancellation);
+            await _requests.WaitAsync(_compaction.WhenFinished(request.Revision), context);
+            await _requests.WaitAsync(_requests.Commits.CommitAsync(), context);
             trace.Step("physically apply compaction");
         }
 

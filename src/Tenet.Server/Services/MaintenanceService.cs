@@ -148,7 +148,7 @@ public sealed class MaintenanceService
 
     private async ValueTask DefragmentAsync(CallContext context)
     {
-        await _requests.Commits.CommitAsync().WaitAsync(context.Cancellation);
+        await _requests.WaitAsync(_requests.Commits.CommitAsync(), context);
         DefragmentationDemand demand = _defragmentation.Demand();
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.Cancellation, _member.StoppingToken);
         try
@@ -185,7 +185,7 @@ public sealed class MaintenanceService
     {
         await _requests.Access.RequireRootAsync(context);
         long startedAt = _member.Clock.GetTimestamp();
-        await _requests.Commits.CommitAsync().WaitAsync(context.Cancellation);
+        await _requests.WaitAsync(_requests.Commits.CommitAsync(), context);
         ResponseHeader header = _requests.Headers.New();
         uint hash = await _requests.LongReads.RunAsync(LongReads.Everything, _data.Backend.Hash, context.Cancellation);
         HashResponse response = new() { Header = header, Hash = hash };
@@ -217,7 +217,7 @@ public sealed class MaintenanceService
         await _requests.Access.RequireRootAsync(context);
         long startedAt = _member.Clock.GetTimestamp();
         string version = _data.StorageVersion.Stored;
-        await _requests.Commits.CommitAsync().WaitAsync(context.Cancellation);
+        await _requests.WaitAsync(_requests.Commits.CommitAsync(), context);
         using BackendImage image = _data.Backend.OpenImage();
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         string size = ByteCounts.Format(image.Length);

@@ -13,8 +13,8 @@ internal sealed class EntryTimes
     // Made with the first record: most members are never traced.
     private (ulong Last, long From, long To)[]? _synced;
     private (ulong Last, long From, long To)[]? _committed;
-    private int _syncs;
-    private int _commits;
+    private long _syncs;
+    private long _commits;
 
     /// <summary>One sync made everything up to an entry durable.</summary>
     public void Synced(ulong last, long from, long to)
@@ -38,11 +38,11 @@ internal sealed class EntryTimes
     }
 
     /// <summary>The oldest record that covers the entry. The oldest slot is skipped, because an overwritten record may have covered it already.</summary>
-    private static (long From, long To)? Find((ulong Last, long From, long To)[]? records, int count, ulong index)
+    private static (long From, long To)? Find((ulong Last, long From, long To)[]? records, long count, ulong index)
     {
         (long, long)? found = null;
-        int oldest = Math.Max(0, count - Kept + 1);
-        for (int i = count - 1; i >= oldest && records![i % Kept].Last >= index; i--)
+        long oldest = Math.Max(0, count - Kept + 1);
+        for (long i = count - 1; i >= oldest && records![i % Kept].Last >= index; i--)
             found = (records![i % Kept].From, records[i % Kept].To);
         return found;
     }
