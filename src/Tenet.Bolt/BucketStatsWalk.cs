@@ -1,6 +1,7 @@
 using Tenet.Bolt.Files;
 using Tenet.Bolt.Pages;
 using Tenet.Bolt.Trees;
+using Tenet.Foundation;
 
 namespace Tenet.Bolt;
 
@@ -8,6 +9,7 @@ namespace Tenet.Bolt;
 internal sealed class BucketStatsWalk
 {
     private readonly PageSource _pages;
+    private readonly Stack<ulong> _roots = [];
     private long _keys;
     private long _branches;
     private long _leaves;
@@ -28,7 +30,9 @@ internal sealed class BucketStatsWalk
         if (tree.RootPage == 0)
             walk.CountInline(tree.View(0));
         else
-            walk.CountPage(tree.RootPage, 1);
+            walk._roots.Push(tree.RootPage);
+        while (walk._roots.TryPop(out ulong root))
+            walk.CountPage(root, 1);
         return new BoltBucketStats
         {
             Keys = walk._keys,
@@ -49,6 +53,8 @@ internal sealed class BucketStatsWalk
     {
         if (depth > Tree.DepthMax)
             new Tree(_pages, null, id).ThrowTooDeep(id);
+        if ((ulong)(_branches + _leaves) >= _pages.Meta.HighWater)
+            throw new CorruptionException(_pages.Path, _pages.OffsetOf(id), $"at most {_pages.Meta.HighWater} pages", "more, so pages refer to each other in a circle");
         PageView page = _pages.Page(id);
         long overflow = _pages.Raw(id).Length / _pages.Meta.PageSize - 1;
         _overflow += overflow;
@@ -86,7 +92,7 @@ internal sealed class BucketStatsWalk
             BucketHeader header = BucketHeader.Read(value, _pages.Path, 0);
             if (header.Root != 0)
             {
-                CountPage(header.Root, 1);
+                _roots.Push(header.Root);
                 continue;
             }
 

@@ -87,9 +87,7 @@ public sealed partial class WriteAheadLog
             LogContents contents = new(from);
             RecordReader reader = new(segments);
             contents.AddAll(reader);
-
-            if (reader.End == ReadEnd.Torn && !reader.IsLastSegment)
-                throw reader.TornError();
+            reader.ThrowIfTornEarly();
             bool isHeaderWhole = IsHeaderWhole(contents, reader);
             if (reader.End == ReadEnd.Torn)
                 KeepBroken(files, directory, reader, options.Log);
@@ -111,7 +109,7 @@ public sealed partial class WriteAheadLog
 
     /// <summary>
     /// Gets the snapshot records whose index is committed, oldest first, including that of index 0 (docs/spec/storage.md, 2.13). Takes no
-    /// lock, and reads a log up to an incomplete record.
+    /// lock, and ignores an incomplete record at the end of the log.
     /// </summary>
     /// <exception cref="CorruptionException">Durable data has changed.</exception>
     /// <exception cref="FileNotFoundException">There is no log.</exception>
@@ -140,7 +138,7 @@ public sealed partial class WriteAheadLog
     }
 
     /// <summary>
-    /// Gets the entries after the newest committed snapshot. Takes no lock and stops at an incomplete record, so the log may be in use.
+    /// Gets the entries after the newest committed snapshot. Takes no lock and ignores an incomplete last record, so the log may be in use.
     /// </summary>
     /// <exception cref="CorruptionException">Durable data has changed, or a record was being written.</exception>
     /// <exception cref="FileNotFoundException">There is no log.</exception>
@@ -155,7 +153,7 @@ public sealed partial class WriteAheadLog
             LogContents contents = new(from);
             RecordReader reader = new(segments);
             contents.AddAll(reader);
-
+            reader.ThrowIfTornEarly();
             return contents.Entries;
         }
         finally
@@ -173,6 +171,7 @@ public sealed partial class WriteAheadLog
             RecordReader reader = new(segments);
             while (reader.Next(out Record record))
                 contents.AddWithoutEntries(record);
+            reader.ThrowIfTornEarly();
             return contents;
         }
         finally

@@ -156,12 +156,12 @@ public sealed partial class WriteAheadLog : IDisposable
         {
             if (!_failed)
                 FlushAndSync();
-            _next.Dispose();
         }
         finally
         {
             _segments.ForEach(segment => segment.Dispose());
             _segments.Clear();
+            _next.Dispose();
         }
     }
 

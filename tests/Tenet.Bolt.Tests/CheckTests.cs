@@ -222,6 +222,20 @@ public sealed class CheckTests
     }
 
     [Fact]
+    public void Statistics_refuse_a_bucket_that_contains_itself()
+    {
+        // The first value of a leaf becomes the header of a bucket whose root is the leaf's parent.
+        Span<byte> element = At(_leaves[0])[16..];
+        element[0] = 1;
+        int value = (int)(BinaryPrimitives.ReadUInt32LittleEndian(element[4..]) + BinaryPrimitives.ReadUInt32LittleEndian(element[8..]));
+        BinaryPrimitives.WriteUInt64LittleEndian(element[value..], (ulong)_branch);
+        _files.WriteAll(_file);
+        using BoltDatabase database = _files.Open(Databases.Options with { ReadOnly = true });
+        using BoltReadTransaction view = database.BeginRead();
+        Assert.Contains("in a circle", Assert.Throws<Tenet.Foundation.CorruptionException>(() => view.Bucket("b"u8)!.Stats()).Found, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Reading_a_damaged_page_says_where()
     {
         At(_leaves[1])[8] = 0x10;

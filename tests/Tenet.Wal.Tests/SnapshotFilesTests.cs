@@ -270,15 +270,6 @@ public class SnapshotFilesTests
         received.Complete();
     }
 
-    private sealed class FailEvery(DiskOperation operation) : IDiskFaults
-    {
-        public void Before(in DiskEvent step)
-        {
-            if (step.Operation == operation)
-                throw new IOException($"the disk refuses {operation}");
-        }
-    }
-
     private sealed class CrashEachStep(SimFileSystem disk, ulong seed) : IDiskFaults
     {
         private readonly SeededRandom _random = new(seed);

@@ -294,6 +294,28 @@ public class WriteAheadLogTests
     }
 
     [Fact]
+    public void All_readers_refuse_a_log_with_a_truncated_segment_before_the_last()
+    {
+        SimFileSystem disk = NewDisk();
+        using (WriteAheadLog log = Create(disk, 4096))
+        {
+            for (ulong index = 1; index <= 300; index++)
+                log.Save(new HardState(1, 1, index), Entries(index, index));
+        }
+
+        string first = $"{WalPath}/{disk.List(WalPath).First(static name => name.EndsWith(".wal", StringComparison.Ordinal))}";
+        disk.WriteFile(first, disk.ReadFile(first).AsSpan(0, 2001));
+        Action[] readers =
+        [
+            () => Open(disk),
+            () => WriteAheadLog.Verify(disk, WalPath, WalSnapshot.Beginning),
+            () => WriteAheadLog.ValidSnapshots(disk, WalPath),
+            () => WriteAheadLog.EntriesAfterSnapshot(disk, WalPath),
+        ];
+        Assert.All(readers, read => Assert.Equal(first, Assert.Throws<CorruptionException>(read).File));
+    }
+
+    [Fact]
     public void Only_one_process_opens_a_log_for_appending_and_anybody_reads_it()
     {
         SimFileSystem disk = NewDisk();
@@ -407,6 +429,23 @@ public class WriteAheadLogTests
         Assert.Throws<ObjectDisposedException>(log.Sync);
         WalRecovery found = Open(disk);
         Assert.Equal(Entries(1, 2), found.Entries.Take(2));
+    }
+
+    [Fact]
+    public void A_log_whose_last_sync_fails_leaves_no_file_locked()
+    {
+        SimFileSystem disk = NewDisk();
+        WriteAheadLog log = Create(disk);
+        log.Save(new HardState(1, 1, 0), Entries(1, 2));
+        log.PrepareNextSegment();
+
+        // A new commit index alone is not synced.
+        log.Save(new HardState(1, 1, 2), []);
+        disk.Faults = new FailEvery(DiskOperation.SyncData);
+        Assert.Throws<IOException>(log.Dispose);
+        disk.Faults = null;
+        using WriteAheadLog again = Open(disk).Log;
+        again.PrepareNextSegment();
     }
 
     [Fact]

@@ -80,8 +80,12 @@ internal sealed class RecordReader(IReadOnlyList<Segment> segments)
         return false;
     }
 
-    /// <summary>Creates the exception for an incomplete record at a position where a power failure cannot have caused it.</summary>
-    public CorruptionException TornError() => new(Segment.Path, Offset, "a whole record", $"{TornBecause} (unexpected EOF)");
+    /// <summary>Refuses an incomplete record before the last segment, which a power failure cannot have caused.</summary>
+    public void ThrowIfTornEarly()
+    {
+        if (End == ReadEnd.Torn && !IsLastSegment)
+            throw new CorruptionException(Segment.Path, Offset, "a whole record", $"{TornBecause} (unexpected EOF)");
+    }
 
     private bool TryRead(ulong header, out Record record)
     {
