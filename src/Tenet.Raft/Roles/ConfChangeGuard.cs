@@ -49,12 +49,11 @@ internal sealed class ConfChangeGuard(RaftCore core)
 
     private string? Refusal(ConfChangeV2 change)
     {
-        bool leaves = change.Changes.Count == 0;
         if (PendingIndex > core.Log.Applied)
             return $"possible unapplied conf change at index {PendingIndex} (applied to {core.Log.Applied})";
-        if (core.Config.Voters.IsJoint && !leaves)
+        if (core.Config.Voters.IsJoint && !change.LeavesJoint)
             return "must transition out of joint config first";
-        return !core.Config.Voters.IsJoint && leaves ? "not in joint state; refusing empty conf change" : null;
+        return !core.Config.Voters.IsJoint && change.Changes.Count == 0 ? "not in joint state; refusing empty conf change" : null;
     }
 
     // Proposals from peers are not validated earlier. One that cannot be decoded must not get into the log, where every member would fail on it.
