@@ -108,6 +108,11 @@ public sealed class PeerTransport : IPeerTransport
             if (next.Count > 0 != _links.Length > 0)
                 _watch?.Change(interval, interval);
             Volatile.Write(ref _links, [.. next]);
+
+            // Otherwise they would use up the limit over the years, as members come and go.
+            RemoteLink[] obsolete = [.. _remotes.Where(remote => Find(remote.MemberId) is not null || members.WasRemoved(remote.MemberId))];
+            Volatile.Write(ref _remotes, [.. _remotes.Except(obsolete)]);
+            _stopping.AddRange(obsolete.Select(EndAsync));
         }
     }
 

@@ -192,6 +192,24 @@ public sealed class TransportTests
     }
 
     [Fact]
+    public async Task Remotes_that_have_become_members_leave_space_for_new_ones()
+    {
+        await using PeerNode one = await PeerNode.StartAsync(1);
+        await using PeerNode two = await PeerNode.StartAsync(2);
+        string nobody = $"http://127.0.0.1:{Ports.Next()}";
+        for (ulong id = 100; id < 170; id++)
+        {
+            one.Transport.AddRemotes([new ClusterMember(id, [nobody], false, "", [])]);
+            one.Transport.Update(PeerNode.View((1, one.Url), (id, nobody)));
+        }
+
+        one.Transport.AddRemotes([new ClusterMember(2, [two.Url], false, "", [])]);
+        Message response = new HeartbeatResponse(2, 1, 4, default);
+        one.Transport.Send([response]);
+        await Eventually.TrueAsync("the message arrives", () => two.Member.Received.Contains(response));
+    }
+
+    [Fact]
     public async Task A_peer_that_takes_nothing_costs_messages_but_neither_time_nor_memory()
     {
         using TcpListener silent = new(IPAddress.Loopback, 0);

@@ -87,6 +87,7 @@ internal sealed class IncomingStream : IAsyncDisposable
     private async Task TryOnceAsync(StreamAttempt attempt)
     {
         HttpResponseMessage? response = null;
+        bool isOpen = false;
         string url = _link.Urls.Pick();
         try
         {
@@ -98,6 +99,8 @@ internal sealed class IncomingStream : IAsyncDisposable
                 _evidence.OnAnswer();
                 return;
             }
+
+            isOpen = true;
         }
         catch (Exception failure) when (failure is HttpRequestException or IOException || IsTimeout(failure))
         {
@@ -111,8 +114,8 @@ internal sealed class IncomingStream : IAsyncDisposable
         }
         finally
         {
-            if (response is { StatusCode: not HttpStatusCode.OK })
-                response.Dispose();
+            if (!isOpen)
+                response?.Dispose();
         }
 
         using (response)

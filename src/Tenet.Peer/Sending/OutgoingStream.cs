@@ -93,7 +93,7 @@ internal sealed class OutgoingStream : IDisposable
         return problem is null;
     }
 
-    /// <summary>Closes the queue because the connection was replaced or the peer was removed. Queued messages are dropped.</summary>
+    /// <summary>Closes the queue because the connection was replaced or the peer was removed. It accepts no more messages.</summary>
     public void Close() => _queue.Close();
 
     /// <summary>Called several times a second. Sends heartbeats, and detects a peer that does not read.</summary>

@@ -45,7 +45,9 @@ internal sealed class PeerProber : IAsyncDisposable
 
     private async Task RunAsync()
     {
-        TimeSpan interval = _context.Options.ReadTimeout - TimeSpan.FromSeconds(1);
+        // The next probe comes before the peer closes the idle connection.
+        TimeSpan idleMax = _context.Options.ReadTimeout;
+        TimeSpan interval = idleMax > TimeSpan.FromSeconds(2) ? idleMax - TimeSpan.FromSeconds(1) : idleMax / 2;
         try
         {
             while (true)
