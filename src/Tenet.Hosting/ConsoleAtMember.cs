@@ -71,12 +71,15 @@ internal sealed class ConsoleAtMember : IDisposable
             _calls.Value.Dispose();
     }
 
+    /// <summary>The names must match exactly, because the path is parsed again as a URL. A snapshot is left out: it would be held in memory as a whole.</summary>
+    private static bool IsForwarded(string call) => call is "/v3/maintenance/status" or "/v3/maintenance/defragment" or "/v3/maintenance/transfer-leadership"
+        or "/v3/maintenance/alarm" or "/v3/maintenance/hash" or "/v3/maintenance/hashkv" or "/v3/maintenance/downgrade";
+
     private async Task<ConsoleReply> PassOnAsync(IFeatureCollection features, string path)
     {
         string call = ConsoleSite.CallOf(path, out string id);
         ClusterMember? member = _member.Members.FirstOrDefault(member => member.Id.ToString(CultureInfo.InvariantCulture) == id);
-        // A snapshot would be held in memory as a whole.
-        if (member is null || !call.StartsWith("/v3/maintenance/", StringComparison.Ordinal) || call == "/v3/maintenance/snapshot")
+        if (member is null || !IsForwarded(call))
             return ConsoleReply.Refusal(404, 5, "There is no such member, or this call is not for other members.");
         PipeReader body = features.GetRequiredFeature<IRequestBodyPipeFeature>().Reader;
         ReadResult read = await body.ReadAtLeastAsync(BodyBytesMax);

@@ -133,7 +133,7 @@ public sealed class TenetMember : IAsyncDisposable
         options = options.Complete();
         IFileSystem files = options.Files ?? OsFileSystem.Instance;
         RefuseUnusablePeerUrls(options);
-        // Before anything is written: if an address is in use, the data directory stays as it was.
+        // Listeners come first: if an address is in use, the member's data stays as it was. Only self-signed certificates are written before.
         log.Info("configuring peer listeners", new LogField("listen-peer-urls", Texts(options.ListenPeerUrls)));
         MetricRegistry metrics = new();
         Meter meter = new("Tenet", MemberOptions.ServerVersion, [new("member", options.Member.Name)]);

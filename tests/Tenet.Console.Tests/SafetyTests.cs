@@ -70,7 +70,7 @@ public sealed class SafetyTests : IDisposable
     {
         await using TenetMember member = await Browser.StartMemberAsync();
         string own = $"/console/at/{member.Member.Status.MemberId}/v3/";
-        foreach (string path in new[] { own + "kv/put", own + "maintenance/snapshot", "/console/at/1/v3/maintenance/status" })
+        foreach (string path in (string[])[own + "kv/put", own + "maintenance/snapshot", own + "maintenance/snapshot%3Fx", own + "maintenance/snapshot%23", "/console/at/1/v3/maintenance/status"])
             Assert.StartsWith("404", await AnswerAsync(member, HttpMethod.Post, path, Key, (ConsoleSite.Header, "1")));
     }
 
