@@ -26,6 +26,9 @@ internal sealed class WatchStream : IAsyncDisposable
     private readonly Task _running;
     private long _lastId;
 
+    // The last watch whose create request has been answered on the current stream.
+    private long _answeredId;
+
     public WatchStream(ICallInvoker calls, Func<WatchOrder, WatchNews, Task> show, CancellationToken cancellation)
     {
         _calls = calls;
@@ -108,6 +111,7 @@ internal sealed class WatchStream : IAsyncDisposable
     {
         using CancellationTokenSource ended = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
         await using IDuplexCall<WatchRequest, WatchResponse> call = _calls.Duplex(WatchMethods.Watch, WithLeader, ended.Token);
+        _answeredId = 0;
         Task writing = WriteAsync(call, ended.Token);
         try
         {
@@ -145,10 +149,12 @@ internal sealed class WatchStream : IAsyncDisposable
         WatchOrder? order;
         lock (_lock)
             _orders.TryGetValue(response.WatchId, out order);
-        // A refused watch is not always named in the response; it is the only one then.
+        // A refusal does not name its watch, but requests are answered in their order.
+        order ??= response.WatchId == ToAll ? Array.Find(Orders(), each => each.Request.WatchId > _answeredId) : null;
         order ??= Orders() is [var only] ? only : null;
         if (order is null)
             return true;
+        _answeredId = Math.Max(_answeredId, order.Request.WatchId);
         if (response.Canceled)
             return await EndAsync(order, response);
         if (response.Created)
