@@ -118,7 +118,7 @@ internal sealed class PeerConnections : HttpMessageHandler
             using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
             timeout.CancelAfter(_options.DialTimeout);
             Socket socket = socketFile
-                ? await DialFileAsync($"{target.Host}:{target.Port}", timeout.Token)
+                ? await HostDialer.ConnectToFileAsync($"{target.Host}:{target.Port}", timeout.Token)
                 : await _dialer.ConnectAsync(target.Host, target.Port, timeout.Token);
             if (context.InitialRequestMessage.Options.TryGetValue(OnOpened, out Action<Socket>? opened))
                 opened(socket);
@@ -138,21 +138,6 @@ internal sealed class PeerConnections : HttpMessageHandler
             DeadConnections.EndAfter(socket, _silenceMax);
             if (_options.LocalAddress is { } local)
                 socket.Bind(new IPEndPoint(local, 0));
-            return socket;
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
-    }
-
-    private static async Task<Socket> DialFileAsync(string path, CancellationToken cancellation)
-    {
-        Socket socket = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        try
-        {
-            await socket.ConnectAsync(new UnixDomainSocketEndPoint(path), cancellation);
             return socket;
         }
         catch

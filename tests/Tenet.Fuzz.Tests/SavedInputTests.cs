@@ -4,7 +4,6 @@ using Tenet.Bolt;
 using Tenet.Bolt.Pages;
 using Tenet.Foundation;
 using Tenet.Foundation.Files.Simulation;
-using Tenet.Fuzz.Worlds;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;

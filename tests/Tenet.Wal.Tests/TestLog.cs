@@ -58,20 +58,6 @@ internal static class TestLog
         throw new FileNotFoundException("no segment");
     }
 
-    public static byte[] ReadFile(this IFileSystem disk, string path)
-    {
-        using IFile file = disk.Open(path, FileOpenMode.Existing, FileAccess.Read);
-        byte[] bytes = new byte[file.Length];
-        file.Read(bytes, 0);
-        return bytes;
-    }
-
-    public static void WriteFile(this IFileSystem disk, string path, ReadOnlySpan<byte> bytes)
-    {
-        using IFile file = disk.Open(path, FileOpenMode.Truncate, FileAccess.ReadWrite);
-        file.Write(bytes, 0);
-    }
-
     public static string Hex(ReadOnlySpan<byte> bytes) => Convert.ToHexStringLower(bytes);
 
     public static byte[] Bytes(string hex) => Convert.FromHexString(hex.Replace(" ", "", StringComparison.Ordinal).Replace("\n", "", StringComparison.Ordinal));

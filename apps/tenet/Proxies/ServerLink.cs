@@ -112,7 +112,7 @@ internal sealed class ServerLink
         Socket socket;
         try
         {
-            socket = server.SocketPath.Length > 0 ? await DialFileAsync(server.SocketPath, cancellation) : await _dialer.ConnectAsync(server.Host, server.Port, cancellation);
+            socket = server.SocketPath.Length > 0 ? await HostDialer.ConnectToFileAsync(server.SocketPath, cancellation) : await _dialer.ConnectAsync(server.Host, server.Port, cancellation);
         }
         catch (SocketException failure)
         {
@@ -121,21 +121,6 @@ internal sealed class ServerLink
 
         NetworkStream stream = new(socket, ownsSocket: true);
         return server.IsSecure ? await _tls!.OpenAsync(stream, server.Host, protocol, cancellation) : stream;
-    }
-
-    private static async Task<Socket> DialFileAsync(string path, CancellationToken cancellation)
-    {
-        Socket socket = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        try
-        {
-            await socket.ConnectAsync(new UnixDomainSocketEndPoint(path), cancellation);
-            return socket;
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
     }
 
     /// <summary>Refuses a certificate with a common name: the servers would treat all clients of the proxy as that user.</summary>

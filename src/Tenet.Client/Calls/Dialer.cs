@@ -107,15 +107,12 @@ internal sealed class Dialer(EndpointAddress address, ChannelOptions options)
 
     private async Task<Stream> UnixAsync(string path, CancellationToken limit)
     {
-        Socket socket = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
         {
-            await socket.ConnectAsync(new UnixDomainSocketEndPoint(path), limit).ConfigureAwait(false);
-            return Reached(socket);
+            return Reached(await HostDialer.ConnectToFileAsync(path, limit).ConfigureAwait(false));
         }
         catch (Exception failure)
         {
-            socket.Dispose();
             // The runtime reports a missing socket file like this.
             string reason = failure is SocketException { SocketErrorCode: SocketError.AddressNotAvailable } ? "no such file or directory" : FailureText.Of(failure);
             throw new DialException($"dial unix {path}: {(failure is OperationCanceledException ? TimedOut : "connect: " + reason)}", failure);

@@ -78,6 +78,24 @@ public sealed class HostDialer(Func<AddressFamily, Socket> create, Func<string, 
         throw new AddressesException(failed[0].EndPoint, failed[0].Failure!, failed.All(static attempt => attempt.SaysRefused) && failed.Any(static attempt => attempt.IsRefused));
     }
 
+    /// <summary>Connects to a socket file.</summary>
+    /// <exception cref="SocketException">There is no such file, or no process listens there.</exception>
+    /// <exception cref="OperationCanceledException">The caller cancelled.</exception>
+    public static async Task<Socket> ConnectToFileAsync(string path, CancellationToken cancellation)
+    {
+        Socket socket = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        try
+        {
+            await socket.ConnectAsync(new UnixDomainSocketEndPoint(path), cancellation).ConfigureAwait(false);
+            return socket;
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+
     /// <summary>Gets the attempt that ends first; null when it is time to try the next address.</summary>
     private async Task<Task<Attempt>?> FirstToEndAsync(List<Task<Attempt>> open, bool moreWait, CancellationToken decided)
     {

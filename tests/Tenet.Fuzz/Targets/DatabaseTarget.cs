@@ -4,7 +4,6 @@ using Tenet.Foundation;
 using Tenet.Foundation.Checksums;
 using Tenet.Foundation.Files.Simulation;
 using Tenet.Foundation.Randomness;
-using Tenet.Fuzz.Worlds;
 using Tenet.TestSupport.Mutation;
 
 namespace Tenet.Fuzz.Targets;

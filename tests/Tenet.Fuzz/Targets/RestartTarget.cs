@@ -4,7 +4,6 @@ using Tenet.Bolt;
 using Tenet.Foundation;
 using Tenet.Foundation.Files.Simulation;
 using Tenet.Foundation.Randomness;
-using Tenet.Fuzz.Worlds;
 using Tenet.Protocol.Authpb;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;

@@ -2,7 +2,6 @@ using Google.Protobuf;
 using Tenet.Foundation;
 using Tenet.Foundation.Files.Simulation;
 using Tenet.Foundation.Randomness;
-using Tenet.Fuzz.Worlds;
 using Tenet.Raft;
 using Tenet.TestSupport.Mutation;
 using Tenet.Wal;

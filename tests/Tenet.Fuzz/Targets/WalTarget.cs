@@ -1,7 +1,6 @@
 using Tenet.Foundation;
 using Tenet.Foundation.Files.Simulation;
 using Tenet.Foundation.Randomness;
-using Tenet.Fuzz.Worlds;
 using Tenet.Raft;
 using Tenet.TestSupport.Mutation;
 using Tenet.Wal;

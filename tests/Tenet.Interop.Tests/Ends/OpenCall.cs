@@ -3,6 +3,7 @@ using System.Net;
 using System.Text.Json;
 using System.Threading.Channels;
 using Google.Protobuf;
+using Tenet.Interop.Tests.Wire;
 
 namespace Tenet.Interop.Tests.Ends;
 
@@ -35,7 +36,7 @@ internal sealed class OpenCall : IDisposable
         };
         _request = json
             ? new HttpRequestMessage(HttpMethod.Post, way.Json) { Content = new StringContent(JsonFormatter.Default.Format(way.JsonRequest)) }
-            : GrpcClient.Request(way.Path, new Outgoing(_outgoing.Reader));
+            : GrpcClient.Request(way.Path, new QueuedContent(_outgoing.Reader));
         foreach ((string name, string value) in headers)
             _request.Headers.TryAddWithoutValidation(json && !name.StartsWith("grpc-", StringComparison.Ordinal) ? $"Grpc-Metadata-{name}" : name, value);
         _outgoing.Writer.TryWrite(GrpcClient.Frame(way.Request.ToByteArray()));
@@ -136,24 +137,5 @@ internal sealed class OpenCall : IDisposable
         if (last.TryGetProperty("error", out JsonElement error) && error.ValueKind == JsonValueKind.Object)
             last = error;
         return last.TryGetProperty("code", out JsonElement code) ? $"{http}{code} {(last.TryGetProperty("message", out JsonElement text) ? text.GetString() : "")}" : $"{http}0 ";
-    }
-
-    private sealed class Outgoing(ChannelReader<byte[]> frames) : HttpContent
-    {
-        protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context)
-        {
-            await stream.FlushAsync();
-            await foreach (byte[] frame in frames.ReadAllAsync())
-            {
-                await stream.WriteAsync(frame);
-                await stream.FlushAsync();
-            }
-        }
-
-        protected override bool TryComputeLength(out long length)
-        {
-            length = 0;
-            return false;
-        }
     }
 }

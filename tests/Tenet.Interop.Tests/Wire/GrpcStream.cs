@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Net;
 using System.Threading.Channels;
 using Google.Protobuf;
 
@@ -17,7 +16,7 @@ internal sealed class GrpcStream<TRequest, TResponse> : IDisposable
 
     public GrpcStream(HttpClient http, string method)
     {
-        HttpRequestMessage request = GrpcClient.Request(method, new Outgoing(_outgoing.Reader));
+        HttpRequestMessage request = GrpcClient.Request(method, new QueuedContent(_outgoing.Reader));
         _response = http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, _cancel.Token);
     }
 
@@ -48,24 +47,5 @@ internal sealed class GrpcStream<TRequest, TResponse> : IDisposable
         _outgoing.Writer.TryComplete();
         _cancel.Cancel();
         _cancel.Dispose();
-    }
-
-    private sealed class Outgoing(ChannelReader<byte[]> frames) : HttpContent
-    {
-        protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context)
-        {
-            await stream.FlushAsync();
-            await foreach (byte[] frame in frames.ReadAllAsync())
-            {
-                await stream.WriteAsync(frame);
-                await stream.FlushAsync();
-            }
-        }
-
-        protected override bool TryComputeLength(out long length)
-        {
-            length = 0;
-            return false;
-        }
     }
 }

@@ -121,10 +121,10 @@ public sealed class BoltCommandTests
     public async Task A_compacted_copy_holds_the_same_in_less()
     {
         SimFileSystem files = Database();
-        byte[] before = files.ReadAll(Path);
+        byte[] before = files.ReadFile(Path);
         ToolRun run = await Run(files, "compact", "-o", "/copy", Path);
         Assert.Matches(@"^[0-9]+ -> [0-9]+ bytes \(gain=[0-9]+\.[0-9][0-9]x\)\n$", run.Output);
-        Assert.Equal(before, files.ReadAll(Path));
+        Assert.Equal(before, files.ReadFile(Path));
         Assert.Equal((await Run(files, "keys", Path, "big")).Output, (await Run(files, "keys", "/copy", "big")).Output);
         Assert.Equal("OK\n", (await Run(files, "check", "/copy")).Output);
     }

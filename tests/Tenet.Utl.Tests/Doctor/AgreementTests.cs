@@ -36,7 +36,7 @@ public sealed class AgreementTests
         SetMeta(files, "consistent_index", 10);
         Assert.Contains("the log starts after the snapshot at index 66", files.Examine().Only().Found, StringComparison.Ordinal);
 
-        files.WriteAll($"{SampleMember.Directory.Snapshots}/0000000000000042.snap.db", "an image"u8);
+        files.WriteFile($"{SampleMember.Directory.Snapshots}/0000000000000042.snap.db", "an image"u8);
         Assert.Equal(Severity.Notice, files.Examine().Only().Severity);
     }
 

@@ -76,7 +76,7 @@ public sealed class DatabaseDamageTests
     public void A_file_that_was_cut_off_is_told()
     {
         SimFileSystem files = SampleMember.Stopped();
-        files.WriteAll(Path, files.ReadAll(Path).AsSpan(0, 3 * PageSize(files)));
+        files.WriteFile(Path, files.ReadFile(Path).AsSpan(0, 3 * PageSize(files)));
         Finding finding = files.Examine().Only();
         Assert.Equal((Severity.Error, (long?)3 * PageSize(files)), (finding.Severity, finding.Offset));
     }

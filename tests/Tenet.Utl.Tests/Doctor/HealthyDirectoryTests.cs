@@ -62,8 +62,8 @@ public sealed class HealthyDirectoryTests
     public void No_byte_is_changed_and_no_lock_kept()
     {
         SimFileSystem files = SampleMember.Stopped();
-        files.WriteAll($"{SampleMember.Directory.Snapshots}/db.tmp.1", [1, 2, 3]);
-        files.WriteAll($"{SampleMember.Directory.Snapshots}/0000000000000002-0000000000000003.snap", [1, 2, 3]);
+        files.WriteFile($"{SampleMember.Directory.Snapshots}/db.tmp.1", [1, 2, 3]);
+        files.WriteFile($"{SampleMember.Directory.Snapshots}/0000000000000002-0000000000000003.snap", [1, 2, 3]);
         files.FlipBit(files.Segments()[1], 100, 1);
         Dictionary<string, byte[]> before = files.Everything();
         long operations = files.OperationCount;

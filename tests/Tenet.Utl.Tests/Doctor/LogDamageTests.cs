@@ -54,8 +54,8 @@ public sealed class LogDamageTests
         SimFileSystem files = SampleMember.Stopped();
         string last = files.Segments()[^1];
         long offset = LastRecord(files).Offset;
-        byte[] bytes = files.ReadAll(last);
-        files.WriteAll(last, bytes.AsSpan(0, (int)offset + 11));
+        byte[] bytes = files.ReadFile(last);
+        files.WriteFile(last, bytes.AsSpan(0, (int)offset + 11));
         DoctorReport report = files.Examine();
         Finding finding = report.Only();
         Assert.Equal((Severity.Notice, last, (long?)offset), (finding.Severity, finding.File, finding.Offset));
@@ -87,7 +87,7 @@ public sealed class LogDamageTests
     {
         SimFileSystem files = SampleMember.Stopped();
         string last = files.Segments()[^1];
-        files.WriteAll(last, files.ReadAll(last).AsSpan(0, (int)LastRecord(files).Offset + 11));
+        files.WriteFile(last, files.ReadFile(last).AsSpan(0, (int)LastRecord(files).Offset + 11));
         using IFile database = files.Open(SampleMember.Directory.Database, FileOpenMode.Existing, FileAccess.ReadWrite);
         Assert.True(database.TryLock(FileLockKind.Flock));
         Finding finding = files.Examine().Only();

@@ -41,7 +41,7 @@ public sealed class SnapshotDamageTests
     {
         SimFileSystem files = SampleMember.Stopped();
         string old = $"{SampleMember.Directory.Snapshots}/0000000000000001-0000000000000001.snap";
-        files.WriteAll(old, "not a snapshot"u8);
+        files.WriteFile(old, "not a snapshot"u8);
         Finding finding = files.Examine().Only();
         Assert.Equal((Severity.Warning, old), (finding.Severity, finding.File));
     }
@@ -56,13 +56,13 @@ public sealed class SnapshotDamageTests
             """
             {"damage": "/data/member/snap/db is corrupt at offset 4096", "found-at": "2026-12-21T12:59:58+00:00", "member-id": "ab", "peer-urls": [], "empty": false, "set-aside-as": ""}
             """u8.ToArray();
-        files.WriteAll($"{copy}/damaged.json", report);
+        files.WriteFile($"{copy}/damaged.json", report);
         Finding finding = files.Examine().Only();
         Assert.Equal((Severity.Warning, copy), (finding.Severity, finding.File));
         Assert.Equal("damaged data of member ab, found at 2026-12-21 12:59:58 UTC and set aside: /data/member/snap/db is corrupt at offset 4096", finding.Found);
 
         files.DeleteDirectory(copy);
-        files.WriteAll($"{SampleMember.Directory.Root}/damaged.json", report);
+        files.WriteFile($"{SampleMember.Directory.Root}/damaged.json", report);
         Assert.Equal((Severity.Error, "the data of this member cannot be used: /data/member/snap/db is corrupt at offset 4096"), (files.Examine().Only().Severity, files.Examine().Only().Found));
     }
 
@@ -75,7 +75,7 @@ public sealed class SnapshotDamageTests
     public void Left_over_files_are_a_notice(string name)
     {
         SimFileSystem files = SampleMember.Stopped();
-        files.WriteAll($"{SampleMember.Directory.Snapshots}/{name}", "x"u8);
+        files.WriteFile($"{SampleMember.Directory.Snapshots}/{name}", "x"u8);
         DoctorReport report = files.Examine();
         Assert.Equal((Severity.Notice, $"{SampleMember.Directory.Snapshots}/{name}"), (report.Only().Severity, report.Only().File));
         Assert.Equal(0, report.ExitCode);

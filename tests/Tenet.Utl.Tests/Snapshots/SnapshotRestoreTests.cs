@@ -72,7 +72,7 @@ public sealed class SnapshotRestoreTests
     public async Task A_file_without_checksum_is_taken_only_if_that_is_said()
     {
         SimFileSystem files = WithSnapshot();
-        files.WriteAll(File, files.ReadAll(File).AsSpan()[..^32]);
+        files.WriteFile(File, files.ReadFile(File).AsSpan()[..^32]);
         Assert.Equal("snapshot missing hash but --skip-hash-check=false", await RefusedAsync(files, Options));
         await RestoreAsync(files, Options with { SkipHashCheck = true });
         Assert.Empty(files.Examine(DataDirectory.Of(Target)).Findings);
@@ -82,10 +82,10 @@ public sealed class SnapshotRestoreTests
     public async Task A_wrong_checksum_is_refused_with_both()
     {
         SimFileSystem files = WithSnapshot();
-        byte[] good = SHA256.HashData(files.ReadAll(File).AsSpan()[..^32]);
-        byte[] bytes = files.ReadAll(File);
+        byte[] good = SHA256.HashData(files.ReadFile(File).AsSpan()[..^32]);
+        byte[] bytes = files.ReadFile(File);
         bytes[^1] ^= 1;
-        files.WriteAll(File, bytes);
+        files.WriteFile(File, bytes);
         Assert.Equal($"expected sha256 [{string.Join(' ', bytes[^32..])}], got [{string.Join(' ', good)}]", await RefusedAsync(files, Options));
         Assert.False(files.DirectoryExists($"{Target}/member"));
         await RestoreAsync(files, Options with { SkipHashCheck = true });
@@ -198,7 +198,7 @@ public sealed class SnapshotRestoreTests
         {
             byte[] image = new byte[view.ImageLength];
             view.ReadImage(0, image);
-            files.WriteAll(File, [.. image, .. SHA256.HashData(image)]);
+            files.WriteFile(File, [.. image, .. SHA256.HashData(image)]);
         }
 
         return files;

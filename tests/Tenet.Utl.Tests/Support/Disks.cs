@@ -10,20 +10,6 @@ namespace Tenet.Utl.Tests.Support;
 /// <summary>Short ways to look at, and to damage, what is on a simulated disk.</summary>
 internal static class Disks
 {
-    public static byte[] ReadAll(this IFileSystem files, string path)
-    {
-        using IFile file = files.Open(path, FileOpenMode.Existing, FileAccess.Read);
-        byte[] bytes = new byte[file.Length];
-        file.Read(bytes, 0);
-        return bytes;
-    }
-
-    public static void WriteAll(this IFileSystem files, string path, ReadOnlySpan<byte> bytes)
-    {
-        using IFile file = files.Open(path, FileOpenMode.Truncate, FileAccess.ReadWrite);
-        file.Write(bytes, 0);
-    }
-
     /// <summary>The files below a directory, by path.</summary>
     public static Dictionary<string, byte[]> Everything(this IFileSystem files, string directory = "/")
     {
@@ -38,7 +24,7 @@ internal static class Disks
             }
             else
             {
-                all.Add(path, files.ReadAll(path));
+                all.Add(path, files.ReadFile(path));
             }
         }
 

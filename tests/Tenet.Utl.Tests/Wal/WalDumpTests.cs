@@ -55,9 +55,9 @@ public sealed class WalDumpTests
     {
         SimFileSystem files = SampleMember.Stopped();
         string last = files.Segments()[^1];
-        byte[] bytes = files.ReadAll(last);
+        byte[] bytes = files.ReadFile(last);
         int end = bytes.AsSpan().LastIndexOfAnyExcept((byte)0);
-        files.WriteAll(last, bytes.AsSpan(0, end - 3));
+        files.WriteFile(last, bytes.AsSpan(0, end - 3));
         Assert.Contains("  torn      a record", (await ToolRun.Of(files, "wal", "dump", SampleMember.Root)).Output, StringComparison.Ordinal);
         files.FlipBit(files.Segments()[0], 300, 1);
         ToolRun damaged = await ToolRun.Of(files, "wal", "dump", SampleMember.Root);

@@ -1,6 +1,6 @@
 using Tenet.Foundation.Files;
 
-namespace Tenet.Fuzz.Worlds;
+namespace Tenet.TestSupport;
 
 /// <summary>Whole files as bytes.</summary>
 internal static class DiskBytes
