@@ -51,8 +51,8 @@ internal sealed class ClientListeners
         return ListenerTls.Start(() => new ClientListeners(
             options,
             settings,
-            clients ? new TlsServer(settings, TlsDoor.Clients, log) : null,
-            metrics ? new TlsServer(settings, TlsDoor.Metrics, log) : null));
+            clients ? new TlsServer(settings, ListenerKind.Clients, log) : null,
+            metrics ? new TlsServer(settings, ListenerKind.Metrics, log) : null));
     }
 
     /// <summary>
@@ -67,7 +67,7 @@ internal sealed class ClientListeners
         GrpcServer server = await GrpcServer.StartAsync(
             new GrpcServerOptions
             {
-                Listeners = [.. _options.ListenMetricsUrls.Select(url => new RpcListener(url.Text) { Tls = _metrics, Callers = TlsDoor.Metrics, Grpc = false, Endpoints = pages.ForMetrics })],
+                Listeners = [.. _options.ListenMetricsUrls.Select(url => new RpcListener(url.Text) { Tls = _metrics, Kind = ListenerKind.Metrics, Grpc = false, Endpoints = pages.ForMetrics })],
                 Methods = [],
                 // Requests for metrics are not counted themselves.
                 Metrics = new MetricRegistry(),

@@ -84,6 +84,6 @@ internal sealed class PeerNetwork : IAsyncDisposable
             return null;
         if (tls.IsEmpty)
             throw new MemberStartException($"cannot listen on TLS for {secure.Address}: KeyFile and CertFile are not presented");
-        return ListenerTls.Start(() => new TlsServer(tls, TlsDoor.Peers, log));
+        return ListenerTls.Start(() => new TlsServer(tls, ListenerKind.Peers, log));
     }
 }

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Microsoft.AspNetCore.Http.Features;
 using Tenet.Rpc.Http;
 using Tenet.Transport.InProcess;
@@ -15,7 +16,12 @@ public sealed record RpcListener(string Url)
     public TlsServer? Tls { get; init; }
 
     /// <summary>The kind of callers. Clients are the first that have to wait if file descriptors run out.</summary>
-    public TlsDoor Callers { get; init; } = TlsDoor.Clients;
+    public ListenerKind Kind { get; init; } = ListenerKind.Clients;
+
+    /// <inheritdoc cref="Kind"/>
+    [Obsolete("Use Kind.")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public TlsDoor Callers { get => (TlsDoor)Kind; init => Kind = (ListenerKind)value; }
 
     /// <summary>The in-process network of the address; null for the machine's network.</summary>
     public InProcessHost? Host { get; init; }

@@ -78,9 +78,9 @@ public sealed class InspectionTests
     public void Without_a_lock_a_file_in_use_can_be_read()
     {
         using BoltDatabase writer = _files.Open();
-        BoltOptions patient = Databases.Options with { ReadOnly = true, LockTimeout = TimeSpan.Zero };
-        Assert.Throws<TimeoutException>(() => _files.Open(patient));
-        using BoltDatabase reader = _files.Open(patient with { WithoutLock = true });
+        BoltOptions noWait = Databases.Options with { ReadOnly = true, LockTimeout = TimeSpan.Zero };
+        Assert.Throws<TimeoutException>(() => _files.Open(noWait));
+        using BoltDatabase reader = _files.Open(noWait with { WithoutLock = true });
         Assert.Empty(reader.Problems());
         Assert.Throws<InvalidOperationException>(reader.BeginWrite);
     }

@@ -6,7 +6,7 @@ namespace Tenet.Hosting.Tests;
 
 public sealed class TenetTestClusterTests
 {
-    private static readonly CallOptions Impatient = new() { Timeout = TimeSpan.FromMilliseconds(500) };
+    private static readonly CallOptions ShortTimeout = new() { Timeout = TimeSpan.FromMilliseconds(500) };
 
     private readonly CancellationToken _timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60)).Token;
 
@@ -72,7 +72,7 @@ public sealed class TenetTestClusterTests
         await using TenetClient ofOthers = cluster[leader].CreateClient();
         await ofOthers.PutAsync("a", "meanwhile");
         // A key of its own: a write that timed out may still come about once the network is whole.
-        await Assert.ThrowsAsync<CallException>(() => ofCutOff.PutAsync("b", "unanswered", Impatient));
+        await Assert.ThrowsAsync<CallException>(() => ofCutOff.PutAsync("b", "unanswered", ShortTimeout));
         Assert.Equal("before", await ofCutOff.GetAsync("a", serializable: true));
         Assert.Null(await ofCutOff.GetAsync("b", serializable: true));
         cluster.Heal();

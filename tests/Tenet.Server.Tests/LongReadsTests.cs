@@ -78,14 +78,14 @@ public sealed class LongReadsTests
     {
         LongReads reads = new(1, TimeProvider.System);
         using ManualResetEventSlim go = new();
-        using CancellationTokenSource impatient = new();
+        using CancellationTokenSource caller = new();
         List<string> done = [];
         Task first = reads.RunAsync(LongReads.KeysMin, () => go.Wait(Limit), default).AsTask();
 
         Task<int> large = Add("large", 100_000_000, default);
-        Task<int> givenUp = Add("given up", LongReads.KeysMin, impatient.Token);
+        Task<int> givenUp = Add("given up", LongReads.KeysMin, caller.Token);
         Task<int> small = Add("small", LongReads.KeysMin, default);
-        await impatient.CancelAsync();
+        await caller.CancelAsync();
         // Nobody has to wait for a turn in order to give up.
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => givenUp.WaitAsync(Limit));
         go.Set();

@@ -54,7 +54,7 @@ internal sealed class TlsFixture : IAsyncDisposable
         return new Uri(port.Url);
     }
 
-    public Task<Uri> ListenAsync(TlsSettings settings, TlsDoor callers = TlsDoor.Clients) => ListenAsync(new TlsServer(settings, callers, Log));
+    public Task<Uri> ListenAsync(TlsSettings settings, ListenerKind callers = ListenerKind.Clients) => ListenAsync(new TlsServer(settings, callers, Log));
 
     /// <summary>Connects with TLS and reads what comes; empty if the connection is closed.</summary>
     public async Task<string> GreetAsync(Uri uri, TestPair? pair = null, TlsSettings? settings = null)

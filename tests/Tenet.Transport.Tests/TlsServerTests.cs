@@ -89,24 +89,24 @@ public sealed class TlsServerTests
     }
 
     [Theory]
-    [InlineData(TlsDoor.Clients, "10.9.8.7", true)]
-    [InlineData(TlsDoor.Peers, "10.9.8.7", false)]
-    [InlineData(TlsDoor.Metrics, "10.9.8.7", false)]
-    [InlineData(TlsDoor.Peers, "127.0.0.1", true)]
-    [InlineData(TlsDoor.Peers, "localhost", true)]
-    [InlineData(TlsDoor.Peers, "tenet.invalid", false)]
-    [InlineData(TlsDoor.Peers, null, true)]
-    public async Task A_peers_certificate_must_belong_to_the_address_that_it_comes_from(TlsDoor caller, string? host, bool letIn)
+    [InlineData(ListenerKind.Clients, "10.9.8.7", true)]
+    [InlineData(ListenerKind.Peers, "10.9.8.7", false)]
+    [InlineData(ListenerKind.Metrics, "10.9.8.7", false)]
+    [InlineData(ListenerKind.Peers, "127.0.0.1", true)]
+    [InlineData(ListenerKind.Peers, "localhost", true)]
+    [InlineData(ListenerKind.Peers, "tenet.invalid", false)]
+    [InlineData(ListenerKind.Peers, null, true)]
+    public async Task A_peers_certificate_must_belong_to_the_address_that_it_comes_from(ListenerKind caller, string? host, bool letIn)
     {
         await using TlsFixture tls = new();
         TestPair bob = tls.Authority.Issue("bob", "bob", host is null ? [] : [host]);
         Assert.Equal(letIn ? "hello bob" : "", await tls.GreetAsync(await tls.ListenAsync(tls.Mutual, caller), bob));
         if (letIn)
             return;
-        string which = caller == TlsDoor.Peers ? "peer" : "client";
+        string which = caller == ListenerKind.Peers ? "peer" : "client";
         string line = await tls.Log.LineAsync($"rejected connection on {which} endpoint");
         Assert.Contains(host == "10.9.8.7" ? "x509: certificate is valid for 10.9.8.7, not 127.0.0.1" : "tls: \"127.0.0.1\" does not match any of DNSNames [\"tenet.invalid\"]", line);
-        if (caller == TlsDoor.Peers)
+        if (caller == ListenerKind.Peers)
             Assert.Equal("hello bob", await tls.GreetAsync(await tls.ListenAsync(tls.Mutual with { SkipClientSanVerification = true }, caller), bob));
     }
 
@@ -207,7 +207,7 @@ public sealed class TlsServerTests
     public async Task One_address_serves_with_and_without_tls_if_asked_to()
     {
         await using TlsFixture tls = new();
-        Uri uri = await tls.ListenAsync(new TlsServer(tls.Settings, TlsDoor.Clients, tls.Log), plainToo: true);
+        Uri uri = await tls.ListenAsync(new TlsServer(tls.Settings, ListenerKind.Clients, tls.Log), plainToo: true);
         Assert.Equal("hello stranger", await tls.GreetAsync(uri));
         Assert.Equal("in the clear", await TlsFixture.SendRawAsync(uri, "GET / HTTP/1.1\r\n\r\n"));
     }
@@ -217,7 +217,7 @@ public sealed class TlsServerTests
     {
         await using TlsFixture tls = new();
         VirtualClock clock = new();
-        Uri uri = await tls.ListenAsync(new TlsServer(tls.Settings, TlsDoor.Clients, tls.Log, clock));
+        Uri uri = await tls.ListenAsync(new TlsServer(tls.Settings, ListenerKind.Clients, tls.Log, clock));
         using TcpClient slow = new();
         await slow.ConnectAsync(uri.Host, uri.Port);
         await Eventually.TrueAsync("the handshake is timed", () => clock.HasTimers);
@@ -233,7 +233,7 @@ public sealed class TlsServerTests
     public async Task Of_too_many_handshakes_at_once_the_oldest_gives_way()
     {
         await using TlsFixture tls = new();
-        Uri uri = await tls.ListenAsync(new TlsServer(tls.Settings, TlsDoor.Clients, tls.Log, pendingMax: 3));
+        Uri uri = await tls.ListenAsync(new TlsServer(tls.Settings, ListenerKind.Clients, tls.Log, pendingMax: 3));
         using CancellationTokenSource timeout = new(TlsFixture.MaxWait);
         List<TcpClient> silent = [];
         for (int i = 0; i < 10; i++)
@@ -288,11 +288,11 @@ public sealed class TlsServerTests
     }
 
     [Theory]
-    [InlineData(TlsDoor.Clients, "h2,http/1.1", "h2")]
-    [InlineData(TlsDoor.Clients, "http/1.1", "http/1.1")]
-    [InlineData(TlsDoor.Clients, "", "")]
-    [InlineData(TlsDoor.Peers, "h2,http/1.1", "http/1.1")]
-    public async Task Both_ends_agree_on_the_protocol_above_tls(TlsDoor caller, string offered, string agreed)
+    [InlineData(ListenerKind.Clients, "h2,http/1.1", "h2")]
+    [InlineData(ListenerKind.Clients, "http/1.1", "http/1.1")]
+    [InlineData(ListenerKind.Clients, "", "")]
+    [InlineData(ListenerKind.Peers, "h2,http/1.1", "http/1.1")]
+    public async Task Both_ends_agree_on_the_protocol_above_tls(ListenerKind caller, string offered, string agreed)
     {
         await using TlsFixture tls = new();
         Uri uri = await tls.ListenAsync(tls.Settings, caller);

@@ -73,5 +73,5 @@ public sealed class TlsSettingsTests
     }
 
     private static void Refused(string message, TlsSettings settings) =>
-        Assert.Equal(message, Assert.Throws<TlsSettingsException>(() => new TlsServer(settings, TlsDoor.Clients, NoLog.Instance)).Message);
+        Assert.Equal(message, Assert.Throws<TlsSettingsException>(() => new TlsServer(settings, ListenerKind.Clients, NoLog.Instance)).Message);
 }

@@ -143,7 +143,7 @@ internal sealed class GrpcProxyCommand
         GrpcProxyOptions options = new()
         {
             ListenUrl = await ListenUrlAsync(listenTls is not null, invocation.Cancellation),
-            ListenTls = listenTls is null ? null : new TlsServer(listenTls, TlsDoor.Clients, log),
+            ListenTls = listenTls is null ? null : new TlsServer(listenTls, ListenerKind.Clients, log),
             MetricsUrl = _metricsAddr.Value,
             EndpointCount = link.Count,
             EndpointsAutoSyncInterval = _endpointsAutoSyncInterval.Value,

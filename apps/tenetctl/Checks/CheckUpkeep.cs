@@ -11,7 +11,7 @@ namespace Tenet.Ctl.Checks;
 /// <summary>Common steps before and after the load of a check.</summary>
 internal static class CheckUpkeep
 {
-    private static readonly CallOptions Patient = new() { Timeout = TimeSpan.FromSeconds(30) };
+    private static readonly CallOptions LongTimeout = new() { Timeout = TimeSpan.FromSeconds(30) };
 
     /// <exception cref="CommandException">There are keys with the prefix, which would be deleted at the end.</exception>
     public static async Task RequireEmptyAsync(Session session, string prefix, string quote)
@@ -26,13 +26,13 @@ internal static class CheckUpkeep
     public static async Task<long> DeleteAsync(Session session, string prefix)
     {
         (ByteString key, ByteString end) = KeyRanges.Of([prefix], prefix: true, fromKey: false);
-        return (await session.TryCallAsync(KvMethods.DeleteRange, new() { Key = key, RangeEnd = end }, Patient)).Header.Revision;
+        return (await session.TryCallAsync(KvMethods.DeleteRange, new() { Key = key, RangeEnd = end }, LongTimeout)).Header.Revision;
     }
 
     public static async Task CompactAsync(Session session, long revision)
     {
         session.Console.Out.Line($"Compacting with revision {revision}");
-        await session.CallAsync(KvMethods.Compact, new() { Revision = revision, Physical = true }, Patient);
+        await session.CallAsync(KvMethods.Compact, new() { Revision = revision, Physical = true }, LongTimeout);
         session.Console.Out.Line($"Compacted with revision {revision}");
     }
 
@@ -42,7 +42,7 @@ internal static class CheckUpkeep
         {
             session.Console.Out.Line($"Defragmenting {GoQuote.Text(endpoint)}");
             await using Session alone = session.At(endpoint, invocation);
-            await alone.CallAsync(MaintenanceMethods.Defragment, new(), Patient);
+            await alone.CallAsync(MaintenanceMethods.Defragment, new(), LongTimeout);
             session.Console.Out.Line($"Defragmented {GoQuote.Text(endpoint)}");
         }
     }

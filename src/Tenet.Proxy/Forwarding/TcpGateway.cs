@@ -89,7 +89,7 @@ public sealed class TcpGateway : IAsyncDisposable
             Socket accepted;
             try
             {
-                await WaitForRoomAsync();
+                await WaitForDescriptorAsync();
                 accepted = await _listener.AcceptAsync(_stop.Token);
             }
             catch (Exception failure) when (_stop.IsCancellationRequested && failure is OperationCanceledException or ObjectDisposedException or SocketException)
@@ -113,12 +113,12 @@ public sealed class TcpGateway : IAsyncDisposable
     /// <summary>
     /// Waits for free file descriptors, because the runtime ends the process if there is none. Each connection needs two.
     /// </summary>
-    private async Task WaitForRoomAsync()
+    private async Task WaitForDescriptorAsync()
     {
-        if (DescriptorReserve.HasRoom(TlsDoor.Clients))
+        if (DescriptorReserve.CanAccept(ListenerKind.Clients))
             return;
         _log.Warn("new connections wait until others are closed: close to the limit of open files", new LogField("limit", DescriptorReserve.Limit));
-        while (!DescriptorReserve.HasRoom(TlsDoor.Clients))
+        while (!DescriptorReserve.CanAccept(ListenerKind.Clients))
             await Task.Delay(TimeSpan.FromMilliseconds(100), _stop.Token);
     }
 

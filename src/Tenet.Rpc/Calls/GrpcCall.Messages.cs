@@ -146,11 +146,11 @@ internal sealed partial class GrpcCall
         int size = codec.SizeOf(message);
         if (size > _services.Limits.SendBytesMax)
             throw new CallRefusedException(Refusals.ResponseTooLarge(size, _services.Limits.SendBytesMax));
-        return size < LargeBytes || HasRoomFor(size) ? size : throw new CallRefusedException(Refusals.NoMemory);
+        return size < LargeBytes || HasMemoryFor(size) ? size : throw new CallRefusedException(Refusals.NoMemory);
     }
 
     /// <summary>Checks for free memory before the first byte is written. Later the call could only be aborted, and its caller would not learn why.</summary>
-    private static bool HasRoomFor(int size)
+    private static bool HasMemoryFor(int size)
     {
         long most = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes - size;
         if (GC.GetTotalMemory(forceFullCollection: false) < most)

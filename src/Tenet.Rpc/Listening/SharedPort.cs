@@ -46,7 +46,7 @@ internal sealed class SharedPort
         var address = ListenAddress.Parse(options.Url);
         if (address.Secure && options.Tls is null)
             throw new ArgumentException($"listen URL {options.Url}: no TLS settings");
-        return new SharedPort(options, await Port.BindAsync(address, options.Tls, options.PlainToo, options.Host ?? sockets, services.Log, options.Callers), pages, services, callers);
+        return new SharedPort(options, await Port.BindAsync(address, options.Tls, options.PlainToo, options.Host ?? sockets, services.Log, options.Kind), pages, services, callers);
     }
 
     /// <summary>The endpoint that Kestrel binds to get the HTTP/1 connections.</summary>

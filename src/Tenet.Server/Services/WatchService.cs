@@ -59,7 +59,7 @@ public sealed class WatchService
                     stream.Refuse($"rpc error: code = {refusal.Code} desc = {refusal.Message}");
                 else
                     stream.Handle(request);
-                await stream.WaitForRequestRoomAsync();
+                await stream.WaitForRequestSpaceAsync();
             }
         }
         catch (OperationCanceledException)

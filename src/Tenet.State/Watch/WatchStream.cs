@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Threading.Tasks.Sources;
 using Tenet.Foundation;
 using Tenet.Protocol.Etcdserverpb;
@@ -9,7 +10,7 @@ namespace Tenet.State.Watch;
 /// </summary>
 /// <remarks>
 /// <para>
-/// One reader handles requests: it calls <see cref="Handle"/> for each, and <see cref="WaitForRequestRoomAsync"/> before the next, which slows down a
+/// One reader handles requests: it calls <see cref="Handle"/> for each, and <see cref="WaitForRequestSpaceAsync"/> before the next, which slows down a
 /// client that sends without reading. One writer sends responses: it calls <see cref="TryTake"/> until the queue is empty, then
 /// <see cref="WaitAsync"/>. The two may be on different threads.
 /// </para>
@@ -103,10 +104,15 @@ public sealed class WatchStream : IDisposable, IValueTaskSource<bool>
         _hub.ContinueWaiters();
     }
 
+    /// <inheritdoc cref="WaitForRequestSpaceAsync"/>
+    [Obsolete("Use WaitForRequestSpaceAsync.")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public ValueTask WaitForRequestRoomAsync() => WaitForRequestSpaceAsync();
+
     /// <summary>
     /// Completes when the next request may be read, because few responses to requests are queued, or when the stream is closed.
     /// </summary>
-    public ValueTask WaitForRequestRoomAsync()
+    public ValueTask WaitForRequestSpaceAsync()
     {
         lock (_queueLock)
         {

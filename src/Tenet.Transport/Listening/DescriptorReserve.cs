@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Microsoft.AspNetCore.Connections;
@@ -41,7 +42,7 @@ public static class DescriptorReserve
     }
 
     /// <summary>True if a connection may be accepted now. Peers and metrics readers are still accepted when clients have to wait.</summary>
-    public static bool HasRoom(TlsDoor callers)
+    public static bool CanAccept(ListenerKind callers)
     {
         if (s_limit == int.MaxValue)
             return true;
@@ -58,7 +59,7 @@ public static class DescriptorReserve
     }
 
     /// <summary>Records an accepted connection.</summary>
-    public static void Accepted(ConnectionContext connection, TlsDoor callers)
+    public static void Accepted(ConnectionContext connection, ListenerKind callers)
     {
         if (s_limit == int.MaxValue || connection.Features.Get<IConnectionSocketFeature>()?.Socket.SafeHandle is not { } handle || handle.DangerousGetHandle() < FirstKept(callers))
             return;
@@ -66,13 +67,23 @@ public static class DescriptorReserve
             s_beyond.Add(handle);
     }
 
-    private static int FirstKept(TlsDoor callers)
+    /// <inheritdoc cref="CanAccept"/>
+    [Obsolete("Use CanAccept.")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public static bool HasRoom(TlsDoor callers) => CanAccept((ListenerKind)callers);
+
+    /// <summary>Overload for programs that use the former name of <see cref="ListenerKind"/>.</summary>
+    [Obsolete("Use ListenerKind.")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public static void Accepted(ConnectionContext connection, TlsDoor callers) => Accepted(connection, (ListenerKind)callers);
+
+    private static int FirstKept(ListenerKind callers)
     {
         int kept = Math.Min(KeptMax, s_limit / 4);
         return s_limit - callers switch
         {
-            TlsDoor.Clients => kept,
-            TlsDoor.Metrics => kept * 2 / 3,
+            ListenerKind.Clients => kept,
+            ListenerKind.Metrics => kept * 2 / 3,
             _ => kept / 2,
         };
     }

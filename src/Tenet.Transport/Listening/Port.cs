@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.ComponentModel;
 using System.Diagnostics;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
@@ -30,7 +31,7 @@ public sealed class Port
     private static readonly TimeSpan WarningPause = TimeSpan.FromHours(1);
 
     private readonly IConnectionListener _listener;
-    private readonly TlsDoor _callers;
+    private readonly ListenerKind _callers;
     private readonly TlsServer? _tls;
     private readonly bool _plain;
     private readonly string? _socketFile;
@@ -40,7 +41,7 @@ public sealed class Port
     private int _unbound;
     private long _warned;
 
-    private Port(ListenAddress address, IConnectionListener listener, TlsDoor callers, TlsServer? tls, bool plain, ILog log)
+    private Port(ListenAddress address, IConnectionListener listener, ListenerKind callers, TlsServer? tls, bool plain, ILog log)
     {
         _callers = callers;
         Url = address.UrlOf(listener.EndPoint);
@@ -63,7 +64,7 @@ public sealed class Port
     /// <param name="callers">The kind of callers. Clients are the first that have to wait if file descriptors run out.</param>
     /// <exception cref="IOException">The address cannot be bound; the message is etcd's.</exception>
     public static async Task<Port> BindAsync(
-        ListenAddress address, TlsServer? tls, bool plainToo, IConnectionListenerFactory sockets, ILog log, TlsDoor callers)
+        ListenAddress address, TlsServer? tls, bool plainToo, IConnectionListenerFactory sockets, ILog log, ListenerKind callers)
     {
         if (sockets is not InProcessHost)
             DescriptorReserve.CheckLimit();
@@ -84,10 +85,16 @@ public sealed class Port
         }
     }
 
+    /// <summary>Overload for programs that use the former name of <see cref="ListenerKind"/>.</summary>
+    [Obsolete("Use ListenerKind.")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public static Task<Port> BindAsync(ListenAddress address, TlsServer? tls, bool plainToo, IConnectionListenerFactory sockets, ILog log, TlsDoor callers) =>
+        BindAsync(address, tls, plainToo, sockets, log, (ListenerKind)callers);
+
     /// <summary>Binds an address for peers.</summary>
-    /// <inheritdoc cref="BindAsync(ListenAddress, TlsServer?, bool, IConnectionListenerFactory, ILog, TlsDoor)"/>
+    /// <inheritdoc cref="BindAsync(ListenAddress, TlsServer?, bool, IConnectionListenerFactory, ILog, ListenerKind)"/>
     public static Task<Port> BindAsync(ListenAddress address, TlsServer? tls, bool plainToo, IConnectionListenerFactory sockets, ILog log) =>
-        BindAsync(address, tls, plainToo, sockets, log, TlsDoor.Peers);
+        BindAsync(address, tls, plainToo, sockets, log, ListenerKind.Peers);
 
     /// <summary>Starts to accept connections.</summary>
     /// <param name="open">Receives each connection. If it returns false, the connection is closed.</param>
@@ -167,7 +174,7 @@ public sealed class Port
     /// <summary>Waits until file descriptors are available. Callers stay in the listener's backlog meanwhile.</summary>
     private async ValueTask WaitForDescriptorsAsync()
     {
-        while (Volatile.Read(ref _unbound) == 0 && !DescriptorReserve.HasRoom(_callers))
+        while (Volatile.Read(ref _unbound) == 0 && !DescriptorReserve.CanAccept(_callers))
         {
             if (_warned == 0 || Stopwatch.GetElapsedTime(_warned) > WarningPause)
             {

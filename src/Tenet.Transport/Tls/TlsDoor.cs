@@ -1,14 +1,18 @@
+using System.ComponentModel;
+
 namespace Tenet.Transport.Tls;
 
-/// <summary>The kind of callers of a listener.</summary>
+/// <summary>The former name of <see cref="ListenerKind"/>.</summary>
+[Obsolete("Use ListenerKind.")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum TlsDoor
 {
-    /// <summary>Clients, with HTTP/2 or HTTP/1.1.</summary>
-    Clients,
+    /// <inheritdoc cref="ListenerKind.Clients"/>
+    Clients = ListenerKind.Clients,
 
-    /// <summary>Metrics readers. Same as clients, but a certificate must belong to the address that it is used from.</summary>
-    Metrics,
+    /// <inheritdoc cref="ListenerKind.Metrics"/>
+    Metrics = ListenerKind.Metrics,
 
-    /// <summary>Other members, with HTTP/1.1 only. A certificate must belong to the address that it is used from.</summary>
-    Peers,
+    /// <inheritdoc cref="ListenerKind.Peers"/>
+    Peers = ListenerKind.Peers,
 }

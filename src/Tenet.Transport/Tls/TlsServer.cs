@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
@@ -19,7 +20,7 @@ public sealed class TlsServer
     private const int PendingMax = 1024;
 
     private readonly TlsSettings _settings;
-    private readonly TlsDoor _callers;
+    private readonly ListenerKind _callers;
     private readonly ILog _log;
     private readonly TimeProvider _clock;
     private readonly KeyPairFiles _pair;
@@ -28,18 +29,26 @@ public sealed class TlsServer
     private readonly CipherSuitesPolicy? _suites;
     private readonly PendingHandshakes _pending;
 
+    /// <summary>Overload for programs that use the former name of <see cref="ListenerKind"/>.</summary>
+    [Obsolete("Use ListenerKind.")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public TlsServer(TlsSettings settings, TlsDoor door, ILog log, TimeProvider? clock = null, int pendingMax = PendingMax)
+        : this(settings, (ListenerKind)door, log, clock, pendingMax)
+    {
+    }
+
     /// <summary>Reads all files once, so that invalid ones are reported at start.</summary>
     /// <param name="settings">The settings.</param>
-    /// <param name="door">The kind of callers.</param>
+    /// <param name="kind">The kind of callers.</param>
     /// <param name="log">Receives refused connections.</param>
     /// <param name="clock">Measures the time limit; null for the system's clock.</param>
     /// <param name="pendingMax">The maximum number of running handshakes.</param>
     /// <exception cref="TlsSettingsException">The settings contradict each other, or a file is invalid.</exception>
-    public TlsServer(TlsSettings settings, TlsDoor door, ILog log, TimeProvider? clock = null, int pendingMax = PendingMax)
+    public TlsServer(TlsSettings settings, ListenerKind kind, ILog log, TimeProvider? clock = null, int pendingMax = PendingMax)
     {
         TlsChecks.Check(settings);
         _settings = settings;
-        _callers = door;
+        _callers = kind;
         _log = log;
         _clock = clock ?? TimeProvider.System;
         _pair = new KeyPairFiles(settings.CertFile, settings.KeyFile);
@@ -105,7 +114,7 @@ public sealed class TlsServer
         CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
         CipherSuitesPolicy = _suites,
         EnabledSslProtocols = TlsProtocols.Versions(_settings),
-        ApplicationProtocols = _callers == TlsDoor.Peers ? [SslApplicationProtocol.Http11] : [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11],
+        ApplicationProtocols = _callers == ListenerKind.Peers ? [SslApplicationProtocol.Http11] : [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11],
         // A resumed session would not contain the certificate.
         AllowTlsResume = !DemandsCertificate,
         RemoteCertificateValidationCallback = (_, certificate, chain, _) => !DemandsCertificate || Verify(caller, certificate as X509Certificate2, chain),
@@ -148,7 +157,7 @@ public sealed class TlsServer
     {
         if (caller.Leaf is null)
             return null;
-        bool mustFit = _callers == TlsDoor.Metrics || (_callers == TlsDoor.Peers && !_settings.SkipClientSanVerification);
+        bool mustFit = _callers == ListenerKind.Metrics || (_callers == ListenerKind.Peers && !_settings.SkipClientSanVerification);
         if (mustFit && from is IPEndPoint { Address: { } address } && await CallerNames.ProblemAsync(caller.Leaf, address, cancellation) is { } problem)
             return problem;
         if (_settings.CrlFile.Length == 0)
@@ -161,7 +170,7 @@ public sealed class TlsServer
     {
         if (!_log.IsEnabled(level))
             return;
-        string text = $"rejected connection on {(_callers == TlsDoor.Peers ? "peer" : "client")} endpoint";
+        string text = $"rejected connection on {(_callers == ListenerKind.Peers ? "peer" : "client")} endpoint";
         LogField from = new("remote-addr", connection.RemoteEndPoint?.ToString() ?? "@");
         LogField name = new("server-name", serverName);
         LogField error = new("error", problem);

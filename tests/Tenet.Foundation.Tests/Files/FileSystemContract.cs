@@ -3,7 +3,7 @@ using Tenet.Foundation.Files;
 
 namespace Tenet.Foundation.Tests.Files;
 
-/// <summary>What every file system behind the seam does; the real and the simulated one run the same facts.</summary>
+/// <summary>The behaviour of every <see cref="IFileSystem"/>. The real and the simulated one run the same tests.</summary>
 public abstract class FileSystemContract
 {
     protected abstract IFileSystem Files { get; }

@@ -79,9 +79,9 @@ public sealed class HostDialerTests : IDisposable
             return [First];
         });
 
-        using CancellationTokenSource impatient = new();
-        Task<Socket> given = dialer.ConnectAsync("host", port, impatient.Token);
-        await impatient.CancelAsync();
+        using CancellationTokenSource caller = new();
+        Task<Socket> given = dialer.ConnectAsync("host", port, caller.Token);
+        await caller.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => given);
         Task<Socket> next = dialer.ConnectAsync("host", port, Limit);
         answer.Set();

@@ -27,7 +27,7 @@ public sealed class FullDiskTests
                 Assert.NotEqual(0, await poor.Program.EndsAsync());
                 await load.GoesOnAsync();
 
-                disk.MakeRoom();
+                disk.FreeSpace();
                 await poor.RestartAsync();
                 await cluster.LeaderAsync();
                 await load.GoesOnAsync();

@@ -38,7 +38,7 @@ internal sealed class SmallDisk : IAsyncDisposable
         }
     }
 
-    public void MakeRoom() => File.Delete(Filler);
+    public void FreeSpace() => File.Delete(Filler);
 
     public async ValueTask DisposeAsync()
     {

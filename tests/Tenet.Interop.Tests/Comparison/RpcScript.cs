@@ -14,7 +14,7 @@ internal static class RpcScript
 {
     private const string PeerUrl = "http://127.0.0.1:33800";
 
-    /// <summary>Every call while nobody has to say who he is.</summary>
+    /// <summary>All calls, with authentication off.</summary>
     public static IReadOnlyList<Exchange> WithoutAuth() =>
         [.. Keys(""), .. Transactions(""), .. Watches(""), .. Leases(""), .. Cluster(""), .. Maintenance(""), .. AuthWhileOff(), .. Recipes("")];
 

@@ -113,17 +113,17 @@ public sealed class OwnedKeysTests
     [Fact]
     public void An_owner_of_too_many_keys_hands_some_back()
     {
-        OwnedKey? makesRoom = null;
+        OwnedKey? evicted = null;
         int count = 0;
-        for (; makesRoom is null; count++)
+        for (; evicted is null; count++)
         {
             Assert.True(count < 100_000);
-            KeyRequest question = _owned.Ask(B($"k{count}"), out makesRoom)!.Value;
+            KeyRequest question = _owned.Ask(B($"k{count}"), out evicted)!.Value;
             _owned.Answered(question, 5, Answer());
         }
 
-        Assert.Null(_owned.Find(makesRoom.Key));
-        Assert.Equal(5, makesRoom.Revision);
+        Assert.Null(_owned.Find(evicted.Key));
+        Assert.Equal(5, evicted.Revision);
         Assert.NotNull(_owned.Find(B($"k{count - 1}")));
     }
 

@@ -42,7 +42,7 @@ public sealed class RandomWatchTests
             history.Add((put.Header.Revision, key));
         }
 
-        // The last write to every key tells each watcher that his events are complete.
+        // The last write to every key tells each watcher that its events are complete.
         for (int key = 0; key < Keys; key++)
         {
             PutResponse put = await bed.Client.UnaryAsync(KvMethods.Put, new PutRequest { Key = B($"k{key}"), Value = B("end") }, CallOptions.None);

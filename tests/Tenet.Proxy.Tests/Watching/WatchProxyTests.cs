@@ -179,8 +179,8 @@ public sealed class WatchProxyTests
         await using ProxyBed bed = await StartAsync(progressInterval: TimeSpan.FromMilliseconds(100));
         await using WatchCaller eager = new(bed.Client);
         await eager.WatchAsync("a", more: static request => request.ProgressNotify = true);
-        await using WatchCaller patient = new(bed.Client);
-        await patient.WatchAsync("a");
+        await using WatchCaller staying = new(bed.Client);
+        await staying.WatchAsync("a");
         Assert.Equal(1, bed.Proxy.WatchCount);
         await bed.PutAsync("b", "1");
         WatchResponse progress;
@@ -192,7 +192,7 @@ public sealed class WatchProxyTests
         }
         while (progress.Header.Revision < 2);
         await bed.PutAsync("a", "1");
-        Assert.Single((await patient.ReadAsync()).Events);
+        Assert.Single((await staying.ReadAsync()).Events);
     }
 
     [Fact]

@@ -76,10 +76,10 @@ public class StopTests
         GrpcResult late = await hasty.EndAsync();
         Assert.Equal((StatusCode.DeadlineExceeded, "context deadline exceeded"), (late.Code, late.Message));
 
-        using GrpcStream patient = await client.OpenAsync("/etcdserverpb.Watch/Watch");
-        Assert.NotNull(await patient.ReadAsync<WatchResponse>());
+        using GrpcStream watch = await client.OpenAsync("/etcdserverpb.Watch/Watch");
+        Assert.NotNull(await watch.ReadAsync<WatchResponse>());
         Task stopping = server.Server.StopAsync(TestServer.MaxWait);
-        GrpcResult result = await patient.EndAsync();
+        GrpcResult result = await watch.EndAsync();
         Assert.Equal((StatusCode.Unavailable, "etcdserver: server stopped"), (result.Code, result.Message));
         await stopping.WaitAsync(TestServer.MaxWait);
     }

@@ -23,7 +23,7 @@ public sealed class RuleTests(RuleTests.Outcomes outcomes) : IClassFixture<RuleT
         string scratch = Directory.CreateTempSubdirectory("tenet-rules-").FullName;
         using TestAuthority authority = new(scratch);
         TestPair pair = authority.Issue("server", "server", "127.0.0.1");
-        TlsServer tls = new(new TlsSettings { CertFile = pair.CertFile, KeyFile = pair.KeyFile }, TlsDoor.Clients, new RecordingLog());
+        TlsServer tls = new(new TlsSettings { CertFile = pair.CertFile, KeyFile = pair.KeyFile }, ListenerKind.Clients, new RecordingLog());
         await using TestServer server = await TestServer.StartAsync(options => options with { Listeners = [new RpcListener("https://127.0.0.1:0") { Tls = tls }] }, Methods);
         await AreAllKeptAsync(server.Uri);
         Directory.Delete(scratch, recursive: true);

@@ -83,7 +83,7 @@ public sealed partial class DocumentTests
     private static string[] Errors(string snippet) =>
         [.. Compile(Around(snippet)).GetDiagnostics().Where(static found => found.Severity == DiagnosticSeverity.Error).Select(found => $"{found.GetMessage()}\n{snippet}")];
 
-    /// <summary>What a reader has around it: the namespaces, and what the texts leave to him.</summary>
+    /// <summary>The context of an example: namespaces, and the variables that the texts assume.</summary>
     private static string Around(string snippet) => $$"""
         using System;
         using System.Collections.Generic;

@@ -39,7 +39,7 @@ internal sealed class ClusterChecker
     /// </summary>
     public CheckFailedException? Failure { get; private set; }
 
-    /// <summary>The seam to hand to a member for one life (<see cref="MemberEnvironment.Observer"/>).</summary>
+    /// <summary>The observer for one run of a member (<see cref="MemberEnvironment.Observer"/>).</summary>
     public IMemberObserver ObserverOf(ulong member, int life) => new Observer(this, member, life);
 
     /// <summary>A member has been opened and has not run yet.</summary>

@@ -407,9 +407,9 @@ public sealed class WatchStreamTests
         using WatchStream stream = new WatchFixture().Open();
         for (int i = 0; i < 15; i++)
             stream.Handle(Create("k"));
-        Assert.True(stream.WaitForRequestRoomAsync().AsTask().IsCompleted);
+        Assert.True(stream.WaitForRequestSpaceAsync().AsTask().IsCompleted);
         stream.Handle(Create("k"));
-        Task space = stream.WaitForRequestRoomAsync().AsTask();
+        Task space = stream.WaitForRequestSpaceAsync().AsTask();
         Assert.False(space.IsCompleted);
         Assert.True(stream.TryTake(out _));
         await space;
