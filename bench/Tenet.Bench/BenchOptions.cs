@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Tenet.Bench;
 
-/// <summary>How long and how much.</summary>
+/// <summary>The durations and sizes of a benchmark run.</summary>
 internal sealed record Scale(
     TimeSpan WarmUp, TimeSpan Measured, TimeSpan Rest, TimeSpan Idle, int Starts, int Keys, int LargeKeys, int Repetitions, int Rounds, bool Quick);
 
@@ -73,7 +73,7 @@ internal sealed class BenchOptions
 
     private bool Quick => _values.ContainsKey("quick");
 
-    /// <summary>The options, or null if the arguments are none.</summary>
+    /// <summary>Parses the command line; returns null if it is invalid.</summary>
     public static BenchOptions? Parse(string[] arguments)
     {
         BenchOptions options = new();

@@ -8,14 +8,14 @@ internal sealed class Executable(string path)
 {
     private const double ClockTicksPerSecond = 100; // USER_HZ, which is fixed
 
-    /// <summary>What is installed besides: the runtime itself is not counted.</summary>
+    /// <summary>File types that do not count towards the size. The .NET runtime does not count either.</summary>
     private static readonly string[] NotNeeded = [".pdb", ".dbg", ".xml"];
 
     public string Path => path;
 
     public bool Exists => File.Exists(path);
 
-    /// <summary>What it takes on the disk: the file, or all that lies beside it if that is where its code is.</summary>
+    /// <summary>The size on disk: the file of a native program, or the whole directory of a managed one.</summary>
     public double Mebibytes
     {
         get
@@ -44,7 +44,7 @@ internal sealed class Executable(string path)
         for (int i = 0; i < times; i++)
         {
             using Process process = Start(arguments, silent: true);
-            // The process is gone before anybody could ask what it has taken in all.
+            // Polled while the process runs: its peak memory cannot be read after it has exited.
             while (PeakKibibytes(process.Id) is { } kibibytes)
                 largest = Math.Max(largest, kibibytes / 1024);
             process.WaitForExit();
@@ -69,7 +69,7 @@ internal sealed class Executable(string path)
         }
     }
 
-    /// <summary>Of those that have ended and were waited for.</summary>
+    /// <summary>The processor time of child processes that have exited and were waited for.</summary>
     private static TimeSpan ProcessorTimeOfChildren()
     {
         // The second field, the name, may hold spaces and ends with the last parenthesis.

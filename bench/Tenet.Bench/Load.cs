@@ -18,7 +18,7 @@ internal static class Load
     /// </summary>
     private const int ColdCalls = 100_000;
 
-    /// <summary>What they are called.</summary>
+    /// <summary>The label of the cold calls in the results.</summary>
     public const string First = "the first 100,000";
 
     private const int Connections = 16;
@@ -29,7 +29,7 @@ internal static class Load
     /// <param name="targets">The servers that are called.</param>
     /// <param name="measured">The servers whose processor time is counted.</param>
     /// <param name="path">The method.</param>
-    /// <param name="requests">Makes the requests of a connection out of its number and of what tells that it is over.</param>
+    /// <param name="requests">Creates the requests of a connection from its number and a function that returns true when the load should stop.</param>
     public static async Task<LoadResult> RunAsync(
         Scale scale, IReadOnlyList<BenchServer> targets, IReadOnlyList<BenchServer> measured, string path, Func<int, Func<bool>, NextRequest> requests)
     {
@@ -91,7 +91,7 @@ internal static class Load
         }
     }
 
-    /// <summary>What the clocks say when so many calls are done.</summary>
+    /// <summary>The elapsed and processor times at a given number of completed calls.</summary>
     private sealed class Reading(long calls, IReadOnlyList<BenchServer> servers)
     {
         private readonly long _at = Stopwatch.GetTimestamp();

@@ -41,7 +41,7 @@ internal sealed class LoginBench(BenchOptions options, ServerProgram program, Re
             TimeSpan processorQuiet = server.ProcessorTime - processorBefore;
             long failed = puts.Failed;
 
-            // A fifth of the names are nobody's.
+            // A fifth of the names are unknown users.
             string[] names = [.. victims, .. Enumerable.Range(0, Victims / 4).Select(number => $"nobody{number}")];
             LoginFlood[] floods = [.. Enumerable.Range(0, Connections).Select(_ => new LoginFlood(LoginsPerSecond / Connections, names))];
             foreach (LoginFlood flood in floods)
@@ -64,7 +64,7 @@ internal sealed class LoginBench(BenchOptions options, ServerProgram program, Re
             foreach (LoginFlood flood in floods)
                 flood.Dispose();
 
-            // A server may be at the wrong logins for an hour yet: it is not waited for, its end ends all calls.
+            // The server may need another hour for the queued wrong logins. Killing it ends all calls.
             server.Kill();
             List<TimeSpan?> right = await logins;
             string what = $"{PutsPerSecond:#,0} puts/s";

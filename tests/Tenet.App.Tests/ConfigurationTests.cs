@@ -37,7 +37,7 @@ public sealed class ConfigurationTests
     [InlineData("http://localhost:2380", "http://10.9.9.9:2378", "--name=x", "--listen-client-urls=http://0.0.0.0:2378", "--advertise-client-urls=http://localhost:2379")]
     [InlineData("http://localhost:2380", "http://a:1", "--name=x", "--listen-client-urls=http://0.0.0.0:2378", "--advertise-client-urls=http://a:1")]
     [InlineData("http://10.9.9.9:2380", "http://localhost:2379", "--name=x", "--listen-peer-urls=http://0.0.0.0:2380", "--initial-cluster=x=http://10.9.9.9:2380")]
-    // What would contradict the list of founders stays.
+    // The advertised URL stays if changing it would contradict the initial cluster.
     [InlineData("http://localhost:2380", "http://localhost:2379", "--listen-peer-urls=http://0.0.0.0:2380")]
     [InlineData("http://localhost:2380", "http://localhost:2379", "--name=x", "--listen-peer-urls=http://0.0.0.0:2380", "--initial-cluster=x=http://localhost:2380")]
     public void A_member_that_listens_on_all_addresses_does_not_advertise_localhost(string peerUrl, string clientUrl, params string[] arguments)
@@ -159,7 +159,7 @@ public sealed class ConfigurationTests
     [Fact]
     public void The_cases_above_cover_every_flag()
     {
-        // What these three do is to end before there are options; the others are Tenet's own.
+        // The first three are handled before options are built; the others are Tenet's own.
         string[] others =
         [
             "config-file", "version", "help", "console", "quota-mode", "read-only", "backup-url", "backup-interval", "backup-retention", "self-heal", "enable-grpc-reflection", "client-cert-allowed-cn",

@@ -42,7 +42,7 @@ public sealed class PropertyTests
     {
         SimFileSystem files = new();
         Workload workload = new(seed) { FillPercent = fillPercent };
-        // Decides about what must not matter, so it draws from a sequence of its own.
+        // A separate random sequence for choices that must not affect the content.
         Tenet.Foundation.Randomness.SeededRandom own = new(seed ^ (ulong)options.PageSize);
         ModelBucket model = new();
         BoltDatabase database = files.Open(options);

@@ -20,7 +20,7 @@ public sealed class AuthTests
         await nobody.Auth.GrantPermissionAsync("reader", Permission.Types.Type.Read, KeyRange.Prefix("open/"));
         await nobody.Auth.AddUserAsync("alice", "alicepw");
         await nobody.Auth.GrantRoleAsync("alice", "reader");
-        // They have come before authentication is enabled, and stay.
+        // These clients are created before authentication is enabled and are used afterwards too.
         await using TenetClient root = server.Client(options => (options.User, options.Password) = ("root", "rootpw"));
         await using TenetClient alice = server.Client(options => (options.User, options.Password) = ("alice", "alicepw"));
         Assert.Null(await alice.Kv.GetAsync("open/a"));

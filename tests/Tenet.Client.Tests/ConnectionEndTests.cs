@@ -54,7 +54,7 @@ public sealed class ConnectionEndTests
         });
         Assert.Equal(StatusCode.Unavailable, end.Code);
         endpoint.Failed(end);
-        // Another call that the same end has met.
+        // A second call fails because of the same closed connection.
         endpoint.Failed(end);
         Assert.Equal(factor * interval, endpoint.Channel.KeepAliveTime);
     }

@@ -95,7 +95,7 @@ public sealed class SrvRecordsTests
             }
             catch (FormatException)
             {
-                // As good as an answer.
+                // Refusing the message is fine too.
             }
         }
     }

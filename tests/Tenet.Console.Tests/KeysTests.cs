@@ -148,7 +148,7 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
         await window.ChooseAsync("More", "Delete all keys with a prefix…");
         await window.SeesAsync("This deletes 121 keys");
 
-        // The number belongs to the prefix before until the next answer is there.
+        // Until the next answer arrives, the count is still that of the previous prefix.
         TaskCompletionSource isCounted = new();
         await window.Page.RouteAsync("**/v3/kv/range", async route =>
         {
@@ -356,7 +356,7 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
         await window.SeesAsync("\"total\"");
     }
 
-    /// <summary>Nobody waits for the keys before: their number alone leads to the place.</summary>
+    /// <summary>The page finds a position by counting the keys before it, without reading them.</summary>
     [BrowserFact]
     public async Task The_end_and_the_middle_of_a_long_list_are_read_without_what_is_before()
     {

@@ -24,7 +24,7 @@ internal sealed class FuzzRun(string name, ulong seed)
     /// <summary>Runs the cases from one on.</summary>
     /// <param name="first">The first case.</param>
     /// <param name="count">How many.</param>
-    /// <param name="tell">Is told every ten seconds how far it is; null for nobody.</param>
+    /// <param name="tell">Receives the progress every ten seconds; may be null.</param>
     /// <returns>Null, or what went wrong with the first case that failed, with the command that runs it again.</returns>
     public string? Run(ulong first, ulong count, Action<string>? tell = null)
     {

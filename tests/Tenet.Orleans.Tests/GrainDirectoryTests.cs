@@ -19,7 +19,7 @@ public sealed class GrainDirectoryTests(SharedServers servers)
         GrainAddress first = Activation("user/ann", s_one), second = Activation("user/ann", s_other);
         Assert.Null(await directory.Lookup(first.GrainId));
 
-        // What was registered before is of no interest while nothing is.
+        // The previous address is ignored while the grain is not registered.
         Assert.Equal(first, await directory.Register(first, second));
 
         Assert.Equal(first.ToFullString(), (await directory.Lookup(first.GrainId))?.ToFullString());

@@ -133,7 +133,7 @@ public sealed class BadInputTests
                 body = body.Substring(line + 2, length);
             }
 
-            // A request that cannot be read is nobody's: what Go adds to such a status says nothing more.
+            // A malformed request reaches no handler, so the body that Go adds to the status is not compared.
             return new Answer(status, text[..end].Contains("nosniff", StringComparison.OrdinalIgnoreCase) ? body : "");
         }
     }

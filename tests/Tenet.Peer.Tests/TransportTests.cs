@@ -167,7 +167,7 @@ public sealed class TransportTests
         ClusterView view = PeerNode.View((1, one.Url), (2, two.Url));
         two.Member.Members = view;
         two.Transport.Update(view);
-        // Two dials one, which does not know it and remembers its URLs.
+        // Member 2 dials member 1, which does not know it yet and remembers its URLs.
         Heartbeat heartbeat = new(2, 1, 3, 0, default);
         await Eventually.TrueAsync(
             "the message arrives",

@@ -16,7 +16,7 @@ public sealed class AuthTests : IDisposable
     private TestCall? _root;
     private TestCall? _user;
 
-    /// <summary>Opened by the test itself, in whose place its continuations then run.</summary>
+    /// <summary>The member, started on first use so that its continuations run on the test's own thread.</summary>
     private TestMember Served
     {
         get
@@ -129,7 +129,7 @@ public sealed class AuthTests : IDisposable
         _nobody.Headers["token"] = "wrong";
         Assert.Equal(EtcdErrors.InvalidAuthToken, Served.Refused(() => Served.Member.Auth.AuthStatus(new AuthStatusRequest(), _nobody)));
 
-        // Who logs in may still have a token of before.
+        // A login succeeds even if the call carries a stale token.
         Served.Run(Served.Member.Auth.Authenticate(new AuthenticateRequest { Name = "u", Password = "upw" }, _nobody));
     }
 

@@ -100,7 +100,7 @@ public sealed class BootstrapTests
         using (TestMember member = Joining())
             Assert.Equal(11UL, member.Member.Status.MemberId);
 
-        // Nobody knows better, so this was a member whose disk was lost. Members of etcd cannot replace it, but an operator can.
+        // No peer has a newer member list, so this looks like a member that lost its disk. etcd members cannot replace it, but an operator can.
         _disk = new SimFileSystem();
         Cluster(old);
         _peers.MembersAt.Remove(Third);

@@ -104,7 +104,7 @@ public class ExtremeRequestTests
         }
         catch (RefusalException)
         {
-            // Said in so many words.
+            // An explicit refusal is fine.
         }
     }
 
@@ -131,7 +131,7 @@ public class ExtremeRequestTests
                 list.Add(Value(random, field, depthLeft));
         }
 
-        // A second voter that there is not would leave no majority.
+        // A second voter that never starts would cost the quorum.
         if (message is MemberAddRequest add)
             add.IsLearner = true;
         return message;

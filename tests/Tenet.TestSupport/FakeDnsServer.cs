@@ -31,7 +31,7 @@ internal sealed class FakeDnsServer : IAsyncDisposable
 
     public List<string> AskedNames { get; } = [];
 
-    /// <summary>Knows the records of one name; others there are not.</summary>
+    /// <summary>Answers with the records for one name, and with NXDOMAIN for all others.</summary>
     public static Func<byte[], byte[]> AnswerFor(string name, params (ushort Priority, ushort Weight, ushort Port, string Target)[] records) =>
         question => NameIn(question) == name ? Answer(records)(question) : Answer([], code: 3)(question);
 

@@ -9,7 +9,7 @@ internal sealed class BenchCluster : IDisposable
 {
     public const int Size = 3;
 
-    /// <summary>How long the cluster may take to get somewhere where it gets by itself.</summary>
+    /// <summary>The timeout for a state that the cluster reaches by itself.</summary>
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
 
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(2);

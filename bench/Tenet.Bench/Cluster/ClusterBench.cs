@@ -82,7 +82,7 @@ internal sealed class ClusterBench(BenchOptions options, IReadOnlyList<ServerPro
         await RequireLeaderAsync(cluster, leader);
     }
 
-    /// <summary>A follower that stands still must not be felt by those who write.</summary>
+    /// <summary>A stalled follower must not slow down writes.</summary>
     private async Task PauseAsync(ServerProgram program, BenchCluster cluster)
     {
         (BenchServer leader, BenchServer[] followers) = await RolesAsync(cluster);

@@ -7,7 +7,7 @@ namespace Tenet.Bench.Cluster;
 
 /// <summary>Single calls to one member, outside of any load.</summary>
 /// <param name="port">Where it serves clients.</param>
-/// <param name="token">Of whoever has logged in; none if empty.</param>
+/// <param name="token">The auth token; empty for anonymous calls.</param>
 internal sealed class MemberCalls(int port, string token = "") : IDisposable
 {
     private const int PrefixBytes = 5;

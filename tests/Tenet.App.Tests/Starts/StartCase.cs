@@ -16,7 +16,7 @@ internal sealed partial record StartCase(string Text, string Etcd, string? Tenet
     public const string StartsQuietly = "starts quietly";
     public const string Starts = "starts ";
 
-    /// <summary>What starts with nothing, and with an empty file: the defaults that answers are told against.</summary>
+    /// <summary>The two baseline cases: no flags, and an empty file. Answers list only the settings that differ from them.</summary>
     public const string NoFlags = "(no flags)", EmptyFile = "file";
 
     private const string FileName = "etcd.yml";

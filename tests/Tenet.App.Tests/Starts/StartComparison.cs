@@ -3,7 +3,7 @@ namespace Tenet.App.Tests.Starts;
 /// <summary>Compares Tenet's answer to a case with the table's.</summary>
 internal static class StartComparison
 {
-    /// <summary>The difference that the table does not have, or has in vain; null if all is as it says.</summary>
+    /// <summary>Describes a difference that the table lacks, or one that it lists but that does not occur; null if the table is right.</summary>
     public static string? Difference(StartCase start, (string Answer, SortedDictionary<string, string>? Fields) tenet, string etcdDefaults, SortedDictionary<string, string> tenetDefaults)
     {
         string answer = tenet.Fields is null ? tenet.Answer : StartFields.Answer(tenet.Fields, tenetDefaults);
@@ -18,7 +18,7 @@ internal static class StartComparison
         return meant.Length == 2 && meant[0] == answer ? null : $"{start.Text}\n\t{start.Etcd}\n\ttenet {answer}\n\tbut the table has: {start.Tenet}";
     }
 
-    /// <summary>Whether each setting that both know has one value, or the default of each.</summary>
+    /// <summary>True if each setting that both programs know has the same value in both, or is at its default in both.</summary>
     private static bool AreSame(string etcd, SortedDictionary<string, string> tenet, string etcdDefaults, SortedDictionary<string, string> tenetDefaults)
     {
         SortedDictionary<string, string> changed = StartFields.Of(etcd[StartCase.Starts.Length..]);

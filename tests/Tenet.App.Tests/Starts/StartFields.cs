@@ -11,7 +11,7 @@ internal static class StartFields
 
     private static readonly JsonSerializerOptions Json = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    /// <summary>What is no setting, or follows from another one.</summary>
+    /// <summary>Fields that are not settings, or that follow from another setting.</summary>
     private static readonly string[] Passed =
     [
         "level", "ts", "logger", "caller", "msg", "etcd-version", "git-sha", "go-version", "go-os", "go-arch", "max-cpu-set", "max-cpu-available", "member-dir", "wal-dir-dedicated",

@@ -14,7 +14,7 @@ internal sealed class BlockableLink
 
     public void Unblock() => Interlocked.Exchange(ref _open, Opened()).TrySetResult();
 
-    /// <summary>Leads this way through the link; null is TCP.</summary>
+    /// <summary>Wraps a connect function so that its connections go through this link; null means TCP.</summary>
     public Func<string, CancellationToken, ValueTask<Stream>> Over(Func<string, CancellationToken, ValueTask<Stream>>? connect) => async (endpoint, cancellation) =>
     {
         await _open.Task.WaitAsync(cancellation);

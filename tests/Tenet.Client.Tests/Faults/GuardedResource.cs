@@ -47,7 +47,7 @@ internal sealed class GuardedResource
         }
     }
 
-    /// <summary>A holder's end that it did not choose.</summary>
+    /// <summary>Counts a holder that lost the lock instead of releasing it.</summary>
     public void NoteLoss()
     {
         lock (_lock)

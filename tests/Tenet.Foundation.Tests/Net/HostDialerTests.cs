@@ -61,7 +61,7 @@ public sealed class HostDialerTests : IDisposable
         Assert.Equal(new IPEndPoint(First, port), refused.EndPoint);
         Assert.True(refused.AllRefused);
 
-        // Where no way leads to one of the addresses, somebody may listen there. Where this machine does not speak its protocol, nobody can be meant.
+        // A server may be listening at an unreachable address. An address of a family that this machine does not support is ignored.
         Assert.False((await RefusedOrAsync(SocketError.NetworkUnreachable, port)).AllRefused);
         Assert.True((await RefusedOrAsync(SocketError.AddressFamilyNotSupported, port)).AllRefused);
     }
@@ -89,7 +89,7 @@ public sealed class HostDialerTests : IDisposable
         (await next).Dispose();
         Assert.Equal(1, asked);
 
-        // The answer was used: whoever connects later wants to know of changes.
+        // The result of the lookup is not cached: a later connection must see DNS changes.
         (await dialer.ConnectAsync("host", port, Limit)).Dispose();
         Assert.Equal(2, asked);
     }
@@ -132,7 +132,7 @@ public sealed class HostDialerTests : IDisposable
         return ((IPEndPoint)socket.LocalEndPoint!).Port;
     }
 
-    /// <summary>An address that takes no more connections: the system leaves whoever calls without an answer.</summary>
+    /// <summary>Listens with a full backlog, so that the system leaves further connection attempts unanswered.</summary>
     private async Task ListenSilentlyAsync(IPAddress address, int port)
     {
         Listen(address, port, backlog: 0);

@@ -19,7 +19,7 @@ namespace Tenet.Fuzz.Targets;
 /// </summary>
 internal sealed class CallTarget : FuzzTarget
 {
-    /// <summary>After so many calls the member is another: alarms, users and compactions make the rest of its life dull.</summary>
+    /// <summary>The member is replaced after this many calls: alarms, users and compactions make further calls uninteresting.</summary>
     private const int CallsPerMember = 500;
 
     private readonly HttpClient _http = new() { Timeout = FrameConnection.MaxWait };

@@ -164,7 +164,7 @@ internal sealed class CodecTarget : FuzzTarget
         }
         catch (UnsupportedEntryException)
         {
-            // Said in so many words.
+            // An explicit refusal is fine.
         }
     }
 
@@ -202,7 +202,7 @@ internal sealed class CodecTarget : FuzzTarget
         }
         catch (T)
         {
-            // The one way to refuse.
+            // The only exception that is allowed.
         }
     }
 

@@ -113,7 +113,7 @@ internal sealed class FrameTarget : FuzzTarget
                     break;
                 case 9:
                     caller.Settings((Setting.InitialWindowSize, (uint)random.Next(random.Chance(0.5) ? 100 : 200_000)), (Setting.HeaderTableSize, (uint)random.Next(8192)));
-                    // None stays at nothing for good.
+                    // Reopen the windows, so that none stays at zero.
                     caller.Settings((Setting.InitialWindowSize, Http2Caller.DefaultWindow + (uint)random.Next(1000)), (Setting.MaxFrameSize, (uint)(Frame.PayloadBytesMax + random.Next(100_000))));
                     break;
                 case 10:

@@ -93,7 +93,7 @@ internal sealed class PeerPortTarget : FuzzTarget
         return [.. length, .. message, .. new byte[random.Next(random.Chance(0.1) ? 300_000 : 300)]];
     }
 
-    /// <summary>Sends and reads to the end. Who says that nothing more comes is not always answered, but never waited for.</summary>
+    /// <summary>Sends the input and reads to the end. After a half-close the server may not answer, but it must not keep waiting.</summary>
     private string Exchange(ReadOnlySpan<byte> input, bool halfClose)
     {
         using TcpClient client = new(_uri.Host, _uri.Port) { ReceiveTimeout = (int)FrameConnection.MaxWait.TotalMilliseconds };

@@ -68,7 +68,7 @@ internal sealed class RestartTarget : FuzzTarget
         }
         catch (Exception refusal) when (refusal is CorruptionException or MemberStartException or UnsupportedEntryException or InvariantException)
         {
-            // Said in so many words; a broken invariant stops the member with a line of its own.
+            // An explicit refusal is fine; a broken invariant stops the member with its own log line.
         }
         catch (Exception failure)
         {
@@ -205,7 +205,7 @@ internal sealed class RestartTarget : FuzzTarget
                 if (worked)
                     continue;
                 _clock.Advance(TimeSpan.FromMilliseconds(10));
-                // What the pool has a part in.
+                // Give work on the thread pool time to finish.
                 if (round > RoundsMax / 2)
                     Thread.Sleep(1);
             }
@@ -218,7 +218,7 @@ internal sealed class RestartTarget : FuzzTarget
         /// <summary>Reads and writes what there is.</summary>
         public void Use()
         {
-            // A member that its own records do not know leads nothing.
+            // A member that is missing from its own member list never becomes leader.
             if (!Run(Member.Ready, RoundsMax))
                 return;
             Allow(() => Member.Kv.Range(new RangeRequest { Key = ByteString.CopyFrom(0), RangeEnd = ByteString.CopyFrom(0), Serializable = true }, Call).AsTask());

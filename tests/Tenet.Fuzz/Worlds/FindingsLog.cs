@@ -3,7 +3,7 @@ using Tenet.Foundation.Logging;
 
 namespace Tenet.Fuzz.Worlds;
 
-/// <summary>Keeps the lines that no input may bring about: failures of a call, a page or a connection that are nobody's refusal.</summary>
+/// <summary>Collects the log lines that no input may cause: failures of a call, a page or a connection other than refusals.</summary>
 internal sealed class FindingsLog : ILog
 {
     private readonly ConcurrentQueue<string> _lines = new();

@@ -18,7 +18,7 @@ public sealed class BadPeerInputTests
         {
             ClusterMember tenet = cluster.Members[0];
             ClusterMember etcd = cluster.Members[2];
-            // The same one leads whoever is asked.
+            // A third member leads, so both members under test are followers.
             await cluster.MoveLeaderAsync(cluster.Members[1]);
             ulong removed = await RemovedMemberAsync(cluster);
             string clusterId = (await etcd.StatusAsync()).Header.ClusterId.ToString("x");

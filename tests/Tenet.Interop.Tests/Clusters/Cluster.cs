@@ -45,7 +45,7 @@ internal sealed partial class Cluster : IAsyncDisposable
         }
     }
 
-    /// <summary>A place for one more member, which is not told to anybody.</summary>
+    /// <summary>Creates one more member, without starting it or adding it to the cluster.</summary>
     public ClusterMember NewMember(ServerBinary program)
     {
         string name = $"m{_all.Count + 1}";
@@ -134,7 +134,7 @@ internal sealed partial class Cluster : IAsyncDisposable
         return await member.Program.EndsAsync();
     }
 
-    /// <summary>This one is not asked any more.</summary>
+    /// <summary>Drops a member from <see cref="Members"/>, so that the test no longer calls it.</summary>
     public void Forget(ClusterMember member) => _members.Remove(member);
 
     /// <summary>Waits until all running members have applied the same and hold the same history.</summary>

@@ -76,7 +76,7 @@ public sealed class ClusterLifeTests
     public Task A_Tenet_that_takes_over_the_directory_of_etcd_3516_knows_who_was_promoted_and_where_all_are_reached() =>
         Cluster.RunAsync(ClusterSettings.SmallSnapshots, Composition.Programs(Composition.OOO), async cluster =>
         {
-            // Promoted before one snapshot of the log, and moved after another: one is told by the document, one by the log.
+            // The promotion comes before a Raft snapshot and the URL change after one: the first is read from the snapshot, the second from the log.
             ClusterMember added = await cluster.AddAsync(Binaries.OldEtcd, learner: true);
             ClusterMember first = cluster.Members[0];
             await Cluster.PromoteAsync(added, first);

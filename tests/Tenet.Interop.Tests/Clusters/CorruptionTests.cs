@@ -79,12 +79,12 @@ public sealed class CorruptionTests
         });
 
     /// <summary>
-    /// Changes a bit of the last value while the member is stopped; it does not start if it looks, and does if it may not look. Where the
-    /// bit is.
+    /// Flips a bit of the last value while the member is stopped. The member then starts only without the initial corruption check.
+    /// Returns the location of the bit.
     /// </summary>
     private static async Task<byte[]> DamageAsync(Cluster cluster, ClusterMember damaged)
     {
-        // Enough for a snapshot: without one etcd 3.5 does not know its peers yet when it looks, and asks nobody.
+        // Enough for a snapshot: without one, etcd 3.5 does not know its peers yet at the initial check, and compares with none.
         await Services.FillAsync(cluster.Members[1], "kept", 120);
         await cluster.ConvergedAsync();
         await Cluster.StopAsync(damaged);

@@ -22,7 +22,7 @@ public sealed class HeavyReadTests
         Findings etcd = await MeasureAsync(Composition.NNN);
         Findings tenet = await MeasureAsync(Composition.TTT);
 
-        // None, that is; unless the machine is so busy with other things that etcd does not keep its leader either.
+        // Normally both counts are zero, unless the machine is so busy that etcd loses its leader too.
         Assert.True(tenet.Elections <= etcd.Elections && tenet.Failures <= etcd.Failures, $"{tenet}; etcd in the same minute: {etcd}");
         // The worst of some fifty writes is a matter of luck: two runs of the same program differ by as much on a machine that others use.
         Assert.True(tenet.WorstPut < 2 * etcd.WorstPut + TimeSpan.FromMilliseconds(200), $"{tenet}; etcd in the same minute: {etcd}");

@@ -35,7 +35,7 @@ public sealed class ReplacementTests
             Assert.False((await added.StatusAsync()).IsLearner);
             Assert.NotNull(await Services.ReadAsync(added, "before/1", serializable: false));
 
-            // Done is done.
+            // Running the command again changes nothing.
             await using ReplaceCommand again = new(added.ClientUrl, old.Name, added);
             (code, output) = await again.EndAsync();
             Assert.True(code == 0, output);

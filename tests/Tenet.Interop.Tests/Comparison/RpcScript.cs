@@ -54,7 +54,7 @@ internal static class RpcScript
     {
         foreach (string name in (string[])["root", "alice", "bob"])
             yield return Call("", "Auth/UserAdd", new AuthUserAddRequest { Name = name, Password = name });
-        // A published hash of "U*U". A new user's is not taken, another password's is.
+        // A published hash of "U*U". UserAdd ignores a given hash; UserChangePassword uses it.
         string hashed = Convert.ToBase64String("$2a$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW"u8);
         yield return Call("", "Auth/UserAdd", new AuthUserAddRequest { Name = "hashed", HashedPassword = hashed });
         yield return Call("", "Auth/UserAdd", new AuthUserAddRequest { Name = "rehashed", Password = "x" });
@@ -108,7 +108,7 @@ internal static class RpcScript
             yield return Call(user, "KV/Range", new RangeRequest { Key = B("a"), RangeEnd = B("d"), Revision = revision });
         foreach (long limit in (long[])[1, 2, 5, 100, -1, long.MinValue])
             yield return Call(user, "KV/Range", new RangeRequest { Key = B("a"), RangeEnd = B("d"), Limit = limit });
-        // A target that there is none ends etcd 3.5.30 altogether; Tenet refuses it (see the tests of State).
+        // An unknown sort target crashes etcd 3.5.30; Tenet refuses it (see the tests of State).
         foreach (SortTarget target in Enum.GetValues<SortTarget>())
         {
             foreach (SortOrder order in Enum.GetValues<SortOrder>().Append((SortOrder)9).Append((SortOrder)(-1)))
@@ -244,7 +244,7 @@ internal static class RpcScript
         yield return new Exchange(user, "Cluster/MemberPromote", static learned => [new MemberPromoteRequest { ID = learned.AddedMember }]);
         yield return new Exchange(user, "Cluster/MemberUpdate", static learned => [new MemberUpdateRequest { ID = learned.AddedMember, PeerURLs = { "http://127.0.0.1:33802" } }]);
         yield return new Exchange(user, "Cluster/MemberUpdate", static learned => [new MemberUpdateRequest { ID = learned.AddedMember, PeerURLs = { "http://127.0.0.1:23800" } }]);
-        // URLs that are none end etcd 3.5.30 altogether when it applies them; Tenet refuses them before (see the tests of Server).
+        // Invalid URLs crash etcd 3.5.30 when it applies them; Tenet refuses them earlier (see the tests of Server).
         yield return Call(user, "Cluster/MemberList", new MemberListRequest { Linearizable = true });
         yield return new Exchange(user, "Cluster/MemberRemove", static learned => [new MemberRemoveRequest { ID = learned.AddedMember }]);
         yield return new Exchange(user, "Cluster/MemberRemove", static learned => [new MemberRemoveRequest { ID = learned.AddedMember }]);

@@ -8,7 +8,7 @@ internal static class AcceptedEnds
     private const string Unparsable = "13 grpc: failed to unmarshal the received message: proto: cannot parse invalid wire-format data";
     private const string Complete = "0 ";
 
-    /// <summary>The first row whose beginning and both ends fit counts; an empty text fits everything.</summary>
+    /// <summary>The first entry that matches applies: Row as a prefix, Etcd and Tenet as suffixes. An empty text matches everything.</summary>
     private static readonly (string Row, string Etcd, string Tenet, string Reason)[] All =
     [
         ("deadline: ", "reset 8", Overdue, "etcd resets the stream; a client has ended the call by its own clock, and says DEADLINE_EXCEEDED either way"),
@@ -31,7 +31,7 @@ internal static class AcceptedEnds
     /// <summary>Why this difference is right, or null.</summary>
     public static string? Reason(string row, string etcd, string tenet)
     {
-        // It alone has an end of its own, and which one comes first is chance.
+        // Only a snapshot stream finishes by itself, and that races with the event under test.
         if (row.Contains("Maintenance/Snapshot", StringComparison.Ordinal) && (etcd == Complete || tenet == Complete))
             return "the last of the snapshot was sent before the end came";
         foreach ((string begin, string theirs, string ours, string reason) in All)

@@ -109,6 +109,6 @@ internal sealed class EndsTable(ServerBinary program)
         }
     }
 
-    /// <summary>Those who call in the same manner and meet the same end.</summary>
+    /// <summary>A group of calls with the same headers that are ended in the same way.</summary>
     private sealed record Callers(string End, IReadOnlyList<Way> Ways, params (string Name, string Value)[] Headers);
 }

@@ -68,7 +68,7 @@ internal static class GatewayScript
                 continue;
             foreach (FieldDescriptor field in Request(method).Fields.InDeclarationOrder())
             {
-                // Of an alarm request with an unknown action real etcd dies when it applies it.
+                // Real etcd crashes when it applies an alarm request with an unknown action.
                 IEnumerable<string> values = path == "/v3/maintenance/alarm" ? Values.Where(value => value != "-1") : Values;
                 foreach (string value in values.Where(value => !waits || IsRefused(field, value)))
                     yield return new(path, $"{{\"{field.Name}\":{value}}}");

@@ -61,7 +61,7 @@ public sealed class OfflineToolTests
         Assert.True(restored.ExitCode == 0, restored.Errors);
         await Tenetutl.OutputAsync([.. flags, scratch["ours"]]);
 
-        // Nothing is told of either but the compaction that is due; the databases are the same to the byte of every record.
+        // For both, doctor reports only the pending compaction; all records of the two databases are identical.
         foreach (string directory in new[] { "theirs", "ours" })
             Assert.Contains("was not finished", await Tenetutl.OutputAsync("doctor", scratch[directory]), StringComparison.Ordinal);
         string[] statuses = [await StatusAgreesAsync(Database(scratch["theirs"])), await StatusAgreesAsync(Database(scratch["ours"]))];

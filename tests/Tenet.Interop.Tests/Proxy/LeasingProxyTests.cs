@@ -25,7 +25,7 @@ public sealed class LeasingProxyTests
                 string key = owner == ours ? "ours" : "etcds";
                 await RunAsync(owner, "put", key, "1");
                 await OwnAsync(owner, server, key, "1");
-                // Nobody was asked, so only memory still has what was there before.
+                // This write bypasses the owner, so only the owner's cache still has the old value.
                 Assert.Equal("OK\n", (await Tool.RunAsync(Binaries.Etcdctl, ["--endpoints", server.Endpoint, .. MaxWait, "put", key, "unasked"])).Output);
                 Assert.Equal("1\n", await ReadAsync(owner, key));
 
@@ -70,7 +70,7 @@ public sealed class LeasingProxyTests
         }
         while (read.ExitCode == 0);
         Assert.Contains("etcdserver: user name is empty", read.Errors);
-        // The owner that was is in nobody's way.
+        // The earlier ownership does not block the write.
         Assert.Equal("OK\n", await RunAsync(ours, "put", "secret", "2", "--user", "root:pw"));
         Assert.Equal("2\n", await RunAsync(ours, "get", "secret", "--print-value-only", "--user", "root:pw"));
     }

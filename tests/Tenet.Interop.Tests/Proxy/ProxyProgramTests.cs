@@ -66,7 +66,7 @@ public sealed partial class ProxyProgramTests
         using HttpClient http = new(handler);
         Assert.Contains("etcd_server_has_leader 1", await http.GetStringAsync(new Uri($"https://{proxy.Endpoint}/metrics")));
 
-        // A name of the proxy's own would be everybody's behind it.
+        // With a common name in the proxy's certificate, all its clients would act as that user.
         foreach (ServerBinary binary in new[] { Binaries.Subject, Binaries.NewEtcd })
         {
             await using RunningProgram named = RunningProgram.Start(
@@ -111,7 +111,7 @@ public sealed partial class ProxyProgramTests
             "--listen-peer-urls", $"http://127.0.0.1:{Ports.Next().ToString(CultureInfo.InvariantCulture)}",
         ]);
         await etcd.ServesAsync();
-        // What the proxy is told first goes away; what the members say of themselves stays.
+        // The proxy's initial endpoint goes away; the URLs that the members advertise stay.
         await using ProxyProgram gateway = await ProxyProgram.StartAsync(Binaries.Subject, "gateway", "--endpoints", url);
         await using ProxyProgram proxy = await ProxyProgram.StartAsync(
             Binaries.Subject, "grpc-proxy", "--endpoints", gateway.Endpoint, "--endpoints-auto-sync-interval", "50ms", "--experimental-enable-grpc-logging", "--debug");

@@ -125,7 +125,7 @@ public sealed class KvProxyTests
         CallOptions[] users = await bed.EnableAuthAsync();
         (CallOptions alice, CallOptions bob) = (users[1], users[2]);
 
-        // What was for everybody is not any more.
+        // The answer that was cached before auth was enabled is no longer served to anonymous clients.
         await RefusedAsync(bed, null, StatusCode.InvalidArgument, "etcdserver: user name is empty");
         Assert.Equal("secret", await ReadOldAsync(bed, alice));
         Assert.Equal("secret", await ReadOldAsync(bed, alice));

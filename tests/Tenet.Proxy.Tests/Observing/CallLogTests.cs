@@ -23,7 +23,7 @@ public sealed class CallLogTests
             + "grpc.response.content=\\{\"header\":\\{\"clusterId\":\"[0-9]+\",\"memberId\":\"[0-9]+\",\"revision\":\"2\",\"raftTerm\":\"[0-9]+\"\\}\\} grpc.service=etcdserverpb.KV grpc.method=Put peer.address=", lines[1]);
         await Assert.ThrowsAsync<CallException>(() => bed.PutAsync("", "1"));
         Assert.StartsWith(Returned + "grpc.response.error=etcdserver: key is not provided grpc.response.content= grpc.service=etcdserverpb.KV grpc.method=Put ", CallLines(log, "Put")[3]);
-        // What is passed on unread is read for this.
+        // Messages that are normally forwarded unparsed are parsed for the log.
         await bed.Client.UnaryAsync(LeaseMethods.LeaseLeases, new LeaseLeasesRequest(), CallOptions.None);
         Assert.StartsWith(Received + "grpc.request.content={} grpc.service=etcdserverpb.Lease grpc.method=LeaseLeases ", CallLines(log, "LeaseLeases")[0]);
     }

@@ -10,7 +10,7 @@ using static Tenet.Proxy.Tests.Support.ProxyBed;
 namespace Tenet.Proxy.Tests.Owning;
 
 /// <summary>
-/// What is answered from memory is told by a write that goes to the member itself and asks no owner: only memory still has what was there before.
+/// The tests detect a cached answer by writing directly to the member, bypassing the owner: only the cache still has the old value.
 /// </summary>
 public sealed class LeasingTests
 {
@@ -33,7 +33,7 @@ public sealed class LeasingTests
         Assert.Equal(["a=2"], await bed.ReadAsync("a"));
         await bed.PutAsync("a", "unasked", bed.Direct);
         Assert.Equal(["a=2"], await bed.ReadAsync("a"));
-        // A range, the past, and who wants to know of a leader are the servers' business.
+        // Ranges, reads of old revisions and reads that require a leader always go to the servers.
         Assert.Equal(["a=unasked"], await bed.ReadAsync("a", "b"));
         Assert.Equal(["a=unasked"], await ReadAsync(bed.Client, "a", new CallOptions { Metadata = [new("hasleader", "true")] }));
     }
@@ -95,7 +95,7 @@ public sealed class LeasingTests
         await OwnAsync(bed, "a");
         await bed.PutAsync("a", "2", other.Client);
         Assert.Equal(["a=2"], await bed.ReadAsync("a"));
-        // It rests before it is owned again, so that two who write and read in turn do not take it from each other each time.
+        // The key is not owned again at once, so that two proxies that write and read in turn do not keep taking it from each other.
         Assert.Empty(await LeasingKeysAsync(bed, "own/"));
     }
 
@@ -175,7 +175,7 @@ public sealed class LeasingTests
         await OwnAsync(bed, "others", through: other.Client);
         await Task.WhenAll(Enumerable.Range(0, 4).Select(key => FollowAsync(key.ToString(null, null))));
 
-        // One writer writes numbers that grow, through either proxy; no reader of either may see less than what was written, or seen by another, when he began.
+        // One writer writes growing numbers through either proxy. No read may return less than was written, or read by another, before it began.
         async Task FollowAsync(string key)
         {
             Random random = new(key[0]);
@@ -354,7 +354,7 @@ public sealed class LeasingTests
             await RefusedAsync(bed, new CallOptions { Metadata = [new("token", "invented.7")] }, StatusCode.Unauthenticated, "etcdserver: invalid auth token");
         }
 
-        // Who may not see who owns the key cannot respect it.
+        // A user who may not read the leasing keys cannot respect the ownership, so the write is refused.
         CallException refusal = await Assert.ThrowsAsync<CallException>(() => bed.Client.UnaryAsync(KvMethods.Put, new PutRequest { Key = B("a"), Value = B("2") }, alice));
         Assert.Equal(StatusCode.PermissionDenied, refusal.Code);
         await bed.Client.UnaryAsync(KvMethods.Put, new PutRequest { Key = B("a"), Value = B("3") }, root);
@@ -384,7 +384,7 @@ public sealed class LeasingTests
         await using OtherProxy other = await OtherProxy.StartAsync(bed, Leasing);
         await bed.PutAsync("a", "1");
         await OwnAsync(bed, "a");
-        // Without authentication a token means nothing, but what it is answered is for nobody else.
+        // Without authentication a token is ignored, but a call that has one still does not share the cache.
         CallOptions somebody = new() { Metadata = [new("token", "invented.7")] };
         await bed.PutAsync("a", "unasked", bed.Direct);
         Assert.Equal(["a=unasked"], await ReadAsync(bed.Client, "a", somebody));

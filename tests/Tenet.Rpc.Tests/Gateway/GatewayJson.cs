@@ -8,7 +8,7 @@ namespace Tenet.Rpc.Tests.Gateway;
 internal static class GatewayJson
 {
     /// <summary>Reads one message as the gateway does, piece by piece.</summary>
-    /// <exception cref="JsonRefusedException">It is none.</exception>
+    /// <exception cref="JsonRefusedException">The JSON is not a valid message.</exception>
     public static T? Read<T>(byte[] json, int pieceBytes = int.MaxValue)
         where T : class, IMessage<T>, new()
     {

@@ -130,7 +130,7 @@ public sealed class AbuseTests
             caller.Data(2 * i + 1, [0, 0, 0, 0, 0]);
         }
 
-        // It has come to a stand when nothing more is made during many calls of somebody else.
+        // The producers count as blocked when they produce nothing during many calls of another client.
         for (long seen = -1; seen != Interlocked.Read(ref produced);)
         {
             seen = Interlocked.Read(ref produced);

@@ -9,7 +9,7 @@ using Tenet.Server.Threads;
 
 namespace Tenet.Server.Tests.Cluster;
 
-/// <summary>Healing never makes things worse: nobody stops whom nobody can replace, nobody comes back without its votes, and who was removed stays away.</summary>
+/// <summary>Self-healing never makes things worse: a member stops only if it can be replaced, never rejoins without its votes, and stays out once removed.</summary>
 public sealed class HealingLimitsTests
 {
     private const string Log = "/data/member/wal/0000000000000000-0000000000000000.wal";

@@ -60,7 +60,7 @@ public sealed class MembershipTests
         (_, ClusterMember learner) = cluster.Newcomer(isLearner: true);
         Assert.Null(cluster.Change(only, ConfChangeType.AddLearnerNode, learner).Error);
 
-        // Members of etcd leave out that it is one.
+        // etcd members omit the learner flag in an update.
         Assert.Null(cluster.Change(only, ConfChangeType.UpdateNode, learner with { IsLearner = false, PeerUrls = ["http://127.0.0.1:4"] }).Error);
         cluster.Put(only, "a", "1");
         only.CutPower(new SeededRandom(1));

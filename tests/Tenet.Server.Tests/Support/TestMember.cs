@@ -29,7 +29,7 @@ internal sealed class TestMember : IDisposable
         MemberEnvironment environment = Environment(Disk, seed);
         Task<Member> opening = Member.OpenAsync(configure?.Invoke(options) ?? options, replace?.Invoke(environment) ?? environment);
 
-        // Whoever asks others may have to wait for them.
+        // A start that queries peers may have to wait for them.
         while (!opening.IsCompleted)
             Clock.Advance(TimeSpan.FromMilliseconds(100));
         Member = opening.GetAwaiter().GetResult();
@@ -109,7 +109,7 @@ internal sealed class TestMember : IDisposable
 
     public T Run<T>(ValueTask<T> task) => Run(task.AsTask());
 
-    /// <summary>Runs until something that the pool may have a part in has come about.</summary>
+    /// <summary>Runs turns until the condition holds, which may also depend on work on the thread pool.</summary>
     public void RunUntil(Func<bool> condition)
     {
         WaitingTime waiting = new(Clock);

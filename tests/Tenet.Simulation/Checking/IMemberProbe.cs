@@ -8,7 +8,7 @@ internal interface IMemberProbe
     /// <summary>The member.</summary>
     ulong Id { get; }
 
-    /// <summary>How many times it has been started before: what it forgot in between it may have forgotten.</summary>
+    /// <summary>The number of earlier starts. A member may lose volatile state between two of them.</summary>
     int Life { get; }
 
     /// <summary>Raft's present term.</summary>

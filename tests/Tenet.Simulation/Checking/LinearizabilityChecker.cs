@@ -145,8 +145,8 @@ internal sealed class LinearizabilityChecker
     }
 
     /// <summary>
-    /// Twice the revision, and one more for what only saw it. The end of a lease counts as having seen it: whether it also made it is
-    /// found when the revisions nobody claims are matched.
+    /// The place of an operation: 2r if it wrote revision r, 2r + 1 if it only saw it. The end of a lease counts as having seen it; whether it
+    /// also wrote it is decided when the unclaimed revisions are matched.
     /// </summary>
     private static long PlaceOf(Operation operation)
     {
@@ -154,7 +154,7 @@ internal sealed class LinearizabilityChecker
         return Answers.Wrote(operation.Response!) ? 2 * revision : 2 * revision + 1;
     }
 
-    /// <summary>Compacted and future revisions are refused only if they are; compacted ones are no more answered once that was acknowledged.</summary>
+    /// <summary>A revision may be refused as compacted or future only if it is. After an acknowledged compaction, older ones must be refused.</summary>
     private string? CheckRefusals()
     {
         foreach (Operation operation in _operations)
@@ -212,7 +212,7 @@ internal sealed class LinearizabilityChecker
         return null;
     }
 
-    /// <summary>For each revision the first answer that has seen it or a later one: what made it was invoked before that.</summary>
+    /// <summary>For each revision, the first answer that saw it or a later one. The write of that revision must have been invoked before that answer.</summary>
     private long[] Deadlines()
     {
         var deadlines = new long[_model.Revision + 2];

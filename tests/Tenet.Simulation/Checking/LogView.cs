@@ -21,7 +21,7 @@ internal sealed class LogView
     /// <summary>The last entry carried out in this life.</summary>
     public ulong LastApplied { get; set; }
 
-    /// <summary>The last entry that it has told anybody it holds for good.</summary>
+    /// <summary>The last entry that it has acknowledged as durable.</summary>
     public ulong PromisedIndex { get; set; }
 
     /// <summary>The highest term that it has told anybody it stands in.</summary>

@@ -31,8 +31,8 @@ internal sealed class ModelExecution
     /// <param name="model">The key space.</param>
     /// <param name="request">The request.</param>
     /// <param name="at">The revision of the state.</param>
-    /// <param name="leaseExists">Which leases there are; null where nobody knows, then all that are named.</param>
-    /// <param name="compactRevision">What older revisions cannot be read any more; −1 where nothing is compacted or nobody knows.</param>
+    /// <param name="leaseExists">True for a lease that exists; if null, every lease counts as existing.</param>
+    /// <param name="compactRevision">Revisions below this one cannot be read; −1 if nothing is compacted or it is unknown.</param>
     public static Execution Run(KvModel model, IMessage request, long at, Func<long, bool>? leaseExists = null, long compactRevision = -1)
     {
         ModelExecution execution = new(model, at, leaseExists, compactRevision);

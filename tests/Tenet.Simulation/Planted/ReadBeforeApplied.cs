@@ -4,7 +4,7 @@ using Tenet.Server.Loops;
 
 namespace Tenet.Simulation.Planted;
 
-/// <summary>A leader that has just become the only member answers reads from its state before that has what was committed together with others.</summary>
+/// <summary>A leader that has just become the only member answers reads before it has applied the entries committed with the former members.</summary>
 internal sealed class ReadBeforeApplied : PlantedBug
 {
     public override void AfterTurn(Member member, ITurn turn)

@@ -3,7 +3,7 @@ using Tenet.Server.Loops;
 
 namespace Tenet.Simulation.Planted;
 
-/// <summary>Every member takes itself for one that leads alone, and answers linearizable reads without asking anybody.</summary>
+/// <summary>Every member acts as the leader of a single-member cluster and answers linearizable reads without a read index round.</summary>
 internal sealed class ReadWithoutRound : PlantedBug
 {
     public override void AfterTurn(Member member, ITurn turn) => member.Engine.Local.State.LeadsAlone = true;

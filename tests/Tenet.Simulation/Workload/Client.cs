@@ -41,7 +41,7 @@ internal sealed class Client(World world, ClientPort port, SeededRandom random, 
         return await PutAsync() is not null;
     }
 
-    /// <summary>Reads and writes at this very member, whatever it answers, as long as it is witnessed.</summary>
+    /// <summary>Reads and writes at this member only, whatever it answers, until <see cref="ClientLoad.WitnessedUntil"/>.</summary>
     public async Task StayAsync(SimMember member)
     {
         while (world.Now < world.Load.WitnessedUntil && !world.Load.IsStopping)

@@ -49,8 +49,8 @@ internal sealed class ClientLoad
     });
 
     /// <summary>
-    /// Reads and writes at every machine for a while, also at those that clients are no longer told of: whoever answers by an old list of
-    /// members is found out by the others' answers.
+    /// Reads and writes at every machine for a while, including those that clients no longer use. A member that answers based on an outdated
+    /// membership then contradicts the others' answers.
     /// </summary>
     public void Witness(TimeSpan time)
     {
@@ -62,10 +62,10 @@ internal sealed class ClientLoad
             _running.Add(_witnesses[i].StayAsync(_world.Members[i / WitnessesOfEach]));
     }
 
-    /// <summary>Until when they do.</summary>
+    /// <summary>The time at which the calls started by <see cref="Witness"/> end.</summary>
     public long WitnessedUntil { get; private set; }
 
-    /// <summary>Watchers that stand must have got everything up to this revision.</summary>
+    /// <summary>Open watchers must have received everything up to this revision.</summary>
     public void FinishWatches(long revision)
     {
         foreach (Watcher watcher in _watchers)

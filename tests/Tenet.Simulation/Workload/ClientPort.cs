@@ -56,7 +56,7 @@ internal sealed class ClientPort(World world, SeededRandom random)
     /// <summary>Whether a client takes its time to read, this time.</summary>
     public bool IsSlow => random.Chance(0.01);
 
-    /// <summary>A way between a client and a member, in ticks.</summary>
+    /// <summary>A random one-way delay between a client and a member, in ticks.</summary>
     public long Delay() => TimeSpan.TicksPerMicrosecond * random.Next(20, 2000);
 
     private static async Task<T> InvokeAsync<T>(Member member, CallContext call, Func<Member, CallContext, Task<T>> method) => await method(member, call);

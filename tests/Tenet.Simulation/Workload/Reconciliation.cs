@@ -55,7 +55,7 @@ internal sealed class Reconciliation(World world)
         return settled;
     }
 
-    /// <summary>Who was removed ends by itself once it knows, and has time to tell the others until then; who does not hear of it is shut down.</summary>
+    /// <summary>A removed member stops once it learns of its removal, and has time to inform the others. One that never learns of it is shut down.</summary>
     private bool TakeDown(SimMember machine)
     {
         machine.IsWanted = false;

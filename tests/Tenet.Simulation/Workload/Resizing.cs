@@ -69,7 +69,7 @@ internal sealed class Resizing(World world, SeededRandom random)
         return removed?.Members;
     }
 
-    /// <summary>Each member carries the removal out at another time than the others, and not at once what was committed with it.</summary>
+    /// <summary>Slows the loops, so that members apply the removal at different times, and later than that the entries committed with it.</summary>
     private void KeepBusy()
     {
         foreach (SimMember machine in world.Members)
@@ -80,7 +80,7 @@ internal sealed class Resizing(World world, SeededRandom random)
         }
     }
 
-    /// <summary>As soon as another member knows of the removal, nobody can tell the removed one, which goes on until it ends by itself.</summary>
+    /// <summary>Cuts the removed member off as soon as another member knows of the removal. It then runs on until it stops by itself.</summary>
     private void CutOffOnceRemoved(ulong id, SimMember removed, long until)
     {
         if (world.Now > until || removed.MemberId != id)

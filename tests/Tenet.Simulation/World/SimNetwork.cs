@@ -98,7 +98,7 @@ internal sealed class SimNetwork
 
         if (Chance(Quality.Drop))
         {
-            // A broken connection loses what was on it; the sender hears of it, or does not, or takes it for more than it is.
+            // A broken connection loses its messages. The sender may notice, may not notice, or may wrongly conclude that the peer has exited.
             if (_random.Chance(0.5))
                 ReportUnreachable(from, message.To);
             if (_random.Chance(MistakenForGone))

@@ -108,7 +108,7 @@ internal sealed class SimProcess
         return worked;
     }
 
-    /// <summary>Registers what is to happen when the process ends before the returned call-off.</summary>
+    /// <summary>Registers an action to run when the process ends; runs it at once if it has ended already.</summary>
     public void OnEnd(Action ending)
     {
         if (IsOver)

@@ -26,7 +26,7 @@ internal sealed class TurnSlot(SimProcess process, ITurn turn, int number)
             return;
         IsAwake = true;
 
-        // What waits for a disk has written before it waits, but its effects come after the wait: so the wait comes first.
+        // A real turn writes and then waits for the disk, and its effects follow the wait. So the simulation waits before the turn.
         if (WaitsForDisk)
             NotBefore = Math.Max(NotBefore, process.World.Now + process.Machine.DiskTime());
     }

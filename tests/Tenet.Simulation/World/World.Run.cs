@@ -115,7 +115,7 @@ internal sealed partial class World
     }
 
     /// <summary>
-    /// In a cluster that is well a change of members needs nobody's luck: down to one, and up again.
+    /// In a healthy cluster every membership change must succeed: shrinks to one voter and grows again.
     /// </summary>
     private void ShrinkAndGrow()
     {
@@ -160,7 +160,7 @@ internal sealed partial class World
             RequireWrite(member);
     }
 
-    /// <summary>By the leader's word: one that has just joined does not know yet.</summary>
+    /// <summary>True if the leader lists the member as a voter. A member that has just joined does not know that yet itself.</summary>
     private bool IsVoter(SimMember member) =>
         member.IsWanted && Leader() is { Member: { } leader } && leader.Peers.Members.Find(member.BelongsTo) is not { IsLearner: true };
 

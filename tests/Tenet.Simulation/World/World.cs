@@ -244,8 +244,8 @@ internal sealed partial class World
             RunContinuation(choice - _runnable.Count);
     }
 
-    /// <summary>What of a member may run now; and when something of it may run that may not yet.</summary>
-    /// <returns>1 if something that it awaited has come, else 0.</returns>
+    /// <summary>Collects the member's turns that can run now, and lowers <paramref name="next"/> to the time at which another one can.</summary>
+    /// <returns>1 if the member has a continuation ready to run, else 0.</returns>
     private int Collect(SimMember member, ref long next)
     {
         if (member.Process is not { IsOver: false } process || member.IsPaused)

@@ -101,7 +101,7 @@ internal sealed record WorldPlan
         return imports;
     }
 
-    /// <summary>A few kinds, so that most pairs come together in some runs and few runs are a thunderstorm.</summary>
+    /// <summary>Draws a few kinds, so that most pairs occur together in some runs and few runs have very many.</summary>
     private static List<FaultKind> DrawFaults(SeededRandom random, ulong seed)
     {
         double share = random.Next(5) switch { 0 => 0, 1 => 0.1, 2 or 3 => 0.3, _ => 0.6 };

@@ -70,7 +70,7 @@ public sealed class DeterminismTests
 
             state = state.Reopen();
 
-            // What is in the log and in the backend alike comes again.
+            // Entries that the backend already contains are replayed from the log.
             for (int again = Math.Max(0, i - 20); again <= i; again++)
                 state.Applier.Apply(new(2, (ulong)again + 2), EntryDecoder.Decode(log[again], (ulong)again + 2), hasWaiter: false, state.Now);
         }

@@ -313,7 +313,7 @@ public sealed class InstallTests
             replaced += isNew ? 1 : 0;
             Assert.Equal(isNew ? (leader.Index, newHash) : (oldIndex, oldHash), (found.Backend.ConsistentIndex, found.Backend.Hash()));
 
-            // Until it is in place the received one is there to be put in place at the next start.
+            // Until the received database is installed, its file stays, so that the next start can install it.
             Assert.Equal(!isNew, disk.FileExists(received));
             if (!isNew)
                 found.Applier.Install(received, leader.Index, leader.Document(), SequentialRunner.Instance);
@@ -365,7 +365,7 @@ public sealed class InstallTests
             RangeRequest all = new() { Key = ByteString.CopyFromUtf8("k"), RangeEnd = ByteString.CopyFromUtf8("l"), Limit = limit };
             while (!stop.IsCancellationRequested)
             {
-                // At a time when one generation was whole, reads give nothing else; a compacted time is refused.
+                // A read at a revision where one generation was complete returns only that generation; a compacted revision is refused.
                 all.Revision = pinned ? Volatile.Read(ref whole) : 0;
                 Outcome<RangeResult> outcome = kv.Range(all);
                 if (outcome.IsRefused)

@@ -9,7 +9,7 @@ internal sealed record Frame(FrameType Type, byte Flags, uint Stream, byte[] Pay
 
     public const int HeaderBytes = 9;
 
-    /// <summary>What every side takes without having said so.</summary>
+    /// <summary>The default maximum frame size, which both sides must accept.</summary>
     public const int PayloadBytesMax = 16_384;
 
     public bool Has(byte flag) => (Flags & flag) != 0;

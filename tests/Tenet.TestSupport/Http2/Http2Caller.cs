@@ -14,7 +14,7 @@ internal sealed class Http2Caller : IDisposable
 {
     public const int DefaultWindow = 65_535;
 
-    /// <summary>Longer than anything takes that happens at all.</summary>
+    /// <summary>The timeout for anything that is expected to happen.</summary>
     public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(20);
 
     private readonly Stream _stream;
@@ -51,7 +51,7 @@ internal sealed class Http2Caller : IDisposable
     /// <summary>A range of a key whose value has 100,000 bytes.</summary>
     public static ReadOnlySpan<byte> LargeRange => [0, 0, 0, 0, 9, 10, 5, (byte)'l', (byte)'a', (byte)'r', (byte)'g', (byte)'e', 56, 1];
 
-    /// <summary>What the server has said of itself.</summary>
+    /// <summary>The SETTINGS that the server has sent.</summary>
     public Dictionary<Setting, uint> ServerSettings { get; } = [];
 
     /// <summary>How often the server has acknowledged ours.</summary>

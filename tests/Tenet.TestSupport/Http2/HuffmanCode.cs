@@ -43,7 +43,7 @@ internal static class HuffmanCode
     }
 
     /// <summary>Decodes a text.</summary>
-    /// <exception cref="InvalidDataException">It is none.</exception>
+    /// <exception cref="InvalidDataException">The bytes are not valid Huffman code.</exception>
     public static byte[] Decode(ReadOnlySpan<byte> coded)
     {
         List<byte> text = [];

@@ -147,7 +147,7 @@ public sealed class SnapshotRestoreTests
                 continue;
             }
 
-            // A log under its name is whole as well; without the rest nobody starts on it.
+            // A log that has its final name is complete too; no member starts from it without the rest.
             if (walDirectory.Length > 0 && disk.DirectoryExists(walDirectory))
             {
                 Assert.Equal(1UL, WriteAheadLog.ValidSnapshots(disk, walDirectory)[^1].Index);

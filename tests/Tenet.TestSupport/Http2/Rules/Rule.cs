@@ -12,18 +12,18 @@ internal sealed record Rule(string Of, string Name, Action<Http2Caller> Do, stri
 {
     private const string StaysOpen = "open";
 
-    /// <summary>Whether the client has not even said hello before.</summary>
+    /// <summary>True if the rule starts before the client has sent its connection preface.</summary>
     public bool Bare { get; init; }
 
     /// <summary>What real etcd does, where that is something else.</summary>
     public string? Etcd { get; init; }
 
-    /// <summary>Why it is not done here.</summary>
+    /// <summary>The reason why Tenet differs from etcd.</summary>
     public string? Because { get; init; }
 
     public override string ToString() => $"{Of}: {Name}";
 
-    /// <summary>Does it, and tells what came of it.</summary>
+    /// <summary>Runs the rule against a server and checks the outcome.</summary>
     /// <param name="server">The server.</param>
     /// <param name="isEtcd">Whether that is real etcd.</param>
     /// <returns>Null if it is as it should be.</returns>
