@@ -256,6 +256,6 @@ public sealed class ConfigurationTests
     [InlineData("--enable-grpc-gateway=false")]
     [InlineData("--snapshot=whatever")]
     [InlineData("--enable-v2=false", "--proxy=off", "--discovery=", "--discovery-fallback=proxy", "--v2-deprecation=not-yet")]
-    public void Saying_the_default_of_what_is_not_served_is_no_fault(params string[] arguments) =>
+    public void Unsupported_flags_are_accepted_with_harmless_values(params string[] arguments) =>
         Assert.NotNull(Configuration.Options(FlagParserTests.Parsed(arguments)));
 }

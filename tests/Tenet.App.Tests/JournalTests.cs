@@ -8,7 +8,7 @@ namespace Tenet.App.Tests;
 public sealed class JournalTests
 {
     [Fact]
-    public void A_line_says_who_speaks_and_how_loud()
+    public void A_journal_entry_has_priority_identifier_and_package()
     {
         if (!OperatingSystem.IsLinux())
             return;

@@ -39,7 +39,7 @@ public sealed class LogLineTests
         Assert.Contains("\"ts\":\"2026-11-22T08:25:39.000000+0200\"", Line(LogFormat.Json, Time.ToOffset(TimeSpan.FromHours(2)), LogLevel.Debug, null, []));
 
     [Fact]
-    public void A_loud_line_is_thinned_out_and_another_is_not()
+    public void A_frequent_log_line_is_sampled_and_a_rare_one_is_not()
     {
         LogSampler sampler = new();
         int passed = 0;

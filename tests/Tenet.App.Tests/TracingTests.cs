@@ -73,7 +73,7 @@ public sealed class TracingTests : IDisposable
     [InlineData("distributed tracing configurition is not valid: (tracing sampling rate must be positive)", "--distributed-tracing-sampling-rate=-1")]
     [InlineData("distributed tracing configurition is not valid: (tracing sampling rate must be less than 1000000)", "--distributed-tracing-sampling-rate=1000001")]
     [InlineData("--distributed-tracing-address \"a b\" must be \"host:port\"", "--distributed-tracing-address=a b")]
-    public void What_cannot_be_is_refused(string problem, string argument)
+    public void Invalid_tracing_flags_are_refused_if_tracing_is_enabled(string problem, string argument)
     {
         Assert.Equal(problem, Assert.Throws<FlagsRefusedException>(() => Configuration.Tracing(FlagParserTests.Parsed("--enable-distributed-tracing", argument))).Message);
         Assert.Null(Configuration.Tracing(FlagParserTests.Parsed(argument)));

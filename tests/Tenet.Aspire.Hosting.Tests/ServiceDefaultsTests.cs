@@ -15,7 +15,7 @@ namespace Tenet.Aspire.Hosting.Tests;
 public sealed class ServiceDefaultsTests
 {
     [Fact]
-    public async Task They_see_a_client_without_naming_it()
+    public async Task Service_defaults_get_the_clients_traces_metrics_and_health_check_without_setup()
     {
         ConcurrentQueue<string> seen = new();
         HostApplicationBuilder project = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());

@@ -54,7 +54,7 @@ public sealed class ChecksumTests
     }
 
     [Fact]
-    public void Content_that_looks_like_a_checksum_is_none()
+    public void A_value_that_looks_like_a_checksum_is_read_as_data()
     {
         const int ValueBytes = 4096 - 16 - 16 - 1 - 8;
         using (BoltDatabase database = _files.Open())

@@ -65,7 +65,7 @@ public sealed class InspectionTests
     }
 
     [Fact]
-    public void Another_page_in_the_place_and_the_end_of_the_file_are_told()
+    public void A_wrong_page_id_and_a_page_beyond_the_end_of_the_file_are_reported()
     {
         _files.FlipBit(Databases.Path, 3 * 4096, 5);
         using BoltFile file = BoltFile.Open(_files, Databases.Path);

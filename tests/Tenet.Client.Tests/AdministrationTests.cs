@@ -11,7 +11,7 @@ public sealed class AdministrationTests(SharedServers servers)
     [Theory]
     [OnTenet]
     [OnEtcd]
-    public async Task A_member_is_looked_after_under_its_endpoint(ServerKind kind)
+    public async Task Maintenance_calls_go_to_the_given_endpoint(ServerKind kind)
     {
         TestServer server = await servers.GetAsync(kind);
         await using TenetClient client = server.Client(options => options.Endpoints = [$"127.0.0.1:{Ports.Next()}", server.Endpoint]);

@@ -8,7 +8,7 @@ namespace Tenet.Client.Tests;
 public sealed class BlockedPoolTests
 {
     [Fact]
-    public async Task The_holder_of_a_lock_is_told_of_its_loss_all_the_same()
+    public async Task A_lock_holder_is_notified_of_its_loss_while_the_thread_pool_is_blocked()
     {
         await using TestServer server = await TestServer.StartAsync(ServerKind.Tenet);
         await using TenetClient client = server.Client();

@@ -90,7 +90,7 @@ public sealed class DistributedLockTests(SharedServers servers)
     [Theory]
     [OnTenet]
     [OnEtcd]
-    public async Task A_loss_is_told_and_a_release_is_none(ServerKind kind)
+    public async Task HandleLostToken_is_cancelled_by_a_loss_but_not_by_a_release(ServerKind kind)
     {
         await using TenetClient client = await servers.ClientAsync(kind);
         TenetDistributedSynchronizationProvider locks = new(client);
@@ -130,7 +130,7 @@ public sealed class DistributedLockTests(SharedServers servers)
     [Theory]
     [OnTenet]
     [OnEtcd]
-    public async Task Who_loses_its_place_waits_on(ServerKind kind)
+    public async Task A_waiter_whose_lease_is_revoked_still_gets_the_lock(ServerKind kind)
     {
         await using TenetClient client = await servers.ClientAsync(kind);
         TenetDistributedSynchronizationProvider locks = new(client);

@@ -60,7 +60,7 @@ public sealed class HostingExtensionsTests(SharedServers servers)
     }
 
     [Fact]
-    public async Task What_one_instance_protects_another_reads()
+    public async Task Two_hosts_share_their_data_protection_keys()
     {
         await using TenetClient client = await servers.ClientAsync(ServerKind.Tenet);
         using IHost one = await StartAsync(client, Protected);

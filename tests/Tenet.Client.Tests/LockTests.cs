@@ -82,7 +82,7 @@ public sealed class LockTests(SharedServers servers)
     [Theory]
     [OnTenet]
     [OnEtcd]
-    public async Task A_waiting_place_that_is_lost_is_told(ServerKind kind)
+    public async Task A_waiter_whose_key_is_deleted_gets_OwnershipLostException(ServerKind kind)
     {
         await using TenetClient client = await servers.ClientAsync(kind);
         await using HeldLock held = await client.Locks.AcquireAsync("locks/place");

@@ -12,7 +12,7 @@ public sealed class PrintedTests
     [InlineData("two\nlines", "two\\nlines")]
     [InlineData("\e]0;owned\a", "\\x1b]0;owned\\x07")]
     [InlineData("\u009b2J", "\\xc2\\x9b2J")]
-    public void Keys_and_values_are_text_that_commands_no_terminal(string value, string printed)
+    public void Keys_and_values_are_printed_with_control_characters_escaped(string value, string printed)
     {
         Assert.Equal(printed, PrintedBytes.Of(Encoding.UTF8.GetBytes(value)));
         Assert.Equal($"{printed} = {printed}", Item(value, value).ToString());

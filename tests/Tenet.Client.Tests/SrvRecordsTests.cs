@@ -44,7 +44,7 @@ public sealed class SrvRecordsTests
     }
 
     [Fact]
-    public async Task Questions_begin_with_another_server_each_where_that_is_asked_for()
+    public async Task Queries_alternate_between_servers_with_the_rotate_option()
     {
         await using FakeDnsServer first = new(FakeDnsServer.Answer([(1, 1, 2380, "a")]));
         await using FakeDnsServer second = new(FakeDnsServer.Answer([(1, 1, 2380, "a")]));

@@ -24,7 +24,7 @@ public sealed class CommandTests
     }
 
     [Fact]
-    public async Task A_required_flag_is_missed()
+    public async Task A_missing_required_flag_is_reported()
     {
         ToolRun run = await ToolRun.OfAsync(_tool.Program, "snapshot", "restore", "f");
         Assert.Equal(1, run.ExitCode);
@@ -112,7 +112,7 @@ public sealed class CommandTests
     }
 
     [Fact]
-    public async Task A_help_topic_that_is_none_shows_the_usage_on_the_error_stream()
+    public async Task An_unknown_help_topic_shows_the_usage_on_the_error_stream()
     {
         ToolRun run = await ToolRun.OfAsync(_tool.Program, "help", "foo");
         Assert.Equal(0, run.ExitCode);

@@ -68,7 +68,7 @@ public sealed class TextTests
     [InlineData("", "strconv.ParseInt: parsing \"\": invalid syntax")]
     [InlineData("0x1", "strconv.ParseInt: parsing \"0x1\": invalid syntax")]
     [InlineData("9223372036854775808", "strconv.ParseInt: parsing \"9223372036854775808\": value out of range")]
-    public void Numbers_that_are_none_are_told_in_Gos_words(string text, string problem)
+    public void Invalid_numbers_are_refused_with_Gos_messages(string text, string problem)
     {
         Assert.False(GoParse.TrySigned(text, 10, out _, out string told));
         Assert.Equal(problem, told);

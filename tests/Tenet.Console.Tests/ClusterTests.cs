@@ -9,7 +9,7 @@ namespace Tenet.WebConsole.Tests;
 public sealed class ClusterTests(Browser browser)
 {
     [BrowserFact]
-    public async Task All_members_are_shown_and_kept_up_from_the_page_of_one()
+    public async Task All_members_are_shown_and_maintained_from_one_members_console()
     {
         using TemporaryDirectory directory = new();
         TenetOptions[] options = Browser.ClusterIn(directory);

@@ -20,7 +20,7 @@ public sealed class UpkeepTests(Browser browser) : IDisposable
     }
 
     [BrowserFact]
-    public async Task Three_members_of_Tenet_are_kept_up_from_the_page()
+    public async Task A_Tenet_cluster_is_maintained_from_the_console()
     {
         TenetOptions[] options = Browser.ClusterIn(_directory);
         List<TenetMember> members = [.. await Task.WhenAll(options.Select(one => TenetMember.StartAsync(one)))];
@@ -51,7 +51,7 @@ public sealed class UpkeepTests(Browser browser) : IDisposable
     }
 
     [RealEtcdFact]
-    public async Task So_is_etcd()
+    public async Task An_etcd_cluster_is_maintained_from_the_console()
     {
         if (Browser.Program is null)
             return;

@@ -19,7 +19,7 @@ public sealed class ChildProcessTests
     }
 
     [Fact]
-    public async Task A_value_that_no_process_can_be_handed_is_told_from_a_command_that_is_not_there()
+    public async Task A_value_too_long_for_the_environment_is_not_reported_as_a_missing_command()
     {
         if (!OperatingSystem.IsLinux())
             return;

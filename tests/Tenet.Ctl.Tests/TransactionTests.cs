@@ -30,7 +30,7 @@ public sealed class TransactionTests
     [InlineData("mod(a) > \"0\"", "malformed comparison: mod(a) > \"0\"; got mod(\"\")  \"\"")]
     [InlineData("mod(\"a\") > 0", "malformed comparison: mod(\"a\") > 0; got mod(\"a\") > \"\"")]
     [InlineData("mod(\"a\") ~ \"0\"", "malformed comparison: mod(\"a\") ~ \"0\" (unknown operator ~)")]
-    public void A_condition_that_is_none_is_told_in_etcdctls_words(string line, string error)
+    public void An_invalid_condition_is_refused_with_etcdctls_message(string line, string error)
     {
         CommandException refusal = Assert.Throws<CommandException>(() => ConditionLine.Parse(line));
         Assert.Equal((ExitCode.InvalidInput, error), (refusal.ExitCode, refusal.Message));
@@ -57,7 +57,7 @@ public sealed class TransactionTests
     [InlineData("get \"a\\q\"", ExitCode.InvalidInput, "invalid syntax")]
     [InlineData("put a", ExitCode.BadArguments, "put command needs 1 argument and input from stdin or 2 arguments")]
     [InlineData("get a --prefix --from-key", ExitCode.BadArguments, "`--prefix` and `--from-key` cannot be set at the same time, choose one")]
-    public async Task A_request_that_is_none_is_told_in_etcdctls_words(string line, int exitCode, string error)
+    public async Task An_invalid_request_is_refused_with_etcdctls_message(string line, int exitCode, string error)
     {
         CommandException refusal = await Assert.ThrowsAsync<CommandException>(() => RequestLine.ParseAsync(line, Tool.Invocation("the rest of the transaction\n")));
         Assert.Equal((exitCode, error), (refusal.ExitCode, refusal.Message));

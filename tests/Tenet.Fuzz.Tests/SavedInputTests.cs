@@ -68,7 +68,7 @@ public class SavedInputTests
     }
 
     [Fact]
-    public void A_log_cut_off_between_two_frames_places_is_repaired_once()
+    public void A_truncated_log_is_repaired_only_once()
     {
         const string Folder = "/data/wal";
         WalOptions options = new() { SegmentBytes = 8192 };

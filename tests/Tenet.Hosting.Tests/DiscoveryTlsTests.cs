@@ -18,7 +18,7 @@ public sealed class DiscoveryTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task A_service_is_believed_if_it_was_signed_by_whom_the_flags_name()
+    public async Task A_service_is_trusted_only_if_the_configured_CA_signed_its_certificate()
     {
         using TestAuthority authority = new(_scratch);
         using TestAuthority stranger = new(_scratch, "stranger");
@@ -76,7 +76,7 @@ public sealed class DiscoveryTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task Without_a_certificate_an_address_is_asked_in_the_clear_whatever_would_be_believed()
+    public async Task Skipping_verification_alone_does_not_enable_TLS()
     {
         await using TenetMember service = await ServeAsync(TlsSettings.None);
         using EtcdDiscoveryClient client = Client(new Uri(service.Urls[0]).Authority, new TlsSettings { SkipServerVerification = true });
@@ -84,7 +84,7 @@ public sealed class DiscoveryTlsTests : IDisposable
     }
 
     [Fact]
-    public void Files_that_do_not_serve_are_told_of_at_the_start()
+    public void Unusable_certificate_files_are_refused_at_the_start()
     {
         using TestAuthority authority = new(_scratch);
         TestPair founder = authority.Issue("founder", "founder");

@@ -26,7 +26,7 @@ public sealed class EtcdUrlTests
     [InlineData("http://[::1:2", "parse \"http://[::1:2\": missing ']' in host")]
     [InlineData("http://${IP}:1", "parse \"http://${IP}:1\": invalid character \"{\" in host name")]
     [InlineData("http://%i:1", "parse \"http://%i:1\": invalid URL escape \"%i:\"")]
-    public void Others_are_refused_in_etcds_words(string text, string expected) =>
+    public void Invalid_URLs_are_refused_in_etcds_words(string text, string expected) =>
         Assert.Equal(expected, Assert.Throws<FormatException>(() => EtcdUrl.Parse(text)).Message);
 
     [Fact]

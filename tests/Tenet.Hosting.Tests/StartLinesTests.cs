@@ -65,7 +65,7 @@ public sealed class StartLinesTests
     [InlineData(true, "2001:db8::1", "http://[::1]:2380", "http://[::]:2380", "http://[2001:db8::1]:2380")]
     [InlineData(true, null, "http://localhost:2380", "http://127.0.0.1:2380")]
     [InlineData(false, null, "http://10.1.2.3:2380")]
-    public void With_the_gate_open_the_first_address_that_others_may_know_is_spoken_from(bool open, string? expected, params string[] urls)
+    public void SetMemberLocalAddress_chooses_the_first_suitable_advertised_peer_address(bool open, string? expected, params string[] urls)
     {
         RecordingLog log = new();
         TenetOptions options = Options();

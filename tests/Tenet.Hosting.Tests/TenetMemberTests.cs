@@ -67,7 +67,7 @@ public sealed class TenetMemberTests : IDisposable
     }
 
     [Fact]
-    public async Task Pages_of_profiles_tell_what_there_is_and_what_there_is_not()
+    public async Task Pprof_pages_serve_supported_profiles_and_explain_the_others()
     {
         await using TenetMember member = await TenetMember.StartAsync(Options("one") with { EnablePprof = true });
         Assert.Contains("go tool pprof cannot read it", await GetAsync(member.Urls[0], "/debug/pprof/"));

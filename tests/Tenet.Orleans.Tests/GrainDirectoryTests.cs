@@ -12,7 +12,7 @@ public sealed class GrainDirectoryTests(SharedServers servers)
     [Theory]
     [InlineData(ServerKind.Tenet)]
     [OnEtcd]
-    public async Task The_first_registration_stays_until_it_is_named_or_taken_back(ServerKind kind)
+    public async Task The_first_registration_stays_until_it_is_explicitly_replaced_or_unregistered(ServerKind kind)
     {
         await using TenetClient client = await servers.ClientAsync(kind);
         TenetGrainDirectory directory = Directory(client);

@@ -88,7 +88,7 @@ public sealed class MembershipTableTests(SharedServers servers)
     [Theory]
     [InlineData(ServerKind.Tenet)]
     [OnEtcd]
-    public async Task That_a_silo_is_alive_changes_nothing_else(ServerKind kind)
+    public async Task UpdateIAmAlive_changes_only_the_timestamp(ServerKind kind)
     {
         await using TenetClient client = await servers.ClientAsync(kind);
         TenetMembershipTable table = Table(client);

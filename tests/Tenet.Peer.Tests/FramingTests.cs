@@ -37,7 +37,7 @@ public sealed class FramingTests
     [Theory]
     [InlineData("000000000000001e" + "0808100018002000280030004000" + EmptySnapshot + "50005800")]
     [InlineData("00000000000000020808")]
-    public async Task A_sign_of_life_is_no_message(string hex) =>
+    public async Task A_link_heartbeat_is_not_delivered_as_a_message(string hex) =>
         Assert.Equal([null], await ReadAllAsync(StreamKind.Message, Convert.FromHexString(hex)));
 
     [Fact]
@@ -119,7 +119,7 @@ public sealed class FramingTests
     [InlineData("ffffffffffffffff", "rafthttp: error limit exceeded")]
     [InlineData("0000000020000000", "unexpected EOF")]
     [InlineData("00000000000000", "unexpected EOF")]
-    public async Task A_length_is_not_believed(string hex, string problem)
+    public async Task An_announced_length_is_not_allocated_before_the_data_arrives(string hex, string problem)
     {
         long before = GC.GetAllocatedBytesForCurrentThread();
         Exception refused = await Assert.ThrowsAnyAsync<IOException>(() => ReadAllAsync(StreamKind.Message, Convert.FromHexString(hex)));

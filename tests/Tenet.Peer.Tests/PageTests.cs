@@ -79,7 +79,7 @@ public sealed class PageTests : IAsyncLifetime
     [InlineData("/raft/stream/msgapp/83045cb001f95f46", "GET")]
     [InlineData("/raft", "POST")]
     [InlineData("/raft/snapshot", "POST")]
-    public async Task Strangers_are_told_what_is_wrong_with_them(string path, string method)
+    public async Task An_incompatible_version_or_a_wrong_cluster_id_is_refused(string path, string method)
     {
         Assert.Equal((412, "incompatible version\n"), await SendAsync(Request(method, path, version: "2.9.9")));
         Assert.Equal((412, "incompatible version\n"), await SendAsync(Request(method, path, minCluster: "3.8.0")));
@@ -256,7 +256,7 @@ public sealed class PageTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_downgrade_is_told_after_the_cluster_was_asked()
+    public async Task The_downgrade_page_returns_the_status_or_the_error_of_the_read()
     {
         Assert.Equal((200, "false"), await SendAsync(Request("GET", "/downgrade/enabled")));
         _node.Member.Downgrade = static () => true;

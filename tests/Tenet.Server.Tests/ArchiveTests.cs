@@ -92,7 +92,7 @@ public sealed class ArchiveTests
     }
 
     [Fact]
-    public void A_time_gives_the_state_of_then()
+    public void A_restore_to_a_point_in_time_has_the_revision_of_that_time()
     {
         using TestMember member = Started();
         member.RunFor(2 * Interval);

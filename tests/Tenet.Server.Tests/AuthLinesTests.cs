@@ -53,7 +53,7 @@ public sealed class AuthLinesTests
     }
 
     [Fact]
-    public void Switching_and_what_may_not_be_taken_from_root_have_their_lines()
+    public void Enabling_auth_and_refused_changes_to_root_are_logged()
     {
         using TestMember member = AuthTests.Started();
         member.Log.Entries.Clear();

@@ -46,7 +46,7 @@ public sealed class AuthTests : IDisposable
     }
 
     [Fact]
-    public void Keys_are_for_who_is_allowed()
+    public void Reading_and_writing_keys_needs_permission()
     {
         Assert.Equal("v", Read("a1", User));
         Assert.Equal("v", Read("b1", Root));
@@ -134,7 +134,7 @@ public sealed class AuthTests : IDisposable
     }
 
     [Fact]
-    public void Leases_follow_the_keys_on_them()
+    public void Lease_calls_need_permission_for_all_attached_keys()
     {
         Served.Run(Served.Member.Lease.LeaseGrant(new LeaseGrantRequest { ID = 7, TTL = 100 }, User));
         Served.Run(Served.Member.Kv.Put(TestMember.PutRequest("a1", "v", lease: 7), User));

@@ -41,7 +41,7 @@ public sealed class ClusterServiceTests
     [InlineData("http://127.0.0.1")]
     [InlineData("http://127.0.0.1:22380/path")]
     [InlineData("ftp://127.0.0.1:22380")]
-    public void Urls_that_are_none_are_refused_before_they_are_replicated(string url)
+    public void Invalid_urls_are_refused_before_they_are_replicated(string url)
     {
         using TestMember member = TestMember.Started();
         ulong applied = member.Member.Status.AppliedIndex;
@@ -74,7 +74,7 @@ public sealed class ClusterServiceTests
     [InlineData("3.5.30", false)]
     [InlineData("3.6.0", true)]
     [InlineData(null, false)]
-    public void A_second_learner_is_for_clusters_without_3_5(string? version, bool added)
+    public void A_second_learner_is_added_only_if_no_member_may_run_3_5(string? version, bool added)
     {
         FakePeers peers = new();
         using TestMember member = TestMember.Started(configure: options => options with { MaxLearners = 2 }, replace: environment => environment with { Peers = peers });

@@ -25,7 +25,7 @@ public sealed class LeaderLossTests
     }
 
     [Fact]
-    public void The_next_asks_if_the_first_does_not_know()
+    public void The_next_follower_campaigns_if_the_first_missed_the_leaders_exit()
     {
         Trio cluster = new(size: 5);
         cluster.Dead = 1;
@@ -51,7 +51,7 @@ public sealed class LeaderLossTests
     [Theory]
     [InlineData(2)]
     [InlineData(3)]
-    public void A_mistake_costs_a_living_leader_nothing(ulong mistaken)
+    public void A_false_exit_report_at_one_follower_does_not_depose_the_leader(ulong mistaken)
     {
         Trio cluster = new();
         ulong term = cluster.Nodes[0].Term;
@@ -67,7 +67,7 @@ public sealed class LeaderLossTests
     }
 
     [Fact]
-    public void A_mistake_of_all_that_the_leader_contradicts_in_time_costs_nothing_either()
+    public void A_timely_heartbeat_cancels_a_false_exit_report_at_all_followers()
     {
         Trio cluster = new();
         ulong term = cluster.Nodes[0].Term;
@@ -81,7 +81,7 @@ public sealed class LeaderLossTests
     }
 
     [Fact]
-    public void Without_pre_votes_and_for_others_than_the_leader_nothing_happens()
+    public void An_exit_report_is_ignored_without_pre_vote_or_if_it_names_a_follower()
     {
         Trio cluster = new(preVote: false);
         cluster.TellGone(1, members: [2, 3]);

@@ -45,7 +45,7 @@ public sealed class LongReadsTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Only_who_sends_the_answer_goes_on_in_the_same_thread(bool onlySends)
+    public async Task Only_a_caller_that_just_sends_the_answer_continues_on_the_reading_thread(bool onlySends)
     {
         LongReads reads = new(1, TimeProvider.System);
         using ManualResetEventSlim awaited = new();
@@ -74,7 +74,7 @@ public sealed class LongReadsTests
     }
 
     [Fact]
-    public async Task The_smaller_of_two_that_wait_comes_first_and_who_gave_up_is_left_out()
+    public async Task The_smaller_queued_read_runs_first_and_a_cancelled_one_is_skipped()
     {
         LongReads reads = new(1, TimeProvider.System);
         using ManualResetEventSlim go = new();

@@ -46,7 +46,7 @@ public sealed class RecipeTests
     }
 
     [Fact]
-    public void A_lease_of_its_own_lasts_a_minute_and_its_lock_no_longer()
+    public void A_lock_requested_without_a_lease_expires_after_a_minute()
     {
         using TestMember member = TestMember.Started();
         Grant(member, 2);
@@ -73,7 +73,7 @@ public sealed class RecipeTests
     }
 
     [Fact]
-    public void A_refused_operation_of_a_recipe_is_unknown_to_its_caller_with_its_own_words()
+    public void Lock_and_election_refusals_have_code_Unknown_and_their_original_text()
     {
         using TestMember member = TestMember.Started();
         EtcdError refusal = member.Refused(() => Lock(member, 77, member.Call));
@@ -94,7 +94,7 @@ public sealed class RecipeTests
     }
 
     [Fact]
-    public void An_observer_sees_each_leader_and_each_of_its_words()
+    public void An_observer_sees_each_leader_and_each_proclaimed_value()
     {
         using TestMember member = TestMember.Started();
         Grant(member, 1, 2);

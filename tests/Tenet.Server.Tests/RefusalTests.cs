@@ -143,7 +143,7 @@ public sealed class RefusalTests
     }
 
     [Fact]
-    public void Leases_that_cannot_be_are_refused()
+    public void Invalid_lease_requests_are_refused()
     {
         using TestMember member = TestMember.Started();
         LeaseService leases = member.Member.Lease;

@@ -19,7 +19,7 @@ public sealed class ScrubTests
     private readonly VirtualClock _clock = new();
 
     [Fact]
-    public void It_reads_everything_within_a_day_and_finds_damage()
+    public void A_scrub_reads_everything_within_a_day_and_finds_damage()
     {
         using (TestMember member = TestMember.Started(_disk))
         {
@@ -51,7 +51,7 @@ public sealed class ScrubTests
     }
 
     [Fact]
-    public void It_finds_a_place_that_the_disk_cannot_deliver()
+    public void A_scrub_reports_a_read_error_as_corruption()
     {
         TestMember.Started(_disk).Dispose();
         using Backend backend = Backend.Open(_disk, Database, new BackendOptions());

@@ -61,7 +61,7 @@ public sealed class ThreadedMemberTests : IDisposable
     }
 
     [Fact]
-    public async Task A_member_that_gets_company_while_it_works_parts_its_threads_and_loses_nothing()
+    public async Task A_single_member_that_gains_a_peer_under_load_splits_its_threads_and_loses_nothing()
     {
         using TestCall call = new();
         State.Members.ClusterMember learner = new(7, ["http://127.0.0.1:1"], true, "", []);

@@ -32,7 +32,7 @@ public sealed class TokenTests
     [InlineData("ES512,priv-key=ec521.pem")]
     [InlineData("EdDSA,priv-key=ed.pem,pub-key=ed.pub")]
     [InlineData("EdDSA,priv-key=ed.pem")]
-    public async Task A_signed_token_says_who_and_at_which_revision_until_it_ends(string options)
+    public async Task A_signed_token_identifies_user_and_revision_until_it_expires(string options)
     {
         TokenIssuer tokens = Open(options + ",ttl=1m");
         string token = tokens.Issue("", "alice", 7).Response!;
@@ -103,7 +103,7 @@ public sealed class TokenTests
     [InlineData("jwt,sign-method=RS256,priv-key=@short", "auth: a key of RS256 cannot be read")]
     [InlineData("jwt,sign-method=EdDSA", "auth: missing key data")]
     [InlineData("jwt,sign-method=none", "auth: unsupported signing method")]
-    public void What_cannot_be_used_is_refused_at_the_start(string option, string problem) =>
+    public void Invalid_token_options_are_refused_at_the_start(string option, string problem) =>
         Assert.StartsWith(problem, Assert.Throws<MemberStartException>(() => Read(option.Replace("@", Directory.Value + "/", StringComparison.Ordinal))).Message, StringComparison.Ordinal);
 
     [Fact]

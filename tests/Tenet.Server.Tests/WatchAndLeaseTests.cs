@@ -56,7 +56,7 @@ public sealed class WatchAndLeaseTests
     }
 
     [Fact]
-    public void A_stream_that_requires_a_leader_ends_after_three_looks_without_one()
+    public void A_stream_that_requires_a_leader_ends_after_three_checks_without_one()
     {
         using TestMember member = TestMember.Started();
         var row = ServiceMethods.Of(member.Member).OfType<Protocol.Calls.DuplexMethod<WatchRequest, WatchReply>>().Single();

@@ -9,7 +9,7 @@ public sealed class DeadConnectionsTests
     private const int UserTimeout = 18;
 
     [Fact]
-    public async Task Accepted_connections_have_what_their_listener_has()
+    public async Task Accepted_connections_inherit_the_listeners_timeouts()
     {
         using Socket listener = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         DeadConnections.EndAfter(listener, TimeSpan.FromSeconds(5));
@@ -28,7 +28,7 @@ public sealed class DeadConnectionsTests
     }
 
     [Fact]
-    public void Sockets_that_are_files_have_no_such_thing()
+    public void Setting_the_timeout_on_a_unix_socket_does_not_throw()
     {
         using Socket socket = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         DeadConnections.EndAfter(socket, TimeSpan.FromSeconds(5));

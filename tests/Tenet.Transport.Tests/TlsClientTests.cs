@@ -23,7 +23,7 @@ public sealed class TlsClientTests
     }
 
     [Fact]
-    public async Task Allowed_names_hold_for_whoever_is_dialled_as_well()
+    public async Task Allowed_common_names_also_apply_to_the_dialled_server()
     {
         await using TlsFixture tls = new();
         Uri uri = await tls.ListenAsync(tls.Settings);
@@ -35,7 +35,7 @@ public sealed class TlsClientTests
     }
 
     [Fact]
-    public async Task The_certificate_of_its_own_is_shown_where_there_is_one_and_follows_its_file()
+    public async Task The_client_certificate_is_presented_and_reloaded_when_its_file_changes()
     {
         await using TlsFixture tls = new();
         Uri uri = await tls.ListenAsync(tls.Mutual);

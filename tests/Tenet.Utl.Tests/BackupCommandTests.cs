@@ -76,7 +76,7 @@ public sealed class BackupCommandTests
     [InlineData("is in the future", "--data-dir=/new", Token, "--to-time=2999-01-01")]
     [InlineData("does not have the cluster 77, but ", "--data-dir=/new", Token, "--cluster=77")]
     [InlineData("/elsewhere does not exist", "--data-dir=/new", Token, "--backup-url=file:///elsewhere")]
-    public async Task What_would_do_harm_is_refused_with_the_reason(string reason, params string[] words)
+    public async Task An_unsafe_or_impossible_restore_is_refused_with_the_reason(string reason, params string[] words)
     {
         ToolRun run = await Run(["restore", .. words]);
         Assert.NotEqual(0, run.ExitCode);

@@ -12,7 +12,7 @@ public sealed class ReleasedArchiveTests
     private static readonly Uri Archive = new(Path.Combine(SourceTree.Root, "tests/Tenet.Utl.Tests/Archives/version1"));
 
     [Fact]
-    public async Task It_is_sound() => Assert.Equal("5 objects, 0 problems\n", (await Run("verify")).Output);
+    public async Task The_released_archive_passes_verification() => Assert.Equal("5 objects, 0 problems\n", (await Run("verify")).Output);
 
     [Theory]
     [InlineData("--to-revision=3", "465338337, 3, ")]

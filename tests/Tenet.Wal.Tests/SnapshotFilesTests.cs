@@ -89,7 +89,7 @@ public class SnapshotFilesTests
     }
 
     [Fact]
-    public void A_disk_that_cannot_be_read_costs_no_snapshot_its_name()
+    public void A_read_error_does_not_rename_a_snapshot_as_broken()
     {
         Save(5, 1);
         Save(7, 1);

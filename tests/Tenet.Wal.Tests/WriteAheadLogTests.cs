@@ -329,7 +329,7 @@ public class WriteAheadLogTests
     }
 
     [Fact]
-    public void Creation_refuses_a_directory_with_a_log_and_clears_what_is_none()
+    public void Creation_refuses_a_directory_with_a_log_and_clears_leftovers()
     {
         SimFileSystem disk = NewDisk();
         disk.CreateDirectory(WalPath + ".tmp/old");
@@ -495,7 +495,7 @@ public class WriteAheadLogTests
     }
 
     [Fact]
-    public void Costs_are_told_to_the_observer()
+    public void Syncs_and_written_bytes_are_reported_to_the_observer()
     {
         SimFileSystem disk = NewDisk();
         Observer observer = new();

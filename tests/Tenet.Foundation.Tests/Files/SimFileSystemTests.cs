@@ -80,7 +80,7 @@ public sealed class SimFileSystemTests : FileSystemContract
     }
 
     [Fact]
-    public void A_cut_survives_sync_of_data_maybe_and_sync_of_all_surely()
+    public void A_truncation_may_be_lost_after_SyncData_but_not_after_Sync()
     {
         using IFile file = Create("a", "abcdef");
         file.Sync();

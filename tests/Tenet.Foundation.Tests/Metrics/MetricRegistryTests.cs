@@ -188,7 +188,7 @@ public class MetricRegistryTests
     [InlineData(double.MaxValue, "1.7976931348623157e+308")]
     [InlineData(-double.MaxValue, "-1.7976931348623157e+308")]
     [InlineData(1e15, "1e+15")]
-    public void Long_numbers_and_negative_ones_too(double value, string expected) => Assert.Equal(expected, GoFloat.Format(value));
+    public void Long_and_negative_numbers_are_formatted_as_in_go(double value, string expected) => Assert.Equal(expected, GoFloat.Format(value));
 
     [Fact]
     public void A_page_that_is_written_again_makes_next_to_no_garbage()

@@ -34,5 +34,5 @@ public class ByteTextTests
     }
 
     [Fact]
-    public void No_string_but_a_byte_s_own_is_encoded_as_ASCII() => Assert.Equal("\uFFFD"u8, ByteText.Encode("\uDC41"));
+    public void A_lone_surrogate_is_not_encoded_as_an_ASCII_byte() => Assert.Equal("\uFFFD"u8, ByteText.Encode("\uDC41"));
 }

@@ -15,10 +15,10 @@ public sealed class NamesOfBytesTests
     private const string Mistyped = "p\uDCF6ss";
 
     [InteropFact]
-    public Task Written_by_etcd_and_asked_for_by_Tenet() => PassOnAsync(Binaries.NewEtcd, Binaries.Subject);
+    public Task Latin1_names_written_by_etcd_work_in_Tenet() => PassOnAsync(Binaries.NewEtcd, Binaries.Subject);
 
     [InteropFact]
-    public Task Written_by_Tenet_and_asked_for_by_etcd() => PassOnAsync(Binaries.Subject, Binaries.NewEtcd);
+    public Task Latin1_names_written_by_Tenet_work_in_etcd() => PassOnAsync(Binaries.Subject, Binaries.NewEtcd);
 
     private static async Task PassOnAsync(ServerBinary writer, ServerBinary reader)
     {

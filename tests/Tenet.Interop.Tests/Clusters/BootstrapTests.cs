@@ -9,7 +9,7 @@ namespace Tenet.Interop.Tests.Clusters;
 public sealed class BootstrapTests
 {
     [InteropFact]
-    public Task Who_joins_wrongly_is_told_why() => Cluster.RunAsync(new(), Composition.Programs(Composition.TTN), async cluster =>
+    public Task A_member_that_joins_with_wrong_flags_exits_with_etcds_message_and_code() => Cluster.RunAsync(new(), Composition.Programs(Composition.TTN), async cluster =>
     {
         foreach ((string says, Func<ClusterMember, string> initialCluster, string[] flags) in new (string, Func<ClusterMember, string>, string[])[]
         {
@@ -72,7 +72,7 @@ public sealed class BootstrapTests
     [ThoroughData(Composition.TNN, "Etcd3530")]
     [InlineData(Composition.NNN, "Tenet")]
     [Trait("Run", "Long")]
-    public Task One_of_three_goes_on_alone_with_the_data_and_takes_in_others(string programs, string joining) =>
+    public Task Force_new_cluster_keeps_the_data_and_accepts_new_members(string programs, string joining) =>
         Cluster.RunAsync(ClusterSettings.SmallSnapshots with { StrictReconfigurationCheck = false }, Composition.Programs(programs), async cluster =>
         {
             ClusterMember survivor = cluster.Members[0];

@@ -11,7 +11,7 @@ public sealed class RpcComparisonTests(ITestOutputHelper output)
     public Task Every_call_is_answered_alike() => CompareAsync(RpcScript.WithoutAuth());
 
     [InteropFact]
-    public Task Every_call_of_everybody_is_answered_alike_while_rights_count() => CompareAsync(RpcScript.WithAuth());
+    public Task Every_call_of_every_user_is_answered_alike_with_auth_enabled() => CompareAsync(RpcScript.WithAuth());
 
     private async Task CompareAsync(IReadOnlyList<Exchange> script)
     {

@@ -52,7 +52,7 @@ public sealed class DescriptorTests
     }
 
     [Fact]
-    public async Task A_limit_that_nobody_can_live_with_is_refused()
+    public async Task A_member_refuses_to_start_if_the_open_file_limit_is_too_low()
     {
         using Scratch scratch = new();
         ToolResult refused = await ServerProcess.StartAndFailAsync(Under(200), scratch["data"]);

@@ -10,7 +10,7 @@ public sealed class LeasingProxyTests
 
     [InteropFact]
     [Trait("Run", "Long")]
-    public async Task Tenets_proxy_and_etcds_keep_each_others_memory_right()
+    public async Task Leasing_proxies_of_Tenet_and_etcd_invalidate_each_others_caches()
     {
         using Scratch scratch = new();
         await Task.WhenAll(WorkAsync(Binaries.NewEtcd, scratch["etcd"]), WorkAsync(Binaries.Subject, scratch["tenet"]));

@@ -83,7 +83,7 @@ public class HeaderValueTests
     [InlineData("application/grpc-web")]
     [InlineData("application/grpcx")]
     [InlineData("Application/GRPC")]
-    public void Content_types_that_do_not(string? requested) => Assert.False(CallContentType.TryAccept(requested, out _));
+    public void Content_types_that_do_not_mean_grpc(string? requested) => Assert.False(CallContentType.TryAccept(requested, out _));
 
     [Theory]
     [InlineData("plain", "\"plain\"")]

@@ -49,7 +49,7 @@ public class FieldReadingTests
     }
 
     [Fact]
-    public void Of_a_choice_the_last_value_counts_and_of_other_messages_all_of_it()
+    public void The_last_value_of_a_oneof_wins_and_other_message_fields_are_merged()
     {
         // Two puts in one operation: {key: a, value: b}, then {key: c}.
         RequestOp operation = RequestOp.Parser.ParseChecked([0x12, 6, 0x0a, 1, (byte)'a', 0x12, 1, (byte)'b', 0x12, 3, 0x0a, 1, (byte)'c']);

@@ -136,7 +136,7 @@ public sealed class KvProxyTests
     }
 
     [Fact]
-    public async Task Everything_of_a_caller_that_servers_ask_for_reaches_them_and_nothing_else()
+    public async Task Only_metadata_that_servers_use_is_forwarded()
     {
         await using ProxyBed bed = await StartAsync();
         CallOptions options = new() { Metadata = [new("hasleader", "true"), new("x-other", "1")] };

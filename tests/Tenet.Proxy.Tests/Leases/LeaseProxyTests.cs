@@ -57,7 +57,7 @@ public sealed class LeaseProxyTests
     }
 
     [Fact]
-    public async Task A_renewal_is_nobody_elses_right()
+    public async Task A_renewal_by_one_user_does_not_let_another_bypass_permissions()
     {
         await using ProxyBed bed = await StartAsync();
         CallOptions[] users = await bed.EnableAuthAsync();

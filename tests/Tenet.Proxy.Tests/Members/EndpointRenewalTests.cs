@@ -11,7 +11,7 @@ namespace Tenet.Proxy.Tests.Members;
 public sealed class EndpointRenewalTests
 {
     [Fact]
-    public async Task The_servers_are_asked_again_and_again_who_they_are()
+    public async Task Endpoints_are_synced_periodically_from_the_member_list()
     {
         RecordingLog log = new();
         ConcurrentQueue<IReadOnlyList<string>> found = new();

@@ -89,7 +89,7 @@ public sealed class OwnedKeysTests
     }
 
     [Fact]
-    public void A_write_of_which_nobody_knows_what_became_ends_the_ownership()
+    public void A_write_with_an_unknown_outcome_ends_the_ownership()
     {
         Own(revision: 5);
         PendingWrite write = _owned.BeginWrite([new KeyRange(Key, ByteString.Empty)]);

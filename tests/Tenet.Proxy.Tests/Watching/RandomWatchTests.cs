@@ -18,7 +18,7 @@ public sealed class RandomWatchTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public async Task Each_watcher_gets_exactly_the_events_from_his_start_on_in_order(int seed)
+    public async Task Each_watcher_gets_exactly_the_events_from_its_start_revision_in_order(int seed)
     {
         Random random = new(seed);
         await using ProxyBed bed = await StartAsync();

@@ -48,7 +48,7 @@ public sealed class WatchProxyTests
     }
 
     [Fact]
-    public async Task A_watcher_who_begins_in_the_past_is_alone_until_he_has_caught_up()
+    public async Task A_watcher_that_starts_in_the_past_shares_no_watch_until_it_has_caught_up()
     {
         await using ProxyBed bed = await StartAsync();
         await using WatchCaller live = new(bed.Client);
@@ -78,7 +78,7 @@ public sealed class WatchProxyTests
     }
 
     [Fact]
-    public async Task Each_watcher_gets_what_he_asked_for()
+    public async Task Each_watcher_gets_what_it_asked_for()
     {
         await using ProxyBed bed = await StartAsync();
         await bed.PutAsync("a", "1");

@@ -14,7 +14,7 @@ namespace Tenet.Proxy.Tests.Watching;
 public sealed class WatchStreamTests
 {
     [Fact]
-    public async Task A_caller_who_does_not_read_loses_his_stream_before_much_waits_for_him()
+    public async Task A_client_that_does_not_read_loses_its_stream_before_much_is_queued()
     {
         await using ClientInvoker nobody = new(new TenetClientOptions { Endpoints = ["127.0.0.1:1"] });
         WatchProxy proxy = new(new Upstream(nobody), new KeyPrefix(""), new ProxyMetrics(new MetricRegistry(), static () => 0, static () => 0), NoLog.Instance);

@@ -23,7 +23,7 @@ public sealed class MessageCodecTests
     }
 
     [Fact]
-    public void An_answer_that_only_tells_the_term_stays_one()
+    public void A_term_only_append_response_survives_a_round_trip()
     {
         var read = (AppendResponse)RaftCodec.ReadMessage(RaftCodec.ToBytes(new AppendResponse(1, 2, 7, 0) { OnlyTerm = true }));
         Assert.True(read.OnlyTerm);

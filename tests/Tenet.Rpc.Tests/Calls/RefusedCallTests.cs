@@ -55,7 +55,7 @@ public class RefusedCallTests : IAsyncLifetime
     [InlineData("https", "AQ==")]
     [InlineData("http", "AQ==", "Ag==")]
     [InlineData("http", "AQ", "", "Ag==")]
-    public void Not_refused(string scheme, params string[] binaries)
+    public void Headers_that_etcd_tolerates_are_accepted(string scheme, params string[] binaries)
     {
         (int stream, byte type) = Answer(scheme, "test", binaries);
         Assert.Equal((1, RawConnection.Data), (stream, type));

@@ -190,7 +190,7 @@ public class StreamTests
     }
 
     [Fact]
-    public async Task A_deadline_beyond_what_a_timer_can_wait_is_none()
+    public async Task A_timeout_too_long_for_a_timer_means_no_deadline()
     {
         await using TestServer server = await TestServer.StartAsync(TestServer.Put((_, call) =>
         {

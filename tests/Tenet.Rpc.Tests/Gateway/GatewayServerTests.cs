@@ -158,7 +158,7 @@ public class GatewayServerTests : IAsyncLifetime
     [Theory]
     [InlineData("xx", "invalid grpc-timeout: xx")]
     [InlineData("9", "invalid grpc-timeout: 9")]
-    public async Task A_time_that_is_none(string timeout, string message)
+    public async Task An_invalid_grpc_timeout_is_refused(string timeout, string message)
     {
         using HttpResponseMessage answer = await PostAsync("/v3/kv/put", "{}", ("Grpc-Timeout", timeout));
         Assert.Equal((400, $"{{\"code\":3,\"message\":\"{message}\"}}"), ((int)answer.StatusCode, await answer.Content.ReadAsStringAsync()));
@@ -233,7 +233,7 @@ public class GatewayServerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task No_body_breaks_it()
+    public async Task Random_bodies_are_answered_with_200_or_400()
     {
         SeededRandom random = new(11);
         string[] pieces =

@@ -59,7 +59,7 @@ public class HealthServiceTests
     }
 
     [Fact]
-    public async Task The_member_may_refuse_the_question()
+    public async Task The_member_may_refuse_a_health_check()
     {
         HealthService health = new(_ => throw EtcdErrors.NotSupportedForLearner.ToException());
         await using TestServer server = await TestServer.StartAsync([.. health.Methods]);

@@ -15,10 +15,10 @@ public sealed class RuleTests(RuleTests.Outcomes outcomes) : IClassFixture<RuleT
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void Is_kept(string rule) => Assert.True(outcomes.Of[rule] is null, outcomes.Of[rule]);
+    public void The_server_follows_each_rule(string rule) => Assert.True(outcomes.Of[rule] is null, outcomes.Of[rule]);
 
     [Fact]
-    public async Task All_are_kept_over_TLS()
+    public async Task The_server_follows_all_rules_over_TLS()
     {
         string scratch = Directory.CreateTempSubdirectory("tenet-rules-").FullName;
         using TestAuthority authority = new(scratch);
@@ -30,7 +30,7 @@ public sealed class RuleTests(RuleTests.Outcomes outcomes) : IClassFixture<RuleT
     }
 
     [Fact]
-    public async Task All_are_kept_over_a_unix_socket()
+    public async Task The_server_follows_all_rules_over_a_unix_socket()
     {
         string url = $"unix://{Path.Combine(Path.GetTempPath(), $"tenet-{Guid.NewGuid():N}.sock")}";
         await using TestServer server = await TestServer.StartAsync(options => options with { Listeners = [new RpcListener(url)] }, Methods);

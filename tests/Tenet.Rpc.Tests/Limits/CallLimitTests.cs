@@ -128,7 +128,7 @@ public class CallLimitTests
     }
 
     [Fact]
-    public async Task A_window_beyond_every_measure_ends_what_it_was_said_of()
+    public async Task A_window_overflow_ends_its_stream_or_connection()
     {
         await using TestServer server = await TestServer.StartAsync(TestServer.EchoWatch());
         using var raw = RawConnection.OpenHttp2(server.Uri);

@@ -48,7 +48,7 @@ public class ConnectionLimitTests
     }
 
     [Fact]
-    public async Task Calls_opened_and_reset_in_a_row_cost_no_more_than_they_are_and_everybody_else_is_served()
+    public async Task Rapid_resets_have_a_bounded_cost_and_other_clients_are_served()
     {
         const int Calls = 10_000;
         const int PerWrite = 100;

@@ -24,7 +24,7 @@ public class ListeningTests
     }
 
     [Fact]
-    public async Task A_caller_who_closes_his_half_of_the_connection_gets_his_answer()
+    public async Task A_client_that_half_closes_the_connection_gets_its_answer()
     {
         await using TestServer server = await StartAsync(new RpcListener("http://127.0.0.1:0") { Endpoints = [Hello] });
         for (int i = 0; i < 20; i++)

@@ -21,7 +21,7 @@ public sealed partial class DocumentTests
     [InlineData("src/Tenet.Orleans/README.md", 2)]
     [InlineData("src/Tenet.Proxy/README.md", 1)]
     [InlineData("src/Tenet.Testing/README.md", 1)]
-    public void Its_csharp_compiles(string document, int snippets)
+    public void The_csharp_in_a_document_compiles(string document, int snippets)
     {
         string[] found = Document.Blocks(document, "csharp");
         Assert.Equal(snippets, found.Length);
@@ -52,7 +52,7 @@ public sealed partial class DocumentTests
     }
 
     [Fact]
-    public void A_snippet_that_names_what_there_is_not_is_noticed() =>
+    public void A_snippet_with_an_unknown_name_is_noticed() =>
         Assert.Contains(Errors("await client.Kv.ForgetAsync(\"greeting\");"), static error => error.Contains("'ForgetAsync'", StringComparison.Ordinal));
 
     [GeneratedRegex("""[Tt]enet[\w.]*(?:@| --version )([\d.]+\d)""")]

@@ -43,7 +43,7 @@ public sealed class RecipeTests : IDisposable
     [InlineData("A service that works in one process at a time")]
     [InlineData("A queue")]
     [InlineData("Find instances of a service")]
-    public Task It_prints_what_the_page_says(string recipe) => RunAsync(Blocks(recipe), new TenetOptions());
+    public Task A_recipe_prints_the_documented_output(string recipe) => RunAsync(Blocks(recipe), new TenetOptions());
 
     [Fact]
     public async Task A_leader_is_killed_in_a_test()

@@ -82,7 +82,7 @@ public sealed class HealingLimitsTests
     }
 
     [Fact]
-    public void Beside_members_of_etcd_it_does_not_come_back_under_its_own_id()
+    public void A_damaged_member_with_etcd_peers_does_not_rejoin_under_its_old_id()
     {
         TestCluster cluster = TestCluster.Started();
         (ClusterMemberUnderTest added, State.Members.ClusterMember description) = cluster.Newcomer(isLearner: false);

@@ -6,7 +6,7 @@ namespace Tenet.Server.Tests.Cluster;
 public sealed class LeaderStopTests
 {
     [Fact]
-    public void It_does_not_wait_for_a_successor_that_stops_too()
+    public void A_stopping_leader_does_not_wait_for_a_successor_that_stops_too()
     {
         TestCluster cluster = new();
         cluster.Members.ForEach(static member => member.Start());

@@ -112,7 +112,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
-    public void A_change_that_cannot_be_is_refused_at_its_proposer_and_blocks_no_later_one()
+    public void An_invalid_membership_change_is_refused_at_its_proposer_and_blocks_no_later_one()
     {
         TestCluster cluster = TestCluster.Started();
         ClusterMemberUnderTest leader = cluster.Leader;

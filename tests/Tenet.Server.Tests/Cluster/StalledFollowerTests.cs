@@ -17,7 +17,7 @@ public sealed class StalledFollowerTests
     }
 
     [Fact]
-    public void Its_health_check_fails_within_the_request_timeout()
+    public void A_stalled_follower_fails_its_health_check_within_the_request_timeout()
     {
         Task<string?> probe = _follower.Running.ProbeReadAsync(serializable: false, default).AsTask();
         _cluster.RunFor(_follower.Options.RequestTimeout + TimeSpan.FromSeconds(1));
@@ -26,7 +26,7 @@ public sealed class StalledFollowerTests
     }
 
     [Fact]
-    public void It_asks_for_a_limited_number_of_read_indexes_and_answers_all_reads_afterwards()
+    public void A_stalled_follower_limits_its_read_index_requests_and_answers_all_reads_afterwards()
     {
         int asked = 0;
         _cluster.Network.Loses = message =>

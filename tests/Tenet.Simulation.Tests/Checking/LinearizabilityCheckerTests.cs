@@ -54,7 +54,7 @@ public sealed class LinearizabilityCheckerTests
     }
 
     [Fact]
-    public void A_write_that_nobody_asked_for_twice_is_found()
+    public void A_write_requested_once_and_applied_twice_is_found()
     {
         Write("a");
         Append(Put("a"));

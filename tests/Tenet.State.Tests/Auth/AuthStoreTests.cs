@@ -87,7 +87,7 @@ public sealed class AuthStoreTests : IDisposable
     }
 
     [Fact]
-    public void What_cannot_be_done_is_refused_as_etcd_refuses_it()
+    public void Invalid_auth_changes_are_refused_with_etcds_errors()
     {
         Assert.Equal(EtcdErrors.UserNameIsEmpty, _state.AddUser(""));
         Assert.Equal(EtcdErrors.NoPasswordUser, _state.AddUser("u", hashed: "no base64!"));
@@ -200,7 +200,7 @@ public sealed class AuthStoreTests : IDisposable
     }
 
     [Fact]
-    public void A_snapshot_brings_users_and_ends_the_logins_of_who_changed()
+    public void A_snapshot_installs_users_and_invalidates_the_tokens_of_changed_users()
     {
         using StateFixture leader = new();
         leader.EnableWith("u", (Kind.Read, "a", ""));

@@ -43,7 +43,7 @@ public class HashVectorTests
     }
 
     [Fact]
-    public void A_compaction_under_way_does_not_show_where_nothing_lives_any_more()
+    public void An_unfinished_compaction_does_not_change_the_hash_when_all_keys_are_deleted()
     {
         using StoreFixture store = Example();
         store.Put("foo1", "again");

@@ -88,7 +88,7 @@ public class RestoreTests
     }
 
     [Fact]
-    public void Records_that_are_none_are_reported()
+    public void Malformed_records_are_reported_as_corruption()
     {
         using StoreFixture store = new();
         Span<byte> key = stackalloc byte[Revision.KeyLength];

@@ -82,7 +82,7 @@ public sealed class AgreementTests
     }
 
     [Fact]
-    public void A_log_of_somebody_else_is_told()
+    public void The_log_of_another_member_is_reported()
     {
         SimFileSystem files = SampleMember.Stopped();
         files.ChangeDatabase(static transaction =>

@@ -45,7 +45,7 @@ public sealed class AnyDamageTests
     }
 
     [Fact]
-    public async Task A_bit_of_any_file_stops_nobody_who_looks()
+    public async Task A_flipped_bit_in_any_file_crashes_no_inspection_command()
     {
         const ulong Seed = 6;
         SeededRandom random = new(Seed);

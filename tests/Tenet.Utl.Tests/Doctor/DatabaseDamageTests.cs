@@ -29,7 +29,7 @@ public sealed class DatabaseDamageTests
     }
 
     [Fact]
-    public void A_page_that_is_another_one_is_found_at_its_offset()
+    public void A_page_with_a_wrong_id_is_found_at_its_offset()
     {
         SimFileSystem files = SampleMember.Stopped();
         ulong leaf = Pages(files, "leaf").Last();
@@ -82,7 +82,7 @@ public sealed class DatabaseDamageTests
     }
 
     [Fact]
-    public void A_database_that_is_gone_is_missed()
+    public void A_missing_database_is_reported()
     {
         SimFileSystem files = SampleMember.Stopped();
         files.DeleteFile(Path);
@@ -92,7 +92,7 @@ public sealed class DatabaseDamageTests
     [Theory]
     [InlineData("lease")]
     [InlineData("authUsers")]
-    public void A_bucket_that_is_gone_is_missed(string bucket)
+    public void A_missing_bucket_is_reported(string bucket)
     {
         SimFileSystem files = SampleMember.Stopped();
         files.ChangeDatabase(transaction => transaction.DeleteBucket(Encoding.UTF8.GetBytes(bucket)));
@@ -121,7 +121,7 @@ public sealed class DatabaseDamageTests
     }
 
     [Fact]
-    public void A_record_that_is_none_is_found()
+    public void A_record_whose_key_is_not_a_revision_is_found()
     {
         SimFileSystem files = SampleMember.Stopped();
         files.ChangeDatabase(static transaction => transaction.Bucket("key"u8)!.Put("xyz"u8, "?"u8));

@@ -27,7 +27,7 @@ public sealed class LogDamageTests
     }
 
     [Fact]
-    public void A_segment_that_is_gone_is_missed()
+    public void A_missing_segment_is_reported()
     {
         SimFileSystem files = SampleMember.Stopped();
         string[] segments = files.Segments();

@@ -18,7 +18,7 @@ public sealed class SnapshotDamageTests
     }
 
     [Fact]
-    public void A_snapshot_that_is_gone_is_missed()
+    public void A_missing_snapshot_is_reported()
     {
         SimFileSystem files = SampleMember.Stopped();
         string path = SnapshotPath(files);

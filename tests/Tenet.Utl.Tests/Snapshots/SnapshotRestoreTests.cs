@@ -79,7 +79,7 @@ public sealed class SnapshotRestoreTests
     }
 
     [Fact]
-    public async Task A_wrong_checksum_is_refused_with_both()
+    public async Task A_wrong_checksum_is_refused_with_the_expected_and_actual_value()
     {
         SimFileSystem files = WithSnapshot();
         byte[] good = SHA256.HashData(files.ReadFile(File).AsSpan()[..^32]);
