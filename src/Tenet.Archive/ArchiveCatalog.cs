@@ -11,7 +11,7 @@ internal sealed class ArchiveCatalog
     private ArchiveCatalog(IEnumerable<ObjectName> objects)
     {
         ILookup<bool, ObjectName> byKind = objects.ToLookup(static name => name.IsBase);
-        _bases = [.. byKind[true].OrderBy(static name => name.Last.Index)];
+        _bases = [.. byKind[true].OrderBy(static name => name.Last.Index).ThenBy(static name => name.Last.Time)];
         _entries = [.. byKind[false].OrderBy(static name => name.First).ThenBy(static name => name.Last.Index)];
     }
 
@@ -20,6 +20,9 @@ internal sealed class ArchiveCatalog
 
     /// <summary>The objects with entries, oldest first.</summary>
     public IReadOnlyList<ObjectName> Entries => _entries;
+
+    /// <summary>The latest state in any object, even if it cannot be restored. There must be an object.</summary>
+    public ArchivePoint End => _bases.Concat(_entries).MaxBy(static each => each.Last.Index)!.Last;
 
     /// <summary>
     /// The object that a writer continues: the one with the latest entry, and a copy of the database only if no other ends there. Null if there
@@ -66,7 +69,7 @@ internal sealed class ArchiveCatalog
         if (starts.Count == 0)
             throw new ArchiveException($"the archive begins later, with {Text(_bases[0].Last)}");
         List<IReadOnlyList<ObjectName>> ways = [];
-        ulong end = _bases.Concat(_entries).Max(static each => each.Last.Index);
+        ulong end = End.Index;
 
         // A copy of exactly the wanted revision may have later changes of leases and users, so it is the last choice, and then the earliest.
         foreach (ObjectName start in starts.Where(each => each.Last.Revision != target.Revision).Reverse().Concat(starts.Where(each => each.Last.Revision == target.Revision)))

@@ -19,6 +19,7 @@ public sealed class ArchiveTests
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
 
     private readonly SimFileSystem _disk = new();
+    private readonly RecordingLog _restoreLog = new();
     private readonly DirectoryStore _store;
 
     public ArchiveTests()
@@ -89,6 +90,38 @@ public sealed class ArchiveTests
         using Made made = Make(default);
         Assert.Equal([7L], made.Lessor.Ids());
         Assert.NotNull(new State.Auth.AuthStore(made.Backend).Current.FindUser("root"));
+    }
+
+    [Fact]
+    public void An_index_gives_users_that_were_added_after_the_last_revision()
+    {
+        using TestMember member = Started();
+        member.RunFor(2 * Interval);
+        long revision = member.Put("k", "v").Header.Revision;
+        foreach (string name in (string[])["ann", "bob"])
+            member.Run(member.Member.Auth.UserAdd(new AuthUserAddRequest { Name = name, Options = new() { NoPassword = true } }, member.Call));
+        member.RunFor(Interval);
+        ulong end = Catalog().End.Index;
+        Assert.Equal(["ann bob", "ann", ""], new ArchiveTarget[] { new(null, null, end), new(null, null, end - 1), new(revision, null) }.Select(Users));
+        Assert.Contains($"The latest state is that of --to-index {end}", Assert.Single(_restoreLog.Lines, static line => line.Contains("users", StringComparison.Ordinal)), StringComparison.Ordinal);
+        Assert.Throws<ArchiveException>(() => Make(new ArchiveTarget(null, null, end + 1)));
+
+        string Users(ArchiveTarget target)
+        {
+            using Made made = Make(target);
+            return string.Join(' ', ((string[])["ann", "bob"]).Where(name => new State.Auth.AuthStore(made.Backend).Current.FindUser(name) is not null));
+        }
+    }
+
+    [Fact]
+    public void Both_ends_of_a_listed_window_can_be_restored()
+    {
+        using TestMember member = Started();
+        member.RunFor(2 * Interval);
+        member.Put("k", "v");
+        member.RunFor(Interval);
+        (ArchivePoint from, ArchivePoint to) = Assert.Single(ArchiveExamination.Windows(Catalog()));
+        Assert.Equal([1, 1, 2, 2], new ArchiveTarget[] { new(from.Revision, null), new(null, from.Time), new(to.Revision, null), new(null, to.Time) }.Select(Restored));
     }
 
     [Fact]
@@ -428,6 +461,27 @@ public sealed class ArchiveTests
     }
 
     [Fact]
+    public void Old_copies_of_an_idle_cluster_are_deleted_too()
+    {
+        using TestMember member = Started(_store, static options => OftenCopied(options) with { ArchiveRetention = TimeSpan.FromMinutes(3) });
+        member.Put("k", "v");
+        member.RunFor(TimeSpan.FromMinutes(15));
+        Assert.InRange(Catalog().Bases.Count, 3, 5);
+        Assert.Equal(2, Restored(default));
+    }
+
+    [Fact]
+    public void A_copy_with_the_wanted_revision_replaces_damaged_entries()
+    {
+        using TestMember member = Started(_store, OftenCopied);
+        member.RunFor(2 * Interval);
+        member.Put("k", "v");
+        member.RunFor(TimeSpan.FromSeconds(70));
+        using IDisposable damage = Damage(Catalog().Entries[^1].ToString(), new SeededRandom(3));
+        Assert.Equal(2, Restored(new ArchiveTarget(2, null)));
+    }
+
+    [Fact]
     public void What_a_missing_object_had_is_refused_and_not_replaced_by_an_earlier_state()
     {
         using TestMember member = Started(_store, OftenCopied);
@@ -468,6 +522,28 @@ public sealed class ArchiveTests
         }
 
         Assert.Single(second.Log.Lines, static line => line.Contains("give this cluster a --backup-url of its own", StringComparison.Ordinal));
+        Assert.Equal(before, _store.List("", default));
+    }
+
+    [Fact]
+    public void Another_cluster_stays_refused_when_its_log_no_longer_has_the_entry_to_compare()
+    {
+        using (TestMember first = Started())
+        {
+            first.Put("k", "first");
+            first.RunFor(2 * Interval);
+        }
+
+        IReadOnlyList<string> before = _store.List("", default);
+        using TestMember second = TestMember.Started(
+            new SimFileSystem(), static options => options with { SnapshotCount = 10 }, seed: 7, replace: environment => environment with { Archive = _store, WalSegmentBytes = 16_000 });
+        for (int i = 0; i < 200; i++)
+        {
+            second.Put("k", new string('v', 8_000));
+            second.RunFor(TimeSpan.FromSeconds(1));
+        }
+
+        Assert.DoesNotContain("0000000000000000-0000000000000000.wal", second.Disk.List("/data/member/wal"));
         Assert.Equal(before, _store.List("", default));
     }
 
@@ -597,7 +673,7 @@ public sealed class ArchiveTests
     {
         string cluster = Assert.Single(ArchiveCatalog.Clusters(_store, default));
         _disk.DeleteFile("/made");
-        new ArchivedDatabase(_disk, NoLog.Instance, NoProgress.Instance).Build(_store, cluster, target, "/made", default);
+        new ArchivedDatabase(_disk, _restoreLog, NoProgress.Instance).Build(_store, cluster, target, "/made", default);
         return new Made(Backend.Open(_disk, "/made", new BackendOptions()));
     }
 

@@ -45,7 +45,7 @@ public sealed class BackupCommandTests
     [Fact]
     public async Task The_archive_is_listed_verified_and_read()
     {
-        Assert.Contains("2026-01-01T00:04:00Z", (await Run("list")).Output, StringComparison.Ordinal);
+        Assert.Matches(" 97 +│ 2026-01-01T00:04:00.000Z │ +100 ", (await Run("list")).Output);
         Assert.Equal((0, "5 objects, 0 problems\n"), await Run("verify") is var sound ? (sound.ExitCode, sound.Output) : default);
         Assert.Equal($"key1\n{new string('v', 100)}\n", (await Run("get", "key1")).Output);
         Assert.Equal("", (await Run("get", "later1", "--at", "40")).Output);
@@ -62,6 +62,24 @@ public sealed class BackupCommandTests
         Assert.Equal(1, (await Run("get", "key1")).ExitCode);
     }
 
+    [Theory]
+    [InlineData("base", "nothing can be restored: the archive has no copy of the database")]
+    [InlineData("log", "nothing can be restored after revision 1 of")]
+    public async Task Verification_fails_if_the_latest_state_cannot_be_restored(string kind, string problem)
+    {
+        _files.DeleteFile($"/archive/{Cluster}/{kind}/{_files.List($"/archive/{Cluster}/{kind}")[0]}");
+        ToolRun run = await Run("verify");
+        Assert.Equal(1, run.ExitCode);
+        Assert.Contains(problem, run.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_member_of_several_is_restored_to_an_index()
+    {
+        ToolRun run = await Run("restore", "--data-dir=/new", Token, "--initial-cluster=default=http://localhost:2380,b=http://127.0.0.2:2380", "--to-index=100");
+        Assert.Equal((0, "restored revision 97 of 2026-01-01T00:04:00.000Z to /new\n"), (run.ExitCode, run.Output));
+    }
+
     [Fact]
     public async Task A_data_directory_is_restored_with_its_missing_parents()
     {
@@ -73,6 +91,7 @@ public sealed class BackupCommandTests
 
     [Theory]
     [InlineData("the same --to-revision", "--data-dir=/new", Token, "--initial-cluster=default=http://localhost:2380,b=http://b:2380", "--to-time=1m")]
+    [InlineData("neither --to-revision nor --to-time", "--data-dir=/new", Token, "--to-index=9", "--to-revision=5")]
     [InlineData("is in the future", "--data-dir=/new", Token, "--to-time=2999-01-01")]
     [InlineData("does not have the cluster 77, but ", "--data-dir=/new", Token, "--cluster=77")]
     [InlineData("/elsewhere does not exist", "--data-dir=/new", Token, "--backup-url=file:///elsewhere")]

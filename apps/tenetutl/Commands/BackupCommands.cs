@@ -43,11 +43,11 @@ internal sealed class BackupCommands
             {
                 rows.AddRange(ArchiveExamination.Windows(archive.Catalog(cluster)).Select(window => new[]
                 {
-                    cluster, Number(window.From.Revision), Text(window.From.Time), Number(window.To.Revision), Text(window.To.Time),
+                    cluster, Number(window.From.Revision), Text(window.From.Time), Number(window.To.Revision), Text(window.To.Time), Number((long)window.To.Index),
                 }));
             }
 
-            invocation.Console.Out.Write(TextTable.Draw(["cluster", "from revision", "of", "to revision", "of"], rows));
+            invocation.Console.Out.Write(TextTable.Draw(["cluster", "from revision", "of", "to revision", "of", "to index"], rows));
             return ExitCode.Success;
         }),
     };
@@ -74,18 +74,21 @@ internal sealed class BackupCommands
         RestoreFlags flags = new(command);
         Flag<long> revision = command.Flags.Integer("to-revision", 0, "Revision to restore; 0 for the latest");
         Flag<string> time = command.Flags.Text("to-time", "", "Time to restore, such as 2026-12-24T18:00:00Z, or 10m for ten minutes ago");
+        Flag<long> index = command.Flags.Integer("to-index", 0, "Last entry to restore, as backup list shows it. Unlike a revision, it includes later changes of users and leases");
         command.Run = async invocation =>
         {
             flags.Check();
             if (revision.Value != 0 && time.Value.Length > 0)
                 throw new CommandException(ExitCode.BadArguments, "give either --to-revision or --to-time");
+            if (index.Value != 0 && (index.Value < 0 || revision.Value != 0 || time.Value.Length > 0))
+                throw new CommandException(ExitCode.BadArguments, "--to-index needs a positive number, and neither --to-revision nor --to-time");
             Guarded(() =>
             {
                 flags.RequireEmpty(_files);
-                RequireOwnHistory(flags, hasRevision: revision.Value != 0);
+                RequireOwnHistory(flags, isExact: revision.Value != 0 || index.Value != 0);
                 return 0;
             });
-            ArchiveTarget target = new(revision.Value == 0 ? null : revision.Value, time.Value.Length == 0 ? null : ArchiveMoment.Time(time.Value));
+            ArchiveTarget target = new(revision.Value == 0 ? null : revision.Value, time.Value.Length == 0 ? null : ArchiveMoment.Time(time.Value), index.Value == 0 ? null : (ulong)index.Value);
             IProgressLine progress = ProgressLine.Of(invocation.Console);
             using var line = progress as IDisposable;
             ArchivePoint restored = await RestoreAsync(invocation, flags.DataDirectory, target, progress, database => flags.RunAsync(_files, invocation, progress, database, skipHashCheck: true));
@@ -96,13 +99,14 @@ internal sealed class BackupCommands
     }
 
     /// <summary>Refuses a restore that would mix the histories of two clusters, or give the new members different states.</summary>
-    private void RequireOwnHistory(RestoreFlags flags, bool hasRevision)
+    private void RequireOwnHistory(RestoreFlags flags, bool isExact)
     {
         (ulong clusterId, int members) = flags.Cluster();
-        if (members > 1 && !hasRevision)
+        if (members > 1 && !isExact)
         {
             throw new CommandException(
-                ExitCode.BadArguments, "all members must begin with the same state: choose a revision (tenetutl backup list shows them), and give each member the same --to-revision");
+                ExitCode.BadArguments,
+                "all members must begin with the same state: give each member the same --to-revision, or for the latest state the same --to-index (tenetutl backup list shows both)");
         }
 
         using ArchiveReader archive = Open(_cluster.Value);
@@ -230,5 +234,5 @@ internal sealed class BackupCommands
 
     private static string Number(long number) => number.ToString(CultureInfo.InvariantCulture);
 
-    private static string Text(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
+    private static string Text(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 }

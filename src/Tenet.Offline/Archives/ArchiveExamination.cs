@@ -24,12 +24,16 @@ internal static class ArchiveExamination
         return windows;
     }
 
-    /// <summary>The states that are missing between others, for people.</summary>
+    /// <summary>The states that cannot be restored, for people.</summary>
     public static IEnumerable<string> Gaps(ArchiveCatalog catalog)
     {
         IReadOnlyList<Window> windows = Windows(catalog);
-        return windows.Zip(windows.Skip(1), static (before, after) =>
-            $"nothing can be restored between {ArchiveCatalog.Text(before.To)} and {ArchiveCatalog.Text(after.From)}");
+        foreach ((Window before, Window after) in windows.Zip(windows.Skip(1)))
+            yield return $"nothing can be restored between {ArchiveCatalog.Text(before.To)} and {ArchiveCatalog.Text(after.From)}";
+        if (windows.Count == 0)
+            yield return "nothing can be restored: the archive has no copy of the database";
+        else if (catalog.End.Index > windows[^1].To.Index)
+            yield return $"nothing can be restored after {ArchiveCatalog.Text(windows[^1].To)}";
     }
 
     /// <summary>Reads every object of a cluster, and looks for those that others name as the one before them.</summary>

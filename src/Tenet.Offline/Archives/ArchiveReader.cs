@@ -56,7 +56,8 @@ internal sealed class ArchiveReader(IArchiveStore store, IFileSystem files, stri
         try
         {
             string path = Path.Combine(directory, "db");
-            new ArchivedDatabase(files, log, NoProgress.Instance).Build(store, Cluster, target, path, CancellationToken.None);
+            ArchivePoint state = new ArchivedDatabase(files, log, NoProgress.Instance).Build(store, Cluster, target, path, CancellationToken.None);
+            log.Info($"reading {ArchiveCatalog.Text(state)}");
             using Backend backend = Backend.Open(files, path, new BackendOptions { ReadOnly = true });
             Lessor leases = new(backend, new LessorOptions());
             using MvccStore keys = MvccStore.Restore(backend, leases, SequentialRunner.Instance);

@@ -35,19 +35,26 @@ internal sealed class ArchivedDatabase(IFileSystem files, ILog log, IProgressLin
     /// <exception cref="IOException">The archive does not have this state, is damaged, or cannot be read.</exception>
     public ArchivePoint Build(IArchiveStore store, string cluster, ArchiveTarget target, string path, CancellationToken cancellation)
     {
-        IReadOnlyList<IReadOnlyList<ObjectName>> ways = ArchiveCatalog.Read(store, cluster, cancellation).WaysTo(target);
-        for (int way = 0; ; way++)
+        ArchiveCatalog catalog = ArchiveCatalog.Read(store, cluster, cancellation);
+        List<IReadOnlyList<ObjectName>> ways = [.. catalog.WaysTo(target)];
+        while (true)
         {
+            IReadOnlyList<ObjectName> way = ways[0];
+            ways.RemoveAt(0);
             try
             {
-                ArchivePoint restored = Build(store, ways[way], target, path, cancellation);
-                if (target.Time > ways[way][^1].Last.Time)
-                    log.Warn($"the archive ends with {ArchiveCatalog.Text(ways[way][^1].Last)}: what was written later is not in it");
+                ArchivePoint restored = Build(store, way, target, path, cancellation);
+                if (target.Time > way[^1].Last.Time)
+                    log.Warn($"the archive ends with {ArchiveCatalog.Text(way[^1].Last)}: what was written later is not in it");
+                if (catalog.End is var end && target.Revision == end.Revision && restored.Index < end.Index)
+                    log.Warn($"later entries have not raised the revision, but may have changed users, roles or leases. The latest state is that of --to-index {end.Index}");
                 return restored;
             }
-            catch (CorruptionException damage) when (way < ways.Count - 1 && !ways[way].Skip(1).Any(entries => damage.File.EndsWith(entries.ToString(), StringComparison.Ordinal)))
+            catch (CorruptionException damage)
             {
-                // Damaged entries would be needed after an earlier copy, too.
+                ways.RemoveAll(other => other.Any(name => damage.File.EndsWith(name.ToString(), StringComparison.Ordinal)));
+                if (ways.Count == 0)
+                    throw;
                 log.Warn("a part of the archive is damaged; beginning with an earlier copy of the database", new LogField("error", damage.Message));
             }
         }
@@ -92,7 +99,7 @@ internal sealed class ArchivedDatabase(IFileSystem files, ILog log, IProgressLin
         DateTimeOffset time = objects[0].Last.Time;
         for (int i = 1; i < objects.Count; i++)
         {
-            ulong last = target.Time is { } wanted && i == objects.Count - 1 ? LastBefore(wanted, store, objects[i], cancellation) : ulong.MaxValue;
+            ulong last = target.Time is { } wanted && i == objects.Count - 1 ? LastBefore(wanted, store, objects[i], cancellation) : target.Index ?? ulong.MaxValue;
             try
             {
                 IEnumerable<ArchivedItem> items = EntriesObject.Read(store, objects[i], previous, link => previous = link, cancellation);

@@ -61,6 +61,7 @@ internal sealed class ArchiveLoop : ITurn
     private ulong _term;
     private ulong _aheadTerm;
     private Tail? _tail;
+    private bool _isForeign;
     private bool _failing;
     private bool _hasLowPriority;
 
@@ -235,7 +236,10 @@ internal sealed class ArchiveLoop : ITurn
                 return false;
             }
 
-            if (isAhead || (entry is not null && !HasInLog(RaftCodec.ReadEntry(entry))))
+            // If the log does not reach back so far, the last result counts. Otherwise a cluster that was refused would only have to run long enough.
+            if (!isAhead && entry is not null)
+                _isForeign = DiffersFromLog(RaftCodec.ReadEntry(entry)) ?? _isForeign;
+            if (isAhead || _isForeign)
             {
                 throw new IOException(
                     $"it has the history of another cluster with the ID {_cluster}, up to {ArchiveCatalog.Text(last.Last)}; give this cluster a --backup-url of its own");
@@ -245,17 +249,18 @@ internal sealed class ArchiveLoop : ITurn
             return true;
         }
 
+        _isForeign = false;
         return true;
     }
 
-    /// <summary>True also if the log does not reach back so far.</summary>
-    private bool HasInLog(in Entry archived)
+    /// <summary>Null if the log does not reach back so far.</summary>
+    private bool? DiffersFromLog(in Entry archived)
     {
         EntryRange? range = EntryRange.Find(_member.Environment.Files, _member.Options.EffectiveWalDirectory, archived.Index, archived.Index);
         if (range is null)
-            return true;
+            return null;
         Entry own = RaftCodec.ReadEntry(range.Read().First().Data);
-        return own.Term == archived.Term && own.Type == archived.Type && own.Data.Span.SequenceEqual(archived.Data.Span);
+        return own.Term != archived.Term || own.Type != archived.Type || !own.Data.Span.SequenceEqual(archived.Data.Span);
     }
 
     /// <summary>Archives the entries after a point, if there are any.</summary>
@@ -280,7 +285,9 @@ internal sealed class ArchiveLoop : ITurn
         // Nothing has been applied since the member has begun.
         if (image.ConsistentIndex == 0)
             return;
-        ArchivePoint point = new(image.ConsistentIndex, image.Revision, _member.Clock.GetUtcNow());
+
+        // A store without keys is at revision 1.
+        ArchivePoint point = new(image.ConsistentIndex, Math.Max(1, image.Revision), _member.Clock.GetUtcNow());
 
         // Entries come first: whoever continues after a copy would skip earlier ones that the archive lacks. A new archive begins with the last
         // entry that is in the copy, if the log has it, so that the next writer can tell whose archive it is.

@@ -31,8 +31,12 @@ internal sealed class ArchiveRetention(LocalMember member, IArchiveStore store, 
         TimeSpan day = member.Options.ArchiveCopyInterval;
         IEnumerable<ObjectName> older = catalog.Bases.GroupBy(each => each.Last.Time.UtcTicks / day.Ticks).SkipLast((int)Math.Ceiling(retention / day)).SelectMany(static copies => copies);
         DateTimeOffset oldest = member.Clock.GetUtcNow() - retention;
-        if (older.OrderBy(static each => each.Last.Index).LastOrDefault(each => each.Last.Time <= oldest) is { } kept)
-            _expired = new(catalog.Bases.Concat(catalog.Entries).Where(each => each.Last.Index < kept.Last.Index).OrderBy(static each => each.Last.Index));
+        if (older.OrderBy(static each => each.Last.Index).LastOrDefault(each => each.Last.Time <= oldest) is not { } kept)
+            return;
+
+        // The copies of an idle cluster all have the same index.
+        IEnumerable<ObjectName> entries = catalog.Entries.Where(each => each.Last.Index < kept.Last.Index);
+        _expired = new(catalog.Bases.TakeWhile(each => each != kept).Concat(entries).OrderBy(static each => each.Last.Index));
     });
 
     /// <summary>Deletes until a timestamp. Two objects go even if there is no time, so that they go faster than new ones come.</summary>
