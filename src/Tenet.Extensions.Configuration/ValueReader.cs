@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.Configuration;
@@ -9,6 +10,9 @@ namespace Tenet.Extensions.Configuration;
 /// <summary>Converts a key and its value to settings.</summary>
 internal sealed class ValueReader(TenetConfigurationOptions options)
 {
+    private const int YamlDepthMax = 64;
+    private const int YamlNodesMax = 1_000_000;
+
     /// <param name="key">The key without the prefix.</param>
     /// <param name="value">Its value.</param>
     /// <exception cref="FormatException">The value does not match the format.</exception>
@@ -46,16 +50,30 @@ internal sealed class ValueReader(TenetConfigurationOptions options)
     {
         YamlStream stream = [];
         stream.Load(new StringReader(value));
-        return stream.Documents.Count == 0 ? [] : Settings("", stream.Documents[0].RootNode);
+        int nodes = 0;
+        return stream.Documents.Count == 0 ? [] : Settings("", stream.Documents[0].RootNode, 0);
+
+        IEnumerable<(string Name, string? Value)> Settings(string name, YamlNode node, int depth) => Counted(node, depth) switch
+        {
+            YamlMappingNode mapping => Merged(mapping, depth).DistinctBy(static child => child.Name).SelectMany(child => Settings(Joined(name, child.Name), child.Value, depth + 1)),
+            YamlSequenceNode sequence => sequence.Children.SelectMany((child, index) => Settings(Joined(name, index.ToString(CultureInfo.InvariantCulture)), child, depth + 1)),
+            YamlScalarNode { Style: ScalarStyle.Plain, Value: "null" or "Null" or "NULL" or "~" } => [],
+            YamlScalarNode scalar => [(name, scalar.Value)],
+            _ => [],
+        };
+
+        // The mapping's own keys come first, so they win over those that "<<" merges in.
+        IEnumerable<(string Name, YamlNode Value)> Merged(YamlMappingNode mapping, int depth) => mapping.Children.OrderBy(static child => IsMerge(child.Key)).SelectMany(child =>
+            !IsMerge(child.Key) ? [(child.Key.ToString(), child.Value)]
+            : (child.Value is YamlSequenceNode several ? several.Children : [child.Value]).SelectMany(other =>
+                Counted(other, depth) is YamlMappingNode merged ? Merged(merged, depth + 1) : throw new FormatException("'<<' needs a mapping, or a list of mappings")));
+
+        // Aliases can refer to themselves, or multiply a short text.
+        YamlNode Counted(YamlNode node, int depth) =>
+            depth <= YamlDepthMax && ++nodes <= YamlNodesMax ? node : throw new FormatException($"it has more than {YamlDepthMax} levels or {YamlNodesMax} nodes");
     }
 
-    private static IEnumerable<(string Name, string? Value)> Settings(string name, YamlNode node) => node switch
-    {
-        YamlMappingNode mapping => mapping.Children.SelectMany(child => Settings(Joined(name, child.Key.ToString()), child.Value)),
-        YamlSequenceNode sequence => sequence.Children.SelectMany((child, index) => Settings(Joined(name, index.ToString(System.Globalization.CultureInfo.InvariantCulture)), child)),
-        YamlScalarNode scalar => [(name, scalar.Value)],
-        _ => [],
-    };
+    private static bool IsMerge(YamlNode key) => key is YamlScalarNode { Style: ScalarStyle.Plain, Value: "<<" };
 
     private static string Joined(string name, string part) => name.Length == 0 ? part : ConfigurationPath.Combine(name, part);
 }

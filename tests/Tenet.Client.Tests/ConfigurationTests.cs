@@ -70,16 +70,18 @@ public sealed class ConfigurationTests(SharedServers servers)
     [Theory]
     [InlineData(TenetValueFormat.Json, """{ "Level": "warn", "Sinks": [ "console", "file" ], "Depth": { "Max": 3 } }""", "not so")]
     [InlineData(TenetValueFormat.Yaml, "Level: warn\nSinks: [console, file]\nDepth:\n  Max: 3\n", "a: b: c")]
+    [InlineData(TenetValueFormat.Yaml, "Usual: &u {Level: debug, Depth: {Max: 3}}\nLevel: warn\n<<: [*u, {Sinks: [console, file]}]\nOff: ~\n", "&a {b: *a, c: *a}")]
     public async Task A_value_may_hold_many_settings_and_one_that_is_broken_changes_nothing(TenetValueFormat format, string value, string broken)
     {
         await using TenetClient client = await servers.ClientAsync(ServerKind.Tenet);
-        string prefix = $"{format}/";
+        string prefix = $"{format}{value.Length}/";
         await client.Kv.PutAsync(prefix + "Logging", value);
         TaskCompletionSource<Exception> failed = new();
         IConfigurationRoot configuration = new ConfigurationBuilder()
             .AddTenet(client, prefix, options => (options.Format, options.Failed) = (format, failure => failed.TrySetResult(failure))).Build();
         using IDisposable stop = (IDisposable)configuration;
         Assert.Equal("warn console file 3", string.Join(' ', configuration["Logging:Level"], configuration["Logging:Sinks:0"], configuration["Logging:Sinks:1"], configuration["Logging:Depth:Max"]));
+        Assert.Null(configuration["Logging:Off"]);
 
         await client.Kv.PutAsync(prefix + "Logging", broken);
         Assert.StartsWith($"the value of 'Logging' is not {format.ToString().ToUpperInvariant()}: ", (await failed.Task.WaitAsync(Eventually.Limit)).Message);
