@@ -8,6 +8,7 @@ using Tenet.Client.Calls.Methods;
 using Tenet.Client.Observability;
 using Tenet.Client.Prefixes;
 using Tenet.Client.Routing;
+using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 
 namespace Tenet.Client;
@@ -64,7 +65,7 @@ public sealed class ClientInvoker : ICallInvoker, IAsyncDisposable
 
     /// <summary>
     /// Returns an invoker for a single endpoint with the same user: one of this invoker's endpoints, or another member's client URL. It is
-    /// disposed together with this invoker.
+    /// closed together with this invoker; disposing it does nothing.
     /// </summary>
     /// <exception cref="FormatException">The endpoint is malformed.</exception>
     public ClientInvoker At(string endpoint) => _parent?.At(endpoint).Below(Keys) ?? _single.GetOrAdd(endpoint, static (endpoint, parent) =>
@@ -131,17 +132,14 @@ public sealed class ClientInvoker : ICallInvoker, IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         // The connections are the parent's.
-        if (_parent?.Pool == Pool)
+        if (_parent is not null)
             return;
         _disposed = true;
         if (Pool.Source is { } source)
             await source.DisposeAsync().ConfigureAwait(false);
-        foreach (ClientInvoker single in _single.Values)
-            await single.DisposeAsync().ConfigureAwait(false);
-        foreach (RoutedEndpoint endpoint in Pool.All)
+        foreach (RoutedEndpoint endpoint in Pool.All.Union(_single.Values.SelectMany(static single => single.Pool.All)))
             await endpoint.DisposeAsync().ConfigureAwait(false);
-        if (_parent is null)
-            Credentials.Dispose();
+        Credentials.Dispose();
     }
 
     internal void Report(FailedAttempt attempt)
@@ -192,13 +190,20 @@ public sealed class ClientInvoker : ICallInvoker, IAsyncDisposable
 
     private async Task<string?> AskForTokenAsync(TimeSpan limit, CancellationToken cancellation)
     {
-        try
+        while (true)
         {
-            return await Credentials.AskAsync(_authenticate, cancellation).WaitAsync(limit, CancellationToken.None).ConfigureAwait(false);
-        }
-        catch (TimeoutException failure)
-        {
-            throw CallStatus.DeadlineExceeded(failure);
+            try
+            {
+                return await Credentials.AskAsync(_authenticate, cancellation).WaitAsync(limit, CancellationToken.None).ConfigureAwait(false);
+            }
+            catch (TimeoutException failure)
+            {
+                throw CallStatus.DeadlineExceeded(failure);
+            }
+            catch (CallException failure) when (failure.Code == StatusCode.DeadlineExceeded && limit == Timeout.InfiniteTimeSpan && Credentials.HasLoggedIn)
+            {
+                // A call without a deadline outlasts an outage. Only the first login fails after the call timeout, as in Go's client.
+            }
         }
     }
 

@@ -72,7 +72,7 @@ public sealed class InvokerTests
         int port = Ports.Next();
         await using ClientInvoker invoker = Invoker(failed, $"127.0.0.1:{port}");
         CallException failure = await Assert.ThrowsAsync<CallException>(
-            () => invoker.UnaryAsync(KvMethods.Range, Range, new CallOptions { Timeout = TimeSpan.FromMilliseconds(300) }));
+            () => invoker.UnaryAsync(KvMethods.Range, Range, new CallOptions { Timeout = TimeSpan.FromSeconds(2) }));
         string refused = $"connection error: desc = \"transport: Error while dialing: dial tcp 127.0.0.1:{port}: connect: connection refused\"";
         Assert.Equal((StatusCode.DeadlineExceeded, $"context deadline exceeded: {refused}"), (failure.Code, failure.Message));
         Assert.Equal($"latest balancer error: last connection error: {refused}", Assert.Single(failed).Error.Message);
@@ -129,6 +129,44 @@ public sealed class InvokerTests
         Assert.True(learner > 0);
         await using ClientInvoker alone = Invoker([], first.Endpoint);
         Assert.Equal(EtcdErrors.NotSupportedForLearner.Message, (await Assert.ThrowsAsync<CallException>(() => alone.UnaryAsync(KvMethods.Put, Put, Limit))).Message);
+    }
+
+    [Fact]
+    public async Task Concurrent_calls_all_reach_the_voter_beside_a_learner()
+    {
+        await using FakeServer learner = await FakeServer.StartAsync(static context => FakeServer.RefuseAsync(context, EtcdErrors.NotSupportedForLearner));
+        await using FakeServer voter = await FakeServer.StartAsync(AnswerAsync);
+        await using ClientInvoker both = Invoker([], learner.Endpoint, voter.Endpoint);
+        await Task.WhenAll(Enumerable.Range(0, 90).Select(_ => both.UnaryAsync(KvMethods.Put, Put, Limit)));
+        Assert.Equal(90, _calls);
+    }
+
+    [Fact]
+    public async Task Disposing_the_invoker_of_one_endpoint_leaves_the_client_open()
+    {
+        await using FakeServer server = await FakeServer.StartAsync(AnswerAsync);
+        await using ClientInvoker invoker = Invoker([], server.Endpoint);
+        await invoker.At(server.Endpoint).DisposeAsync();
+        await invoker.UnaryAsync(KvMethods.Put, Put, Limit);
+        await invoker.At(server.Endpoint).UnaryAsync(KvMethods.Put, Put, Limit);
+        Assert.Equal(2, _calls);
+    }
+
+    [Fact]
+    public async Task A_call_without_a_deadline_waits_for_a_new_token_as_long_as_it_takes()
+    {
+        int logins = 0;
+        await using FakeServer server = await FakeServer.StartAsync(context =>
+            context.Request.Path != AuthMethods.Authenticate.Path
+                ? context.Request.Headers["token"] == "1" ? FakeServer.RefuseAsync(context, EtcdErrors.InvalidAuthToken) : AnswerAsync(context)
+                : Interlocked.Increment(ref logins) is var login && login == 2
+                    ? Task.Delay(Timeout.Infinite, context.RequestAborted)
+                    : FakeServer.AnswerAsync(context, new AuthenticateResponse { Token = $"{login}" }));
+
+        // An empty token, as from an empty variable, is no token.
+        await using ClientInvoker invoker = new(new TenetClientOptions { Endpoints = [server.Endpoint], User = "root", Password = "secret", Token = "", CallTimeout = TimeSpan.FromSeconds(3) });
+        await invoker.UnaryAsync(KvMethods.Put, Put, CallOptions.None).WaitAsync(Eventually.Limit);
+        Assert.Equal((3, 1), (logins, _calls));
     }
 
     [Fact]

@@ -11,10 +11,14 @@ internal sealed class Credentials(string? user, string? password, string? fixedT
     private const string None = "";
 
     private readonly SemaphoreSlim _asking = new(1);
-    private volatile string? _token = fixedToken ?? (string.IsNullOrEmpty(user) ? None : null);
+    private volatile string? _token = !string.IsNullOrEmpty(fixedToken) ? fixedToken : string.IsNullOrEmpty(user) ? None : null;
+    private volatile bool _hasLoggedIn;
 
     /// <summary>True if a refused token can be replaced.</summary>
-    public bool CanRefresh { get; } = fixedToken is null && !string.IsNullOrEmpty(user);
+    public bool CanRefresh { get; } = string.IsNullOrEmpty(fixedToken) && !string.IsNullOrEmpty(user);
+
+    /// <summary>True if a member has answered a login.</summary>
+    public bool HasLoggedIn => _hasLoggedIn;
 
     /// <summary>Gets the token; <see langword="false"/> if it must be requested from a member first.</summary>
     public bool TryGet(out string? token)
@@ -43,6 +47,7 @@ internal sealed class Credentials(string? user, string? password, string? fixedT
                 _token = None;
             }
 
+            _hasLoggedIn = true;
             return TryGet(out known) ? known : null;
         }
         finally

@@ -50,8 +50,13 @@ internal sealed class Repetition(ClientInvoker invoker, string path, CallOptions
                 return Remaining(endpoint);
             }
 
-            if (failure.Message == EtcdErrors.NotSupportedForLearner.Message && _attempts < invoker.Pool.Count)
+            if (failure.Message == EtcdErrors.NotSupportedForLearner.Message && invoker.Pool.Count > 1 && _attempts < 2 * invoker.Pool.Count)
+            {
+                // Other callers advance the pool too, so without a pause the next attempt could meet the learner again.
+                endpoint.Failed(failure);
                 return Remaining(endpoint);
+            }
+
             if (MayPass(failure) && RepeatableMethods.Contains(path))
             {
                 int quorum = (invoker.Pool.Count / 2) + 1;
