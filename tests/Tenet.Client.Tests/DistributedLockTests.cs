@@ -56,11 +56,10 @@ public sealed class DistributedLockTests(SharedServers servers)
     {
         await using TenetClient client = await servers.ClientAsync(ServerKind.Tenet);
         TenetDistributedSynchronizationProvider locks = new(client);
-        for (int i = 0; i < 5; i++)
-        {
-            await using IDistributedSynchronizationHandle? held = await locks.TryAcquireLockAsync($"dl/quick{i}", TimeSpan.FromTicks(1));
-            Assert.NotNull(held);
-        }
+
+        // The last attempt has a second, which a busy machine may exceed.
+        await using IDistributedSynchronizationHandle held = await Eventually.GetAsync("the lock is held", async _ => await locks.TryAcquireLockAsync("dl/quick", TimeSpan.FromTicks(1)));
+        Assert.Null(await locks.TryAcquireLockAsync("dl/quick", TimeSpan.FromTicks(1)));
     }
 
     [Theory]

@@ -72,10 +72,10 @@ public sealed class LeaseTests(SharedServers servers)
         await using TenetClient onlooker = server.Client();
         BlockableLink link = new();
         await using TenetClient client = server.Client(options => options.Connect = link.Over(null));
-        await using KeptLease lease = await client.Leases.HoldAsync(TimeSpan.FromSeconds(2));
-        await client.Kv.PutAsync("lost/key", "", new PutOptions { LeaseId = lease.Id });
+        await using KeptLease lease = await client.Leases.HoldAsync(TimeSpan.FromSeconds(5));
+        PutResult put = await client.Kv.PutAsync("lost/key", "", new PutOptions { LeaseId = lease.Id });
         await using IAsyncEnumerator<WatchEvent> deletion = onlooker.Watch
-            .EventsAsync(KeyRange.Single("lost/key"), new WatchOptions { WithoutPuts = true }).GetAsyncEnumerator();
+            .EventsAsync(KeyRange.Single("lost/key"), new WatchOptions { StartRevision = put.Revision, WithoutPuts = true }).GetAsyncEnumerator();
         link.Block();
         Assert.True(await deletion.MoveNextAsync());
         Assert.True(lease.Lost.IsCancellationRequested, "the key is gone, and its holder does not know");

@@ -6,27 +6,45 @@ namespace Tenet.TestSupport;
 /// <summary>Free ports on the loopback address, for programs that have to be told theirs. A server in the test's own process binds port 0 instead.</summary>
 internal static class Ports
 {
-    // Below the range from which the system draws for outgoing connections, so that none of those takes a port meanwhile. Test projects run side by side.
+    // Below the range from which the system draws for outgoing connections, so that none of those takes a port meanwhile.
     private const int First = 12_000;
     private const int Count = 20_000;
+    private const int BlockPorts = 50;
 
-    private static uint s_next = (uint)(Environment.ProcessId * 97);
+    // Test projects run side by side. A process owns a block of ports by listening on its first one until the process ends.
+    private static readonly Dictionary<int, TcpListener> s_blocks = [];
+    private static int s_next = Environment.ProcessId % Count;
 
     public static int Next()
     {
-        while (true)
+        lock (s_blocks)
         {
-            int port = First + (int)(Interlocked.Increment(ref s_next) % Count);
-            using TcpListener probe = new(IPAddress.Loopback, port);
-            try
+            while (true)
             {
-                probe.Start();
-                return port;
+                s_next = (s_next + 1) % Count;
+                int port = First + s_next;
+                int block = port - port % BlockPorts;
+                if (!s_blocks.ContainsKey(block) && TryListen(block) is { } owner)
+                    s_blocks.Add(block, owner);
+                using TcpListener? probe = s_blocks.ContainsKey(block) ? TryListen(port) : null;
+                if (probe is not null)
+                    return port;
             }
-            catch (SocketException)
-            {
-                // Taken: the next one.
-            }
+        }
+    }
+
+    private static TcpListener? TryListen(int port)
+    {
+        TcpListener listener = new(IPAddress.Loopback, port);
+        try
+        {
+            listener.Start();
+            return listener;
+        }
+        catch (SocketException)
+        {
+            listener.Dispose();
+            return null;
         }
     }
 }
