@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Tenet.Foundation.Metrics;
 
 /// <summary>
@@ -8,15 +10,16 @@ public sealed class Histogram : Metric
 {
     private readonly double[] _bounds;
     private readonly string[] _boundTexts;
-    private readonly long[] _counts;
-    private double _sum;
+
+    // The count of each bucket, that of +Inf last, and then the bits of the sum.
+    private readonly ProcessorCells _cells;
     private HistogramMirror? _mirror;
 
     internal Histogram(double[] bounds, string[] boundTexts)
     {
         _bounds = bounds;
         _boundTexts = boundTexts;
-        _counts = new long[bounds.Length + 1];
+        _cells = new ProcessorCells(bounds.Length + 2);
     }
 
     /// <summary>The number of observations.</summary>
@@ -25,14 +28,14 @@ public sealed class Histogram : Metric
         get
         {
             long total = 0;
-            for (int i = 0; i < _counts.Length; i++)
-                total += Interlocked.Read(ref _counts[i]);
+            for (int i = 0; i <= _bounds.Length; i++)
+                total += _cells.Total(i);
             return total;
         }
     }
 
     /// <summary>The sum of all observations.</summary>
-    public double Sum => Volatile.Read(ref _sum);
+    public double Sum => _cells.Total<double>(_bounds.Length + 1);
 
     /// <summary>
     /// Creates <paramref name="count"/> bounds, starting with <paramref name="start"/>; each is <paramref name="factor"/> times the one
@@ -53,8 +56,9 @@ public sealed class Histogram : Metric
         int bucket = 0;
         while (bucket < _bounds.Length && !(value <= _bounds[bucket]))
             bucket++;
-        Interlocked.Increment(ref _counts[bucket]);
-        AtomicDouble.Add(ref _sum, value);
+        Span<long> cells = _cells.Current;
+        Interlocked.Increment(ref cells[bucket]);
+        AtomicDouble.Add(ref Unsafe.As<long, double>(ref cells[_bounds.Length + 1]), value);
         if (Volatile.Read(ref _mirror) is { IsHeard: true } mirror)
             mirror.Observe(value);
     }
@@ -68,9 +72,9 @@ public sealed class Histogram : Metric
     internal override void WriteSamples(ref ExpositionWriter writer, string name, string labels)
     {
         long total = 0;
-        for (int i = 0; i < _counts.Length; i++)
+        for (int i = 0; i <= _bounds.Length; i++)
         {
-            total += Interlocked.Read(ref _counts[i]);
+            total += _cells.Total(i);
             string bound = i < _bounds.Length ? _boundTexts[i] : "+Inf";
             writer.Bucket(name, labels, bound, total);
         }
