@@ -54,7 +54,9 @@ public class MetricRegistryTests
     public void Histogram_buckets_are_cumulative_inclusive_and_end_with_infinity()
     {
         MetricFamily<Histogram> family = _registry.Histograms("h", "H.", Histogram.ExponentialBounds(0.001, 2, 3), "op");
-        foreach (double value in new[] { 0.001, 0.0015, 0.003, 7 })
+
+        // These have the same sum in any order. The thread may change its processor, and each processor adds up its own.
+        foreach (double value in new[] { 0.001, 0.0015, 0.003, 3 })
             family.With("Put").Observe(value);
 
         Assert.Equal(
@@ -65,7 +67,7 @@ public class MetricRegistryTests
             h_bucket{op="Put",le="0.002"} 2
             h_bucket{op="Put",le="0.004"} 3
             h_bucket{op="Put",le="+Inf"} 4
-            h_sum{op="Put"} 7.0055
+            h_sum{op="Put"} 3.0055
             h_count{op="Put"} 4
 
             """,
