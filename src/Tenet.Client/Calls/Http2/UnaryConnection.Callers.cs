@@ -47,8 +47,11 @@ internal sealed partial class UnaryConnection
         }
 
         long began = Stopwatch.GetTimestamp();
+        long allowed;
         lock (_lock)
         {
+            // A single caller delays no other, and gains nothing from the pool however quickly the server answers.
+            allowed = _ended.Count + _exchanges.Count == 1 ? BusyMax : Math.Min(waited, BusyMax);
             _turn++;
             if (!_isWatched && !_hasEnded)
                 _isWatched = _watch.Change(BlockedAfter, BlockedAfter);
@@ -71,7 +74,7 @@ internal sealed partial class UnaryConnection
             exchange.SucceedHere();
         }
 
-        if (Stopwatch.GetTimestamp() - began > Math.Min(waited, BusyMax))
+        if (Stopwatch.GetTimestamp() - began > allowed)
             _onPool = CallsOnPool;
         Write();
         return true;
