@@ -18,7 +18,7 @@ internal abstract class GatewayReply
     public async ValueTask RefuseAsync(EtcdError error)
     {
         using JsonOutput body = new();
-        WriteError(body, error, html: false);
+        GatewayErrors.WriteRefusal(body, error);
         await SendRefusalAsync(error, body);
     }
 
@@ -37,9 +37,7 @@ internal abstract class GatewayReply
 
         await BeginStreamAsync(error.Code, hasLines: true);
         using JsonOutput line = new();
-        line.Write("{\"error\":"u8);
-        WriteError(line, error, html: true);
-        line.Write((byte)'}');
+        GatewayErrors.WriteStreamEnd(line, error);
         line.Write(LineEnd);
         await SendLineAsync(line, moreFollows: false, CancellationToken.None);
         await DrainAsync();
@@ -69,16 +67,4 @@ internal abstract class GatewayReply
 
     /// <summary>Waits until the last write has been flushed.</summary>
     protected abstract Task DrainAsync();
-
-    private static void WriteError(JsonOutput output, EtcdError error, bool html)
-    {
-        output.Write(System.Text.Encoding.ASCII.GetBytes($"{{\"code\":{(int)error.Code}"));
-        if (error.Message.Length > 0)
-        {
-            output.Write(",\"message\":"u8);
-            JsonStrings.Write(output, error.Message, html);
-        }
-
-        output.Write((byte)'}');
-    }
 }

@@ -130,14 +130,21 @@ internal static class OpenApiDocument
         json.WriteStartObject("Status");
         json.WriteString("type", "object");
         json.WriteStartObject("properties");
-        json.WriteStartObject("code");
-        json.WriteString("type", "integer");
-        json.WriteString("description", "A gRPC status code.");
+        WriteProperty(json, "code", "integer", "A gRPC status code.");
+        WriteProperty(json, "message", "string", "The reason.");
+        WriteProperty(json, "error", "string", "In a refusal: the message again, for clients of etcd 3.5.");
+        WriteProperty(json, "grpc_code", "integer", "At the end of a stream: the code again, for clients of etcd 3.5.");
+        WriteProperty(json, "http_code", "integer", "At the end of a stream: the HTTP status for the code.");
+        WriteProperty(json, "http_status", "string", "At the end of a stream: the name of that status.");
         json.WriteEndObject();
-        json.WriteStartObject("message");
-        json.WriteString("type", "string");
         json.WriteEndObject();
-        json.WriteEndObject();
+    }
+
+    private static void WriteProperty(Utf8JsonWriter json, string name, string type, string description)
+    {
+        json.WriteStartObject(name);
+        json.WriteString("type", type);
+        json.WriteString("description", description);
         json.WriteEndObject();
     }
 

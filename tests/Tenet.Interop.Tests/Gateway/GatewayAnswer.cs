@@ -114,7 +114,7 @@ internal sealed record GatewayAnswer(int Status, string Headers, string Body, st
             case JsonValueKind.Object:
                 output.Append('{');
                 string comma = "";
-                foreach (JsonProperty property in element.EnumerateObject().Where(property => !Newer.Contains(property.Name)))
+                foreach (JsonProperty property in element.EnumerateObject().Where(property => !Newer.Contains(property.Name) && !IsOfOldGateway(property)))
                 {
                     output.Append(comma).Append('"').Append(property.Name).Append("\":");
                     Write(output, property.Value, property.Name);
@@ -146,6 +146,10 @@ internal sealed record GatewayAnswer(int Status, string Headers, string Body, st
                 break;
         }
     }
+
+    /// <summary>Fields of errors that etcd's own builds of 3.5 have and Debian's lack. <c>GatewayServerTests</c> checks their values.</summary>
+    private static bool IsOfOldGateway(JsonProperty property) =>
+        property is { Name: "grpc_code" or "http_code" or "http_status" } or { Name: "error", Value.ValueKind: JsonValueKind.String };
 
     private static string? TokenIn(string body)
     {

@@ -104,17 +104,21 @@ public class GatewayServerTests : IAsyncLifetime
     {
         using HttpResponseMessage answer = await PostAsync("/v3/kv/put", $"{{\"lease\":{code}}}");
         Assert.Equal(status, (int)answer.StatusCode);
-        Assert.Equal($"{{\"code\":{code},\"message\":\"refused <so>\"}}", await answer.Content.ReadAsStringAsync());
+        Assert.Equal($"{{\"code\":{code},\"message\":\"refused <so>\",\"error\":\"refused <so>\"}}", await answer.Content.ReadAsStringAsync());
         Assert.False(answer.Headers.Contains("Grpc-Metadata-Content-Type"));
         Assert.Equal(code == 16, answer.Headers.TryGetValues("WWW-Authenticate", out IEnumerable<string>? challenge) && challenge.Single() == "refused <so>");
     }
 
     [Theory]
-    [InlineData("POST", "/v3/kv/nope", 404, """{"code":5,"message":"Not Found"}""")]
-    [InlineData("PUT", "/v3/kv/put", 501, """{"code":12,"message":"Method Not Allowed"}""")]
-    [InlineData("POST", "/v3/kv/txn", 501, """{"code":12,"message":"unknown method Txn for service etcdserverpb.KV"}""")]
-    [InlineData("POST", "/v3/lock/lock", 501, """{"code":12,"message":"unknown service v3lockpb.Lock"}""")]
-    [InlineData("POST", "/v3/lease/keepalive", 501, "{\"error\":{\"code\":12,\"message\":\"unknown service etcdserverpb.Lease\"}}\n")]
+    [InlineData("POST", "/v3/kv/nope", 404, """{"code":5,"message":"Not Found","error":"Not Found"}""")]
+    [InlineData("PUT", "/v3/kv/put", 501, """{"code":12,"message":"Method Not Allowed","error":"Method Not Allowed"}""")]
+    [InlineData("POST", "/v3/kv/txn", 501, """{"code":12,"message":"unknown method Txn for service etcdserverpb.KV","error":"unknown method Txn for service etcdserverpb.KV"}""")]
+    [InlineData("POST", "/v3/lock/lock", 501, """{"code":12,"message":"unknown service v3lockpb.Lock","error":"unknown service v3lockpb.Lock"}""")]
+    [InlineData(
+        "POST",
+        "/v3/lease/keepalive",
+        501,
+        """{"error":{"code":12,"message":"unknown service etcdserverpb.Lease","grpc_code":12,"http_code":501,"http_status":"Not Implemented"}}""" + "\n")]
     [InlineData("POST", "/v3beta/kv/put", 200, """{"prev_kv":{}}""")]
     [InlineData("POST", "/v4/kv/put", 404, "404 page not found\n")]
     public async Task Paths_and_methods(string method, string path, int status, string body)
@@ -130,7 +134,8 @@ public class GatewayServerTests : IAsyncLifetime
         using HttpResponseMessage answer = await PostAsync("/v3/maintenance/snapshot", "");
         Assert.True(answer.Headers.TransferEncodingChunked);
         Assert.Equal(
-            "{\"result\":{\"blob\":\"YQ==\"}}\n{\"result\":{\"blob\":\"Yg==\"}}\n{\"error\":{\"code\":15,\"message\":\"torn \\u003chere\\u003e\"}}\n",
+            "{\"result\":{\"blob\":\"YQ==\"}}\n{\"result\":{\"blob\":\"Yg==\"}}\n"
+            + """{"error":{"code":15,"message":"torn \u003chere\u003e","grpc_code":15,"http_code":500,"http_status":"Internal Server Error"}}""" + "\n",
             await answer.Content.ReadAsStringAsync());
     }
 
@@ -152,7 +157,9 @@ public class GatewayServerTests : IAsyncLifetime
     public async Task A_caller_whose_time_is_over_is_told_so_whatever_the_service_does()
     {
         using HttpResponseMessage answer = await PostAsync("/v3/kv/compaction", "{}", ("Grpc-Timeout", "30m"));
-        Assert.Equal((504, """{"code":4,"message":"context deadline exceeded"}"""), ((int)answer.StatusCode, await answer.Content.ReadAsStringAsync()));
+        Assert.Equal(
+            (504, """{"code":4,"message":"context deadline exceeded","error":"context deadline exceeded"}"""),
+            ((int)answer.StatusCode, await answer.Content.ReadAsStringAsync()));
     }
 
     [Theory]
@@ -161,7 +168,7 @@ public class GatewayServerTests : IAsyncLifetime
     public async Task An_invalid_grpc_timeout_is_refused(string timeout, string message)
     {
         using HttpResponseMessage answer = await PostAsync("/v3/kv/put", "{}", ("Grpc-Timeout", timeout));
-        Assert.Equal((400, $"{{\"code\":3,\"message\":\"{message}\"}}"), ((int)answer.StatusCode, await answer.Content.ReadAsStringAsync()));
+        Assert.Equal((400, $"{{\"code\":3,\"message\":\"{message}\",\"error\":\"{message}\"}}"), ((int)answer.StatusCode, await answer.Content.ReadAsStringAsync()));
     }
 
     [Fact]
@@ -169,7 +176,7 @@ public class GatewayServerTests : IAsyncLifetime
     {
         using HttpResponseMessage answer = await PostAsync("/v3/kv/put", $"{{\"value\":\"{Convert.ToBase64String(new byte[21_000])}\"}}");
         Assert.Equal(
-            (429, """{"code":8,"message":"grpc: received message larger than max (21004 vs. 20000)"}"""),
+            (429, """{"code":8,"message":"grpc: received message larger than max (21004 vs. 20000)","error":"grpc: received message larger than max (21004 vs. 20000)"}"""),
             ((int)answer.StatusCode, await answer.Content.ReadAsStringAsync()));
     }
 
@@ -227,7 +234,10 @@ public class GatewayServerTests : IAsyncLifetime
         connection.Send("POST /v3/watch HTTP/1.1\r\nHost: x\r\nContent-Length: 33\r\n\r\n{\"create_request\":{\"watch_id\":1}}"u8);
         await connection.ReadUntilAsync("created");
         Task stopping = _server.Server.StopAsync(TestServer.MaxWait);
-        Assert.Contains("{\"error\":{\"code\":14,\"message\":\"etcdserver: server stopped\"}}\n", await connection.ReadUntilAsync("stopped\"}}\n"), StringComparison.Ordinal);
+        Assert.Contains(
+            """{"error":{"code":14,"message":"etcdserver: server stopped","grpc_code":14,"http_code":503,"http_status":"Service Unavailable"}}""" + "\n",
+            await connection.ReadUntilAsync("Unavailable\"}}\n"),
+            StringComparison.Ordinal);
         connection.Dispose();
         await stopping;
     }
