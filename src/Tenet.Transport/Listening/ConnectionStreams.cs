@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.IO.Pipelines;
-using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Tenet.Transport.Tls;
 
@@ -14,7 +13,7 @@ public static class ConnectionStreams
 
     /// <summary>Gets the stream of a connection before TLS.</summary>
     internal static Stream PlainStream(this ConnectionContext connection) =>
-        connection is SocketConnection { IsPiped: false, Socket: { } socket } ? new NetworkStream(socket, ownsSocket: false) : new DuplexPipeStream(connection.Transport);
+        connection is SocketConnection socket ? new SocketStream(socket) : new DuplexPipeStream(connection.Transport);
 
     /// <summary>Gets the first bytes that have arrived without consuming them.</summary>
     /// <param name="connection">The connection.</param>
@@ -23,7 +22,7 @@ public static class ConnectionStreams
     /// <returns>The number of bytes; 0 if the client has closed the connection.</returns>
     public static async ValueTask<int> PeekAsync(this ConnectionContext connection, Memory<byte> buffer, CancellationToken cancellation)
     {
-        if (connection is SocketConnection { IsPiped: false } socket && connection.Features.Get<TlsSession>() is null)
+        if (connection is SocketConnection { SocketPipes: null } socket && connection.Features.Get<TlsSession>() is null)
             return await socket.PeekAsync(buffer, cancellation);
         PipeReader input = connection.Transport.Input;
         ReadResult read = await input.ReadAsync(cancellation);

@@ -29,8 +29,8 @@ internal sealed class SocketConnection : DefaultConnectionContext, IConnectionSo
 
     public Socket Socket { get; }
 
-    /// <summary>True if the pipes use the socket.</summary>
-    public bool IsPiped => _piped is not null;
+    /// <summary>The pipes that use the socket, below TLS; null until something has asked for <see cref="Transport"/> or <see cref="ConnectionClosed"/>.</summary>
+    public IDuplexPipe? SocketPipes => _piped?.Transport;
 
     public override IDuplexPipe Transport
     {
