@@ -5,38 +5,58 @@ namespace Tenet.Server.Tests;
 
 public sealed class PasswordPoolTests
 {
+    private const int WaitingMax = 256;
+    private const int PerUser = 8;
+
     [Fact]
-    public async Task Users_take_turns_at_the_password_pool_and_too_many_are_refused()
+    public async Task Users_take_turns_at_the_password_pool_and_only_a_full_queue_refuses()
     {
-        PasswordPool pool = new(1, TaskCreationOptions.RunContinuationsAsynchronously);
+        PasswordPool pool = new(static () => 1, WaitingMax, TaskCreationOptions.RunContinuationsAsynchronously);
         using ManualResetEventSlim hold = new();
         using ManualResetEventSlim held = new();
         List<string> order = new();
-        Task<int> first = pool.RunAsync("here", "first", () => Held(held, hold), CancellationToken.None);
+        Task<int> Run(string user, object key, CancellationToken cancellation = default) => pool.RunAsync("here", user, key, () => Note(order, user), cancellation);
+        Task<int> first = pool.RunAsync("here", "first", "first", () => Held(held, hold), CancellationToken.None);
         held.Wait();
-        List<Task<int>> flood = new();
-        for (int i = 0; i < PasswordQueue.WaitingPerUserMax; i++)
-            flood.Add(pool.RunAsync("here", "flood", () => Note(order, "flood"), CancellationToken.None));
-        Assert.Equal(EtcdErrors.TooManyRequests, Assert.Throws<RefusalException>(() => { _ = pool.RunAsync("here", "flood", () => 0, CancellationToken.None); }).Error);
-        Task<int> other = pool.RunAsync("here", "other", () => Note(order, "other"), CancellationToken.None);
-        Task<int> gone = pool.RunAsync("here", "gone", () => Note(order, "gone"), new CancellationToken(true));
+        List<Task<int>> many = [.. Enumerable.Range(0, WaitingMax - 2).Select(i => Run("many", i))];
+        Task<int> other = Run("other", "other");
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Run("gone", "gone", new CancellationToken(true)));
+        Assert.Equal(EtcdErrors.TooManyRequests, (await Assert.ThrowsAsync<RefusalException>(() => Run("many", "one more"))).Error);
+        // The refusal does not show that equal work waits.
+        Assert.Equal(EtcdErrors.TooManyRequests, (await Assert.ThrowsAsync<RefusalException>(() => Run("many", "other"))).Error);
         hold.Set();
-        await Task.WhenAll([first, other, .. flood]);
+        await Task.WhenAll([first, other, .. many]);
         Assert.Equal(1, order.IndexOf("other"));
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => gone);
         Assert.DoesNotContain("gone", order);
-        await Assert.ThrowsAsync<InvalidOperationException>(() => pool.RunAsync<int>("here", "u", () => throw new InvalidOperationException(), CancellationToken.None));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => pool.RunAsync<int>("here", "u", "u", () => throw new InvalidOperationException(), CancellationToken.None));
+    }
+
+    [Fact]
+    public async Task Equal_work_runs_once_also_if_its_first_caller_has_gone_and_its_result_is_not_kept()
+    {
+        PasswordPool pool = new(static () => 1, WaitingMax, TaskCreationOptions.RunContinuationsAsynchronously);
+        using ManualResetEventSlim hold = new();
+        using ManualResetEventSlim held = new();
+        int runs = 0;
+        Task<int> Run(CancellationToken cancellation) => pool.RunAsync("here", "u", "same", () => ++runs, cancellation);
+        _ = pool.RunAsync("here", "first", "first", () => Held(held, hold), CancellationToken.None);
+        held.Wait();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Run(new CancellationToken(true)));
+        Task<int[]> equal = Task.WhenAll(Enumerable.Range(0, 2 * WaitingMax).Select(_ => Run(CancellationToken.None)));
+        hold.Set();
+        Assert.All(await equal, static result => Assert.Equal(1, result));
+        Assert.Equal(2, await Run(CancellationToken.None));
     }
 
     [Fact]
     public void Addresses_take_turns_and_the_busiest_gives_way()
     {
-        PasswordQueue queue = new();
+        PasswordQueue queue = new(WaitingMax);
         List<string> order = new();
         PasswordJob Job(string name) => new(() => order.Add(name), () => order.Add("no " + name));
-        for (int user = 0; user < PasswordQueue.WaitingMax / PasswordQueue.WaitingPerUserMax; user++)
+        for (int user = 0; user < WaitingMax / PerUser; user++)
         {
-            for (int i = 0; i < PasswordQueue.WaitingPerUserMax; i++)
+            for (int i = 0; i < PerUser; i++)
                 Assert.True(queue.TryAdd("attacker", $"user{user}", Job($"user{user}"), out _));
         }
 
@@ -57,16 +77,16 @@ public sealed class PasswordPoolTests
         int left = 2;
         for (; queue.TryTake(out PasswordJob? next); left++)
             next.Run();
-        Assert.Equal(PasswordQueue.WaitingMax, left);
+        Assert.Equal(WaitingMax, left);
         // All others of that address have had one turn before anybody had two.
-        Assert.Equal(1 + PasswordQueue.WaitingMax / PasswordQueue.WaitingPerUserMax, order.IndexOf("alice"));
+        Assert.Equal(1 + WaitingMax / PerUser, order.IndexOf("alice"));
     }
 
     [Fact]
     public void Users_of_one_address_that_wait_once_each_give_way_to_another_address_only()
     {
-        PasswordQueue queue = new();
-        for (int user = 0; user < PasswordQueue.WaitingMax; user++)
+        PasswordQueue queue = new(WaitingMax);
+        for (int user = 0; user < WaitingMax; user++)
             Assert.True(queue.TryAdd("here", $"user{user}", new PasswordJob(static () => { }, static () => { }), out _));
         Assert.False(queue.Takes("here", "alice"));
         Assert.False(queue.TryAdd("here", "user1", new PasswordJob(static () => { }, static () => { }), out _));
@@ -74,8 +94,8 @@ public sealed class PasswordPoolTests
         Assert.NotNull(displaced);
         int left = 0;
         for (; queue.TryTake(out _); left++)
-            Assert.True(left < PasswordQueue.WaitingMax);
-        Assert.Equal(PasswordQueue.WaitingMax, left);
+            Assert.True(left < WaitingMax);
+        Assert.Equal(WaitingMax, left);
     }
 
     private static int Held(ManualResetEventSlim held, ManualResetEventSlim hold)

@@ -1,22 +1,20 @@
-using Tenet.Foundation;
 using Tenet.Protocol.Errors;
 
 namespace Tenet.Server.Requests;
 
 /// <summary>
-/// Hashes passwords, which is slow by design, on a few low-priority threads, so that a flood of logins cannot use up the threads and cores that other
-/// requests need. <see cref="PasswordQueue"/> orders and limits the waiting jobs; further ones are refused.
+/// Hashes passwords, which is slow by design, on threads of its own, so that logins cannot use up the threads that other requests need.
+/// <see cref="PasswordQueue"/> orders and limits the waiting jobs; further ones are refused.
 /// </summary>
-/// <param name="threadsMax">Passwords hashed at once.</param>
+/// <param name="threadsMax">Gets the number of passwords that may be hashed at once now, at least 1.</param>
+/// <param name="waitingMax">The number of jobs that may wait.</param>
 /// <param name="continuations">Determines where the callers' continuations run.</param>
-internal sealed class PasswordPool(int threadsMax, TaskCreationOptions continuations)
+internal sealed class PasswordPool(Func<int> threadsMax, int waitingMax, TaskCreationOptions continuations)
 {
     private readonly Lock _lock = new();
-    private readonly PasswordQueue _waiting = new();
+    private readonly PasswordQueue _waiting = new(waitingMax);
+    private readonly Dictionary<object, Job> _unfinished = [];
     private int _threads;
-
-    /// <summary>The number of threads that leaves most of the machine to others.</summary>
-    public static int DefaultThreads => Math.Max(1, Environment.ProcessorCount / 4);
 
     /// <summary>True if work would be refused now. This check is cheaper than a refused job, which matters in a flood of logins.</summary>
     public bool IsFullFor(string source, string user)
@@ -25,60 +23,97 @@ internal sealed class PasswordPool(int threadsMax, TaskCreationOptions continuat
             return !_waiting.Takes(source, user);
     }
 
-    /// <summary>Queues work. It is skipped if the caller cancels before it starts.</summary>
+    /// <summary>Queues work, or waits for equal work that is unfinished. Work is skipped if all its callers cancel before it starts.</summary>
     /// <param name="source">The caller's address.</param>
     /// <param name="user">Whose password it is.</param>
+    /// <param name="key">Equal for work that has the same result.</param>
     /// <param name="work">The work.</param>
     /// <param name="cancellation">Fires when the caller no longer waits.</param>
     /// <exception cref="RefusalException">Too many wait, now or before it is the caller's turn.</exception>
-    public Task<T> RunAsync<T>(string source, string user, Func<T> work, CancellationToken cancellation)
+    public async Task<T> RunAsync<T>(string source, string user, object key, Func<T> work, CancellationToken cancellation)
     {
-        TaskCompletionSource<T> result = new(continuations);
-        PasswordJob job = new(() => Complete(result, work, cancellation), () => result.TrySetException(EtcdErrors.TooManyRequests.ToException()));
-        PasswordJob? displaced;
+        Job job = Join(source, user, key, () => work());
+        try
+        {
+            return (T)(await job.Result.Task.WaitAsync(cancellation))!;
+        }
+        finally
+        {
+            lock (_lock)
+                job.Callers--;
+        }
+    }
+
+    private Job Join(string source, string user, object key, Func<object?> work)
+    {
+        int threads = threadsMax();
+        Job? job;
+        PasswordJob? displaced = null;
         lock (_lock)
         {
-            if (!_waiting.TryAdd(source, user, job, out displaced))
+            // Also if equal work waits: else a full queue would tell, without a hash, whether a guess equals somebody's password.
+            if (!_waiting.Takes(source, user))
                 throw EtcdErrors.TooManyRequests.ToException();
-            if (_threads < threadsMax)
+            if (!_unfinished.TryGetValue(key, out job))
             {
-                _threads++;
-                new Thread(Work) { IsBackground = true, Name = "tenet passwords" }.Start();
+                Job added = _unfinished[key] = job = new Job(key, work, new TaskCompletionSource<object?>(continuations));
+                _waiting.TryAdd(source, user, new PasswordJob(() => Run(added), () => Refuse(added)), out displaced);
+                if (_threads < threads)
+                {
+                    new Thread(Work) { IsBackground = true, Name = "tenet passwords" }.Start();
+                    _threads++;
+                }
             }
+
+            job.Callers++;
         }
 
         displaced?.Refuse();
-        return result.Task;
+        return job;
     }
 
-    private static void Complete<T>(TaskCompletionSource<T> result, Func<T> work, CancellationToken cancellation)
+    private void Run(Job job)
     {
-        if (cancellation.IsCancellationRequested)
+        lock (_lock)
         {
-            result.TrySetCanceled(cancellation);
-            return;
+            if (job.Callers == 0)
+            {
+                _unfinished.Remove(job.Key);
+                return;
+            }
         }
 
         try
         {
-            result.TrySetResult(work());
+            object? result = job.Work();
+            Finish(job).TrySetResult(result);
         }
         catch (Exception failure)
         {
-            result.TrySetException(failure);
+            Finish(job).TrySetException(failure);
         }
     }
 
-    /// <summary>Runs jobs until the queue is empty.</summary>
+    private void Refuse(Job job) => Finish(job).TrySetException(EtcdErrors.TooManyRequests.ToException());
+
+    /// <summary>Forgets a job before its callers go on. No result is kept: every later login pays for a hash.</summary>
+    private TaskCompletionSource<object?> Finish(Job job)
+    {
+        lock (_lock)
+            _unfinished.Remove(job.Key);
+        return job.Result;
+    }
+
+    /// <summary>Runs jobs until the queue is empty, or fewer threads are allowed.</summary>
     private void Work()
     {
-        CurrentThread.YieldToOthers();
         while (true)
         {
+            int threads = threadsMax();
             PasswordJob? job;
             lock (_lock)
             {
-                if (!_waiting.TryTake(out job))
+                if (_threads > threads || !_waiting.TryTake(out job))
                 {
                     _threads--;
                     return;
@@ -87,5 +122,11 @@ internal sealed class PasswordPool(int threadsMax, TaskCreationOptions continuat
 
             job.Run();
         }
+    }
+
+    private sealed record Job(object Key, Func<object?> Work, TaskCompletionSource<object?> Result)
+    {
+        /// <summary>The callers that still wait. Guarded by the pool's lock.</summary>
+        public int Callers { get; set; }
     }
 }

@@ -6,14 +6,9 @@ namespace Tenet.Server.Requests;
 /// The passwords that wait to be hashed. Source addresses take turns, and users of one address take turns, so many jobs of one user delay
 /// no other. When the queue is full, a new job replaces one of the busiest user at the busiest address, unless its own user has as many.
 /// </summary>
-internal sealed class PasswordQueue
+/// <param name="waitingMax">The number of jobs that may wait.</param>
+internal sealed class PasswordQueue(int waitingMax)
 {
-    /// <summary>Jobs that may wait: some seconds of work, about as long as a client waits.</summary>
-    public const int WaitingMax = 256;
-
-    /// <summary>The number of jobs of one user at one address that may wait.</summary>
-    public const int WaitingPerUserMax = 8;
-
     private readonly Dictionary<string, Place> _places = new(StringComparer.Ordinal);
     private readonly Queue<string> _turns = new();
     private int _count;
@@ -23,7 +18,7 @@ internal sealed class PasswordQueue
     {
         Place? place = _places.GetValueOrDefault(source);
         int ofUser = place?.Lanes.GetValueOrDefault(user)?.Count ?? 0;
-        return ofUser < WaitingPerUserMax && (_count < WaitingMax || MostWaiting(place, ofUser) is not null);
+        return _count < waitingMax || MostWaiting(place, ofUser) is not null;
     }
 
     /// <summary>Adds a job, perhaps in the place of another.</summary>
@@ -33,7 +28,7 @@ internal sealed class PasswordQueue
         displaced = null;
         if (!Takes(source, user))
             return false;
-        if (_count == WaitingMax)
+        if (_count == waitingMax)
         {
             Place? mine = _places.GetValueOrDefault(source);
             (Place place, string other) = MostWaiting(mine, mine?.Lanes.GetValueOrDefault(user)?.Count ?? 0)!.Value;

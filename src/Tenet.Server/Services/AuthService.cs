@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
 using Google.Protobuf;
-using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Text;
 using Tenet.Protocol.Authpb;
@@ -24,7 +23,7 @@ public sealed class AuthService
 {
     private readonly LocalMember _member;
     private readonly MemberRequests _requests;
-    private readonly PasswordPool _passwords;
+    private readonly Passwords _passwords;
     private readonly int _cost;
     private readonly ByteString _hashOfNobody;
 
@@ -32,7 +31,7 @@ public sealed class AuthService
     {
         _member = member;
         _requests = requests;
-        _passwords = new PasswordPool(PasswordPool.DefaultThreads, member.Environment.Continuations);
+        _passwords = new Passwords(Environment.ProcessorCount, member.Clock, member.Environment.Continuations, Bcrypt.Verify);
         _cost = member.Options.BcryptCost;
         if (_cost is < Bcrypt.CostMin or > Bcrypt.CostMax)
         {
@@ -242,10 +241,11 @@ public sealed class AuthService
             throw EtcdErrors.AuthNotEnabled.ToException();
         EtcdError refusal = EtcdErrors.AuthFailed;
         User? user = view.FindUser(name);
+        // An unknown user is checked against a dummy hash, so that the refusal takes as long as for a wrong password.
+        LoginAttempt attempt = new(name, user?.Password ?? _hashOfNobody, password);
         if (user?.Options is { NoPassword: true })
             refusal = EtcdErrors.NoPasswordUser;
-        // An unknown user is checked against a dummy hash, so that the refusal takes as long as for a wrong password.
-        else if (await IsPasswordAsync(LaneOf(view, name), user?.Password ?? _hashOfNobody, password, context) && user is not null)
+        else if (await _passwords.IsRightAsync(SourceOf(context), LaneOf(view, name), attempt, context.Cancellation) && user is not null)
             return view.Revision;
         else if (user is not null)
             _member.Log.Info("invalid password", new LogField("user-name", name));
@@ -253,9 +253,6 @@ public sealed class AuthService
         _member.Log.Warn("invalid authentication was requested", new LogField("user", name), new LogField("error", refusal.Message));
         throw refusal.ToException();
     }
-
-    private Task<bool> IsPasswordAsync(string lane, ByteString hash, byte[] password, CallContext context) =>
-        _passwords.RunAsync(SourceOf(context), lane, () => Bcrypt.Verify(password, hash.Span, CurrentThread.LetOthersGoFirst), context.Cancellation);
 
     /// <summary>All unknown user names share one queue, so inventing names gains nothing.</summary>
     private static string LaneOf(AuthView view, string name) => view.FindUser(name) is null ? "" : name;
@@ -279,9 +276,7 @@ public sealed class AuthService
     {
         byte[] bytes = ByteText.Encode(password);
         Admission.CheckPassword(bytes).ThrowIfRefused();
-        // Root's requests use the empty address, so they get their own turn beside the addresses that logins come from.
-        string hash = await _passwords.RunAsync(
-            "", name, () => Bcrypt.Hash(bytes, _cost, RandomNumberGenerator.GetBytes(Bcrypt.SaltLength)), context.Cancellation);
+        string hash = await _passwords.HashAsync(name, () => Bcrypt.Hash(bytes, _cost, RandomNumberGenerator.GetBytes(Bcrypt.SaltLength)), context.Cancellation);
         return Convert.ToBase64String(Encoding.ASCII.GetBytes(hash));
     }
 }

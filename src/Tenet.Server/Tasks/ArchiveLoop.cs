@@ -63,7 +63,6 @@ internal sealed class ArchiveLoop : ITurn
     private Tail? _tail;
     private bool _isForeign;
     private bool _failing;
-    private bool _hasLowPriority;
 
     public ArchiveLoop(LocalMember member, IArchiveStore store, AppliedMarks marks, Backend backend)
     {
@@ -103,12 +102,6 @@ internal sealed class ArchiveLoop : ITurn
         long now = _member.Clock.GetTimestamp();
         if (now < _nextAt)
             return false;
-        if (!_hasLowPriority && _member.Environment.CompleteOnPool)
-        {
-            CurrentThread.YieldToOthers();
-            _hasLowPriority = true;
-        }
-
         _nextAt = now + _period;
         bool isLeader = _member.State.IsLeader;
         if (!isLeader)

@@ -13,9 +13,6 @@ internal sealed class EntryRange
 {
     private const int AttemptsMax = 4;
 
-    /// <summary>The reader yields the processor after this many records, so that concurrent requests do not wait long for it.</summary>
-    private const int RecordsAtOnce = 1024;
-
     private readonly IFileSystem _files;
     private readonly List<WalSegment> _segments;
     private readonly ulong _first;
@@ -127,8 +124,6 @@ internal sealed class EntryRange
         using WalReader reader = WalReader.Open(_files, _segments);
         for (long record = 0; reader.Next(out WalRecord found); record++)
         {
-            if (record % RecordsAtOnce == RecordsAtOnce - 1)
-                CurrentThread.LetOthersGoFirst();
             if (found.Kind is WalRecordKind.Entry or WalRecordKind.Snapshot)
                 yield return (record, found);
         }
