@@ -61,6 +61,8 @@ public sealed class ClientInvoker : ICallInvoker, IAsyncDisposable
     /// <summary>The prefix of all keys.</summary>
     internal PrefixedMessages Keys { get; }
 
+    internal TimeProvider Time => _channels.Time;
+
     internal bool IsDisposed => _disposed || _parent is { _disposed: true };
 
     /// <summary>
@@ -72,7 +74,7 @@ public sealed class ClientInvoker : ICallInvoker, IAsyncDisposable
     {
         RoutedEndpoint place = parent.Pool.All.FirstOrDefault(known => known.Channel.Endpoint == endpoint)
             ?? new RoutedEndpoint(new Channel(endpoint, parent._channels), parent._log);
-        return new ClientInvoker(parent, new EndpointPool(place), parent.Keys);
+        return new ClientInvoker(parent, new EndpointPool(place, parent._channels), parent.Keys);
     }, this);
 
     /// <summary>Returns an invoker with the same connections whose keys have this prefix.</summary>
@@ -174,7 +176,7 @@ public sealed class ClientInvoker : ICallInvoker, IAsyncDisposable
     {
         try
         {
-            await search.WaitAsync(options.Timeout ?? Timeout.InfiniteTimeSpan, cancellation).ConfigureAwait(false);
+            await search.WaitAsync(options.Timeout ?? Timeout.InfiniteTimeSpan, Time, cancellation).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
@@ -194,7 +196,7 @@ public sealed class ClientInvoker : ICallInvoker, IAsyncDisposable
         {
             try
             {
-                return await Credentials.AskAsync(_authenticate, cancellation).WaitAsync(limit, CancellationToken.None).ConfigureAwait(false);
+                return await Credentials.AskAsync(_authenticate, cancellation).WaitAsync(limit, Time, CancellationToken.None).ConfigureAwait(false);
             }
             catch (TimeoutException failure)
             {
@@ -226,7 +228,7 @@ public sealed class ClientInvoker : ICallInvoker, IAsyncDisposable
         where TResponse : class
     {
         using Activity? activity = ClientTelemetry.StartCall(method.Path);
-        long startedAt = Stopwatch.GetTimestamp();
+        long startedAt = Time.GetTimestamp();
         Exception? failure = null;
         try
         {
@@ -239,7 +241,7 @@ public sealed class ClientInvoker : ICallInvoker, IAsyncDisposable
         }
         finally
         {
-            ClientTelemetry.EndCall(activity, method.Path, startedAt, failure);
+            ClientTelemetry.EndCall(activity, method.Path, Time.GetElapsedTime(startedAt), failure);
         }
     }
 
@@ -249,7 +251,7 @@ public sealed class ClientInvoker : ICallInvoker, IAsyncDisposable
     {
         Repetition? repetition = null;
         CallOptions attempt = options;
-        long startedAt = Environment.TickCount64;
+        long startedAt = Time.Milliseconds();
         while (true)
         {
             string? token = await TokenAsync(method.Path, attempt, cancellation).ConfigureAwait(false);
@@ -276,7 +278,7 @@ public sealed class ClientInvoker : ICallInvoker, IAsyncDisposable
     {
         Repetition? repetition = null;
         CallOptions attempt = options;
-        long startedAt = Environment.TickCount64;
+        long startedAt = Time.Milliseconds();
         while (true)
         {
             string? token = await TokenAsync(method.Path, attempt, cancellation).ConfigureAwait(false);

@@ -58,6 +58,9 @@ public sealed class TenetClient : IAsyncDisposable, IDisposable
     /// <summary>Makes calls with etcd's own protobuf messages, for everything that the typed properties do not offer.</summary>
     public ClientInvoker Invoker => _invoker;
 
+    /// <summary>The client's clock, from <see cref="TenetClientOptions.TimeProvider"/>. Code that is built on the client uses it for its own timers.</summary>
+    public TimeProvider TimeProvider => _invoker.Time;
+
     /// <summary>Reads, writes and deletes keys.</summary>
     public Kv Kv { get; }
 

@@ -103,6 +103,12 @@ public sealed class TenetClientOptions
     /// </summary>
     public Action<FailedAttempt>? AttemptFailed { get; set; }
 
+    /// <summary>
+    /// The clock for deadlines, pauses between attempts, lease renewals and lease expiry. Tests can replace it with a clock that they advance.
+    /// A clock that is slower than the members' clocks reports a lost lease too late.
+    /// </summary>
+    public TimeProvider TimeProvider { get; set; } = TimeProvider.System;
+
     /// <summary>The service registrations that these options come from.</summary>
     internal ClientRegistrations Registrations { get; } = new();
 
@@ -146,6 +152,7 @@ public sealed class TenetClientOptions
             SendBytesMax = SendBytesMax,
             ReceiveBytesMax = ReceiveBytesMax,
             Connect = Connect,
+            Time = TimeProvider,
         };
     }
 
@@ -184,6 +191,8 @@ public sealed class TenetClientOptions
             yield return KeyOf(nameof(KeepAliveTimeout)) + "the keep-alive timeout must be a second or more, or infinite";
         if (SendBytesMax <= 0 || ReceiveBytesMax <= 0)
             yield return "message limits must be positive";
+        if (TimeProvider is null)
+            yield return "TimeProvider must not be null; the default is TimeProvider.System";
     }
 
     /// <summary>The start of a message about an option: its key in the configuration, if it may come from there.</summary>

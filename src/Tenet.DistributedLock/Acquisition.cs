@@ -4,9 +4,10 @@ using Tenet.Client;
 namespace Tenet.DistributedLock;
 
 /// <summary>Implements the library's four acquire methods with two methods of the client.</summary>
+/// <param name="time">The client's clock.</param>
 /// <param name="wait">Waits for the lock.</param>
 /// <param name="attempt">Takes the lock if it is free.</param>
-internal sealed class Acquisition(Func<CancellationToken, Task<HeldLock>> wait, Func<CancellationToken, Task<HeldLock?>> attempt)
+internal sealed class Acquisition(TimeProvider time, Func<CancellationToken, Task<HeldLock>> wait, Func<CancellationToken, Task<HeldLock?>> attempt)
 {
     /// <summary>A shorter timeout may pass before the cluster has answered, although the lock is free.</summary>
     private static readonly TimeSpan s_attemptTime = TimeSpan.FromSeconds(1);
@@ -49,10 +50,10 @@ internal sealed class Acquisition(Func<CancellationToken, Task<HeldLock>> wait, 
         await WithinAsync(timeout, async limit => await wait(limit).ConfigureAwait(false), cancellation).ConfigureAwait(false)
         ?? (timeout < s_attemptTime ? await WithinAsync(s_attemptTime, attempt, cancellation).ConfigureAwait(false) : null);
 
-    private static async Task<HeldLock?> WithinAsync(TimeSpan timeout, Func<CancellationToken, Task<HeldLock?>> acquire, CancellationToken cancellation)
+    private async Task<HeldLock?> WithinAsync(TimeSpan timeout, Func<CancellationToken, Task<HeldLock?>> acquire, CancellationToken cancellation)
     {
-        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(timeout);
+        using CancellationTokenSource timer = new(timeout, time);
+        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timer.Token);
         while (true)
         {
             try

@@ -11,6 +11,7 @@ namespace Tenet.DistributedLock;
 public sealed class TenetDistributedSynchronizationProvider : IDistributedLockProvider, IDistributedReaderWriterLockProvider, IDistributedSemaphoreProvider
 {
     private readonly Locks _locks;
+    private readonly TimeProvider _time;
     private readonly LockOptions _options;
 
     /// <param name="client">The cluster.</param>
@@ -21,6 +22,7 @@ public sealed class TenetDistributedSynchronizationProvider : IDistributedLockPr
     {
         ArgumentNullException.ThrowIfNull(client);
         _locks = client.Locks;
+        _time = client.TimeProvider;
         _options = options ?? new LockOptions { TimeToLive = TimeSpan.FromSeconds(20) };
     }
 
@@ -29,6 +31,7 @@ public sealed class TenetDistributedSynchronizationProvider : IDistributedLockPr
     {
         ArgumentNullException.ThrowIfNull(name);
         return new CountedLock(name, maxCount: 1, new Acquisition(
+            _time,
             stop => _locks.AcquireAsync(name, _options, stop),
             stop => _locks.TryAcquireAsync(name, _options, stop)));
     }
@@ -39,8 +42,8 @@ public sealed class TenetDistributedSynchronizationProvider : IDistributedLockPr
         ArgumentNullException.ThrowIfNull(name);
         return new ReaderWriterLock(
             name,
-            new Acquisition(stop => _locks.AcquireReadAsync(name, _options, stop), stop => _locks.TryAcquireReadAsync(name, _options, stop)),
-            new Acquisition(stop => _locks.AcquireWriteAsync(name, _options, stop), stop => _locks.TryAcquireWriteAsync(name, _options, stop)));
+            new Acquisition(_time, stop => _locks.AcquireReadAsync(name, _options, stop), stop => _locks.TryAcquireReadAsync(name, _options, stop)),
+            new Acquisition(_time, stop => _locks.AcquireWriteAsync(name, _options, stop), stop => _locks.TryAcquireWriteAsync(name, _options, stop)));
     }
 
     /// <inheritdoc/>
@@ -49,6 +52,7 @@ public sealed class TenetDistributedSynchronizationProvider : IDistributedLockPr
         ArgumentNullException.ThrowIfNull(name);
         ArgumentOutOfRangeException.ThrowIfLessThan(maxCount, 1);
         return new CountedLock(name, maxCount, new Acquisition(
+            _time,
             stop => _locks.AcquireSemaphoreAsync(name, maxCount, _options, stop),
             stop => _locks.TryAcquireSemaphoreAsync(name, maxCount, _options, stop)));
     }

@@ -59,8 +59,8 @@ internal sealed class TenetConfigurationProvider(TenetClient client, bool ownsCl
 
     private async Task<long> LoadAsync()
     {
-        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
-        limit.CancelAfter(options.LoadTimeout);
+        using CancellationTokenSource timeout = new(options.LoadTimeout, client.TimeProvider);
+        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token, timeout.Token);
         try
         {
             return await ReadAsync(limit.Token).ConfigureAwait(false);
@@ -113,7 +113,7 @@ internal sealed class TenetConfigurationProvider(TenetClient client, bool ownsCl
             catch (Exception failure)
             {
                 options.Failed?.Invoke(failure);
-                await Task.Delay(s_pause, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(s_pause, client.TimeProvider, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }

@@ -57,7 +57,7 @@ public abstract partial class LeaderElectedService(TenetClient client, string el
             {
                 // Leadership was resigned, so another instance may go on.
                 LogFailed(failure, Candidate, election);
-                await Task.Delay(s_pause, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(s_pause, client.TimeProvider, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }

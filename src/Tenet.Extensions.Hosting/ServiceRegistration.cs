@@ -21,7 +21,7 @@ internal sealed partial class ServiceRegistration(TenetClient client, string key
                 await using KeptLease lease = await client.Leases.HoldAsync(timeToLive, stoppingToken).ConfigureAwait(false);
                 await client.Kv.PutAsync(key, value, new PutOptions { LeaseId = lease.Id }, stoppingToken).ConfigureAwait(false);
                 using CancellationTokenSource ended = CancellationTokenSource.CreateLinkedTokenSource(lease.Lost, stoppingToken);
-                await Task.Delay(Timeout.Infinite, ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(Timeout.InfiniteTimeSpan, client.TimeProvider, ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
             {
@@ -30,7 +30,7 @@ internal sealed partial class ServiceRegistration(TenetClient client, string key
             catch (Exception failure)
             {
                 LogFailed(failure, key);
-                await Task.Delay(s_pause, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(s_pause, client.TimeProvider, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }

@@ -19,7 +19,7 @@ internal sealed class TenetGrainDirectory(TenetClient client, ClusterOptions opt
         Condition free = Condition.Missing(key);
         while (true)
         {
-            TxnResult result = await Writes.RepeatedAsync(() => client.Kv.Txn().If(free).Then(Operation.Put(key, value)).Else(Operation.Get(key)).CommitAsync()).ConfigureAwait(false);
+            TxnResult result = await client.RepeatedAsync(() => client.Kv.Txn().If(free).Then(Operation.Put(key, value)).Else(Operation.Get(key)).CommitAsync()).ConfigureAwait(false);
             if (result.Succeeded)
                 return address;
             KeyValue? stored = result.Results[0].Value;
@@ -32,7 +32,7 @@ internal sealed class TenetGrainDirectory(TenetClient client, ClusterOptions opt
     public async Task Unregister(GrainAddress address)
     {
         if (await client.Kv.GetAsync(KeyOf(address.GrainId)).ConfigureAwait(false) is { } stored && Read(stored).Matches(address))
-            await client.Kv.DeleteUnchangedAsync([stored]).ConfigureAwait(false);
+            await client.DeleteUnchangedAsync([stored]).ConfigureAwait(false);
     }
 
     public async Task<GrainAddress?> Lookup(GrainId grainId) => await client.Kv.GetAsync(KeyOf(grainId)).ConfigureAwait(false) is { } stored ? Read(stored) : null;
@@ -47,7 +47,7 @@ internal sealed class TenetGrainDirectory(TenetClient client, ClusterOptions opt
                 left.Add(item);
         }
 
-        await client.Kv.DeleteUnchangedAsync(left).ConfigureAwait(false);
+        await client.DeleteUnchangedAsync(left).ConfigureAwait(false);
     }
 
     private static GrainAddress Read(KeyValue item) => StoredValues.Read(item, StoredValues.Default.GrainAddress);

@@ -23,7 +23,7 @@ internal sealed class TenetMembershipTable(TenetClient client, IOptions<ClusterO
     public async Task CleanupDefunctSiloEntries(DateTimeOffset beforeDate)
     {
         RangeResult all = await client.Kv.RangeAsync(KeyRange.Prefix(_prefix)).ConfigureAwait(false);
-        await client.Kv.DeleteUnchangedAsync(all.Items.Where(item => item.KeyText != VersionKey && IsDefunct(Read(item).Item1, beforeDate.UtcDateTime))).ConfigureAwait(false);
+        await client.DeleteUnchangedAsync(all.Items.Where(item => item.KeyText != VersionKey && IsDefunct(Read(item).Item1, beforeDate.UtcDateTime))).ConfigureAwait(false);
     }
 
     public async Task<MembershipTableData> ReadRow(SiloAddress key)

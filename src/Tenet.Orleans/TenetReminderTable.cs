@@ -33,7 +33,7 @@ internal sealed class TenetReminderTable(TenetClient client, IOptions<ClusterOpt
     {
         ReminderEntry stored = new() { GrainId = entry.GrainId, ReminderName = entry.ReminderName, StartAt = entry.StartAt, Period = entry.Period };
         string value = JsonSerializer.Serialize(stored, StoredValues.Default.ReminderEntry);
-        PutResult result = await Writes.RepeatedAsync(() => client.Kv.PutAsync(KeyOf(entry.GrainId, entry.ReminderName), value)).ConfigureAwait(false);
+        PutResult result = await client.RepeatedAsync(() => client.Kv.PutAsync(KeyOf(entry.GrainId, entry.ReminderName), value)).ConfigureAwait(false);
         return ServiceKeys.ETag(result.Revision);
     }
 

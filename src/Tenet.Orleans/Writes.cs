@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Tenet.Client;
 using Tenet.Client.Calls;
 using Tenet.Protocol.Errors;
@@ -17,28 +16,29 @@ internal static class Writes
     /// <summary>
     /// Repeats a write while members restart. The client does not repeat it, because it may have been executed; for these writes a repetition is harmless.
     /// </summary>
-    public static async Task<T> RepeatedAsync<T>(Func<Task<T>> write)
+    public static async Task<T> RepeatedAsync<T>(this TenetClient client, Func<Task<T>> write)
     {
-        long since = Stopwatch.GetTimestamp();
+        long since = client.TimeProvider.GetTimestamp();
         while (true)
         {
             try
             {
                 return await write().ConfigureAwait(false);
             }
-            catch (CallException failure) when (failure.Code == StatusCode.Unavailable && Stopwatch.GetElapsedTime(since) < s_limit)
+            catch (CallException failure) when (failure.Code == StatusCode.Unavailable && client.TimeProvider.GetElapsedTime(since) < s_limit)
             {
-                await Task.Delay(s_pause).ConfigureAwait(false);
+                await Task.Delay(s_pause, client.TimeProvider).ConfigureAwait(false);
             }
         }
     }
 
     /// <summary>Deletes each of these keys unless it has changed since it was read.</summary>
-    public static async Task DeleteUnchangedAsync(this Kv kv, IEnumerable<KeyValue> items)
+    public static async Task DeleteUnchangedAsync(this TenetClient client, IEnumerable<KeyValue> items)
     {
+        Kv kv = client.Kv;
         foreach (KeyValue[] some in items.Chunk(OperationsMax))
         {
-            await RepeatedAsync(() => kv.Txn()
+            await client.RepeatedAsync(() => kv.Txn()
                 .Then([.. some.Select(item => Operation.Nested(kv.Txn().If(Condition.Unchanged(item)).Then(Operation.Delete(item.KeyText))))])
                 .CommitAsync()).ConfigureAwait(false);
         }

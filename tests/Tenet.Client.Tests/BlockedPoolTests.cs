@@ -7,13 +7,32 @@ namespace Tenet.Client.Tests;
 [Collection(nameof(BlockedPoolTests))]
 public sealed class BlockedPoolTests
 {
-    [Fact]
-    public async Task A_lock_holder_is_notified_of_its_loss_while_the_thread_pool_is_blocked()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_lock_holder_is_notified_of_its_loss_while_the_thread_pool_is_blocked(bool systemClock)
     {
         await using TestServer server = await TestServer.StartAsync(ServerKind.Tenet);
-        await using TenetClient client = server.Client();
-        await using HeldLock held = await client.Locks.AcquireAsync("job", new LockOptions { TimeToLive = TimeSpan.FromSeconds(2) });
-        Assert.True(WhilePoolIsBlocked(() => held.Lost.WaitHandle.WaitOne(Eventually.Limit)));
+        await using TenetClient client = server.Client(options => options.TimeProvider = systemClock ? TimeProvider.System : new OwnClock());
+
+        // The alarm's thread sleeps in real time, so the TTL is real. A lock that a busy machine loses earlier shows nothing.
+        await Eventually.TrueAsync("a lock is held when the pool becomes blocked", async _ =>
+        {
+            try
+            {
+                await using HeldLock held = await client.Locks.AcquireAsync("job", new LockOptions { TimeToLive = TimeSpan.FromSeconds(2) });
+                return WhilePoolIsBlocked(() =>
+                {
+                    bool wasHeld = held.IsHeld;
+                    Assert.True(!wasHeld || held.Lost.WaitHandle.WaitOne(Eventually.Limit), "the holder was not notified");
+                    return wasHeld;
+                });
+            }
+            catch (OwnershipLostException)
+            {
+                return false;
+            }
+        });
     }
 
     private static bool WhilePoolIsBlocked(Func<bool> work)
@@ -34,4 +53,7 @@ public sealed class BlockedPoolTests
             ThreadPool.SetMaxThreads(usual, forIo);
         }
     }
+
+    /// <summary>A program's own provider with real time. Its timers run on the pool.</summary>
+    private sealed class OwnClock : TimeProvider;
 }

@@ -16,6 +16,9 @@ public sealed class ChannelTests
 {
     private static readonly PutRequest Put = new() { Key = ByteString.CopyFromUtf8("key") };
 
+    /// <summary>A channel makes one attempt, and a busy machine may need more than the default 2 s to connect.</summary>
+    private static readonly ChannelOptions Patient = new() { DialTimeout = Eventually.Limit };
+
     [Fact]
     public async Task A_call_says_its_version_its_time_limit_and_its_trace()
     {
@@ -26,7 +29,7 @@ public sealed class ChannelTests
                 headers[name] = value.ToString();
             return FakeServer.AnswerAsync(context, new PutResponse());
         });
-        await using Channel channel = new(server.Endpoint);
+        await using Channel channel = new(server.Endpoint, Patient);
         using Activity activity = new Activity("test").SetIdFormat(ActivityIdFormat.W3C).Start();
         await channel.UnaryAsync(KvMethods.Put, Put, new CallOptions { Timeout = TimeSpan.FromSeconds(7), Metadata = [new("hasleader", "true")] });
         Assert.Equal("application/grpc", headers["Content-Type"]);
@@ -59,7 +62,7 @@ public sealed class ChannelTests
             await using FakeServer server = await FakeServer.StartAsync(context => FakeServer.AnswerAsync(context, new PutResponse()), Path.Combine(directory, "member.sock"));
             foreach (string endpoint in new[] { server.Endpoint, server.Endpoint.Replace("unix:", "unix://", StringComparison.Ordinal) })
             {
-                await using Channel channel = new(endpoint);
+                await using Channel channel = new(endpoint, Patient);
                 await channel.UnaryAsync(KvMethods.Put, Put, CallOptions.None);
             }
 
@@ -79,7 +82,7 @@ public sealed class ChannelTests
     public async Task A_deadline_and_a_cancellation_end_a_call_that_is_not_answered()
     {
         await using FakeServer server = await FakeServer.StartAsync(context => Task.Delay(Timeout.Infinite, context.RequestAborted));
-        await using Channel channel = new(server.Endpoint);
+        await using Channel channel = new(server.Endpoint, Patient);
         CallOptions limit = new() { Timeout = TimeSpan.FromMilliseconds(100) };
         CallException unary = await Assert.ThrowsAsync<CallException>(() => channel.UnaryAsync(KvMethods.Put, Put, limit));
         Assert.Equal((StatusCode.DeadlineExceeded, "context deadline exceeded"), (unary.Code, unary.Message));
@@ -102,7 +105,7 @@ public sealed class ChannelTests
             context.Response.ContentType = "text/plain";
             await context.Response.WriteAsync("nothing here");
         });
-        await using Channel channel = new(server.Endpoint);
+        await using Channel channel = new(server.Endpoint, Patient);
         CallException failure = await Assert.ThrowsAsync<CallException>(() => channel.UnaryAsync(KvMethods.Put, Put, CallOptions.None));
         Assert.Equal(StatusCode.Unimplemented, failure.Code);
         Assert.Equal("unexpected HTTP status code received from server: 404 (Not Found); transport: received unexpected content-type \"text/plain\"", failure.Message);
@@ -132,7 +135,7 @@ public sealed class ChannelTests
                     break;
             }
         });
-        Channel channel = new(server.Endpoint);
+        Channel channel = new(server.Endpoint, Patient);
         await Eventually.TrueAsync("a connection for small calls", async _ =>
         {
             for (int i = 0; i < 100; i++)
@@ -172,7 +175,7 @@ public sealed class ChannelTests
             if (next++ > 1)
                 context.Response.AppendTrailer("grpc-status", "0");
         });
-        await using Channel channel = new(server.Endpoint);
+        await using Channel channel = new(server.Endpoint, Patient);
         for (int i = 0; i < bodies.Length; i++)
         {
             CallException failure = await Assert.ThrowsAsync<CallException>(() => channel.UnaryAsync(KvMethods.Put, Put, CallOptions.None));

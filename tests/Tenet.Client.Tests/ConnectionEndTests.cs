@@ -41,7 +41,10 @@ public sealed class ConnectionEndTests
     {
         await using GoAwayServer server = new(code);
         TimeSpan interval = TimeSpan.FromSeconds(10);
-        await using RoutedEndpoint endpoint = new(new Channel(server.Endpoint, new ChannelOptions { KeepAliveTime = interval }), NullLogger.Instance);
+
+        // The two failures below count as one only within a second.
+        ChannelOptions options = new() { KeepAliveTime = interval, DialTimeout = Eventually.Limit, Time = new VirtualClock() };
+        await using RoutedEndpoint endpoint = new(new Channel(server.Endpoint, options), NullLogger.Instance);
         await using DuplexCall<WatchRequest, WatchResponse> watch = endpoint.Channel.Duplex(WatchMethods.Watch, CallOptions.None, token: null, default);
         CallException end = await Assert.ThrowsAsync<CallException>(async () =>
         {

@@ -11,6 +11,9 @@ namespace Tenet.Client.Tests;
 public sealed class DistributedLockTests(SharedServers servers)
 {
     private static readonly TimeSpan s_short = TimeSpan.FromMilliseconds(50);
+    private static readonly LockOptions s_long = new() { TimeToLive = TimeSpan.FromHours(3) };
+
+    private readonly VirtualClock _clock = new();
 
     [Theory]
     [OnTenet]
@@ -54,12 +57,19 @@ public sealed class DistributedLockTests(SharedServers servers)
     [Fact]
     public async Task A_free_lock_is_acquired_even_with_a_timeout_that_is_shorter_than_a_call()
     {
-        await using TenetClient client = await servers.ClientAsync(ServerKind.Tenet);
-        TenetDistributedSynchronizationProvider locks = new(client);
-
-        // The last attempt has a second, which a busy machine may exceed.
-        await using IDistributedSynchronizationHandle held = await Eventually.GetAsync("the lock is held", async _ => await locks.TryAcquireLockAsync("dl/quick", TimeSpan.FromTicks(1)));
-        Assert.Null(await locks.TryAcquireLockAsync("dl/quick", TimeSpan.FromTicks(1)));
+        BlockableLink link = new();
+        await using TenetClient client = (await servers.GetAsync(ServerKind.Tenet)).Client(_clock, options => options.Connect = link.Over(null));
+        TenetDistributedSynchronizationProvider locks = new(client, s_long);
+        for (int i = 0; i < 5; i++)
+        {
+            link.Block();
+            Task<IDistributedSynchronizationHandle?> trying = locks.TryAcquireLockAsync($"dl/quick{i}", s_short).AsTask();
+            _clock.Advance(s_short);
+            await _clock.WaitForTimerAsync(TimeSpan.FromSeconds(1));
+            link.Unblock();
+            await using IDistributedSynchronizationHandle? held = await trying.WaitAsync(Eventually.Limit);
+            Assert.NotNull(held);
+        }
     }
 
     [Theory]
@@ -67,13 +77,13 @@ public sealed class DistributedLockTests(SharedServers servers)
     [OnEtcd]
     public async Task Whoever_waited_too_long_or_is_cancelled_leaves_no_trace(ServerKind kind)
     {
-        await using TenetClient client = await servers.ClientAsync(kind);
-        IDistributedLock busy = new TenetDistributedSynchronizationProvider(client).CreateLock("dl/busy");
+        await using TenetClient client = await servers.ClientAsync(kind, _clock);
+        IDistributedLock busy = new TenetDistributedSynchronizationProvider(client, s_long).CreateLock("dl/busy");
         using CancellationTokenSource stop = new();
         await using (await busy.AcquireAsync())
         {
-            Assert.Null(await busy.TryAcquireAsync(s_short));
-            Assert.Throws<TimeoutException>(() => busy.Acquire(s_short));
+            Assert.Null(await TimeOutAsync(busy.TryAcquireAsync(s_short).AsTask()));
+            await Assert.ThrowsAsync<TimeoutException>(() => TimeOutAsync(Task.Run(() => busy.Acquire(s_short))));
             Task waiting = busy.AcquireAsync(cancellationToken: stop.Token).AsTask();
             Assert.False(waiting.IsCompleted);
             await stop.CancelAsync();
@@ -84,6 +94,14 @@ public sealed class DistributedLockTests(SharedServers servers)
         Assert.Throws<ArgumentOutOfRangeException>(() => { _ = busy.AcquireAsync(TimeSpan.FromSeconds(-2)).AsTask(); });
         await using IDistributedSynchronizationHandle? free = await busy.TryAcquireAsync();
         Assert.NotNull(free);
+
+        async Task<T> TimeOutAsync<T>(Task<T> waiting)
+        {
+            await Eventually.TrueAsync("it is in the queue", async _ => (await client.Kv.RangeAsync(KeyRange.Prefix("dl/busy/"))).Count == 2);
+            _clock.Advance(s_short);
+            await Eventually.TrueAsync("it has given up", () => waiting.IsCompleted);
+            return await waiting;
+        }
     }
 
     [Theory]
@@ -108,20 +126,17 @@ public sealed class DistributedLockTests(SharedServers servers)
     }
 
     [Fact]
-    public async Task A_holder_without_network_is_told_before_another_has_the_lock()
+    public async Task A_holder_without_network_is_told_before_its_lease_can_expire()
     {
-        TestServer server = await servers.GetAsync(ServerKind.Tenet);
         BlockableLink link = new();
-        await using TenetClient cut = server.Client(options => options.Connect = link.Over(options.Connect));
-        await using TenetClient client = server.Client();
-        LockOptions brief = new() { TimeToLive = TimeSpan.FromSeconds(6) };
-        IDistributedSynchronizationHandle held = await new TenetDistributedSynchronizationProvider(cut, brief).AcquireLockAsync("dl/cut");
+        await using TenetClient cut = (await servers.GetAsync(ServerKind.Tenet)).Client(_clock, options => options.Connect = link.Over(null));
+        IDistributedSynchronizationHandle held = await new TenetDistributedSynchronizationProvider(cut, s_long).AcquireLockAsync("dl/cut");
         CancellationToken lost = held.HandleLostToken;
-        Task<IDistributedSynchronizationHandle> next = new TenetDistributedSynchronizationProvider(client, brief).AcquireLockAsync("dl/cut").AsTask();
-        Assert.False(lost.IsCancellationRequested || next.IsCompleted);
         link.Block();
-        await using IDistributedSynchronizationHandle other = await next.WaitAsync(Eventually.Limit);
-        Assert.True(lost.IsCancellationRequested);
+        _clock.Advance(s_long.TimeToLive - TimeSpan.FromSeconds(2));
+        Assert.False(lost.IsCancellationRequested);
+        _clock.Advance(TimeSpan.FromSeconds(1));
+        await Eventually.TrueAsync("the holder is told", () => lost.IsCancellationRequested);
         link.Unblock();
         await held.DisposeAsync();
     }

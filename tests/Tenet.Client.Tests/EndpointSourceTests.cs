@@ -13,6 +13,8 @@ namespace Tenet.Client.Tests;
 [Collection(SharedServersCollection.Name)]
 public sealed class EndpointSourceTests(SharedServers servers)
 {
+    private readonly VirtualClock _clock = new();
+
     [Fact]
     public async Task A_client_that_reads_the_member_list_goes_on_after_all_members_have_been_replaced()
     {
@@ -74,7 +76,7 @@ public sealed class EndpointSourceTests(SharedServers servers)
         TestServer server = await servers.GetAsync(ServerKind.Tenet);
         await using FakeDnsServer dns = new(FakeDnsServer.AnswerFor(record, (1, 1, (ushort)server.Port, "localhost")));
         await using TenetClient client = new(Options(dns, options => options.DiscoverySrvName = name));
-        await client.Kv.PutAsync("found", "by DNS");
+        await client.Kv.PutAsync("found", "by DNS").WaitAsync(Eventually.Limit);
         Assert.Equal([$"http://localhost:{server.Port}"], client.Invoker.Pool.Endpoints);
         Assert.Equal(2, dns.AskedNames.Count);
     }
@@ -88,32 +90,26 @@ public sealed class EndpointSourceTests(SharedServers servers)
         await using TenetClient lost = new(Options(dns, static options => options.DiscoverySrvName = "x"));
         Assert.StartsWith("context deadline exceeded: dns lookup errors: lookup _etcd-client-ssl-x._tcp.example.com on ", await ProblemAsync(lost));
 
-        static async Task<string> ProblemAsync(TenetClient client)
+        async Task<string> ProblemAsync(TenetClient client)
         {
-            CallException failure = await Assert.ThrowsAsync<CallException>(() => client.Kv.GetAsync("a"));
+            Task call = client.Kv.GetAsync("a");
+            await Eventually.TrueAsync("the lookup has failed", () => client.Invoker.Pool.Source!.Problem is not null);
+            _clock.Advance(TimeSpan.FromHours(1));
+            CallException failure = await Assert.ThrowsAsync<CallException>(() => call.WaitAsync(Eventually.Limit));
             Assert.Equal(StatusCode.DeadlineExceeded, failure.Code);
-
-            // On a busy machine the name may be looked up for longer than a call may take.
-            if (client.Invoker.Pool.Source!.Problem is null)
-            {
-                await Eventually.TrueAsync("the lookup has failed", () => client.Invoker.Pool.Source.Problem is not null);
-                failure = await Assert.ThrowsAsync<CallException>(() => client.Kv.GetAsync("a"));
-            }
-
             return failure.Message;
         }
     }
 
-    private static TenetClientOptions Options(FakeDnsServer dns, Action<TenetClientOptions> configure)
+    private TenetClientOptions Options(FakeDnsServer dns, Action<TenetClientOptions> configure)
     {
         TenetClientOptions options = new()
         {
             DiscoverySrv = "example.com",
-            SrvRecords = new SrvRecords([dns.Address], TimeSpan.FromSeconds(5)),
-            CallTimeout = TimeSpan.FromSeconds(2),
+            SrvRecords = new SrvRecords([dns.Address], Eventually.Limit),
         };
         configure(options);
-        return options;
+        return options.On(_clock);
     }
 
     private static Task<TenetMember> StartAsync(

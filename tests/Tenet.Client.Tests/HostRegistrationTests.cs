@@ -154,6 +154,7 @@ public sealed class HostRegistrationTests
         }))
         {
             RecordedLines log = new();
+            VirtualClock clock = new(DateTimeOffset.UtcNow);
             await using TenetClient running = new(
                 new TenetClientOptions
                 {
@@ -161,18 +162,17 @@ public sealed class HostRegistrationTests
                     CertFile = client.CertFile,
                     KeyFile = client.KeyFile,
                     TrustedCaFile = trusted,
-                    CallTimeout = TimeSpan.FromSeconds(3),
-                },
+                }.On(clock),
                 log);
-            Assert.Contains("x509: certificate signed by unknown authority", (await Assert.ThrowsAsync<CallException>(() => running.Kv.GetAsync("a"))).Message);
+            Assert.Contains("x509: certificate signed by unknown authority", (await Assert.ThrowsAsync<CallException>(() => clock.TimeOutAsync(running.Invoker, () => running.Kv.GetAsync("a")))).Message);
 
             File.Copy(authority.File, trusted, overwrite: true);
             File.Copy(renewed.CertFile, client.CertFile, overwrite: true);
-            Assert.Contains("x509: certificate signed by unknown authority", (await Assert.ThrowsAsync<CallException>(() => running.Kv.GetAsync("a"))).Message);
+            Assert.Contains("x509: certificate signed by unknown authority", (await Assert.ThrowsAsync<CallException>(() => clock.TimeOutAsync(running.Invoker, () => running.Kv.GetAsync("a")))).Message);
             Assert.Contains("Warning: renewed certificate files cannot be used, the earlier certificates stay in use: tls: private key does not match public key", log.Told);
 
             File.Copy(renewed.KeyFile, client.KeyFile, overwrite: true);
-            Assert.Null(await running.Kv.GetAsync("a"));
+            Assert.Null(await running.Kv.GetAsync("a").WaitAsync(Eventually.Limit));
         }
 
         Directory.Delete(scratch, recursive: true);

@@ -16,11 +16,14 @@ public sealed class HostingExtensionsTests(SharedServers servers)
     [OnEtcd]
     public async Task A_registration_comes_back_if_its_lease_is_lost_and_goes_with_the_host(ServerKind kind)
     {
-        await using TenetClient client = await servers.ClientAsync(kind);
-        using IHost host = await StartAsync(client, services => services.AddTenetRegistration("stock", "http://10.0.0.5:8080"));
+        VirtualClock clock = new();
+        TimeSpan timeToLive = TimeSpan.FromHours(3);
+        await using TenetClient client = await servers.ClientAsync(kind, clock);
+        using IHost host = await StartAsync(client, services => services.AddTenetRegistration("stock", "http://10.0.0.5:8080", timeToLive: timeToLive));
         KeyValue first = await FoundAsync(client, before: 0);
         Assert.Equal("http://10.0.0.5:8080", first.ValueText);
         await client.Leases.RevokeAsync(first.LeaseId);
+        clock.Advance(timeToLive / 3);
         await FoundAsync(client, before: first.CreateRevision);
         await host.StopAsync();
         Assert.Null(await client.Kv.GetAsync("services/stock/http://10.0.0.5:8080"));
@@ -49,11 +52,13 @@ public sealed class HostingExtensionsTests(SharedServers servers)
     [Fact]
     public async Task A_timeout_in_the_leader_s_work_is_logged_as_a_failure()
     {
-        await using TenetClient client = await servers.ClientAsync(ServerKind.Tenet);
+        VirtualClock clock = new();
+        await using TenetClient client = await servers.ClientAsync(ServerKind.Tenet, clock);
         Channel<(string Host, TaskCompletionSource End)> terms = Channel.CreateUnbounded<(string, TaskCompletionSource)>();
         RecordedLines log = new();
         using IHost host = await StartAsync(client, services => services.AddSingleton<IHostedService>(_ => new Worker(client, log, "one", terms.Writer)));
         (await terms.Reader.ReadAsync()).End.SetException(new TaskCanceledException("a request timed out"));
+        await clock.ElapseAsync(TimeSpan.FromSeconds(1));
         await terms.Reader.ReadAsync();
         await host.StopAsync();
         Assert.Single(log.Told, static line => line.Contains("one failed in jobs/test", StringComparison.Ordinal));
@@ -89,6 +94,8 @@ public sealed class HostingExtensionsTests(SharedServers servers)
     private sealed class Worker(TenetClient client, ILogger log, string name, ChannelWriter<(string, TaskCompletionSource)> terms)
         : LeaderElectedService(client, "jobs/test", log, name)
     {
+        protected override TimeSpan TimeToLive => TimeSpan.FromHours(1);
+
         protected override async Task LeadAsync(Leadership leadership, CancellationToken term)
         {
             TaskCompletionSource end = new();

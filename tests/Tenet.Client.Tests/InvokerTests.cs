@@ -14,6 +14,7 @@ public sealed class InvokerTests
     private static readonly RangeRequest Range = new() { Key = ByteString.CopyFromUtf8("key") };
     private static readonly CallOptions Limit = new() { Timeout = TimeSpan.FromSeconds(30) };
 
+    private readonly VirtualClock _clock = new();
     private int _calls;
 
     [Fact]
@@ -22,7 +23,7 @@ public sealed class InvokerTests
         await using FakeServer server = await FakeServer.StartAsync(RefuseTwiceAsync);
         List<FailedAttempt> failed = [];
         await using ClientInvoker invoker = Invoker(failed, server.Endpoint);
-        CallException failure = await Assert.ThrowsAsync<CallException>(() => invoker.UnaryAsync(KvMethods.Put, Put, Limit));
+        CallException failure = await Assert.ThrowsAsync<CallException>(() => invoker.UnaryAsync(KvMethods.Put, Put, Limit).WaitAsync(Eventually.Limit));
         Assert.Equal((StatusCode.Unavailable, "etcdserver: request timed out"), (failure.Code, failure.Message));
         Assert.Equal(1, _calls);
         Assert.Equal((0, "/etcdserverpb.KV/Put", server.Endpoint), (failed[0].Attempt, failed[0].Method, failed[0].Endpoint));
@@ -34,7 +35,9 @@ public sealed class InvokerTests
         await using FakeServer server = await FakeServer.StartAsync(RefuseTwiceAsync);
         List<FailedAttempt> failed = [];
         await using ClientInvoker invoker = Invoker(failed, server.Endpoint);
-        await invoker.UnaryAsync(KvMethods.Range, Range, Limit);
+        Task read = invoker.UnaryAsync(KvMethods.Range, Range, new CallOptions { Timeout = TimeSpan.FromHours(1) });
+        await _clock.AdvanceUntilAsync("the read has ended", () => read.IsCompleted);
+        await read;
         Assert.Equal(3, _calls);
         Assert.Equal([0, 1], failed.Select(attempt => attempt.Attempt));
     }
@@ -50,7 +53,7 @@ public sealed class InvokerTests
             return Task.CompletedTask;
         });
         await using ClientInvoker invoker = Invoker([], server.Endpoint);
-        CallException failure = await Assert.ThrowsAsync<CallException>(() => invoker.UnaryAsync(KvMethods.Put, Put, Limit));
+        CallException failure = await Assert.ThrowsAsync<CallException>(() => invoker.UnaryAsync(KvMethods.Put, Put, Limit).WaitAsync(Eventually.Limit));
         Assert.False(failure.NeverSent);
         Assert.Equal(1, _calls);
     }
@@ -71,12 +74,23 @@ public sealed class InvokerTests
         List<FailedAttempt> failed = [];
         int port = Ports.Next();
         await using ClientInvoker invoker = Invoker(failed, $"127.0.0.1:{port}");
-        CallException failure = await Assert.ThrowsAsync<CallException>(
-            () => invoker.UnaryAsync(KvMethods.Range, Range, new CallOptions { Timeout = TimeSpan.FromSeconds(2) }));
+        CallException failure = await Assert.ThrowsAsync<CallException>(() => _clock.TimeOutAsync(invoker, () => invoker.UnaryAsync(KvMethods.Range, Range, Limit)));
         string refused = $"connection error: desc = \"transport: Error while dialing: dial tcp 127.0.0.1:{port}: connect: connection refused\"";
         Assert.Equal((StatusCode.DeadlineExceeded, $"context deadline exceeded: {refused}"), (failure.Code, failure.Message));
         Assert.Equal($"latest balancer error: last connection error: {refused}", Assert.Single(failed).Error.Message);
         Assert.Equal(refused, failure.InnerException!.Message);
+    }
+
+    [Fact]
+    public async Task The_pause_between_attempts_to_connect_doubles_up_to_two_seconds()
+    {
+        await using ClientInvoker invoker = Invoker([], $"127.0.0.1:{Ports.Next()}");
+        using CancellationTokenSource stop = new();
+        Task call = invoker.UnaryAsync(KvMethods.Put, Put, CallOptions.None, stop.Token);
+        foreach (int milliseconds in (int[])[50, 100, 200, 400, 800, 1600, 2000, 2000])
+            await _clock.ElapseAsync(TimeSpan.FromMilliseconds(milliseconds));
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
     }
 
     [Fact]
@@ -90,10 +104,16 @@ public sealed class InvokerTests
         });
         await using FakeServer second = await FakeServer.StartAsync(AnswerAsync);
         await using ClientInvoker invoker = Invoker([], first.Endpoint, second.Endpoint);
-        CallException? failure = null;
-        while (failure is null)
-            failure = await Record.ExceptionAsync(() => invoker.UnaryAsync(KvMethods.Put, Put, new CallOptions { Timeout = TimeSpan.FromSeconds(2) })) as CallException;
-        Assert.Equal(StatusCode.DeadlineExceeded, failure.Code);
+        Task call;
+        do
+        {
+            call = invoker.UnaryAsync(KvMethods.Put, Put, new CallOptions { Timeout = TimeSpan.FromSeconds(2) });
+            await Eventually.TrueAsync("the call has arrived", () => call.IsCompleted || silent > 0);
+        }
+        while (call.IsCompletedSuccessfully);
+        _clock.Advance(TimeSpan.FromSeconds(2));
+        Assert.Equal(StatusCode.DeadlineExceeded, (await Assert.ThrowsAsync<CallException>(() => call.WaitAsync(Eventually.Limit))).Code);
+        Assert.Equal(TimeSpan.FromSeconds(4), invoker.At(first.Endpoint).Pool.RestOfAll());
         for (int i = 0; i < 6; i++)
             await invoker.UnaryAsync(KvMethods.Put, Put, Limit);
         Assert.Equal(1, silent);
@@ -164,8 +184,11 @@ public sealed class InvokerTests
                     : FakeServer.AnswerAsync(context, new AuthenticateResponse { Token = $"{login}" }));
 
         // An empty token, as from an empty variable, is no token.
-        await using ClientInvoker invoker = new(new TenetClientOptions { Endpoints = [server.Endpoint], User = "root", Password = "secret", Token = "", CallTimeout = TimeSpan.FromSeconds(3) });
-        await invoker.UnaryAsync(KvMethods.Put, Put, CallOptions.None).WaitAsync(Eventually.Limit);
+        await using ClientInvoker invoker = new(new TenetClientOptions { Endpoints = [server.Endpoint], User = "root", Password = "secret", Token = "" }.On(_clock));
+        Task call = invoker.UnaryAsync(KvMethods.Put, Put, CallOptions.None);
+        await Eventually.TrueAsync("the second login has arrived", () => logins == 2);
+        _clock.Advance(TimeSpan.FromHours(1));
+        await call.WaitAsync(Eventually.Limit);
         Assert.Equal((3, 1), (logins, _calls));
     }
 
@@ -258,7 +281,7 @@ public sealed class InvokerTests
         Assert.Throws<ArgumentException>(() => new ClientInvoker(new TenetClientOptions()));
     }
 
-    private static ClientInvoker Invoker(List<FailedAttempt> failed, params string[] endpoints) => new(new TenetClientOptions
+    private ClientInvoker Invoker(List<FailedAttempt> failed, params string[] endpoints) => new(new TenetClientOptions
     {
         Endpoints = endpoints,
         AttemptFailed = attempt =>
@@ -266,7 +289,7 @@ public sealed class InvokerTests
             lock (failed)
                 failed.Add(attempt);
         },
-    });
+    }.On(_clock));
 
     private Task RefuseTwiceAsync(HttpContext context) => Interlocked.Increment(ref _calls) <= 2
         ? FakeServer.RefuseAsync(context, EtcdErrors.Timeout)

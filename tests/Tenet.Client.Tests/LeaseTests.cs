@@ -8,6 +8,12 @@ namespace Tenet.Client.Tests;
 [Collection(SharedServersCollection.Name)]
 public sealed class LeaseTests(SharedServers servers)
 {
+    private static readonly TimeSpan s_timeToLive = TimeSpan.FromHours(3);
+    private static readonly TimeSpan s_third = s_timeToLive / 3;
+    private static readonly TimeSpan s_tick = TimeSpan.FromMilliseconds(1);
+
+    private readonly VirtualClock _clock = new();
+
     [Theory]
     [OnTenet]
     [OnEtcd]
@@ -33,17 +39,16 @@ public sealed class LeaseTests(SharedServers servers)
     [OnEtcd]
     public async Task A_lease_that_is_kept_alive_outlives_its_time_and_goes_when_it_is_given_up(ServerKind kind)
     {
-        await using TenetClient client = await servers.ClientAsync(kind);
-
-        // Long enough for a machine that stands still for a second or two.
-        TimeSpan time = TimeSpan.FromSeconds(6);
-        await using KeptLease lease = await client.Leases.HoldAsync(time);
+        await using TenetClient client = await servers.ClientAsync(kind, _clock);
+        await using KeptLease lease = await client.Leases.HoldAsync(s_timeToLive);
         await client.Kv.PutAsync("kept/key", "", new PutOptions { LeaseId = lease.Id });
+        for (int thirds = 0; thirds < 7; thirds++)
+        {
+            long renewal = lease.NextRenewal;
+            _clock.Advance(s_third);
+            await Eventually.TrueAsync("the server has answered the renewal", () => lease.NextRenewal != renewal);
+        }
 
-        // Until a lease of the same time, granted later and kept alive by nobody, has ended.
-        LeaseGrant other = await client.Leases.GrantAsync(time);
-        while (await client.Leases.StatusAsync(other.Id) is not null)
-            await Task.Delay(50);
         Assert.True(lease.IsHeld);
         Assert.NotNull(await client.Kv.GetAsync("kept/key"));
         await lease.DisposeAsync();
@@ -56,29 +61,63 @@ public sealed class LeaseTests(SharedServers servers)
     [OnEtcd]
     public async Task A_lease_that_somebody_revokes_is_told_to_its_holder(ServerKind kind)
     {
-        await using TenetClient client = await servers.ClientAsync(kind);
-        await using KeptLease lease = await client.Leases.HoldAsync(TimeSpan.FromSeconds(2));
+        await using TenetClient client = await servers.ClientAsync(kind, _clock);
+        await using KeptLease lease = await client.Leases.HoldAsync(s_timeToLive);
         await client.Leases.RevokeAsync(lease.Id);
-        await FiredAsync(lease.Lost);
+        _clock.Advance(s_third);
+        await Eventually.TrueAsync("the holder is told", () => lease.Lost.IsCancellationRequested);
         Assert.False(lease.IsHeld);
+    }
+
+    [Theory]
+    [InlineData(5, 4_500)]
+    [InlineData(60, 59_000)]
+    public async Task A_lost_lease_is_told_to_its_holder_before_the_server_lets_it_go(int seconds, int lostAfterMilliseconds)
+    {
+        BlockableLink link = new();
+        await using TenetClient client = (await servers.GetAsync(ServerKind.Tenet)).Client(_clock, options => options.Connect = link.Over(null));
+        KeptLease lease = await client.Leases.HoldAsync(TimeSpan.FromSeconds(seconds));
+        link.Block();
+        AssertIsLostIn(TimeSpan.FromMilliseconds(lostAfterMilliseconds), lease);
+        link.Unblock();
     }
 
     [Theory]
     [OnTenet]
     [OnEtcd]
-    public async Task A_lost_lease_is_told_to_its_holder_before_the_server_lets_it_go(ServerKind kind)
+    public async Task The_time_to_live_counts_from_the_sending_of_a_renewal_and_not_from_its_answer(ServerKind kind)
     {
-        await using TestServer server = await TestServer.StartAsync(kind);
-        await using TenetClient onlooker = server.Client();
         BlockableLink link = new();
-        await using TenetClient client = server.Client(options => options.Connect = link.Over(null));
-        await using KeptLease lease = await client.Leases.HoldAsync(TimeSpan.FromSeconds(5));
-        PutResult put = await client.Kv.PutAsync("lost/key", "", new PutOptions { LeaseId = lease.Id });
-        await using IAsyncEnumerator<WatchEvent> deletion = onlooker.Watch
-            .EventsAsync(KeyRange.Single("lost/key"), new WatchOptions { StartRevision = put.Revision, WithoutPuts = true }).GetAsyncEnumerator();
+        await using TenetClient client = (await servers.GetAsync(kind)).Client(_clock, options => options.Connect = link.Over(null));
+        KeptLease lease = await client.Leases.HoldAsync(s_timeToLive);
+        long renewal = lease.NextRenewal;
         link.Block();
-        Assert.True(await deletion.MoveNextAsync());
-        Assert.True(lease.Lost.IsCancellationRequested, "the key is gone, and its holder does not know");
+        _clock.Advance(s_third);
+        await Eventually.TrueAsync("the renewal is sent", () => lease.NextCheck != renewal);
+        TimeSpan delay = s_third / 2;
+        _clock.Advance(delay);
+        link.Unblock();
+        await Eventually.TrueAsync("the renewal is answered", () => lease.NextRenewal != renewal);
+
+        link.Block();
+        AssertIsLostIn(s_timeToLive - delay - TimeSpan.FromSeconds(1), lease);
+        link.Unblock();
+    }
+
+    [Fact]
+    public async Task The_time_to_live_counts_from_the_request_for_the_lease_and_not_from_its_answer()
+    {
+        BlockableLink link = new();
+        await using TenetClient client = (await servers.GetAsync(ServerKind.Tenet)).Client(_clock, options => options.Connect = link.Over(null));
+        link.Block();
+        Task<KeptLease> holding = client.Leases.HoldAsync(s_timeToLive);
+        TimeSpan delay = TimeSpan.FromSeconds(5);
+        _clock.Advance(delay);
+        link.Unblock();
+        KeptLease lease = await holding;
+
+        link.Block();
+        AssertIsLostIn(s_timeToLive - delay - TimeSpan.FromSeconds(1), lease);
         link.Unblock();
     }
 
@@ -88,33 +127,44 @@ public sealed class LeaseTests(SharedServers servers)
     public async Task Leases_live_on_over_a_restart_of_the_server(ServerKind kind)
     {
         await using TestServer server = await TestServer.StartAsync(kind);
-        await using TenetClient client = server.Client();
-        await using KeptLease one = await client.Leases.HoldAsync(TimeSpan.FromSeconds(60));
-        await using KeptLease other = await client.Leases.HoldAsync(TimeSpan.FromSeconds(6));
+        await using TenetClient client = server.Client(_clock);
+        KeptLease one = await client.Leases.HoldAsync(10 * s_timeToLive);
+        KeptLease other = await client.Leases.HoldAsync(s_timeToLive);
+        long renewal = other.NextRenewal;
         await server.StopAsync();
         await server.StartAsync();
-        long renewal = other.NextRenewal;
-        while (other.NextRenewal == renewal && !other.Lost.IsCancellationRequested)
-            await Task.Delay(20);
+        _clock.Advance(s_third);
+        await _clock.AdvanceUntilAsync("the lease is renewed", () => other.NextRenewal != renewal);
         Assert.True(one.IsHeld && other.IsHeld);
-        await Assert.ThrowsAsync<InvalidOperationException>(() => client.Leases.KeepAliveAsync(one.Id));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => client.Leases.KeepAliveAsync(one.Id).WaitAsync(Eventually.Limit));
     }
 
     [Fact]
     public async Task Giving_a_lease_up_ends_even_if_nobody_can_be_told()
     {
         await using TestServer server = await TestServer.StartAsync(ServerKind.Tenet);
-        await using TenetClient client = server.Client(options => options.CallTimeout = Timeout.InfiniteTimeSpan);
-        KeptLease lease = await client.Leases.HoldAsync(TimeSpan.FromSeconds(2));
+        await using TenetClient client = server.Client(_clock, options => options.CallTimeout = Timeout.InfiniteTimeSpan);
+        KeptLease lease = await client.Leases.HoldAsync(s_timeToLive);
         await server.StopAsync();
-        await lease.DisposeAsync();
+        Task givingUp = lease.DisposeAsync().AsTask();
+        await Eventually.TrueAsync("it has ended", () =>
+        {
+            _clock.Advance(s_timeToLive);
+            return givingUp.IsCompleted;
+        });
+        await givingUp;
         Assert.True(lease.Lost.IsCancellationRequested);
     }
 
-    private static async Task FiredAsync(CancellationToken token)
+    private void AssertIsLostIn(TimeSpan time, KeptLease lease)
     {
-        TaskCompletionSource fired = new();
-        using CancellationTokenRegistration registration = token.Register(fired.SetResult);
-        await fired.Task.WaitAsync(TimeSpan.FromSeconds(30), CancellationToken.None);
+        _clock.Advance(time - s_tick);
+        Assert.True(lease.IsHeld);
+        Assert.False(lease.Lost.IsCancellationRequested);
+        _clock.Advance(s_tick);
+        Assert.False(lease.IsHeld);
+
+        // The alarm's thread may have ended the lease first, and be about to cancel the token.
+        Assert.True(lease.Lost.WaitHandle.WaitOne(Eventually.Limit));
     }
 }

@@ -1,7 +1,10 @@
+using System.Collections.Concurrent;
 using System.Net.Sockets;
 using Tenet.Client.Calls;
+using Tenet.Client.Calls.Methods;
 using Tenet.Client.Tests.Servers;
 using Tenet.Protocol.Errors;
+using Tenet.Protocol.Etcdserverpb;
 
 namespace Tenet.Client.Tests;
 
@@ -32,19 +35,68 @@ public sealed class ManyCallsTests
     [Theory]
     [OnTenet]
     [OnEtcd]
-    public async Task Refusals_cancellations_and_deadlines_are_the_same_after_many_calls(ServerKind kind)
+    public async Task Refusals_are_the_same_after_many_calls(ServerKind kind)
     {
         await using TestServer server = await TestServer.StartAsync(kind);
         await using TenetClient client = Client(server, kind);
         await MakeManyAsync(client);
         CallException refused = await Assert.ThrowsAsync<CallException>(() => client.Kv.PutAsync("a", "b", new PutOptions { LeaseId = 4711 }));
         Assert.Equal((StatusCode.NotFound, EtcdErrors.LeaseNotFound.Message), (refused.Code, refused.Message));
+
+        // The resets of these streams must leave the connection usable, whether the server has answered or not.
         using CancellationTokenSource stop = new();
         Task<PutResult>[] puts = [.. Enumerable.Range(0, 50).Select(i => client.Kv.PutAsync($"canceled/{i}", "", null, stop.Token))];
         await stop.CancelAsync();
         foreach (Task<PutResult> put in puts)
             Assert.True(await Record.ExceptionAsync(() => put) is null or OperationCanceledException);
         Assert.NotNull(await client.Kv.GetAsync("many"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_deadline_or_a_cancellation_ends_an_unanswered_call_on_both_sides_after_many_calls(bool byDeadline)
+    {
+        ConcurrentQueue<string> connections = new();
+        TaskCompletionSource<(string Connection, string? Timeout)> arrived = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        TaskCompletionSource aborted = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using FakeServer server = await FakeServer.StartAsync(async context =>
+        {
+            connections.Enqueue(context.Connection.Id);
+            if (context.Request.Path == KvMethods.Put.Path)
+            {
+                await FakeServer.AnswerAsync(context, new PutResponse { Header = new() });
+                return;
+            }
+
+            arrived.SetResult((context.Connection.Id, context.Request.Headers["grpc-timeout"]));
+            await Task.Delay(Timeout.Infinite, context.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            aborted.SetResult();
+        });
+        VirtualClock clock = new();
+        await using TenetClient client = new(new TenetClientOptions { Endpoints = [server.Endpoint] }.On(clock));
+        await MakeManyAsync(client);
+
+        using CancellationTokenSource stop = new();
+        TimeSpan timeout = TimeSpan.FromSeconds(2);
+        Task call = client.Invoker.UnaryAsync(KvMethods.Range, new RangeRequest(), new CallOptions { Timeout = timeout }, stop.Token).WaitAsync(Eventually.Limit);
+        (string connection, string? header) = await arrived.Task.WaitAsync(Eventually.Limit);
+        Assert.NotEqual(connections.First(), connection);
+        Assert.Equal("2000000u", header);
+        if (byDeadline)
+        {
+            await clock.ElapseAsync(timeout);
+            Assert.Equal(StatusCode.DeadlineExceeded, (await Assert.ThrowsAsync<CallException>(() => call)).Code);
+        }
+        else
+        {
+            await stop.CancelAsync();
+            Assert.Equal(stop.Token, (await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call)).CancellationToken);
+        }
+
+        await aborted.Task.WaitAsync(Eventually.Limit);
+        await client.Kv.PutAsync("after", "");
+        Assert.Equal(connection, connections.Last());
     }
 
     [Theory]

@@ -27,7 +27,7 @@ public sealed class SrvRecordsTests
         (ushort, ushort, ushort, string)[] records = [(1, 1, 2380, "a.example.com")];
         await using FakeDnsServer broken = new(FakeDnsServer.Answer(records), truncateUdp: true, resetTcp: true);
         await using FakeDnsServer well = new(FakeDnsServer.Answer(records));
-        SrvRecords both = new([broken.Address, well.Address], TimeSpan.FromSeconds(5));
+        SrvRecords both = new([broken.Address, well.Address], Eventually.Limit);
         Assert.Single(await both.FindAsync("_x._tcp.example.com", default));
         IOException failure = await Assert.ThrowsAsync<IOException>(() => RecordsOf(broken).FindAsync("_x._tcp.example.com", default));
         Assert.Equal($"lookup _x._tcp.example.com on {broken.Address}: connection reset by peer", failure.Message);
@@ -37,7 +37,7 @@ public sealed class SrvRecordsTests
     public async Task A_name_is_looked_for_in_the_search_domains()
     {
         await using FakeDnsServer server = new(FakeDnsServer.AnswerFor("_x._tcp.etcd.prod.svc.cluster.local", (1, 1, 2380, "a")));
-        SrvRecords records = new(new ResolverSettings([server.Address], TimeSpan.FromSeconds(5)) { Search = ["svc.cluster.local", "prod.svc.cluster.local"], Dots = 5 });
+        SrvRecords records = new(new ResolverSettings([server.Address], Eventually.Limit) { Search = ["svc.cluster.local", "prod.svc.cluster.local"], Dots = 5 });
         Assert.Single(await records.FindAsync("_x._tcp.etcd", default));
         Assert.Equal(["_x._tcp.etcd.svc.cluster.local", "_x._tcp.etcd.prod.svc.cluster.local"], server.AskedNames);
         Assert.Equal("lookup _x._tcp.other on " + server.Address + ": no such host", (await Assert.ThrowsAsync<IOException>(() => records.FindAsync("_x._tcp.other", default))).Message);
@@ -48,7 +48,7 @@ public sealed class SrvRecordsTests
     {
         await using FakeDnsServer first = new(FakeDnsServer.Answer([(1, 1, 2380, "a")]));
         await using FakeDnsServer second = new(FakeDnsServer.Answer([(1, 1, 2380, "a")]));
-        SrvRecords records = new(new ResolverSettings([first.Address, second.Address], TimeSpan.FromSeconds(5)) { Rotates = true });
+        SrvRecords records = new(new ResolverSettings([first.Address, second.Address], Eventually.Limit) { Rotates = true });
         for (int i = 0; i < 4; i++)
             await records.FindAsync("x.", default);
         Assert.Equal((2, 2), (first.AskedNames.Count, second.AskedNames.Count));
@@ -100,5 +100,5 @@ public sealed class SrvRecordsTests
         }
     }
 
-    private static SrvRecords RecordsOf(FakeDnsServer server) => new([server.Address], TimeSpan.FromSeconds(5));
+    private static SrvRecords RecordsOf(FakeDnsServer server) => new([server.Address], Eventually.Limit);
 }

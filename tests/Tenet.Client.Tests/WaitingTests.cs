@@ -7,11 +7,13 @@ namespace Tenet.Client.Tests;
 /// <summary>What waits by its nature waits for as long as a member needs: a pause, an election, a full queue.</summary>
 public sealed class WaitingTests
 {
+    private readonly VirtualClock _clock = new();
+
     [Fact]
     public async Task The_limit_of_calls_does_not_bound_locks_and_elections()
     {
         await using FakeServer silent = await FakeServer.StartAsync(static context => Task.Delay(Timeout.Infinite, context.RequestAborted));
-        await using TenetClient client = new(new TenetClientOptions { Endpoints = [silent.Endpoint], CallTimeout = TimeSpan.FromMilliseconds(300) });
+        await using TenetClient client = new(new TenetClientOptions { Endpoints = [silent.Endpoint] }.On(_clock));
         using CancellationTokenSource stop = new();
         await using IAsyncEnumerator<KeyValue> observed = client.Elections.ObserveAsync("office", stop.Token).GetAsyncEnumerator(stop.Token);
         Task[] waiting =
@@ -21,9 +23,10 @@ public sealed class WaitingTests
             observed.MoveNextAsync().AsTask(),
         ];
 
-        // They began later, and end within the limit.
-        Assert.Equal(StatusCode.DeadlineExceeded, (await Assert.ThrowsAsync<CallException>(() => client.Locks.TryAcquireAsync("job"))).Code);
-        Assert.Equal(StatusCode.DeadlineExceeded, (await Assert.ThrowsAsync<CallException>(() => client.Elections.LeaderAsync("office"))).Code);
+        Task[] limited = [client.Locks.TryAcquireAsync("job"), client.Elections.LeaderAsync("office")];
+        _clock.Advance(TimeSpan.FromDays(1));
+        foreach (Task task in limited)
+            Assert.Equal(StatusCode.DeadlineExceeded, (await Assert.ThrowsAsync<CallException>(() => task.WaitAsync(Eventually.Limit))).Code);
 
         Assert.All(waiting, static task => Assert.False(task.IsCompleted, task.Exception?.ToString()));
         await stop.CancelAsync();
@@ -36,14 +39,15 @@ public sealed class WaitingTests
     {
         await using TestServer server = await TestServer.StartAsync(ServerKind.Tenet);
         await server.StopAsync();
-        await using TenetClient client = server.Client();
-        LockOptions options = new() { TimeToLive = TimeSpan.FromSeconds(3) };
+        await using TenetClient client = server.Client(_clock);
+        LockOptions options = new() { TimeToLive = TimeSpan.FromHours(3) };
         Task<HeldLock> waiting = client.Locks.AcquireAsync("job", options);
-
-        // The length of the outage is what is tested.
-        await Task.Delay(options.TimeToLive);
+        await Eventually.TrueAsync("the client has noticed the outage", () => client.Invoker.Pool.IsUnreachable);
+        _clock.Advance(options.TimeToLive);
         await server.StartAsync();
-        await using HeldLock held = await waiting.WaitAsync(Eventually.Limit);
+        await _clock.AdvanceUntilAsync("the lock is acquired", () => waiting.IsCompleted);
+        await using HeldLock held = await waiting;
+        Assert.True(held.IsHeld);
         Assert.NotNull(await client.Kv.GetAsync(held.Key));
     }
 }

@@ -46,6 +46,29 @@ internal sealed class VirtualClock(DateTimeOffset? start = null) : TimeProvider
             timer.FireIfDue(GetTimestamp());
     }
 
+    /// <summary>Waits until another thread has set a timer that is due in exactly this time.</summary>
+    public Task WaitForTimerAsync(TimeSpan dueIn) => Eventually.TrueAsync($"a timer is due in {dueIn}", () =>
+    {
+        lock (_lock)
+            return _timers.Exists(timer => timer.Due == GetTimestamp() + dueIn.Ticks);
+    });
+
+    /// <summary>Waits for a timer that is due in exactly this time, and lets the time pass.</summary>
+    public async Task ElapseAsync(TimeSpan time)
+    {
+        await WaitForTimerAsync(time);
+        Advance(time);
+    }
+
+    /// <summary>Lets time pass in steps of 100 ms until the condition holds: ten minutes at most.</summary>
+    public Task AdvanceUntilAsync(string what, Func<bool> condition) => Eventually.TrueAsync(what, () =>
+    {
+        if (condition())
+            return true;
+        Advance(TimeSpan.FromMilliseconds(100));
+        return false;
+    });
+
     private void Remove(VirtualTimer timer)
     {
         lock (_lock)
@@ -56,6 +79,8 @@ internal sealed class VirtualClock(DateTimeOffset? start = null) : TimeProvider
     {
         private long _due = long.MaxValue;
         private TimeSpan _period;
+
+        public long Due => Volatile.Read(ref _due);
 
         public bool Change(TimeSpan dueTime, TimeSpan period)
         {

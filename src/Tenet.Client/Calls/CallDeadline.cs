@@ -10,17 +10,22 @@ internal sealed class CallDeadline : IDisposable
     private const int KeptMax = 1024;
     private static readonly ConcurrentQueue<CallDeadline> Kept = new();
 
-    private readonly CancellationTokenSource _source = new();
+    private readonly CancellationTokenSource _source;
+    private readonly bool _isReusable;
     private CancellationTokenRegistration _registration;
+
+    private CallDeadline(CancellationTokenSource source, bool isReusable) => (_source, _isReusable) = (source, isReusable);
 
     public CancellationToken Token => _source.Token;
 
-    public static CallDeadline Rent(TimeSpan timeout, CancellationToken caller)
+    public static CallDeadline Rent(TimeSpan timeout, TimeProvider time, CancellationToken caller)
     {
-        if (!Kept.TryDequeue(out CallDeadline? deadline))
-            deadline = new CallDeadline();
+        if (timeout < TimeSpan.Zero)
+            timeout = TimeSpan.Zero;
+
+        // Only a source with the system's timer can be reset.
+        CallDeadline deadline = time == TimeProvider.System ? Reuse(timeout) : new(new CancellationTokenSource(timeout, time), isReusable: false);
         deadline._registration = caller.UnsafeRegister(static source => ((CancellationTokenSource)source!).Cancel(), deadline._source);
-        deadline._source.CancelAfter(timeout > TimeSpan.Zero ? timeout : TimeSpan.Zero);
         return deadline;
     }
 
@@ -29,9 +34,19 @@ internal sealed class CallDeadline : IDisposable
     {
         // Waits for a cancellation that is running right now, so that it cannot affect the next call.
         _registration.Dispose();
-        if (_source.TryReset() && Kept.Count < KeptMax)
+        if (_isReusable && _source.TryReset() && Kept.Count < KeptMax)
             Kept.Enqueue(this);
         else
             _source.Dispose();
+    }
+
+    private static CallDeadline Reuse(TimeSpan timeout)
+    {
+        if (!Kept.TryDequeue(out CallDeadline? deadline))
+            deadline = new CallDeadline(new CancellationTokenSource(), isReusable: true);
+#pragma warning disable RS0030 // The client's clock is the system's.
+        deadline._source.CancelAfter(timeout);
+#pragma warning restore RS0030
+        return deadline;
     }
 }

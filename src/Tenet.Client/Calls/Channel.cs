@@ -89,6 +89,8 @@ public sealed class Channel : ICallInvoker, IAsyncDisposable, IDisposable
     /// <summary>The time without traffic after which the server is pinged.</summary>
     internal TimeSpan KeepAliveTime => _options.KeepAliveTime;
 
+    internal TimeProvider Time => _options.Time;
+
     /// <summary>True if small calls have a connection of their own now.</summary>
     internal bool HasDirectConnection => _direct.IsOpen;
 
@@ -118,7 +120,7 @@ public sealed class Channel : ICallInvoker, IAsyncDisposable, IDisposable
         byte[] frame = MessageWriter.Rent(method.RequestCodec, request, _options.SendBytesMax, out int length);
         bool wasSent = false;
         MessageContent? content = null;
-        using CallDeadline? deadline = Bound(options) is { } limit ? CallDeadline.Rent(limit, cancellation) : null;
+        using CallDeadline? deadline = Bound(options) is { } limit ? CallDeadline.Rent(limit, Time, cancellation) : null;
         try
         {
             CancellationToken stop = deadline?.Token ?? cancellation;

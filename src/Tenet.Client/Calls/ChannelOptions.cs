@@ -34,6 +34,9 @@ public sealed record ChannelOptions
     /// </summary>
     public Func<string, CancellationToken, ValueTask<Stream>>? Connect { get; init; }
 
+    /// <summary>The clock for deadlines and timers.</summary>
+    internal TimeProvider Time { get; init; } = TimeProvider.System;
+
     /// <summary>The files that <see cref="Tls"/> comes from; null if it does not come from files.</summary>
     internal ClientTls? TlsFiles { get; init; }
 }

@@ -58,8 +58,8 @@ internal sealed class Dialer(EndpointAddress address, ChannelOptions options)
     /// <summary>Connects. HttpClient cancels only after the same dial timeout, so a cancellation is always reported as a timeout.</summary>
     private async ValueTask<Stream> OpenAsync(CancellationToken cancellation)
     {
-        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(options.DialTimeout);
+        using CancellationTokenSource timeout = new(options.DialTimeout, options.Time);
+        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
         if (options.Connect is { } connect)
             return await CustomAsync(connect, limit.Token).ConfigureAwait(false);
         if (address.SocketPath is { } path)

@@ -15,7 +15,7 @@ internal sealed class DuplexCall<TRequest, TResponse> : IDuplexCall<TRequest, TR
     private readonly CancellationToken _caller;
     private readonly CancellationTokenSource _stop;
     private readonly Task<HttpResponseMessage> _response;
-    private readonly long? _deadline;
+    private readonly CancellationTokenSource? _deadline;
     private MessageReader? _reader;
     private bool _disposed;
 
@@ -31,13 +31,9 @@ internal sealed class DuplexCall<TRequest, TResponse> : IDuplexCall<TRequest, TR
         CancellationToken cancellation)
     {
         (_method, _channel, _limits, _content, _caller) = (method, channel, limits, content, cancellation);
-        _stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         if (timeout is { } limit)
-        {
-            _deadline = Environment.TickCount64 + (long)limit.TotalMilliseconds;
-            _stop.CancelAfter(limit > TimeSpan.Zero ? limit : TimeSpan.Zero);
-        }
-
+            _deadline = new CancellationTokenSource(limit > TimeSpan.Zero ? limit : TimeSpan.Zero, limits.Time);
+        _stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _deadline?.Token ?? CancellationToken.None);
         _response = OpenAsync(http, message);
     }
 
@@ -118,6 +114,7 @@ internal sealed class DuplexCall<TRequest, TResponse> : IDuplexCall<TRequest, TR
             (await _response.ConfigureAwait(false)).Dispose();
         // The reader's buffer is left to the garbage collector: a read may still be running.
         _stop.Dispose();
+        _deadline?.Dispose();
     }
 
     private async Task<HttpResponseMessage> OpenAsync(HttpMessageInvoker http, HttpRequestMessage message)
@@ -155,7 +152,7 @@ internal sealed class DuplexCall<TRequest, TResponse> : IDuplexCall<TRequest, TR
             return new OperationCanceledException(failure.Message, failure, _caller);
         if (_disposed)
             return new CallException(StatusCode.Cancelled, "context canceled", failure);
-        if (_deadline is { } deadline && Environment.TickCount64 >= deadline && failure is OperationCanceledException)
+        if (_deadline is { IsCancellationRequested: true } && failure is OperationCanceledException)
             return CallStatus.DeadlineExceeded(failure);
         return _channel.Failed(failure, _content.Opened.IsCompletedSuccessfully);
     }

@@ -14,6 +14,7 @@ public sealed class SrvRecords
     private const string NoSuchHost = "no such host";
 
     private readonly ResolverSettings _settings;
+    private readonly TimeProvider _time;
     private int _questions = -1;
 
     /// <summary>Creates a resolver for full names with the given servers.</summary>
@@ -24,11 +25,14 @@ public sealed class SrvRecords
     {
     }
 
-    internal SrvRecords(ResolverSettings settings) => _settings = settings;
+    internal SrvRecords(ResolverSettings settings, TimeProvider? time = null) => (_settings, _time) = (settings, time ?? TimeProvider.System);
 
     /// <summary>Creates a resolver with the servers, search domains and options of <c>/etc/resolv.conf</c>.</summary>
     /// <param name="configuration">The path of the file.</param>
     public static SrvRecords OfSystem(string configuration = "/etc/resolv.conf") => new(ResolverSettings.OfSystem(configuration));
+
+    /// <summary>Creates a resolver with the same settings whose timeouts run on this clock.</summary>
+    internal SrvRecords On(TimeProvider time) => new(_settings, time);
 
     /// <summary>Finds the client endpoints of a domain's cluster. Records of one of the two services are sufficient.</summary>
     /// <param name="domain">The domain.</param>
@@ -107,8 +111,8 @@ public sealed class SrvRecords
 
     private async Task<DnsAnswer> AskAsync(IPEndPoint server, string name, CancellationToken cancellation)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(_settings.Timeout);
+        using CancellationTokenSource timeout = new(_settings.Timeout, _time);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
 
         // Random, so that responses are hard to forge.
         ushort id = BinaryPrimitives.ReadUInt16BigEndian(RandomNumberGenerator.GetBytes(sizeof(ushort)));

@@ -32,7 +32,7 @@ internal sealed class KeepAliveLoop(ClientInvoker invoker, ILogger log) : IAsync
         {
             if (_leases.ContainsKey(id))
                 throw new InvalidOperationException($"lease {id:x} is kept alive already");
-            lease = new KeptLease(id, timeToLive, askedAt, this, leases, log);
+            lease = new KeptLease(id, timeToLive, askedAt, this, leases, invoker.Time, log);
             _leases.Add(id, lease);
             if (!_runs)
             {
@@ -97,7 +97,7 @@ internal sealed class KeepAliveLoop(ClientInvoker invoker, ILogger log) : IAsync
                 await call.DisposeAsync().ConfigureAwait(false);
             }
 
-            await ((Task)StreamEnds.PauseAsync(failures, _stop.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ((Task)StreamEnds.PauseAsync(failures, invoker.Time, _stop.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -106,7 +106,7 @@ internal sealed class KeepAliveLoop(ClientInvoker invoker, ILogger log) : IAsync
     /// </summary>
     private async Task<bool> RenewOverAsync(RoutedDuplexCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call)
     {
-        long now = Environment.TickCount64;
+        long now = invoker.Time.Milliseconds();
         foreach (KeptLease lease in Snapshot())
             lease.StreamReopened(now);
         using CancellationTokenSource over = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
@@ -145,7 +145,7 @@ internal sealed class KeepAliveLoop(ClientInvoker invoker, ILogger log) : IAsync
             KeptLease[] leases = Snapshot();
             if (leases.Length == 0)
                 return false;
-            long now = Environment.TickCount64;
+            long now = invoker.Time.Milliseconds();
             long look = now + LookMillisecondsMax;
             foreach (KeptLease lease in leases)
             {
@@ -160,8 +160,20 @@ internal sealed class KeepAliveLoop(ClientInvoker invoker, ILogger log) : IAsync
                 look = Math.Min(look, lease.NextCheck);
             }
 
-            await _changed.WaitAsync(TimeSpan.FromMilliseconds(Math.Max(1, look - Environment.TickCount64)), over).ConfigureAwait(false);
+            await WaitForChangeAsync(look, over).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>Waits until a lease is added or removed, or until this time. It may return early.</summary>
+    private async Task WaitForChangeAsync(long until, CancellationToken over)
+    {
+        TimeSpan left = TimeSpan.FromMilliseconds(Math.Max(1, until - invoker.Time.Milliseconds()));
+        using ITimer timer = invoker.Time.CreateTimer(static changed => ((SemaphoreSlim)changed!).Release(), _changed, left, Timeout.InfiniteTimeSpan);
+        over.ThrowIfCancellationRequested();
+
+        // If the clock jumped before the timer was set, the timer is late.
+        if (invoker.Time.Milliseconds() < until)
+            await _changed.WaitAsync(over).ConfigureAwait(false);
     }
 
     private KeptLease[] Snapshot()

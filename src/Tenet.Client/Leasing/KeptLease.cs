@@ -16,6 +16,8 @@ public sealed class KeptLease : IAsyncDisposable
 
     private readonly KeepAliveLoop _loop;
     private readonly Leases _leases;
+    private readonly TimeProvider _time;
+    private readonly ITimer? _timer;
     private readonly ILogger _log;
     private readonly CancellationTokenSource _lost = new();
     private readonly Lock _lock = new();
@@ -23,10 +25,14 @@ public sealed class KeptLease : IAsyncDisposable
     private long _sentAt = NothingSent;
     private int _ended;
 
-    internal KeptLease(long id, TimeSpan timeToLive, long askedAt, KeepAliveLoop loop, Leases leases, ILogger log)
+    internal KeptLease(long id, TimeSpan timeToLive, long askedAt, KeepAliveLoop loop, Leases leases, TimeProvider time, ILogger log)
     {
-        (Id, TimeToLive, _loop, _leases, _log) = (id, timeToLive, loop, leases, log);
+        (Id, TimeToLive, _loop, _leases, _time, _log) = (id, timeToLive, loop, leases, time, log);
         Lost = _lost.Token;
+
+        // LeaseAlarms sleeps in real time. Another clock may jump, and only its own timer notices that.
+        if (time != TimeProvider.System)
+            _timer = time.CreateTimer(static lease => ((KeptLease)lease!).ExpireIfDue(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         Renew(askedAt, timeToLive);
     }
 
@@ -40,9 +46,9 @@ public sealed class KeptLease : IAsyncDisposable
     public CancellationToken Lost { get; }
 
     /// <summary>True if the lease certainly exists at this moment.</summary>
-    public bool IsHeld => Volatile.Read(ref _ended) == 0 && Environment.TickCount64 < Interlocked.Read(ref _deadline);
+    public bool IsHeld => Volatile.Read(ref _ended) == 0 && _time.Milliseconds() < Interlocked.Read(ref _deadline);
 
-    /// <summary>The time of the next renewal, on the clock of <see cref="Environment.TickCount64"/>.</summary>
+    /// <summary>The time of the next renewal, in <see cref="ClockReading.Milliseconds"/>.</summary>
     internal long NextRenewal { get; private set; }
 
     /// <summary>Returns the ID, for logs and debuggers.</summary>
@@ -65,7 +71,7 @@ public sealed class KeptLease : IAsyncDisposable
             return;
         await AbandonAsync().ConfigureAwait(false);
         // After that time it has expired by itself.
-        using CancellationTokenSource limit = new(TimeToLive);
+        using CancellationTokenSource limit = new(TimeToLive, _time);
         try
         {
             await _leases.RevokeAsync(Id, limit.Token).ConfigureAwait(false);
@@ -142,6 +148,18 @@ public sealed class KeptLease : IAsyncDisposable
         LogLoss(reason);
     }
 
+    /// <summary>True if the deadline has passed. Otherwise the alarm rang too early, and it is set again.</summary>
+    internal bool ConfirmAlarm()
+    {
+        lock (_lock)
+        {
+            if (_time.Milliseconds() >= _deadline)
+                return true;
+            SetAlarm();
+            return false;
+        }
+    }
+
     /// <summary>Ends the lease at its deadline. Runs the callbacks of <see cref="Lost"/> on this thread, because linked tokens are cancelled by them.</summary>
     internal void Expire()
     {
@@ -171,11 +189,26 @@ public sealed class KeptLease : IAsyncDisposable
         long margin = Math.Min((long)timeToLive.TotalMilliseconds / 10, 1000);
         long deadline = sentAt + (long)timeToLive.TotalMilliseconds - margin;
         Interlocked.Exchange(ref _deadline, deadline);
+        SetAlarm();
         NextRenewal = sentAt + Third;
+    }
 
+    private void SetAlarm()
+    {
         // An answer may arrive while the lease is released: then no alarm is set any more.
-        if (Volatile.Read(ref _ended) == 0)
-            LeaseAlarms.Set(this, deadline);
+        if (Volatile.Read(ref _ended) != 0)
+            return;
+
+        // At least 1 ms, so that no timer fires under the lock. Timers accept no more than 49 days; an alarm that is early is set again.
+        long left = Math.Clamp(_deadline - _time.Milliseconds(), 1, int.MaxValue);
+        LeaseAlarms.Set(this, left);
+        _timer?.Change(TimeSpan.FromMilliseconds(left), Timeout.InfiniteTimeSpan);
+    }
+
+    private void ExpireIfDue()
+    {
+        if (ConfirmAlarm())
+            Expire();
     }
 
     /// <summary>Stops renewals and the alarm. False if that has been done before.</summary>
@@ -186,6 +219,7 @@ public sealed class KeptLease : IAsyncDisposable
         _loop.Forget(this);
         lock (_lock)
             LeaseAlarms.Remove(this);
+        _timer?.Dispose();
         return true;
     }
 }

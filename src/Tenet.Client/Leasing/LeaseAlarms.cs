@@ -1,3 +1,5 @@
+using Tenet.Client.Calls;
+
 namespace Tenet.Client;
 
 /// <summary>
@@ -11,9 +13,10 @@ internal static class LeaseAlarms
     private static long s_wakeAt = long.MaxValue;
     private static bool s_runs;
 
-    /// <summary>Sets or moves the deadline of a lease, on the clock of <see cref="Environment.TickCount64"/>.</summary>
-    public static void Set(KeptLease lease, long deadline)
+    /// <summary>Sets or moves the alarm of a lease. It rings after this much real time; the lease then checks its own clock.</summary>
+    public static void Set(KeptLease lease, long milliseconds)
     {
+        long deadline = TimeProvider.System.Milliseconds() + milliseconds;
         lock (s_monitor)
         {
             s_deadlines[lease] = deadline;
@@ -37,7 +40,7 @@ internal static class LeaseAlarms
         while (WaitForDue() is { } due)
         {
             // A thread for each, so that the callbacks of one owner cannot delay the alarm of another.
-            foreach (KeptLease lease in due)
+            foreach (KeptLease lease in due.Where(static lease => lease.ConfirmAlarm()))
                 new Thread(lease.Expire) { IsBackground = true, Name = "Tenet lost lease" }.UnsafeStart();
         }
     }
@@ -49,7 +52,7 @@ internal static class LeaseAlarms
         {
             while (s_deadlines.Count > 0)
             {
-                long now = Environment.TickCount64;
+                long now = TimeProvider.System.Milliseconds();
                 s_wakeAt = s_deadlines.Values.Min();
                 if (s_wakeAt > now)
                 {

@@ -32,11 +32,11 @@ public sealed class Leases
         for (int attempt = 1; ; attempt++)
         {
             // The server cannot have started the time to live before this moment.
-            long askedAt = Environment.TickCount64;
+            long askedAt = _invoker.Time.Milliseconds();
             LeaseGrant grant = await GrantAsync(timeToLive, 0, options, cancellation).ConfigureAwait(false);
 
             // After an outage that moment is so long ago that the lease would count as lost. Then it is left to expire, and another one is used.
-            if (attempt == GrantsMax || Environment.TickCount64 - askedAt < grant.TimeToLive.TotalMilliseconds / 2)
+            if (attempt == GrantsMax || _invoker.Time.Milliseconds() - askedAt < grant.TimeToLive.TotalMilliseconds / 2)
                 return _loop.Keep(grant.Id, grant.TimeToLive, askedAt, this);
         }
     }
@@ -48,7 +48,7 @@ public sealed class Leases
     /// <exception cref="InvalidOperationException">This client already keeps the lease alive.</exception>
     public async Task<KeptLease> KeepAliveAsync(long leaseId, CancellationToken cancellation = default)
     {
-        long askedAt = Environment.TickCount64;
+        long askedAt = _invoker.Time.Milliseconds();
         TimeSpan timeToLive = await KeepAliveOnceAsync(leaseId, cancellation).ConfigureAwait(false);
         return _loop.Keep(leaseId, timeToLive, askedAt, this);
     }
@@ -68,7 +68,7 @@ public sealed class Leases
             }
             catch (CallException end) when (StreamEnds.MayReopen(end, _invoker) && failures < 100)
             {
-                await StreamEnds.PauseAsync(failures, cancellation).ConfigureAwait(false);
+                await StreamEnds.PauseAsync(failures, _invoker.Time, cancellation).ConfigureAwait(false);
             }
             finally
             {

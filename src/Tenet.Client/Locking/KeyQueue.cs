@@ -45,7 +45,7 @@ internal sealed class KeyQueue(TenetClient client, ClientInvoker invoker, ILogge
         return await HoldWithAsync(lease, rule, token => TakeFreeAsync(rule, value, lease, free, token), cancellation).ConfigureAwait(false);
     }
 
-    private static async Task<HeldKey?> HoldWithAsync(KeptLease lease, QueueRule rule, Func<CancellationToken, Task<HeldKey?>> take, CancellationToken cancellation)
+    private async Task<HeldKey?> HoldWithAsync(KeptLease lease, QueueRule rule, Func<CancellationToken, Task<HeldKey?>> take, CancellationToken cancellation)
     {
         HeldKey? held = null;
         using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, lease.Lost);
@@ -62,7 +62,7 @@ internal sealed class KeyQueue(TenetClient client, ClientInvoker invoker, ILogge
         {
             // Revoking the lease removes the key from the queue.
             if (held is null)
-                await ((Task)lease.DisposeAsync().AsTask().WaitAsync(s_leaveLimit, CancellationToken.None)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await ((Task)lease.DisposeAsync().AsTask().WaitAsync(s_leaveLimit, invoker.Time, CancellationToken.None)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -122,7 +122,7 @@ internal sealed class KeyQueue(TenetClient client, ClientInvoker invoker, ILogge
             }
             catch (CallException failure) when (StreamEnds.MayReopen(failure, invoker) || failure.Code == StatusCode.DeadlineExceeded)
             {
-                await StreamEnds.PauseAsync(failures, cancellation).ConfigureAwait(false);
+                await StreamEnds.PauseAsync(failures, invoker.Time, cancellation).ConfigureAwait(false);
             }
         }
     }

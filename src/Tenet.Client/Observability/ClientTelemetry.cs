@@ -36,10 +36,10 @@ internal static class ClientTelemetry
     }
 
     /// <summary>Records the end of a call.</summary>
-    public static void EndCall(Activity? activity, string path, long startedAt, Exception? failure)
+    public static void EndCall(Activity? activity, string path, TimeSpan duration, Exception? failure)
     {
         int status = (int)(failure switch { null => StatusCode.Ok, CallException call => call.Code, _ => StatusCode.Cancelled });
-        Calls.Record(Stopwatch.GetElapsedTime(startedAt).TotalSeconds, new("rpc.method", path), new("rpc.grpc.status_code", status));
+        Calls.Record(duration.TotalSeconds, new("rpc.method", path), new("rpc.grpc.status_code", status));
         activity?.SetTag("rpc.grpc.status_code", status);
         if (failure is not null)
             activity?.SetStatus(ActivityStatusCode.Error, failure.Message);

@@ -7,7 +7,7 @@ namespace Tenet.Client.Routing;
 /// <summary>The endpoints of a cluster, used in turn. A failed endpoint is not used for a while.</summary>
 internal sealed class EndpointPool
 {
-    private readonly ChannelOptions _options = new();
+    private readonly ChannelOptions _options;
     private readonly ILogger _log = NullLogger.Instance;
     private readonly Lock _replacing = new();
     private volatile RoutedEndpoint[] _asked;
@@ -25,7 +25,11 @@ internal sealed class EndpointPool
     }
 
     /// <summary>Creates a pool with one endpoint.</summary>
-    public EndpointPool(RoutedEndpoint only) => _all = _asked = [only];
+    public EndpointPool(RoutedEndpoint only, ChannelOptions options)
+    {
+        _options = options;
+        _all = _asked = [only];
+    }
 
     public int Count => _asked.Length;
 
@@ -59,7 +63,7 @@ internal sealed class EndpointPool
     {
         RoutedEndpoint[] asked = _asked;
         uint start = Interlocked.Increment(ref _next);
-        long now = Environment.TickCount64;
+        long now = _options.Time.Milliseconds();
         RoutedEndpoint soonest = asked[start % (uint)asked.Length];
         for (uint i = 0; i < (uint)asked.Length; i++)
         {
@@ -79,7 +83,7 @@ internal sealed class EndpointPool
         long soonest = long.MaxValue;
         foreach (RoutedEndpoint endpoint in _asked)
             soonest = Math.Min(soonest, endpoint.RestsUntil);
-        long now = Environment.TickCount64;
+        long now = _options.Time.Milliseconds();
         return soonest <= now ? TimeSpan.Zero : TimeSpan.FromMilliseconds(soonest - now);
     }
 }

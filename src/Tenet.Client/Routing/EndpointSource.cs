@@ -65,9 +65,19 @@ internal sealed class EndpointSource : IAsyncDisposable
     private async Task RunAsync()
     {
         TimeSpan interval = _options.AutoSyncInterval > TimeSpan.Zero ? _options.AutoSyncInterval : Timeout.InfiniteTimeSpan;
+        Task reported = _unreachable.WaitAsync(_stop.Token);
         while (true)
         {
-            bool isDue = _ready.Task.IsCompleted && !await _unreachable.WaitAsync(interval, _stop.Token).ConfigureAwait(false);
+            bool isDue = false;
+            if (_ready.Task.IsCompleted)
+            {
+                await reported.WaitAsync(interval, _invoker.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                _stop.Token.ThrowIfCancellationRequested();
+                isDue = !reported.IsCompleted;
+                if (!isDue)
+                    reported = _unreachable.WaitAsync(_stop.Token);
+            }
+
             try
             {
                 if (isDue)
@@ -81,7 +91,7 @@ internal sealed class EndpointSource : IAsyncDisposable
                 _log.LogWarning("the endpoints could not be renewed: {Reason}", failure.Message);
             }
 
-            await Task.Delay(s_pause, _stop.Token).ConfigureAwait(false);
+            await Task.Delay(s_pause, _invoker.Time, _stop.Token).ConfigureAwait(false);
         }
     }
 
@@ -129,7 +139,7 @@ internal sealed class EndpointSource : IAsyncDisposable
     /// <exception cref="IOException">The domain has no usable records.</exception>
     private async Task<IReadOnlyList<string>> DiscoverAsync()
     {
-        SrvRecords records = _options.SrvRecords ?? SrvRecords.OfSystem();
+        SrvRecords records = _options.SrvRecords ?? SrvRecords.OfSystem().On(_invoker.Time);
         ClusterServices services = await records.FindClusterAsync(_options.DiscoverySrv!, _options.DiscoverySrvName ?? "", _stop.Token).ConfigureAwait(false);
         IEnumerable<string> secure = services.Secure.Select(static service => $"https://{service.Host}:{service.Port}");
         IEnumerable<string> plain = services.Plain.Select(static service => $"http://{service.Host}:{service.Port}");

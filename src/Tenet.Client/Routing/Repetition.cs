@@ -26,7 +26,7 @@ internal sealed class Repetition(ClientInvoker invoker, string path, CallOptions
         if (failure.Code == StatusCode.Unavailable)
             endpoint.Failed(failure);
         else if (failure.Code == StatusCode.DeadlineExceeded)
-            endpoint.RecordTimeout(Environment.TickCount64 - startedAt, failure);
+            endpoint.RecordTimeout(invoker.Time.Milliseconds() - startedAt, failure);
         if (failure is { Code: StatusCode.Unavailable, NeverSent: true })
         {
             _lastConnectionError = failure;
@@ -81,7 +81,7 @@ internal sealed class Repetition(ClientInvoker invoker, string path, CallOptions
         if (pause > TimeSpan.Zero)
         {
             TimeSpan wait = Left() is { } left && left < pause ? left : pause;
-            await Task.Delay(wait > TimeSpan.Zero ? wait : TimeSpan.Zero, cancellation).ConfigureAwait(false);
+            await Task.Delay(wait > TimeSpan.Zero ? wait : TimeSpan.Zero, invoker.Time, cancellation).ConfigureAwait(false);
         }
 
         if (Left() is { } rest && rest <= TimeSpan.Zero)
@@ -98,7 +98,7 @@ internal sealed class Repetition(ClientInvoker invoker, string path, CallOptions
     }
 
     private TimeSpan? Left() => options.Timeout is { } timeout && timeout != Timeout.InfiniteTimeSpan
-        ? timeout - TimeSpan.FromMilliseconds(Environment.TickCount64 - startedAt)
+        ? timeout - TimeSpan.FromMilliseconds(invoker.Time.Milliseconds() - startedAt)
         : null;
 
     [DoesNotReturn]

@@ -78,7 +78,7 @@ internal sealed class RoutedDuplexCall<TRequest, TResponse> : IDuplexCall<TReque
     {
         Repetition? repetition = null;
         CallOptions attempt = options;
-        long startedAt = Environment.TickCount64;
+        long startedAt = _invoker.Time.Milliseconds();
         while (true)
         {
             _token = await _invoker.TokenAsync(method.Path, attempt, _stop.Token).ConfigureAwait(false);

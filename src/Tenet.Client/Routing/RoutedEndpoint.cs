@@ -26,11 +26,13 @@ internal sealed class RoutedEndpoint(Channel channel, ILogger log) : IAsyncDispo
     /// <summary>The channel for the next call.</summary>
     public Channel Channel => _channel;
 
-    /// <summary>The time until which the endpoint pauses after a failure, on the clock of <see cref="Environment.TickCount64"/>.</summary>
+    /// <summary>The time until which the endpoint pauses after a failure, in <see cref="ClockReading.Milliseconds"/>.</summary>
     public long RestsUntil => Volatile.Read(ref _restsUntil);
 
     /// <summary>True if it has not answered since its last failure.</summary>
     public bool IsFailing => Volatile.Read(ref _failures) > 0;
+
+    private long Now => _channel.Time.Milliseconds();
 
     public void Succeeded()
     {
@@ -65,9 +67,9 @@ internal sealed class RoutedEndpoint(Channel channel, ILogger log) : IAsyncDispo
     {
         lock (_replacing)
         {
-            if (_disposed || Environment.TickCount64 - _slowedAt < MillisecondsBetweenSlowings || _channel.WithFewerPings() is not { } calmer)
+            if (_disposed || Now - _slowedAt < MillisecondsBetweenSlowings || _channel.WithFewerPings() is not { } calmer)
                 return;
-            _slowedAt = Environment.TickCount64;
+            _slowedAt = Now;
             _channels.Add(calmer);
             _channel = calmer;
         }
@@ -78,7 +80,7 @@ internal sealed class RoutedEndpoint(Channel channel, ILogger log) : IAsyncDispo
     private void Rest(long first, long longest, CallException how)
     {
         int failures = Interlocked.Increment(ref _failures);
-        Volatile.Write(ref _restsUntil, Environment.TickCount64 + Math.Min(first << (Math.Min(failures, 10) - 1), longest));
+        Volatile.Write(ref _restsUntil, Now + Math.Min(first << (Math.Min(failures, 10) - 1), longest));
         if (failures == 1)
             log.LogWarning("{Endpoint} is not used for a while: {Reason}", Channel.Endpoint, how.Message);
     }

@@ -17,9 +17,9 @@ internal static class StreamEnds
          || invoker.Credentials.IsRefusal(end.Message));
 
     /// <summary>Waits before a stream is opened again. The wait grows with each failure in a row.</summary>
-    public static Task PauseAsync(int failures, CancellationToken cancellation)
+    public static Task PauseAsync(int failures, TimeProvider time, CancellationToken cancellation)
     {
         TimeSpan pause = PauseMin * (1 << Math.Min(failures, 10));
-        return Task.Delay(pause < PauseMax ? pause : PauseMax, cancellation);
+        return Task.Delay(pause < PauseMax ? pause : PauseMax, time, cancellation);
     }
 }

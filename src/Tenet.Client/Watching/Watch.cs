@@ -71,7 +71,7 @@ public sealed class Watch
             }
 
             ClientTelemetry.WatchResumed();
-            await StreamEnds.PauseAsync(failures++, cancellation).ConfigureAwait(false);
+            await StreamEnds.PauseAsync(failures++, _invoker.Time, cancellation).ConfigureAwait(false);
         }
     }
 

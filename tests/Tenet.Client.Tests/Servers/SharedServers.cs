@@ -13,6 +13,8 @@ public sealed class SharedServers : IAsyncLifetime
 
     internal async Task<TenetClient> ClientAsync(ServerKind kind) => (await GetAsync(kind)).Client();
 
+    internal async Task<TenetClient> ClientAsync(ServerKind kind, VirtualClock clock) => (await GetAsync(kind)).Client(clock);
+
     public Task InitializeAsync() => Task.CompletedTask;
 
     public async Task DisposeAsync()

@@ -47,6 +47,13 @@ internal abstract class TestServer : IAsyncDisposable
         return new TenetClient(options);
     }
 
+    /// <summary>Creates a client on a virtual clock.</summary>
+    public TenetClient Client(VirtualClock clock, Action<TenetClientOptions>? configure = null) => Client(options =>
+    {
+        options.On(clock);
+        configure?.Invoke(options);
+    });
+
     public abstract Task StartAsync();
 
     public abstract Task StopAsync();

@@ -36,7 +36,7 @@ internal sealed class DirectConnection(Dialer dialer, Uri root, ChannelOptions o
     private async Task RunAsync()
     {
         Stream? stream = null;
-        using CancellationTokenSource limit = new(options.DialTimeout);
+        using CancellationTokenSource limit = new(options.DialTimeout, options.Time);
         try
         {
             stream = await dialer.ConnectAgainAsync(limit.Token).ConfigureAwait(false);
@@ -44,7 +44,9 @@ internal sealed class DirectConnection(Dialer dialer, Uri root, ChannelOptions o
                 stream = await SecuredAsync(stream, limit.Token).ConfigureAwait(false);
             UnaryConnection connection = new(stream, options, dialer.CanBlock, opened =>
             {
+#pragma warning disable RS0030 // Stops the timer; starts none.
                 limit.CancelAfter(Timeout.InfiniteTimeSpan);
+#pragma warning restore RS0030
                 _connection = opened;
 
                 // Reset here too: if a caller blocks this thread forever, the finally block below never runs.

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace Tenet.Client.Calls.Http2;
 
 /// <content>
@@ -9,8 +7,11 @@ namespace Tenet.Client.Calls.Http2;
 /// </content>
 internal sealed partial class UnaryConnection
 {
+    /// <summary>Threads are scheduled in real time. On a test's clock that stands still, a blocked caller would stop all others forever.</summary>
+    private static readonly TimeProvider RealTime = TimeProvider.System;
+
     /// <summary>The longest time that callers may keep the responses of others waiting.</summary>
-    private static readonly long BusyMax = Stopwatch.Frequency / 4_000;
+    private static readonly long BusyMax = RealTime.TimestampFrequency / 4_000;
 
     /// <summary>A caller that has not returned after this time counts as blocked; it may be waiting for another call.</summary>
     private static readonly TimeSpan BlockedAfter = TimeSpan.FromMilliseconds(50);
@@ -19,7 +20,7 @@ internal sealed partial class UnaryConnection
     private const int CallsOnPool = 100;
 
     private readonly Queue<UnaryExchange> _ended = new();
-    private readonly Timer? _watch;
+    private readonly ITimer? _watch;
     private bool _isWatched;
     private int _onPool;
 
@@ -46,7 +47,7 @@ internal sealed partial class UnaryConnection
             return true;
         }
 
-        long began = Stopwatch.GetTimestamp();
+        long began = RealTime.GetTimestamp();
         long allowed;
         lock (_lock)
         {
@@ -74,7 +75,7 @@ internal sealed partial class UnaryConnection
             exchange.SucceedHere();
         }
 
-        if (Stopwatch.GetTimestamp() - began > allowed)
+        if (RealTime.GetTimestamp() - began > allowed)
             _onPool = CallsOnPool;
         Write();
         return true;

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using Tenet.Protocol.Framing;
@@ -86,11 +85,11 @@ internal sealed partial class UnaryConnection
             long waited;
             do
             {
-                long began = Stopwatch.GetTimestamp();
+                long began = RealTime.GetTimestamp();
                 int read = await _stream.ReadAsync(_input.AsMemory(_inputBytes)).ConfigureAwait(false);
                 if (read == 0)
                     throw new EndOfStreamException();
-                waited = Stopwatch.GetTimestamp() - began;
+                waited = RealTime.GetTimestamp() - began;
                 Interlocked.Increment(ref _reads);
                 _inputBytes += read;
                 int taken = Take(_input.AsSpan(0, _inputBytes));

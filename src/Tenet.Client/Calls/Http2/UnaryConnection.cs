@@ -21,7 +21,8 @@ internal sealed partial class UnaryConnection : IThreadPoolWorkItem, IDisposable
     private readonly Lock _lock = new();
     private readonly Dictionary<int, UnaryExchange> _exchanges = [];
     private readonly Stream _stream;
-    private readonly Timer? _pings;
+    private readonly TimeProvider _time;
+    private readonly ITimer? _pings;
     private readonly TimeSpan _pingTimeout;
     private readonly bool _pingsWithoutCalls;
     private readonly int _bodyBytesMax;
@@ -44,12 +45,12 @@ internal sealed partial class UnaryConnection : IThreadPoolWorkItem, IDisposable
     /// <param name="opened">Called when the server has sent its settings. Calls can start from then on.</param>
     public UnaryConnection(Stream stream, ChannelOptions options, bool hasThread, Action<UnaryConnection> opened)
     {
-        (_stream, _opened) = (stream, opened);
+        (_stream, _opened, _time) = (stream, opened, options.Time);
         (_pingTimeout, _pingsWithoutCalls, _bodyBytesMax) = (options.KeepAliveTimeout, options.KeepAliveWithoutCalls, options.ReceiveBytesMax);
         if (options.KeepAliveTime != Timeout.InfiniteTimeSpan)
-            _pings = new Timer(static connection => ((UnaryConnection)connection!).Ping(), this, options.KeepAliveTime / QuietTicksMax, options.KeepAliveTime / QuietTicksMax);
+            _pings = _time.CreateTimer(static connection => ((UnaryConnection)connection!).Ping(), this, options.KeepAliveTime / QuietTicksMax, options.KeepAliveTime / QuietTicksMax);
         if (hasThread)
-            _watch = new Timer(static connection => ((UnaryConnection)connection!).Watch(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            _watch = RealTime.CreateTimer(static connection => ((UnaryConnection)connection!).Watch(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>True until the server or the network ends the connection.</summary>
@@ -209,7 +210,7 @@ internal sealed partial class UnaryConnection : IThreadPoolWorkItem, IDisposable
     /// <summary>Ends the connection if nothing, not even the ping's answer, arrives within the ping timeout.</summary>
     private async Task CheckAsync(int reads)
     {
-        await Task.Delay(_pingTimeout).ConfigureAwait(false);
+        await Task.Delay(_pingTimeout, _time).ConfigureAwait(false);
         if (Volatile.Read(ref _reads) == reads)
             End(new IOException("no answer to a ping", new TimeoutException()));
     }
