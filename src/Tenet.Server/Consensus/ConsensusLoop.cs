@@ -32,6 +32,8 @@ internal sealed class ConsensusLoop : ITurn
     private readonly long _tickInterval;
     private readonly ProposalQueue _proposals;
     private readonly RequestDeadlines _deadlines;
+    private readonly OrphanedProposals _orphans;
+    private readonly LeaderChanges _leaderChanges;
     private readonly PeerOutbox _outbox;
     private readonly SnapshotsUnderWay _snapshots;
     private readonly StalledDisk _disk;
@@ -71,6 +73,8 @@ internal sealed class ConsensusLoop : ITurn
         _askReadIndex = node.ReadIndex;
         _proposals = new ProposalQueue(member, node, _inbox, pending);
         _deadlines = new RequestDeadlines(member, pending);
+        _orphans = new OrphanedProposals(member, node, pending);
+        _leaderChanges = member.LeaderChanges;
         _snapshots = new SnapshotsUnderWay(environment.Clock);
         _outbox = new PeerOutbox(member, node, members, _apply, _snapshots);
         _awaitingDisk = new AwaitingDisk(node, _apply, _outbox);
@@ -154,6 +158,7 @@ internal sealed class ConsensusLoop : ITurn
         CampaignIfAlone();
         _state.LastTickAt = now;
         _deadlines.RefuseOverdue(now, _node, _confState);
+        _orphans.OnTick(now);
         _proposals.Release();
         _transfers.Check(now);
         return true;
@@ -212,6 +217,7 @@ internal sealed class ConsensusLoop : ITurn
                     break;
                 case ApplyReport.FirstOfTerm first:
                     _committedTerm = first.Term;
+                    _orphans.OnTermOpened(first.Term, now);
                     _reads.OnFirstCommitInTerm(now, _askReadIndex);
                     break;
                 case ApplyReport.Snapshot snapshot:
@@ -418,7 +424,11 @@ internal sealed class ConsensusLoop : ITurn
         _state.Lead = lead;
         _state.IsLeader = isLeader;
         if (lead != 0 && lead != previous)
+        {
             LeaderKnown();
+            _leaderChanges.Announce();
+        }
+
         UpdateLeadsAlone();
         _outbox.ForgetHeartbeats();
         if (!isLeader)

@@ -34,7 +34,10 @@ internal sealed class LeaderTransfers(LocalMember member, RaftNode node)
             LeaderTransferRequest request = _waiting[i];
             bool leads = node.Lead == request.To;
             bool isGone = request.NeedsConnection && member.Environment.Peers.ConnectedSince(request.To) is null;
-            if (leads || isGone || now >= request.Deadline || request.Cancellation.IsCancellationRequested)
+
+            // Only a leader can transfer leadership, so after a third member was elected there is nothing to wait for.
+            bool anotherLeads = node.Lead != 0 && node.Lead != node.Id;
+            if (leads || anotherLeads || isGone || now >= request.Deadline || request.Cancellation.IsCancellationRequested)
             {
                 _waiting.RemoveAt(i);
                 request.TrySetResult(leads ? null : EtcdErrors.TimeoutLeaderTransfer);

@@ -121,7 +121,11 @@ internal sealed class ProposalQueue(LocalMember member, RaftNode node, Consensus
         if (result != StepResult.Accepted)
             return 0;
         for (int i = from; i < from + count; i++)
+        {
             arrived[i].ProposedAt = now;
+            arrived[i].ProposedInTerm = node.Term;
+        }
+
         return count;
     }
 
@@ -137,7 +141,10 @@ internal sealed class ProposalQueue(LocalMember member, RaftNode node, Consensus
         proposal.ProposedAt = now;
         StepResult result = proposal.Change is { } change ? node.Propose(change) : node.Propose(proposal.Data);
         if (result == StepResult.Accepted)
+        {
+            proposal.ProposedInTerm = node.Term;
             return true;
+        }
 
         // A leader that drops proposals is transferring leadership, which lasts at most an election timeout.
         _held = node.Role == RaftRole.Leader;

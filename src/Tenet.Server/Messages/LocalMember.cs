@@ -36,6 +36,8 @@ internal sealed class LocalMember(
     /// <summary>What the loops publish.</summary>
     public EngineState State { get; } = new();
 
+    public LeaderChanges LeaderChanges { get; } = new(environment);
+
     public ILog Log { get; } = environment.Log;
 
     public TimeProvider Clock { get; } = environment.Clock;

@@ -53,6 +53,9 @@ internal sealed class PendingRequest : IValueTaskSource<ApplyOutcome>, IThreadPo
 
     public long ProposedAt { get; set; }
 
+    /// <summary>The term in which Raft accepted the request; 0 until then. Belongs to the consensus loop.</summary>
+    public ulong ProposedInTerm { get; set; }
+
     public long ApplyStartedAt { get; set; }
 
     public long AppliedAt { get; set; }

@@ -64,6 +64,19 @@ internal sealed class PendingRequests
         }
     }
 
+    /// <summary>The requests that were proposed in a term before this one. They stay registered.</summary>
+    public List<PendingRequest> ProposedBefore(ulong term)
+    {
+        List<PendingRequest> found = [];
+        foreach (Shard shard in _shards)
+        {
+            lock (shard.Lock)
+                found.AddRange(shard.ById.Values.Where(request => request.ProposedInTerm != 0 && request.ProposedInTerm < term));
+        }
+
+        return found;
+    }
+
     private static Shard[] CreateShards()
     {
         var shards = new Shard[ShardCount];

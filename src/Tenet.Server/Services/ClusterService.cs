@@ -20,9 +20,6 @@ namespace Tenet.Server.Services;
 /// <summary>etcdserverpb.Cluster (docs/spec/api.md, 2.5; docs/spec/consensus.md, 6.5): lists and changes the members.</summary>
 public sealed class ClusterService
 {
-    /// <summary>Between two tries to reach the leader.</summary>
-    private static readonly TimeSpan ForwardInterval = TimeSpan.FromMilliseconds(50);
-
     private readonly LocalMember _member;
     private readonly MemberStore _members;
     private readonly AlarmStore _alarms;
@@ -103,22 +100,23 @@ public sealed class ClusterService
     {
         if (context is null)
             await _requests.Access.RequireRootAsync(token, cancellation);
-        using Deadline deadline = new(_member.Clock, _member.Options.RequestTimeout, cancellation, _member.StoppingToken);
+
+        // Repeating is safe: a member that has a vote never becomes a learner again, so at most one try changes something.
+        LeaderCall<IReadOnlyList<ClusterMember>> call = new(_member, _requests.Leadership)
+        {
+            Here = deadline => PromoteHereAsync(id, context, deadline),
+            There = (peer, url, deadline) => peer.PromoteAsync(url, id, token, deadline),
+            FailureLine = "failed to promote a member at the leader",
+            IsFinal = IsFinal,
+        };
         try
         {
-            while (true)
-            {
-                if (await PromoteHereAsync(id, context, deadline.Token) is { } promoted)
-                    return promoted;
-                ClusterMember leader = await _requests.Leadership.WaitLeaderAsync(deadline.Token);
-                if (leader.Id != _member.MemberId && await PromoteAtAsync(leader, id, token, deadline.Token) is { } members)
-                    return members;
-                await Task.Delay(ForwardInterval, _member.Clock, deadline.Token);
-            }
+            return await call.RunAsync(cancellation);
         }
-        catch (OperationCanceledException) when (deadline.IsOver)
+        catch (RefusalException refusal) when (call.HasOpenTry && refusal.Error != EtcdErrors.Timeout && refusal.Error != EtcdErrors.Stopped)
         {
-            throw deadline.Refusal.ToException();
+            // This refusal would say that nothing has happened, but an earlier try may have promoted the member.
+            throw EtcdErrors.TimeoutDueToLeaderFail.ToException();
         }
     }
 
@@ -221,23 +219,6 @@ public sealed class ClusterService
             _member.Metrics.PromotionsFailed.With(refusal.Error.Message).Increment();
             throw;
         }
-    }
-
-    private async ValueTask<IReadOnlyList<ClusterMember>?> PromoteAtAsync(ClusterMember leader, MemberId id, string? token, CancellationToken cancellation)
-    {
-        foreach (string url in leader.PeerUrls)
-        {
-            try
-            {
-                return await _member.Environment.Peers.Client.PromoteAsync(url, id, token, cancellation);
-            }
-            catch (Exception failure) when (failure is PeerRequestException || failure is RefusalException refusal && !IsFinal(refusal.Error))
-            {
-                _member.Log.Debug("failed to promote a member at the leader", new LogField("address", url), new LogField("error", failure.Message));
-            }
-        }
-
-        return null;
     }
 
     /// <summary>

@@ -1,5 +1,4 @@
 using Google.Protobuf;
-using Tenet.Foundation.Logging;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
@@ -8,16 +7,12 @@ using Tenet.Server.Peers;
 using Tenet.Server.Requests;
 using Tenet.State.Auth;
 using Tenet.State.Leases;
-using ClusterMember = Tenet.State.Members.ClusterMember;
 
 namespace Tenet.Server.Services;
 
 /// <summary>etcdserverpb.Lease (docs/spec/api.md, 2.4). Only the leader tracks expiry, so it handles renewals and time-to-live queries.</summary>
 public sealed class LeaseService
 {
-    /// <summary>Between two tries to reach the leader.</summary>
-    private static readonly TimeSpan ForwardInterval = TimeSpan.FromMilliseconds(50);
-
     private readonly LocalMember _member;
     private readonly Lessor _lessor;
     private readonly MemberRequests _requests;
@@ -77,9 +72,13 @@ public sealed class LeaseService
     {
         await _requests.Access.RequireUserAsync(context);
         AuthIdentity who = request.Keys ? await AllowKeysAsync([request.ID], context) : default;
-        LeaseTimeToLiveResponse response = _member.State.IsLeader
-            ? await LookUpHereAsync(request, context.Cancellation) ?? Unknown(request.ID)
-            : await LookUpAtLeaderAsync(request, context.Cancellation);
+        LeaderCall<LeaseTimeToLiveResponse> call = new(_member, _requests.Leadership)
+        {
+            Here = token => TryLookUpHereAsync(request, token),
+            There = (peer, url, token) => LookUpAtAsync(peer, url, request, token),
+            FailureLine = "failed to ask the leader for a lease",
+        };
+        LeaseTimeToLiveResponse response = await call.RunAsync(context.Cancellation);
         _requests.Access.RequireUnchanged(who);
         response.Header = _requests.Headers.New();
         return response;
@@ -101,24 +100,18 @@ public sealed class LeaseService
     /// <exception cref="RefusalException">This member's lessor is not primary, or committed entries are not applied in time.</exception>
     internal async ValueTask<LeaseTimeToLiveResponse?> LookUpHereAsync(LeaseTimeToLiveRequest request, CancellationToken cancellation)
     {
-        (await _requests.Applied.WaitCommittedAsync(cancellation)).ThrowIfRefused();
-        if (_lessor.TimeToLive(request.ID, request.Keys, _member.Now) is not { } lease)
-            return null;
-        if (!lease.Counted)
-            throw EtcdErrors.LeaderChanged.ToException();
-        LeaseTimeToLiveResponse response = new() { ID = request.ID, TTL = lease.RemainingSeconds, GrantedTTL = lease.GrantedSeconds };
-        foreach (ReadOnlyMemory<byte> key in lease.Keys)
-            response.Keys.Add(ByteString.CopyFrom(key.Span));
-        return response;
+        LeaseTimeToLiveResponse response = await TryLookUpHereAsync(request, cancellation) ?? throw EtcdErrors.LeaderChanged.ToException();
+
+        // The TTL of an expired lease can be -1 too, but only an unknown lease has no granted TTL.
+        return response is { TTL: -1, GrantedTTL: 0 } ? null : response;
     }
 
     /// <summary>Renews a lease in the local lessor.</summary>
     /// <returns>The granted time to live in seconds, 0 if there is no such lease; null if this member's lessor is not primary.</returns>
     internal async ValueTask<long?> RenewHereAsync(LeaseId id, CancellationToken cancellation)
     {
-        if (!_member.State.IsLeader)
+        if (!await LeadsAsync(cancellation))
             return null;
-        await EnsureLeadershipAsync(cancellation);
         bool waited = !_member.Options.FastLeaseKeepAlive;
         if (waited)
             (await _requests.Applied.WaitCommittedAsync(cancellation)).ThrowIfRefused();
@@ -194,95 +187,65 @@ public sealed class LeaseService
     /// <returns>The granted time to live in seconds, 0 if there is no such lease.</returns>
     private async ValueTask<long> RenewAsync(LeaseId id, CallContext context, CancellationToken cancellation)
     {
-        using Deadline deadline = new(_member.Clock, _member.Options.RequestTimeout, cancellation, _member.StoppingToken);
+        await AllowRenewalAsync(id, context);
+        LeaderCall<LeaseKeepAliveResponse> call = new(_member, _requests.Leadership)
+        {
+            Here = async token => await RenewHereAsync(id, token) is { } seconds ? new LeaseKeepAliveResponse { TTL = seconds } : null,
+            There = (peer, url, token) => RenewAtAsync(peer, url, id, token),
+            FailureLine = "failed to renew a lease at the leader",
+        };
+        return (await call.RunAsync(cancellation)).TTL;
+    }
+
+    /// <summary>Whether this member leads. A leader that has not ticked for a while may have been replaced without knowing, so it asks a majority.</summary>
+    private async ValueTask<bool> LeadsAsync(CancellationToken cancellation)
+    {
+        if (_member.State.IsLeader && _requests.Leadership.IsDoubtful)
+            await _requests.Reads.WaitAsync(cancellation);
+        return _member.State.IsLeader;
+    }
+
+    /// <returns>Null if this member's lessor is not primary.</returns>
+    private async ValueTask<LeaseTimeToLiveResponse?> TryLookUpHereAsync(LeaseTimeToLiveRequest request, CancellationToken cancellation)
+    {
+        if (!await LeadsAsync(cancellation))
+            return null;
+        (await _requests.Applied.WaitCommittedAsync(cancellation)).ThrowIfRefused();
+
+        // Until its lessor is primary, a new leader may lack a lease that its predecessor granted.
+        if (!_lessor.IsPrimary)
+            return null;
+        if (_lessor.TimeToLive(request.ID, request.Keys, _member.Now) is not { } lease)
+            return Unknown(request.ID);
+        if (!lease.Counted)
+            return null;
+        LeaseTimeToLiveResponse response = new() { ID = request.ID, TTL = lease.RemainingSeconds, GrantedTTL = lease.GrantedSeconds };
+        foreach (ReadOnlyMemory<byte> key in lease.Keys)
+            response.Keys.Add(ByteString.CopyFrom(key.Span));
+        return response;
+    }
+
+    private static async Task<LeaseKeepAliveResponse> RenewAtAsync(IPeerClient peer, string url, LeaseId id, CancellationToken cancellation)
+    {
         try
         {
-            await AllowRenewalAsync(id, context);
-            while (true)
-            {
-                if (_member.State.IsLeader)
-                {
-                    if (await RenewHereAsync(id, deadline.Token) is { } seconds)
-                        return seconds;
-                }
-                else if (await RenewAtLeaderAsync(id, deadline.Token) is { } seconds)
-                {
-                    return seconds;
-                }
-
-                await Task.Delay(ForwardInterval, _member.Clock, deadline.Token);
-            }
+            return new LeaseKeepAliveResponse { TTL = await peer.RenewLeaseAsync(url, id, cancellation) };
         }
-        catch (OperationCanceledException) when (deadline.IsOver && !cancellation.IsCancellationRequested)
+        catch (RefusalException refusal) when (refusal.Error == EtcdErrors.LeaseNotFound)
         {
-            throw deadline.Refusal.ToException();
+            return new LeaseKeepAliveResponse { TTL = 0 };
         }
     }
 
-    /// <summary>A leader that has not ticked for a while may have been replaced without knowing.</summary>
-    private async ValueTask EnsureLeadershipAsync(CancellationToken cancellation)
+    private static async Task<LeaseTimeToLiveResponse> LookUpAtAsync(IPeerClient peer, string url, LeaseTimeToLiveRequest request, CancellationToken cancellation)
     {
-        if (!_requests.Leadership.IsDoubtful)
-            return;
-        await _requests.Reads.WaitAsync(cancellation);
-        if (!_member.State.IsLeader)
-            throw EtcdErrors.NotLeader.ToException();
-    }
-
-    private async ValueTask<long?> RenewAtLeaderAsync(LeaseId id, CancellationToken cancellation)
-    {
-        ClusterMember leader = await _requests.Leadership.WaitLeaderAsync(cancellation);
-        foreach (string url in leader.PeerUrls)
-        {
-            try
-            {
-                return await _member.Environment.Peers.Client.RenewLeaseAsync(url, id, cancellation);
-            }
-            catch (RefusalException refusal) when (refusal.Error == EtcdErrors.LeaseNotFound)
-            {
-                return 0;
-            }
-            catch (Exception failure) when (failure is RefusalException or PeerRequestException)
-            {
-                _member.Log.Debug("failed to renew a lease at the leader", new LogField("address", url), new LogField("error", failure.Message));
-            }
-        }
-
-        return null;
-    }
-
-    private async ValueTask<LeaseTimeToLiveResponse> LookUpAtLeaderAsync(LeaseTimeToLiveRequest request, CancellationToken cancellation)
-    {
-        using Deadline deadline = new(_member.Clock, _member.Options.RequestTimeout, cancellation, _member.StoppingToken);
         try
         {
-            while (true)
-            {
-                if (_member.State.IsLeader)
-                    return await LookUpHereAsync(request, deadline.Token) ?? Unknown(request.ID);
-                ClusterMember leader = await _requests.Leadership.WaitLeaderAsync(deadline.Token);
-                foreach (string url in leader.PeerUrls)
-                {
-                    try
-                    {
-                        return await _member.Environment.Peers.Client.GetLeaseAsync(url, request, deadline.Token);
-                    }
-                    catch (RefusalException refusal) when (refusal.Error == EtcdErrors.LeaseNotFound)
-                    {
-                        return Unknown(request.ID);
-                    }
-                    catch (Exception failure) when (failure is RefusalException or PeerRequestException)
-                    {
-                        _member.Log.Debug("failed to ask the leader for a lease", new LogField("address", url), new LogField("error", failure.Message));
-                    }
-                }
-
-                await Task.Delay(ForwardInterval, _member.Clock, deadline.Token);
-            }
+            return await peer.GetLeaseAsync(url, request, cancellation);
         }
-        catch (OperationCanceledException) when (deadline.IsOver && !cancellation.IsCancellationRequested)
+        catch (RefusalException refusal) when (refusal.Error == EtcdErrors.LeaseNotFound)
         {
-            throw deadline.Refusal.ToException();
+            return Unknown(request.ID);
         }
     }
 

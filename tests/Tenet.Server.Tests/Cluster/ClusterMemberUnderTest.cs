@@ -105,6 +105,19 @@ internal sealed class ClusterMemberUnderTest(TestCluster cluster, string name, M
         return worked;
     }
 
+    /// <summary>SIGSTOP: nothing runs, and the connections stay open.</summary>
+    public void Freeze()
+    {
+        Stalled = [.. _turns.Select(static turn => turn.Name)];
+        cluster.Network.Freeze(Id);
+    }
+
+    public void Thaw()
+    {
+        Stalled = [];
+        cluster.Network.Thaw();
+    }
+
     /// <summary>Power fails; what the disk keeps is drawn.</summary>
     public void CutPower(SeededRandom random) => CutPower(Disk.Crash(random));
 

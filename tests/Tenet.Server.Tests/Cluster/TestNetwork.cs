@@ -13,6 +13,8 @@ internal sealed class TestNetwork(TimeProvider clock)
     private readonly SortedDictionary<ulong, Port> _ports = [];
     private readonly Queue<(ulong From, Message Message)> _messages = new();
     private readonly Queue<(ulong From, OutgoingSnapshot Snapshot)> _snapshots = new();
+    private readonly List<(ulong From, Message Message)> _unread = [];
+    private ulong _frozen;
 
     /// <summary>Whether what goes from one member to another arrives.</summary>
     public Func<ulong, ulong, bool> Connects { get; set; } = static (_, _) => true;
@@ -29,6 +31,9 @@ internal sealed class TestNetwork(TimeProvider clock)
     /// <summary>The other members are those of etcd, which cannot replace one.</summary>
     public bool IsOfEtcd { get; set; }
 
+    /// <summary>Calls to a frozen member are carried out, and only their answers are lost.</summary>
+    public bool FrozenMemberWorks { get; set; }
+
     /// <summary>Snapshots that have arrived.</summary>
     public int SnapshotsDelivered { get; private set; }
 
@@ -41,6 +46,17 @@ internal sealed class TestNetwork(TimeProvider clock)
             port.Stop();
     }
 
+    /// <summary>The member's connections stay open, but it reads no message and answers no call.</summary>
+    public void Freeze(ulong member) => _frozen = member;
+
+    /// <summary>The frozen member reads what was sent to it meanwhile.</summary>
+    public void Thaw()
+    {
+        _frozen = 0;
+        _unread.ForEach(_messages.Enqueue);
+        _unread.Clear();
+    }
+
     /// <summary>Hands over everything that was sent before the call.</summary>
     public bool Deliver()
     {
@@ -50,6 +66,12 @@ internal sealed class TestNetwork(TimeProvider clock)
             (ulong from, Message message) = _messages.Dequeue();
             if (Loses(message))
                 continue;
+            if (message.To == _frozen && !FrozenMemberWorks)
+            {
+                _unread.Add((from, message));
+                continue;
+            }
+
             Port? sender = _ports.GetValueOrDefault(from);
             if (Reach(from, message.To) is not { } receiver)
                 sender?.Local.ReportUnreachable(message.To);
@@ -175,16 +197,27 @@ internal sealed class TestNetwork(TimeProvider clock)
 
         public Task<PeerHash> GetHashKvAsync(string url, ulong clusterId, long revision, CancellationToken cancellation) => Task.FromResult(At(url).HashKv(revision));
 
-        public Task<long> RenewLeaseAsync(string url, long id, CancellationToken cancellation) => At(url).RenewLeaseAsync(id, cancellation).AsTask();
+        public Task<long> RenewLeaseAsync(string url, long id, CancellationToken cancellation) =>
+            CallAsync(url, member => member.RenewLeaseAsync(id, cancellation), cancellation);
 
         public async Task<LeaseTimeToLiveResponse> GetLeaseAsync(string url, LeaseTimeToLiveRequest request, CancellationToken cancellation) =>
-            await At(url).GetLeaseAsync(request, cancellation) ?? throw EtcdErrors.LeaseNotFound.ToException();
+            await CallAsync(url, member => member.GetLeaseAsync(request, cancellation), cancellation) ?? throw EtcdErrors.LeaseNotFound.ToException();
 
         public Task<IReadOnlyList<ClusterMember>> PromoteAsync(string url, ulong id, string? token, CancellationToken cancellation) =>
-            At(url).PromoteAsync(id, token, cancellation).AsTask();
+            CallAsync(url, member => member.PromoteAsync(id, token, cancellation), cancellation);
 
         public Task<PeerReplacement> ReplaceAsync(string url, LostMember lost, CancellationToken cancellation) =>
             network.IsOfEtcd ? Task.FromException<PeerReplacement>(new NotSupportedException()) : At(url).ReplaceAsync(lost, cancellation).AsTask();
+
+        private Task<T> CallAsync<T>(string url, Func<IPeerService, ValueTask<T>> call, CancellationToken cancellation)
+        {
+            IPeerService member = At(url);
+            if (member.MemberId != network._frozen)
+                return call(member).AsTask();
+            if (network.FrozenMemberWorks)
+                _ = call(member).AsTask();
+            return new TaskCompletionSource<T>().Task.WaitAsync(cancellation);
+        }
 
         private IPeerService At(string url) =>
             network._ports.Values.FirstOrDefault(port => port.Local.AdvertisedUrls.Contains(url))?.Local ?? throw new PeerRequestException($"{url}: nobody is there") { IsUnsent = true };
