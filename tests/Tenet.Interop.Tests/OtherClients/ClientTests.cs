@@ -10,8 +10,8 @@ using Tenet.TestSupport.Http2;
 namespace Tenet.Interop.Tests.OtherClients;
 
 /// <summary>
-/// Other people's HTTP/2, plain, over TLS and over a unix socket. What Debian does not have is looked for in the directory that
-/// TENET_OTHER_CLIENTS names: <c>node_modules</c> with @grpc/grpc-js, and <c>etcdctl</c> of another version.
+/// Other people's HTTP/2, plain, over TLS and over a unix socket. <c>./dev tools</c> gets them. @grpc/grpc-js is in <c>node_modules</c> of
+/// the directory that TENET_OTHER_CLIENTS names, or of <c>~/.cache/tenet-clients</c>.
 /// </summary>
 public sealed class ClientTests(ClientTests.Listeners listeners) : IClassFixture<ClientTests.Listeners>
 {
@@ -30,7 +30,10 @@ public sealed class ClientTests(ClientTests.Listeners listeners) : IClassFixture
 
     private static readonly string[] Headers = ["-H", "content-type: application/grpc", "-H", "te: trailers"];
 
-    private static string Elsewhere => Environment.GetEnvironmentVariable("TENET_OTHER_CLIENTS") ?? "/usr/share/tenet-other-clients";
+    private static string Elsewhere => Environment.GetEnvironmentVariable("TENET_OTHER_CLIENTS")
+        ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".cache", "tenet-clients");
+
+    private static string OlderEtcdctl => Path.Combine(EtcdPrograms.Home, "bookworm", "etcdctl");
 
     private static string GrpcJs => Path.Combine(Elsewhere, "node_modules", "@grpc", "grpc-js");
 
@@ -137,7 +140,7 @@ public sealed class ClientTests(ClientTests.Listeners listeners) : IClassFixture
     [InlineData(Listener.Plain)]
     [InlineData(Listener.Tls)]
     [InlineData(Listener.Unix)]
-    public async Task Etcdctl_of_another_version(Listener listener) => await EtcdctlAsync(Path.Combine(Elsewhere, "etcdctl"), listener);
+    public async Task Etcdctl_of_another_version(Listener listener) => await EtcdctlAsync(OlderEtcdctl, listener);
 
     private static string Script(string name) => Path.Combine(AppContext.BaseDirectory, "OtherClients", name);
 
@@ -203,14 +206,14 @@ public sealed class ClientTests(ClientTests.Listeners listeners) : IClassFixture
         private static string Text(int port) => port.ToString(CultureInfo.InvariantCulture);
     }
 
-    /// <summary>A test that needs a client beside real etcd: an absolute path, or one below the directory of other clients.</summary>
+    /// <summary>A test that needs a client beside real etcd: an absolute path, <c>@grpc/grpc-js</c> or <c>etcdctl</c>.</summary>
     [AttributeUsage(AttributeTargets.Method)]
     private sealed class ClientTheoryAttribute : TheoryAttribute
     {
         public ClientTheoryAttribute(params string[] needed)
         {
-            string[] paths = [.. needed.Select(static path => path == "@grpc/grpc-js" ? GrpcJs : Path.Combine(Elsewhere, path))];
-            Skip = Binaries.Missing() ?? (Array.Find(paths, static path => !Path.Exists(path)) is { } absent ? $"there is no {absent}" : null);
+            string[] paths = [.. needed.Select(static path => path switch { "@grpc/grpc-js" => GrpcJs, "etcdctl" => OlderEtcdctl, _ => path })];
+            Skip = Binaries.Missing() ?? (Array.Find(paths, static path => !Path.Exists(path)) is { } absent ? $"needs another client: there is no {absent} (./dev tools gets it)" : null);
         }
     }
 }

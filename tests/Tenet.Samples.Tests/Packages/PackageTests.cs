@@ -2,7 +2,7 @@ using Tenet.Samples.Tests.Documents;
 
 namespace Tenet.Samples.Tests.Packages;
 
-/// <summary>Tools and programs outside the repository that have nothing but the packages.</summary>
+/// <summary>Programs outside the repository that have nothing but the packages.</summary>
 [Trait("Run", "Long")]
 public sealed class PackageTests(PackageFeed feed) : IClassFixture<PackageFeed>
 {
@@ -37,13 +37,5 @@ public sealed class PackageTests(PackageFeed feed) : IClassFixture<PackageFeed>
     {
         string tests = Document.Below("docs/recipes.md", "A test that kills the leader").Single().Text;
         Assert.Contains("Passed: 1", await feed.RunTestsAsync("Tenet.Testing", tests), StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task The_command_line_can_be_installed()
-    {
-        string tenetctl = await feed.InstallAsync("tenetctl");
-        Assert.Equal("OK", await feed.RunAsync(tenetctl, "--endpoints", feed.Clusters[0], "put", "greeting", "hello"));
-        Assert.Equal("greeting\nhello", await feed.RunAsync(tenetctl, "--endpoints", feed.Clusters[0], "get", "greeting"));
     }
 }

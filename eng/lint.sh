@@ -1,0 +1,14 @@
+#!/usr/bin/env bash
+# Lints the scripts: shell with ShellCheck, Python with Pyflakes. The build lints and type-checks C#.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+# shellcheck source=eng/debian.sh
+source eng/debian.sh
+debian_install shellcheck pyflakes3
+
+# These are older than this check, and stay outside it.
+older=(eng/get-runtimes.sh eng/get-s3.sh packaging/release.sh tests/Tenet.Interop.Tests/Gateway/python_clients.py tests/Tenet.Interop.Tests/OtherClients/grpc_core.py)
+files() { git ls-files -z -- "$@" "${older[@]/#/:!}"; }
+
+files '*.sh' dev .ci/run | xargs -0 shellcheck --external-sources --severity=warning
+files '*.py' | xargs -0 -r pyflakes3

@@ -1,0 +1,49 @@
+#!/usr/bin/env bash
+# Runs tests that have been built in Release. Result files go to artifacts/test-results, where eng/test-report.sh reads them.
+#   usage: eng/test.sh FILTER [options of dotnet test]       FILTER is one of dotnet test, such as Run!=Long
+set -uo pipefail
+cd "$(dirname "$0")/.." || exit 1
+filter=${1:?usage: eng/test.sh FILTER [options of dotnet test]}
+options=("${@:2}")
+results=artifacts/test-results
+mkdir -p "$results"
+
+# run PROJECT NAME [FILTER]: one test process. Prints one line with its time, and its whole output if it fails.
+run() {
+  local project=$1 name=$2 log=$results/$2.log TIMEFORMAT='%0R s, %0U + %0S s of CPU' took status=0
+  took=$({ time timeout 1800 dotnet test "artifacts/bin/$project/release/$project.dll" --filter "($filter)${3:+&$3}" \
+    --results-directory "$results" --logger "trx;LogFileName=$name.trx" "${options[@]}" >"$log" 2>&1; } 2>&1) || status=$?
+  if ((status != 0)); then
+    cat "$log"
+    echo "$name: dotnet test ended with $status" | tee -a "$results/failed"
+  fi
+  echo "$name: $took"
+}
+
+# Starts a run as soon as fewer than one for each core are under way.
+start() {
+  while (($(jobs -rp | wc -l) >= $(nproc))); do wait -n; done
+  run "$@" &
+}
+
+# Projects that have tests for this filter, the longest first, so that the cores finish together.
+projects() {
+  local project
+  for project in tests/Tenet.{Simulation,Console,Client,Server,Fuzz}.Tests tests/*.Tests; do
+    [[ $filter != Run=Long* ]] || grep -rqF 'Trait("Run", "Long")' "$project" --include='*.cs' || continue
+    echo "${project#tests/}"
+  done | awk '!seen[$0]++' | grep -v -x Tenet.Interop.Tests
+}
+
+# The tests of packages pack the projects, which rewrites files that other tests run.
+packing=Tenet.Samples.Tests.Packages.
+field=Tenet.Interop.Tests.Field.
+for project in $(projects); do
+  start "$project" "$project" "FullyQualifiedName!~$packing"
+done
+wait
+run Tenet.Samples.Tests packages "FullyQualifiedName~$packing"
+# Clusters of processes need all cores, and the field tests bring their own load.
+run Tenet.Interop.Tests interop "FullyQualifiedName!~$field"
+run Tenet.Interop.Tests field "FullyQualifiedName~$field"
+[[ ! -e $results/failed ]]
