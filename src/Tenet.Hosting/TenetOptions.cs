@@ -3,6 +3,7 @@ using Tenet.Archive;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Files.Simulation;
 using Tenet.Server;
+using Tenet.Server.Tasks;
 using Tenet.Transport.InProcess;
 using Tenet.Transport.Listening;
 using Tenet.Transport.Tls;
@@ -35,6 +36,12 @@ public sealed record TenetOptions
         get => Member.DataDirectory;
         init => Member = Member with { DataDirectory = value };
     }
+
+    /// <summary>
+    /// The cluster version: 3.5, 3.6 or 3.7. As leader, the member raises the cluster to it once all members support it. Under any leader, it keeps
+    /// the cluster from going higher. It never lowers the version. With null, a new cluster has 3.5, and only a leader of etcd raises it.
+    /// </summary>
+    public Version? ClusterVersion { get; init; }
 
     /// <summary>
     /// The URLs for clients: gRPC, and HTTP too unless <see cref="ListenClientHttpUrls"/> is set. Port 0 lets the system choose.
@@ -211,9 +218,13 @@ public sealed record TenetOptions
     internal TenetOptions On(SimFileSystem disk) => this with { Files = disk, Member = Member with { QuotaBackendBytes = InMemoryQuotaBytes } };
 
     /// <summary>Gets the same options with derived values filled in.</summary>
+    /// <exception cref="MemberStartException">The cluster version is not supported.</exception>
     internal TenetOptions Complete()
     {
+        if (ClusterVersion is not null && !ClusterVersions.CanBeWanted(ClusterVersion))
+            throw new MemberStartException($"cluster version {ClusterVersion} is not supported; use 3.5, 3.6 or 3.7");
+        MemberOptions member = Member with { ClusterVersion = ClusterVersion is null ? null : ClusterVersions.Minor(ClusterVersion) };
         bool founds = Member is { InitialCluster.Count: 0, InitialClusterState: InitialClusterState.New, DiscoverySrv.Length: 0 } && DiscoveryEndpoints.Count == 0;
-        return founds ? this with { Member = Member with { InitialCluster = [new(Member.Name, Member.AdvertisePeerUrls)] } } : this;
+        return this with { Member = founds ? member with { InitialCluster = [new(Member.Name, Member.AdvertisePeerUrls)] } : member };
     }
 }

@@ -10,6 +10,13 @@ public sealed class ConfigurationFileTests : IDisposable
 
     public void Dispose() => File.Delete(_path);
 
+    [Theory]
+    [InlineData("cluster-version: 3.6", "3.6")]
+    [InlineData("cluster-version: '3.7'", "3.7")]
+    [InlineData("cluster-version: ''", null)]
+    public void The_cluster_version_is_a_number_or_a_text(string file, string? expected) =>
+        Assert.Equal(expected, Configuration.Options(Read(file)).ClusterVersion?.ToString());
+
     [Fact]
     public void Keys_are_flag_names_and_maps_hold_the_rest()
     {

@@ -110,6 +110,28 @@ public sealed class TenetMemberTests : IDisposable
         await Assert.ThrowsAnyAsync<HttpRequestException>(() => GetAsync(member.Urls[0], "/members"));
     }
 
+    [Theory]
+    [InlineData(null, "3.7.1", "3.5.0")]
+    [InlineData("3.5", "3.5.0", "3.5.0")]
+    [InlineData("3.6", "3.6.0", "3.6.0")]
+    [InlineData("3.7.1", "3.7.1", "3.7.0")]
+    public async Task The_wanted_cluster_version_is_announced_to_peers_and_clients_see_the_real_one(string? wanted, string announced, string cluster)
+    {
+        await using TenetMember member = await TenetMember.StartAsync(Options("one") with { ClusterVersion = wanted is null ? null : Version.Parse(wanted) });
+        Assert.StartsWith($"{{\"etcdserver\":\"{announced}\",\"etcdcluster\":\"{cluster}\"", await GetAsync(member.PeerUrls[0], "/version"));
+        Assert.StartsWith($"{{\"etcdserver\":\"3.7.1\",\"etcdcluster\":\"{cluster}\"", await GetAsync(member.Urls[0], "/version"));
+    }
+
+    [Theory]
+    [InlineData("3.4")]
+    [InlineData("3.8")]
+    public async Task An_unsupported_cluster_version_is_refused(string wanted)
+    {
+        TenetOptions options = Options("one") with { ClusterVersion = Version.Parse(wanted) };
+        MemberStartException refused = await Assert.ThrowsAsync<MemberStartException>(() => TenetMember.StartAsync(options));
+        Assert.Equal($"cluster version {wanted} is not supported; use 3.5, 3.6 or 3.7", refused.Message);
+    }
+
     [Fact]
     public async Task A_taken_peer_address_is_refused_in_etcds_words_before_anything_is_written()
     {

@@ -41,9 +41,96 @@ public sealed class VersionTests
     public void A_leader_decides_never_above_what_is_in_force_or_3_5_and_never_below_3_5(string? inForce, string? lowest, string? target, string? expected)
     {
         ClusterView cluster = new([], [], inForce is null ? null : Version.Parse(inForce), target is null ? DowngradeInfo.None : new DowngradeInfo(true, target));
-        Assert.Equal(expected, ClusterVersions.Decide(cluster, lowest is null ? null : Version.Parse(lowest))?.ToString(3));
+        Assert.Equal(expected, ClusterVersions.Decide(cluster, lowest is null ? null : Version.Parse(lowest), wanted: null)?.ToString(3));
         if (expected is not null)
-            Assert.True(ClusterVersions.MayChange(cluster));
+            Assert.True(ClusterVersions.MayChange(cluster, wanted: null));
+    }
+
+    [Theory]
+    [InlineData("3.7.0", null, "3.7.1", null, "3.7.0")]
+    [InlineData("3.7.0", null, null, null, "3.0.0")]
+    [InlineData("3.7.0", "3.0.0", "3.7.1", null, "3.7.0")]
+    [InlineData("3.7.0", "3.5.0", "3.7.1", null, "3.7.0")]
+    [InlineData("3.7.0", "3.5.0", "3.6.14", null, "3.6.0")]
+    [InlineData("3.7.0", "3.5.0", "3.5.30", null, null)]
+    [InlineData("3.7.0", "3.5.0", null, null, null)]
+    [InlineData("3.7.0", "3.7.0", "3.7.1", "3.6.0", "3.6.0")]
+    [InlineData("3.7.0", "3.6.0", "3.7.1", "3.6.0", null)]
+    [InlineData("3.6.0", "3.5.0", "3.7.1", null, "3.6.0")]
+    [InlineData("3.6.0", "3.7.0", "3.7.1", null, null)]
+    [InlineData("3.5.0", "3.5.0", "3.7.1", null, null)]
+    [InlineData("3.5.0", "3.6.0", "3.6.0", "3.5.0", "3.5.0")]
+    public void A_leader_raises_to_the_wanted_version_what_all_members_support(string wanted, string? inForce, string? lowest, string? target, string? expected)
+    {
+        ClusterView cluster = new([], [], inForce is null ? null : Version.Parse(inForce), target is null ? DowngradeInfo.None : new DowngradeInfo(true, target));
+        Assert.Equal(expected, ClusterVersions.Decide(cluster, lowest is null ? null : Version.Parse(lowest), Version.Parse(wanted))?.ToString(3));
+        if (expected is not null)
+            Assert.True(ClusterVersions.MayChange(cluster, Version.Parse(wanted)));
+    }
+
+    [Theory]
+    [InlineData(null, "3.5.0", "3.7.1")]
+    [InlineData("3.5.0", null, "3.5.0")]
+    [InlineData("3.5.0", "3.0.0", "3.5.0")]
+    [InlineData("3.5.0", "3.6.0", "3.6.0")]
+    [InlineData("3.5.0", "3.7.0", "3.7.1")]
+    [InlineData("3.6.0", "3.5.0", "3.6.0")]
+    [InlineData("3.7.0", "3.5.0", "3.7.1")]
+    public void A_member_announces_the_wanted_version_but_none_below_that_in_force(string? wanted, string? inForce, string expected)
+    {
+        ClusterView cluster = new([], [], inForce is null ? null : Version.Parse(inForce), DowngradeInfo.None);
+        Assert.Equal(expected, ClusterVersions.Announced(cluster, wanted is null ? null : Version.Parse(wanted)).ToString(3));
+    }
+
+    [Fact]
+    public void A_wanted_version_is_reached_when_the_last_member_supports_it()
+    {
+        using TestMember member = TestMember.Started(configure: Wanting("3.7.0"), replace: environment => environment with { Peers = _peers });
+        Assert.Equal("3.7.0", member.Member.Status.ClusterVersion);
+        member.Run(member.Member.Cluster.MemberAdd(new MemberAddRequest { PeerURLs = { LearnerUrl }, IsLearner = true }, member.Call));
+        SetClusterVersion(member, "3.5.0");
+        foreach ((string other, string expected) in new[] { ("3.5.30", "3.5.0"), ("3.6.14", "3.6.0"), ("3.7.1", "3.7.0") })
+        {
+            _peers.VersionsAt[LearnerUrl] = new PeerVersions(Version.Parse(other), null);
+            member.RunFor(TimeSpan.FromSeconds(10));
+            Assert.Equal((expected, expected), (member.Member.Status.ClusterVersion, member.Member.Status.StorageVersion));
+        }
+    }
+
+    [Fact]
+    public void A_downgrade_is_undone_by_cancel_and_completed_by_a_restart_with_the_lower_version()
+    {
+        DowngradeRequest enable = Request(DowngradeRequest.Types.DowngradeAction.Enable, "3.6");
+        TestMember first = TestMember.Started(configure: Wanting("3.7.0"));
+        first.Run(first.Member.Maintenance.Downgrade(enable, first.Call));
+        first.RunFor(TimeSpan.FromSeconds(15));
+        Assert.Equal(("3.6.0", "3.6.0", true), Versions(first));
+        first.Run(first.Member.Maintenance.Downgrade(Request(DowngradeRequest.Types.DowngradeAction.Cancel, ""), first.Call));
+        first.RunFor(TimeSpan.FromSeconds(15));
+        Assert.Equal(("3.7.0", "3.7.0", false), Versions(first));
+        first.Run(first.Member.Maintenance.Downgrade(enable, first.Call));
+        first.Dispose();
+
+        using TestMember second = TestMember.Started(first.Disk, Wanting("3.6.0"));
+        second.RunFor(TimeSpan.FromSeconds(15));
+        Assert.Equal(("3.6.0", "3.6.0", false), Versions(second));
+    }
+
+    [Fact]
+    public void A_lower_wanted_version_warns_and_lowers_nothing_until_a_downgrade_is_asked_for()
+    {
+        TestMember first = TestMember.Started(configure: Wanting("3.7.0"));
+        first.Dispose();
+        using TestMember member = TestMember.Started(first.Disk, Wanting("3.5.0"));
+        member.RunFor(TimeSpan.FromSeconds(15));
+        Assert.Equal(("3.7.0", "3.7.0", false), Versions(member));
+        Assert.True(member.Log.Has("the cluster version is higher than --cluster-version, which does not lower it; use tenetctl downgrade enable"));
+        foreach (string target in new[] { "3.6.0", "3.5.0" })
+        {
+            member.Run(member.Member.Maintenance.Downgrade(Request(DowngradeRequest.Types.DowngradeAction.Enable, target), member.Call));
+            member.RunFor(TimeSpan.FromSeconds(15));
+            Assert.Equal((target, target, false), Versions(member));
+        }
     }
 
     [Theory]
@@ -162,6 +249,11 @@ public sealed class VersionTests
         Assert.True(EntryVersions.NeededFor(entries) <= new Version(3, 5, 0));
         Assert.DoesNotContain(entries, entry => entry.Type == EntryType.ConfChangeV2);
     }
+
+    private static Func<MemberOptions, MemberOptions> Wanting(string version) => options => options with { ClusterVersion = Version.Parse(version) };
+
+    private static (string? Cluster, string? Storage, bool Downgrading) Versions(TestMember member) =>
+        (member.Member.Status.ClusterVersion, member.Member.Status.StorageVersion, member.Member.Peers.Members.Downgrade.Enabled);
 
     private static Entry Normal(InternalRaftRequest request)
     {

@@ -74,6 +74,7 @@ internal static class Configuration
                 PriorityRequests = gates["PriorityRequest"].Enabled,
                 StopServingOnDefragmentation = gates["StopGRPCServiceOnDefrag"].Enabled,
             }),
+            ClusterVersion = flags.Text("cluster-version") is { Length: > 0 } version ? Version.Parse(version) : null,
             Archive = Archive(flags),
             DiscoveryEndpoints = flags.Text("discovery-endpoints") is { Length: > 0 } endpoints ? endpoints.Split(',') : [],
             DiscoveryTls = TlsFlags.Discovery(flags),

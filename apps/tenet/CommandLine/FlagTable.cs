@@ -92,6 +92,9 @@ internal static class FlagTable
         new("initial-cluster-state", Choice, "new", "new to create a cluster, existing to join one. Ignored if the member has data already.") { Choices = ["new", "existing"] },
         new("initial-cluster-token", Text, "etcd-cluster", "Text that distinguishes this cluster from others that were created with the same names and URLs."),
         new("advertise-client-urls", Urls, "http://localhost:2379", "Comma-separated client URLs of this member that are announced to clients."),
+        new("cluster-version", Choice, "",
+            "Raise the cluster version to 3.5, 3.6 or 3.7 once all members support it, and hold it there under any leader. Empty: 3.5, unless a leader of etcd raises it. This flag is Tenet's own.")
+            { Choices = ["", "3.5", "3.6", "3.7"] },
         new("strict-reconfig-check", Switch, "true", "Refuse membership changes that would cost the cluster its quorum."),
         new("pre-vote", Switch, "true", "Ask the other members, before an election, whether this member could win it. Prevents needless elections."),
         new("auto-compaction-mode", Text, "periodic", "Unit of --auto-compaction-retention: periodic (time) or revision (number of revisions)."),

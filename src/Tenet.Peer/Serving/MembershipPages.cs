@@ -5,7 +5,6 @@ using Tenet.Foundation.Logging;
 using Tenet.Foundation.Text;
 using Tenet.Peer.Sending;
 using Tenet.Protocol.Errors;
-using Tenet.Server;
 using Tenet.State.Members;
 
 namespace Tenet.Peer.Serving;
@@ -29,7 +28,7 @@ internal static class MembershipPages
             return Replies.WrongMethodAsync(http, "GET");
         string cluster = peers.Local.Members.ClusterVersion?.ToString(3) ?? "not_decided";
         string storage = peers.Local.StorageVersion ?? "unknown";
-        string body = $"{{\"etcdserver\":\"{MemberOptions.ServerVersion}\",\"etcdcluster\":\"{cluster}\",\"storage\":\"{storage}\"}}";
+        string body = $"{{\"etcdserver\":\"{peers.Local.AnnouncedVersion}\",\"etcdcluster\":\"{cluster}\",\"storage\":\"{storage}\"}}";
         return Replies.BodyAsync(http, StatusCodes.Status200OK, Json, Encoding.UTF8.GetBytes(body));
     }
 

@@ -185,6 +185,14 @@ internal sealed class ApplyEvents(LocalMember member, MemberStore members, Alarm
 
         _clusterVersion = text;
         member.Log.Info("enabled capabilities for version", new LogField("cluster-version", text));
+        if (member.Options.ClusterVersion is { } wanted && version > wanted)
+        {
+            member.Log.Warn(
+                "the cluster version is higher than --cluster-version, which does not lower it; use tenetctl downgrade enable",
+                new LogField("cluster-version", text),
+                new LogField("wanted-cluster-version", wanted.ToString(2)));
+        }
+
         VersionsDue();
     }
 

@@ -154,6 +154,9 @@ public sealed record MemberOptions
     /// <summary>Most learners in the cluster.</summary>
     public int MaxLearners { get; init; } = 1;
 
+    /// <summary>The cluster version that the operator wants, as major.minor.0; null if none was given (docs/adr/0013).</summary>
+    internal Version? ClusterVersion { get; init; }
+
     /// <summary>Whether and how old revisions are compacted automatically.</summary>
     public AutoCompactionMode AutoCompaction { get; init; }
 

@@ -6,6 +6,7 @@ using Tenet.Server.Apply;
 using Tenet.Server.Consensus;
 using Tenet.Server.Messages;
 using Tenet.Server.Requests;
+using Tenet.Server.Tasks;
 using Tenet.Server.Services;
 using Tenet.State.Members;
 using Tenet.State.Mvcc;
@@ -46,6 +47,8 @@ public sealed class PeerService : IPeerService
 
     /// <inheritdoc/>
     public IReadOnlyList<string> AdvertisedUrls => _member.Options.AdvertisePeerUrls;
+
+    string IPeerService.AnnouncedVersion => ClusterVersions.Announced(Members, _member.Options.ClusterVersion).ToString(3);
 
     /// <inheritdoc/>
     public string? StorageVersion => _data.StorageVersion.Detect()?.ToString(3);

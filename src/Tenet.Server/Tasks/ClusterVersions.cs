@@ -6,9 +6,9 @@ namespace Tenet.Server.Tasks;
 /// <summary>The rules by which a leader chooses the cluster version (docs/spec/consensus.md, 7.2 and 7.4). Versions here are major.minor.0.</summary>
 /// <remarks>
 /// <para>
-/// A cluster begins at 3.5.0, the oldest version that Tenet shares a cluster with, and a Tenet leader never raises the version above that. Tenet needs
-/// no newer one, and an entry, record or snapshot that a newer version allows would stop a 3.5 member permanently, even one that gets this member's
-/// directory years later. So server versions are capped at the current cluster version, or at 3.5.0 if that is higher.
+/// A cluster begins at 3.5.0, the oldest version that Tenet shares a cluster with, and a Tenet leader raises the version above that only if the
+/// operator wants it. An entry, record or snapshot that a newer version allows would stop a 3.5 member permanently, even one that gets this member's
+/// directory years later.
 /// </para>
 /// <para>
 /// A cluster that came with a newer version keeps it, and can be downgraded one minor version at a time, to 3.5.0 at the lowest: a 3.5 member exits
@@ -26,27 +26,41 @@ internal static class ClusterVersions
     /// <summary>From here on members may have different limits for learners.</summary>
     public static readonly Version CountsLearnersByOption = new(3, 6, 0);
 
+    private static readonly Version Own = Version.Parse(MemberOptions.ServerVersion);
+
+    /// <summary>Whether an operator may ask for this cluster version.</summary>
+    public static bool CanBeWanted(Version version) => Minor(version) >= First && Minor(version) <= Own;
+
+    /// <summary>
+    /// The server version that this member reports to leaders. Every leader, etcd's too, stays at or below the lowest of these, so reporting the
+    /// wanted version holds the cluster there. It is never below the version in force: etcd would then refuse to downgrade.
+    /// </summary>
+    public static Version Announced(ClusterView cluster, Version? wanted)
+    {
+        if (wanted is null)
+            return Own;
+        Version held = Higher(wanted, cluster.ClusterVersion ?? wanted);
+        return held < Minor(Own) ? held : Own;
+    }
+
     /// <summary>Whether <see cref="Decide"/> could give anything but null, so that the members have to be asked.</summary>
-    public static bool MayChange(ClusterView cluster) => cluster.ClusterVersion is not { } version || version < First || cluster.Downgrade.Enabled;
+    public static bool MayChange(ClusterView cluster, Version? wanted) =>
+        cluster.ClusterVersion is not { } version || version < (wanted ?? First) || cluster.Downgrade.Enabled;
 
     /// <param name="cluster">The version in force and the downgrade under way.</param>
-    /// <param name="lowest">The lowest version of any member's server; null if one of them could not be asked.</param>
+    /// <param name="lowest">The lowest version that any member announces; null if one of them could not be asked.</param>
+    /// <param name="wanted">The version that the operator wants, if any.</param>
     /// <returns>The version to be put in force; null to leave it as it is.</returns>
-    public static Version? Decide(ClusterView cluster, Version? lowest)
+    public static Version? Decide(ClusterView cluster, Version? lowest, Version? wanted)
     {
-        if (cluster.ClusterVersion is not { } version)
-            return lowest is null ? Oldest : Lower(Minor(lowest), First);
         if (lowest is null)
-            return null;
-        Version counted = Lower(Minor(lowest), version > First ? version : First);
-        if (cluster.Downgrade is { Enabled: true } downgrade)
-        {
-            return Parse(downgrade.TargetVersion) is { } target && target >= First && IsOneBelow(target, version) && IsOneBelow(target, counted)
-                ? target
-                : null;
-        }
-
-        return counted.Major == version.Major && counted > version ? counted : null;
+            return cluster.ClusterVersion is null ? Oldest : null;
+        Version highest = Lower(Minor(lowest), wanted ?? First);
+        if (cluster.ClusterVersion is not { } version)
+            return highest;
+        if (!cluster.Downgrade.Enabled)
+            return highest.Major == version.Major && highest > version ? highest : null;
+        return Parse(cluster.Downgrade.TargetVersion) is { } target && MayDowngrade(version, target) && lowest >= version ? target : null;
     }
 
     /// <summary>Whether a cluster of this version may be brought down to the target.</summary>
@@ -76,4 +90,6 @@ internal static class ClusterVersions
     private static bool IsOneBelow(Version target, Version version) => target.Major == version.Major && target.Minor == version.Minor - 1;
 
     private static Version Lower(Version one, Version other) => one < other ? one : other;
+
+    private static Version Higher(Version one, Version other) => one > other ? one : other;
 }

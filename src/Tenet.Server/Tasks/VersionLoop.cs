@@ -180,7 +180,7 @@ internal sealed class VersionLoop : ITurn
     /// <summary>Asks the members for their versions if the answers could change anything.</summary>
     private void Ask()
     {
-        if (!_state.IsLeader || _asking is not null || _deciding is not null || !ClusterVersions.MayChange(_members.Current))
+        if (!_state.IsLeader || _asking is not null || _deciding is not null || !ClusterVersions.MayChange(_members.Current, _options.ClusterVersion))
             return;
         _asking = _survey.AskAsync(_member.StoppingToken);
         _asking.GetAwaiter().UnsafeOnCompleted(WakeOnly);
@@ -191,7 +191,7 @@ internal sealed class VersionLoop : ITurn
         ClusterView cluster = _members.Current;
         if (!_state.IsLeader || _deciding is not null)
             return;
-        if (ClusterVersions.Decide(cluster, versions?.Min()) is { } decided)
+        if (ClusterVersions.Decide(cluster, versions?.Min(), _options.ClusterVersion) is { } decided)
             Decide(cluster.ClusterVersion, decided);
         else if (versions is not null && cluster.Downgrade.Enabled)
             EndDowngrade(cluster.Downgrade, versions);
@@ -215,7 +215,7 @@ internal sealed class VersionLoop : ITurn
         _deciding = Submit(new InternalRaftRequest { ClusterVersionSet = new ClusterVersionSetRequest { Ver = decided.ToString(3) } });
     }
 
-    /// <summary>A downgrade is over when every member's server has the target version.</summary>
+    /// <summary>A downgrade is over when every member announces the target version.</summary>
     private void EndDowngrade(DowngradeInfo downgrade, IReadOnlyList<Version> versions)
     {
         long now = _environment.Clock.GetTimestamp();

@@ -10,14 +10,14 @@ internal sealed class VersionSurvey(LocalMember member, MemberStore members)
 {
     private readonly PeerQuestions _questions = new(member.Environment);
 
-    /// <returns>The server versions of all members, this one included; null if one of them could not be asked.</returns>
+    /// <returns>The versions that all members announce, this one included; null if one of them could not be asked.</returns>
     public async Task<IReadOnlyList<Version>?> AskAsync(CancellationToken stopping)
     {
         Task<PeerVersions?>[] questions = [.. members.Current.Members.Where(other => other.Id != member.MemberId).Select(other => AskAsync(other, stopping))];
         PeerVersions?[] answers = await Task.WhenAll(questions);
         if (answers.Contains(null))
             return null;
-        var own = Version.Parse(MemberOptions.ServerVersion);
+        Version own = ClusterVersions.Announced(members.Current, member.Options.ClusterVersion);
         return [own, .. answers.Select(static answer => answer!.Server)];
     }
 

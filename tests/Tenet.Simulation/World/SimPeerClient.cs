@@ -15,7 +15,7 @@ internal sealed class SimPeerClient(SimProcess process) : IPeerClient
     public Task<PeerVersions> GetVersionsAsync(string url, CancellationToken cancellation) =>
         AskAsync(
             url,
-            static (local, _) => Task.FromResult(new PeerVersions(Version.Parse(MemberOptions.ServerVersion), local.Members.ClusterVersion)),
+            static (local, _) => Task.FromResult(new PeerVersions(Version.Parse(local.AnnouncedVersion), local.Members.ClusterVersion)),
             cancellation);
 
     public Task<bool> IsDowngradeEnabledAsync(string url, CancellationToken cancellation) =>

@@ -23,6 +23,9 @@ public interface IPeerService
     /// <summary>This member's own peer URLs, as it advertises them.</summary>
     IReadOnlyList<string> AdvertisedUrls { get; }
 
+    /// <summary>The server version that <c>/version</c> reports to other members. It is lower than the real one to hold the cluster version.</summary>
+    internal string AnnouncedVersion => MemberOptions.ServerVersion;
+
     /// <summary>The storage version, as <c>/version</c> reports it; null if it cannot be determined.</summary>
     string? StorageVersion { get; }
 
