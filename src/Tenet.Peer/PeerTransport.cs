@@ -154,6 +154,8 @@ public sealed class PeerTransport : IPeerTransport
     /// <inheritdoc/>
     public long? ConnectedSince(ulong memberId) => Find(memberId)?.Activity.Since;
 
+    Version? IPeerTransport.VersionOf(ulong memberId) => Find(memberId)?.ServerVersion;
+
     /// <inheritdoc/>
     public void Stop()
     {

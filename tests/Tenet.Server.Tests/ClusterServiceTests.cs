@@ -71,21 +71,29 @@ public sealed class ClusterServiceTests
     }
 
     [Theory]
-    [InlineData("3.5.30", false)]
-    [InlineData("3.6.0", true)]
-    [InlineData(null, false)]
-    public void A_second_learner_is_added_only_if_no_member_may_run_3_5(string? version, bool added)
+    [InlineData("3.5.30", 5, false)]
+    [InlineData("3.6.0", 5, true)]
+    [InlineData(null, 5, true)]
+    [InlineData("3.5.30", 6, true)]
+    public void A_second_learner_is_refused_only_beside_a_member_known_to_run_3_5(string? version, int clusterMinor, bool added)
     {
         FakePeers peers = new();
-        using TestMember member = TestMember.Started(configure: options => options with { MaxLearners = 2 }, replace: environment => environment with { Peers = peers });
-        member.Run(member.Member.Cluster.MemberAdd(Add(SecondUrl, learner: true), member.Call));
+        using TestMember member = TestMember.Started(
+            configure: options => options with { MaxLearners = 2, ClusterVersion = new(3, clusterMinor, 0) }, replace: environment => environment with { Peers = peers });
+        ulong first = member.Run(member.Member.Cluster.MemberAdd(Add(SecondUrl, learner: true), member.Call)).Member.ID;
         if (version is not null)
-            peers.VersionsAt[SecondUrl] = new Peers.PeerVersions(Version.Parse(version), null);
-        MemberAddRequest third = Add("http://127.0.0.1:32380", learner: true);
+            peers.SeenVersions[first] = Version.Parse(version);
+        MemberAddRequest second = Add("http://127.0.0.1:32380", learner: true);
         if (added)
-            Assert.Equal(3, member.Run(member.Member.Cluster.MemberAdd(third, member.Call)).Members.Count);
-        else
-            Assert.Equal(EtcdErrors.TooManyLearners, member.Refused(() => member.Member.Cluster.MemberAdd(third, member.Call)));
+        {
+            Assert.Equal(3, member.Run(member.Member.Cluster.MemberAdd(second, member.Call)).Members.Count);
+            Assert.Equal(EtcdErrors.TooManyLearners, member.Refused(() => member.Member.Cluster.MemberAdd(Add("http://127.0.0.1:42380", learner: true), member.Call)));
+            return;
+        }
+
+        EtcdError refusal = member.Refused(() => member.Member.Cluster.MemberAdd(second, member.Call));
+        Assert.Equal(EtcdErrors.TooManyLearners.Code, refusal.Code);
+        Assert.StartsWith($"{EtcdErrors.TooManyLearners.Message}: member {first:x} runs etcd 3.5.30", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]

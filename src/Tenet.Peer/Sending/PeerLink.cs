@@ -57,6 +57,9 @@ internal sealed class PeerLink : IAsyncDisposable
     /// <summary>True if a stream from the peer is open, so that messages may still arrive.</summary>
     public bool MayReceive => Volatile.Read(ref _openIncoming) > 0;
 
+    /// <summary>The version that the peer sent last; null if it has not been connected.</summary>
+    public Version? ServerVersion => Volatile.Read(ref _version);
+
     /// <summary>Records the peer's version, which it sends on each stream.</summary>
     public void OnVersion(Version version)
     {

@@ -44,7 +44,7 @@ public sealed class ClusterService
         ClusterMember member = new(id, urls, request.IsLearner, "", []);
         _checks.RequireAddable(member);
         if (request.IsLearner)
-            await RequireLearnerLimitSharedAsync(context.Cancellation);
+            RequireLearnerLimitShared();
         ConfChangeType type = request.IsLearner ? ConfChangeType.AddLearnerNode : ConfChangeType.AddNode;
         IReadOnlyList<ClusterMember> members = await ChangeAsync(type, id, MemberJson.Write(member), context);
         return new MemberAddResponse { Header = _requests.Headers.WithoutRevision(), Member = Listed(member), Members = { members.Select(Listed) } };
@@ -223,22 +223,20 @@ public sealed class ClusterService
 
     /// <summary>
     /// Members before 3.6 refuse a second learner when they apply it, whatever this member's limit is, and would from then on disagree about
-    /// who is in the cluster.
+    /// who is in the cluster. A member that has never been connected does not count: usually it is the first learner, not started yet.
     /// </summary>
-    private async ValueTask RequireLearnerLimitSharedAsync(CancellationToken cancellation)
+    private void RequireLearnerLimitShared()
     {
-        if (_member.Options.MaxLearners <= 1 || _members.Current.Learners.Count == 0)
+        ClusterView cluster = _members.Current;
+        if (_member.Options.MaxLearners <= 1 || cluster.Learners.Count == 0 || cluster.ClusterVersion >= ClusterVersions.CountsLearnersByOption)
             return;
-        using Deadline deadline = new(_member.Clock, _member.Options.RequestTimeout, cancellation, _member.StoppingToken);
-        VersionSurvey survey = new(_member, _members);
-        try
+        foreach (ClusterMember other in cluster.Members)
         {
-            if (await survey.AskAsync(deadline.Token) is not { } versions || versions.Min() < ClusterVersions.CountsLearnersByOption)
-                throw EtcdErrors.TooManyLearners.ToException();
-        }
-        catch (OperationCanceledException) when (deadline.IsOver)
-        {
-            throw deadline.Refusal.ToException();
+            if (_member.Environment.Peers.VersionOf(other.Id) is not { } version || version >= ClusterVersions.CountsLearnersByOption)
+                continue;
+            EtcdError tooMany = EtcdErrors.TooManyLearners;
+            string cause = $"member {other.HexId} runs etcd {version}, which allows only one; upgrade that member or promote the learner first";
+            throw (tooMany with { Message = $"{tooMany.Message}: {cause}" }).ToException();
         }
     }
 

@@ -23,6 +23,8 @@ internal sealed class FakePeers : IPeerTransport, IPeerClient
 
     public Dictionary<ulong, long> Connected { get; } = [];
 
+    public Dictionary<ulong, Version> SeenVersions { get; } = [];
+
     public IReadOnlyList<ClusterMember> Remotes { get; private set; } = [];
 
     public Func<string, long, long>? Renew { get; set; }
@@ -63,6 +65,8 @@ internal sealed class FakePeers : IPeerTransport, IPeerClient
     public void Send(OutgoingSnapshot snapshot) => snapshot.Dispose();
 
     public long? ConnectedSince(ulong memberId) => Connected.TryGetValue(memberId, out long since) ? since : null;
+
+    Version? IPeerTransport.VersionOf(ulong memberId) => SeenVersions.GetValueOrDefault(memberId);
 
     public void Stop()
     {

@@ -38,6 +38,9 @@ public interface IPeerTransport
     /// <summary>Since when a member has been connected, as a timestamp of the member's clock; null if it is not.</summary>
     long? ConnectedSince(ulong memberId);
 
+    /// <summary>The server version that a member had when it was last connected; null if it has not been since this member started.</summary>
+    internal Version? VersionOf(ulong memberId) => null;
+
     /// <summary>Ends every connection. Nothing is reported any more.</summary>
     void Stop();
 }
