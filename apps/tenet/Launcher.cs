@@ -86,8 +86,6 @@ internal static class Launcher
             StartWarnings.Write(flags, log);
             options = Configuration.Options(flags);
             tracing = Configuration.Tracing(flags);
-            if (options.Member is { LeaseCheckpoints: true, LeaseCheckpointPersist: false })
-                log.Warn("Detected that checkpointing is enabled without persistence. Consider enabling feature gate LeaseCheckpointPersist");
         }
         catch (Exception refused) when (refused is FlagsRefusedException or IOException)
         {

@@ -84,9 +84,9 @@ public sealed class FeatureGateTests
 
     [Theory]
     [InlineData(false, false, 1_000)]
-    [InlineData(true, false, 1_000)]
+    [InlineData(true, false, 700)]
     [InlineData(true, true, 700)]
-    public void With_LeaseCheckpoint_and_LeaseCheckpointPersist_a_restart_does_not_give_a_lease_its_time_again(bool checkpoints, bool persist, long expected)
+    public void With_LeaseCheckpoint_a_restart_does_not_give_a_lease_its_time_again(bool checkpoints, bool persist, long expected)
     {
         MemberOptions Gates(MemberOptions options) => options with { LeaseCheckpoints = checkpoints, LeaseCheckpointPersist = persist };
         TestMember member = TestMember.Started(configure: Gates);

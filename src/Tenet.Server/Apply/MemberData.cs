@@ -26,7 +26,8 @@ internal sealed class MemberData
             TtlMinSeconds = (long)Math.Ceiling((3 * options.ElectionTicks / 2 * options.HeartbeatInterval).TotalSeconds),
             RevokeRetry = options.RequestTimeout,
             Checkpoints = options.LeaseCheckpoints,
-            PersistCheckpoints = options.LeaseCheckpointPersist,
+            // etcd waits for cluster version 3.6, which a cluster of Tenet may never have. etcd 3.5 reads such records too.
+            PersistCheckpoints = true,
             CompleteOnPool = environment.CompleteOnPool,
         });
         Store = MvccStore.Restore(backend, Lessor, environment.Parallel ?? SequentialRunner.Instance);

@@ -175,7 +175,7 @@ public sealed record MemberOptions
     /// <summary>Write down the remaining time of long leases from time to time (etcd's feature gate LeaseCheckpoint).</summary>
     public bool LeaseCheckpoints { get; init; }
 
-    /// <summary>Keep those also while the cluster version is below 3.6 (etcd's feature gate LeaseCheckpointPersist).</summary>
+    /// <summary>etcd's feature gate LeaseCheckpointPersist. It has no effect: checkpoints are always stored.</summary>
     public bool LeaseCheckpointPersist { get; init; }
 
     /// <summary>How often the leader looks whether a downgrade is complete; zero never.</summary>
