@@ -243,6 +243,17 @@ public sealed class StartTests
     }
 
     [Fact]
+    public void The_log_in_memory_is_cut_at_each_snapshot_on_disk()
+    {
+        using TestMember member = TestMember.Started(configure: options => options with { SnapshotCount = 10, SnapshotCatchUpEntries = 2 });
+        for (int i = 0; i < 12; i++)
+            member.Put("k", "v");
+        member.RunFor(TimeSpan.FromSeconds(1));
+        Assert.True(member.Log.Has("saved snapshot to disk"));
+        Assert.True(member.Log.Has("compacted Raft logs"));
+    }
+
+    [Fact]
     public void Old_segments_leave_the_disk_in_steps_after_their_names_are_gone_for_good()
     {
         using TestMember member = TestMember.Started(

@@ -59,6 +59,9 @@ internal sealed partial class ApplyLoop : ITurn
     private long _bytesSinceCut;
     private long _bytesSinceDiskSnapshot;
     private bool _snapshotForced;
+
+    /// <summary>The last entry in memory that would crash some etcd that may join; 0 if there is none.</summary>
+    private ulong _lastUnreadable;
     private bool _commitUnderWay;
     private long _batchOpenedAt = long.MaxValue;
 
@@ -159,7 +162,8 @@ internal sealed partial class ApplyLoop : ITurn
             return installed;
         _waits.Reached(_state.AppliedIndex);
         _marks?.Applied(_state.AppliedIndex, _store.CurrentRevision);
-        CutLog();
+        if (CutIsDue)
+            CutLog();
         return true;
     }
 
@@ -184,6 +188,7 @@ internal sealed partial class ApplyLoop : ITurn
             return false;
         _position = 0;
         _consensus.Applied.TryPost(new ApplyReport.Done(apply));
+        HideUnreadable();
         return true;
     }
 
@@ -240,8 +245,9 @@ internal sealed partial class ApplyLoop : ITurn
         bool isLocal = waiter?.Request is not null && waiter.Data.Equals(entry.Data);
         var request = isLocal ? waiter!.Request : PutEntry.Read(entry.Data) ?? EntryDecoder.Decode(entry.Data.Span, entry.Index);
 
-        // No version 2 entry may remain after the last snapshot, or a member of etcd 3.7 could not start from this directory.
-        _snapshotForced |= !isLocal && EntryDecoder.IsVersion2(entry.Data.Span);
+        // etcd 3.7 panics at an entry of API version 2.
+        if (!isLocal && EntryDecoder.IsVersion2(entry.Data.Span))
+            MarkUnreadable(entry.Index);
         bool isNew = _applier.IsNew(entry.Index);
         AuthView usersBefore = _events.Users;
         ApplyOutcome outcome = _applier.Apply(IdOf(entry), request, waiter is not null, Now);
@@ -249,8 +255,12 @@ internal sealed partial class ApplyLoop : ITurn
         long endedAt = _environment.Clock.GetTimestamp();
         if (request is not null && isNew)
             _events.Applied(request, outcome, usersBefore, _environment.Clock.GetElapsedTime(startedAt, endedAt));
+
+        // An etcd of the lower version stops at the earlier entry that set the higher one.
+        if ((outcome.Effects & ApplyEffects.ClusterVersionLowered) != 0)
+            MarkUnreadable(entry.Index);
         if (outcome.Effects != ApplyEffects.None)
-            OnEffects(outcome.Effects);
+            _events.OnEffects(outcome.Effects);
         if (waiter is null)
             return;
 
@@ -269,13 +279,6 @@ internal sealed partial class ApplyLoop : ITurn
     {
         (long arrivedAt, long proposedAt, long startedAt, long endedAt) = (request.StartedAt, request.ProposedAt, request.ApplyStartedAt, request.AppliedAt);
         ThreadPool.QueueUserWorkItem(_ => RequestSpans.Write(parent, _environment.Clock, index, _state.Times, arrivedAt, proposedAt, startedAt, endedAt));
-    }
-
-    private void OnEffects(ApplyEffects effects)
-    {
-        if ((effects & ApplyEffects.ClusterVersionLowered) != 0)
-            _snapshotForced = true;
-        _events.OnEffects(effects);
     }
 
     private void ApplyConfiguration(in Entry entry, ConfChangeType type, MemberId nodeId, ReadOnlyMemory<byte> context, ulong requestId)
@@ -325,14 +328,36 @@ internal sealed partial class ApplyLoop : ITurn
         _consensus.Applied.TryPost(new ApplyReport.FirstOfTerm(term));
     }
 
-    private void CutLog()
+    /// <summary>
+    /// Records that some etcd cannot read the log up to this entry. A Raft snapshot on disk hides it from an etcd that starts from this directory,
+    /// and <see cref="HideUnreadable"/> from one that joins.
+    /// </summary>
+    private void MarkUnreadable(ulong index)
     {
-        ulong applied = _state.AppliedIndex;
-        if (applied - _cutIndex <= _environment.EntriesPerCut && _bytesSinceCut <= _options.SnapshotCatchUpBytes / CutsPerCatchUp)
+        _snapshotForced = true;
+        _lastUnreadable = index;
+    }
+
+    /// <summary>
+    /// Drops such entries from memory once a new member is expected, so that it gets a snapshot. Not earlier: etcd 3.5 writes one at each start, just
+    /// when it is behind, and would need the whole database each time. Raft must know by now that the entries are applied, or it keeps them.
+    /// </summary>
+    private void HideUnreadable()
+    {
+        if (_lastUnreadable == 0 || _members.Current.Members.All(static member => member.Name.Length > 0))
             return;
-        _cutIndex = applied;
+        CutLog(dropUpTo: _lastUnreadable);
+        _lastUnreadable = 0;
+    }
+
+    private bool CutIsDue =>
+        _state.AppliedIndex - _cutIndex > _environment.EntriesPerCut || _bytesSinceCut > _options.SnapshotCatchUpBytes / CutsPerCatchUp;
+
+    private void CutLog(ulong dropUpTo = 0)
+    {
+        _cutIndex = _state.AppliedIndex;
         _bytesSinceCut = 0;
-        _consensus.Applied.TryPost(new ApplyReport.Snapshot(applied, _confState));
+        _consensus.Applied.TryPost(new ApplyReport.Snapshot(_cutIndex, _confState, dropUpTo));
     }
 
     /// <summary>Hands the batch to the commit loop when it is old or large enough, or somebody asked for it.</summary>
@@ -377,6 +402,7 @@ internal sealed partial class ApplyLoop : ITurn
         _snapshotForced = false;
         _diskSnapshotIndex = _state.AppliedIndex;
         _bytesSinceDiskSnapshot = 0;
+        CutLog();
         return AppliedState();
     }
 

@@ -304,12 +304,13 @@ internal sealed class ConsensusLoop : ITurn
     /// <summary>Removes entries from the log in memory that the applied state contains. Some are kept for slow followers.</summary>
     private void Compact(ApplyReport.Snapshot report, long now)
     {
-        if (_storage.CreateSnapshot(report.Index, report.ConfState, default) is null)
+        if (_storage.CreateSnapshot(report.Index, report.ConfState, default) is null && report.DropUpTo == 0)
             return;
 
         // Raft reads its unapplied entries again before it campaigns, so they stay until Raft knows that they are applied. After a start the state
         // machine is ahead of Raft: the database already contains entries that Raft delivers again.
-        ulong compacted = Math.Min(_tail.CompactionIndex(report.Index, _snapshots.NeededAfter(now)), _node.Applied);
+        ulong unneeded = Math.Max(_tail.CompactionIndex(report.Index, _snapshots.NeededAfter(now)), report.DropUpTo);
+        ulong compacted = Math.Min(unneeded, _node.Applied);
         if (compacted > 0 && compacted >= _storage.FirstIndex && _storage.Compact(compacted))
         {
             _tail.Compacted(compacted);

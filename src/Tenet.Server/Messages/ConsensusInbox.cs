@@ -106,7 +106,10 @@ internal abstract record ApplyReport
     public sealed record FirstOfTerm(ulong Term) : ApplyReport;
 
     /// <summary>The state machine contains everything up to this index, so older entries need not stay in memory.</summary>
-    public sealed record Snapshot(ulong Index, ConfState ConfState) : ApplyReport;
+    /// <param name="Index">The last applied entry.</param>
+    /// <param name="ConfState">The configuration as of that entry.</param>
+    /// <param name="DropUpTo">Entries up to this index are not kept for slow followers either; 0 for none.</param>
+    public sealed record Snapshot(ulong Index, ConfState ConfState, ulong DropUpTo) : ApplyReport;
 
     /// <summary>A leader's snapshot has been installed: everything up to its index is applied.</summary>
     public sealed record Installed : ApplyReport;

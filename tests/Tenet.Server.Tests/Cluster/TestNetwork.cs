@@ -191,7 +191,7 @@ internal sealed class TestNetwork(TimeProvider clock)
         }
 
         public Task<PeerVersions> GetVersionsAsync(string url, CancellationToken cancellation) =>
-            Task.FromResult(new PeerVersions(Version.Parse(MemberOptions.ServerVersion), At(url).Members.ClusterVersion));
+            Task.FromResult(new PeerVersions(Version.Parse(At(url).AnnouncedVersion), At(url).Members.ClusterVersion));
 
         public Task<bool> IsDowngradeEnabledAsync(string url, CancellationToken cancellation) => Task.FromResult(At(url).Members.Downgrade.Enabled);
 
