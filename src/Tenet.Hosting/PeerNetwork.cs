@@ -1,7 +1,9 @@
 using System.Net;
+using Microsoft.AspNetCore.Connections;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
 using Tenet.Peer;
+using Tenet.Rpc;
 using Tenet.Server;
 using Tenet.Transport.Tls;
 
@@ -10,13 +12,13 @@ namespace Tenet.Hosting;
 /// <summary>The connections to and from the other members.</summary>
 internal sealed class PeerNetwork : IAsyncDisposable
 {
-    private readonly PeerServer? _server;
+    private PeerServer? _server;
+    private volatile GrpcServer? _grpc;
 
-    private PeerNetwork(PeerTransport transport, PeerServer? server, IPAddress? localAddress)
+    private PeerNetwork(PeerTransport transport, IPAddress? localAddress)
     {
         LocalAddress = localAddress;
         Transport = transport;
-        _server = server;
     }
 
     /// <summary>Sends messages to the other members.</summary>
@@ -49,18 +51,26 @@ internal sealed class PeerNetwork : IAsyncDisposable
             ReadTimeout = options.PeerReadTimeout,
             WriteTimeout = options.PeerWriteTimeout,
         });
+        PeerNetwork network = new(transport, localAddress);
         if (options.ListenPeerUrls.Count == 0)
-            return new PeerNetwork(transport, null, localAddress);
+            return network;
         TlsServer? server = Server(options.ListenPeerUrls, tls, log);
+
+        // etcd 3.5 answers gRPC at its peer URLs, but at none of them once it has a peer certificate. So that certificate never names a user.
+        Func<ConnectionContext, bool>? grpc = tls.IsEmpty ? network.TryServeGrpc : null;
         try
         {
-            return new PeerNetwork(transport, await PeerServer.StartAsync(transport, [.. options.ListenPeerUrls.Select(static url => url.Text)], server, cancellation), localAddress);
+            network._server = await PeerServer.ListenAsync(transport, [.. options.ListenPeerUrls.Select(static url => url.Text)], server, grpc, cancellation);
+            return network;
         }
         catch (ArgumentException problem)
         {
             throw new MemberStartException(problem.Message, problem);
         }
     }
+
+    /// <summary>Passes gRPC connections at the peer URLs to this server from now on. Until then they are closed.</summary>
+    public void ServeGrpc(GrpcServer server) => _grpc = server;
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
@@ -69,6 +79,8 @@ internal sealed class PeerNetwork : IAsyncDisposable
         if (_server is not null)
             await _server.DisposeAsync();
     }
+
+    private bool TryServeGrpc(ConnectionContext connection) => _grpc?.TryServe(connection) ?? false;
 
     private static TlsServer? Server(IReadOnlyList<EtcdUrl> urls, TlsSettings tls, ILog log)
     {

@@ -44,7 +44,14 @@ public sealed class PeerServer : IAsyncDisposable
     /// <param name="cancellation">Cancels the start.</param>
     /// <exception cref="IOException">An address cannot be bound. No address stays bound then. The message is etcd's.</exception>
     /// <exception cref="ArgumentException">A URL cannot be listened on.</exception>
-    public static async Task<PeerServer> StartAsync(PeerTransport transport, IReadOnlyList<string> urls, TlsServer? tls = null, CancellationToken cancellation = default)
+    public static Task<PeerServer> StartAsync(PeerTransport transport, IReadOnlyList<string> urls, TlsServer? tls = null, CancellationToken cancellation = default) =>
+        ListenAsync(transport, urls, tls, takeHttp2: null, cancellation);
+
+    /// <summary>
+    /// As <see cref="StartAsync"/>. Connections that begin with HTTP/2 go to <c>takeHttp2</c> if it is given, and are closed if it returns false.
+    /// </summary>
+    internal static async Task<PeerServer> ListenAsync(
+        PeerTransport transport, IReadOnlyList<string> urls, TlsServer? tls, Func<ConnectionContext, bool>? takeHttp2, CancellationToken cancellation)
     {
         ILog log = transport.Options.Log;
         KestrelLog kestrelLog = new(log, "peer transport");
@@ -57,7 +64,7 @@ public sealed class PeerServer : IAsyncDisposable
             {
                 Port port = await Port.BindAsync(ListenAddress.Parse(url), tls, plainToo: false, sockets, log);
                 ports.Add(port);
-                options.Listen(Accepted(port), static listen =>
+                options.Listen(Accepted(port, takeHttp2, transport.Options.ReadTimeout), static listen =>
                 {
                     listen.Protocols = HttpProtocols.Http1;
                     listen.EndTls();
@@ -84,15 +91,40 @@ public sealed class PeerServer : IAsyncDisposable
         _kestrel.Dispose();
     }
 
-    private static PortEndPoint Accepted(Port port)
+    /// <summary>The preface of HTTP/2 looks like a request with this method.</summary>
+    private static ReadOnlySpan<byte> Http2Method => "PRI"u8;
+
+    private static PortEndPoint Accepted(Port port, Func<ConnectionContext, bool>? takeHttp2, TimeSpan readTimeout)
     {
         Channel<ConnectionContext> connections = Channel.CreateUnbounded<ConnectionContext>();
-        port.Serve(connection => Task.FromResult(connections.Writer.TryWrite(connection)));
+        port.Serve(async connection =>
+        {
+            if (takeHttp2 is null)
+                return connections.Writer.TryWrite(connection);
+            if (await BeginsWithHttp2Async(connection, readTimeout) is not { } isHttp2)
+                return false;
+            return isHttp2 ? takeHttp2(connection) : connections.Writer.TryWrite(connection);
+        });
         return new PortEndPoint(port.Url, connections.Reader, async () =>
         {
             await port.UnbindAsync();
             connections.Writer.TryComplete();
         });
+    }
+
+    /// <summary>Looks at the first bytes without consuming them. Null if the caller closes the connection or sends nothing in time.</summary>
+    private static async Task<bool?> BeginsWithHttp2Async(ConnectionContext connection, TimeSpan readTimeout)
+    {
+        byte[] first = new byte[Http2Method.Length];
+        using CancellationTokenSource timeout = new(readTimeout);
+        try
+        {
+            return await connection.PeekAsync(first, timeout.Token) == 0 ? null : first.AsSpan().SequenceEqual(Http2Method);
+        }
+        catch (Exception gone) when (gone is IOException or OperationCanceledException or InvalidOperationException)
+        {
+            return null;
+        }
     }
 
     private static KestrelServerOptions Limits(PeerTransportOptions transport)

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Options;
 using Tenet.Rpc.Calls;
@@ -43,13 +44,15 @@ public sealed class GrpcServer : IAsyncDisposable
     private readonly IReadOnlyList<SharedPort> _ports;
     private readonly SocketConnections _sockets;
     private readonly Http2Callers _callers;
+    private readonly CallApplication _calls;
     private readonly CancellationTokenSource _stopping;
     private readonly Lock _lock = new();
     private Task? _stopped;
 
     private GrpcServer(
-        KestrelServer kestrel, IReadOnlyList<SharedPort> ports, SocketConnections sockets, Http2Callers callers, CancellationTokenSource stopping)
+        KestrelServer kestrel, IReadOnlyList<SharedPort> ports, SocketConnections sockets, Http2Callers callers, CallServices services, CancellationTokenSource stopping)
     {
+        _calls = new CallApplication(services, pages: null);
         _sockets = sockets;
         _callers = callers;
         _kestrel = kestrel;
@@ -80,7 +83,7 @@ public sealed class GrpcServer : IAsyncDisposable
                 ports.Add(await SharedPort.BindAsync(listener, sockets, new PageTable(listener, listener.Gateway ? gateway : null), services, callers));
             KestrelServer kestrel = new(Options.Create(KestrelOptions(options, ports)), new PortTransport(), log);
             await kestrel.StartAsync(new PageApplication(options.Log), cancellation);
-            return new GrpcServer(kestrel, ports, sockets, callers, stopping);
+            return new GrpcServer(kestrel, ports, sockets, callers, services, stopping);
         }
         catch
         {
@@ -104,6 +107,16 @@ public sealed class GrpcServer : IAsyncDisposable
 
     /// <summary>Stops without grace.</summary>
     public ValueTask DisposeAsync() => new(StopAsync(TimeSpan.Zero));
+
+    /// <summary>Serves gRPC on an HTTP/2 connection that another listener has accepted.</summary>
+    /// <returns>False if the server has stopped. The caller closes the connection then.</returns>
+    internal bool TryServe(ConnectionContext connection)
+    {
+        if (_stopping.IsCancellationRequested)
+            return false;
+        _ = _callers.ServeAsync(connection, mindsPings: true, _calls);
+        return true;
+    }
 
     private async Task StopOnceAsync(TimeSpan grace)
     {
