@@ -45,13 +45,13 @@ public sealed class CommandLineTests
         SimFileSystem files = SampleMember.Stopped();
         string simple = (await ToolRun.Of(files, "snap", "stat", Database)).Output;
         string hash = simple.Split(',')[0];
-        Assert.Matches("^[0-9a-f]+, 103, 107, [0-9]+ kB, \n$", simple);
+        Assert.Matches("^[0-9a-f]+, 103, 27, [0-9]+ kB, \n$", simple);
         string json = (await ToolRun.Of(files, "snapshot", "status", Database, "-w", "json")).Output;
         uint number = Convert.ToUInt32(hash, 16);
-        Assert.StartsWith($"{{\"hash\":{number},\"revision\":103,\"totalKey\":107,\"totalSize\":", json, StringComparison.Ordinal);
+        Assert.StartsWith($"{{\"hash\":{number},\"revision\":103,\"totalKey\":27,\"totalSize\":", json, StringComparison.Ordinal);
         Assert.EndsWith(",\"version\":\"\"}\n", json, StringComparison.Ordinal);
         Assert.StartsWith(
-            $"\"Hash\" : {number}\n\"Revision\" : 103\n\"Keys\" : 107\n\"Size\" : ", (await ToolRun.Of(files, "snapshot", "status", Database, "-w", "fields")).Output, StringComparison.Ordinal);
+            $"\"Hash\" : {number}\n\"Revision\" : 103\n\"Keys\" : 27\n\"Size\" : ", (await ToolRun.Of(files, "snapshot", "status", Database, "-w", "fields")).Output, StringComparison.Ordinal);
         Assert.Contains("│ 103 │".Replace(" 103", "      103", StringComparison.Ordinal), (await ToolRun.Of(files, "snapshot", "status", Database, "-w", "table")).Output, StringComparison.Ordinal);
         ToolRun protobuf = await ToolRun.Of(files, "snapshot", "status", Database, "-w", "protobuf");
         Assert.Equal((4, "Error: protobuf not supported as output format\n"), (protobuf.ExitCode, protobuf.Errors));

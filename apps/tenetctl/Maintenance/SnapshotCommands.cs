@@ -18,7 +18,7 @@ internal static class SnapshotCommands
         Run = invocation =>
         {
             Deprecation.Warn(invocation, "snapshot status");
-            return Task.FromResult(OfflineCommands.ShowStatus(OsFileSystem.Instance, invocation, globals.WriteOut.Value, lockTimeout: null, tellsVersion: false));
+            return Task.FromResult(OfflineCommands.ShowStatus(OsFileSystem.Instance, invocation, globals.WriteOut.Value, lockTimeout: null, asEtcd35: true));
         },
     };
 

@@ -34,7 +34,7 @@ internal static class CommandTree
                 When --write-out is set to simple, this command prints out comma-separated status lists for each endpoint.
                 The items in the lists are hash, revision, total keys, total size, version.
                 """,
-            Run = invocation => Task.FromResult(OfflineCommands.ShowStatus(files, invocation, globals.WriteOut.Value, globals.LockTimeout, tellsVersion: true)),
+            Run = invocation => Task.FromResult(OfflineCommands.ShowStatus(files, invocation, globals.WriteOut.Value, globals.LockTimeout, asEtcd35: false)),
         },
         RestoreCommand.Create(files));
 }

@@ -42,13 +42,13 @@ internal static class OfflineCommands
         : throw new CommandException(ExitCode.BadFeature, Formats.Contains(wanted) ? $"{wanted} not supported as output format" : "unsupported output format");
 
     /// <summary><c>snapshot status</c>.</summary>
-    public static int ShowStatus(IFileSystem files, Invocation invocation, string format, TimeSpan? lockTimeout, bool tellsVersion) => Guarded(() =>
+    public static int ShowStatus(IFileSystem files, Invocation invocation, string format, TimeSpan? lockTimeout, bool asEtcd35) => Guarded(() =>
     {
         if (invocation.Arguments.Count != 1)
             throw new CommandException(ExitCode.BadArguments, "snapshot status requires exactly one argument");
         DataDirectory.RequireFile(files, invocation.Arguments[0]);
         string supported = Format(format, "simple", "json", "fields", "table");
-        new SnapshotStatusText(tellsVersion).Write(new SnapshotStatusReader(files, lockTimeout).Read(invocation.Arguments[0]), supported, invocation.Console.Out);
+        new SnapshotStatusText(asEtcd35).Write(new SnapshotStatusReader(files, lockTimeout).Read(invocation.Arguments[0]), supported, invocation.Console.Out);
         return ExitCode.Success;
     });
 

@@ -12,7 +12,8 @@ namespace Tenet.Offline.Snapshots;
 /// <summary>Checks a snapshot or database file page by page and reads its status. The file is opened for reading only.</summary>
 internal sealed class SnapshotStatusReader(IFileSystem files, TimeSpan? lockTimeout)
 {
-    private long _keys;
+    private readonly HashSet<ByteString> _liveKeys = [];
+    private long _records;
     private uint _hash;
     private long _revision;
 
@@ -29,7 +30,7 @@ internal sealed class SnapshotStatusReader(IFileSystem files, TimeSpan? lockTime
         BoltCursor buckets = view.Cursor();
         while (buckets.Next())
             ReadBucket(view, buckets.Key);
-        return new SnapshotStatus(_hash, _revision, _keys, view.Size, Version(view));
+        return new SnapshotStatus(_hash, _revision, _liveKeys.Count, _records, view.Size, Version(view));
     }
 
     private static string Version(BoltReadTransaction view) =>
@@ -44,7 +45,7 @@ internal sealed class SnapshotStatusReader(IFileSystem files, TimeSpan? lockTime
         BoltCursor records = bucket.Cursor();
         while (records.Next())
         {
-            _keys++;
+            _records++;
             _hash = Crc32C.Update(Crc32C.Update(_hash, records.Key), records.Value);
             if (holdsHistory)
                 ReadRecord(records.Key, records.Value);
@@ -53,12 +54,16 @@ internal sealed class SnapshotStatusReader(IFileSystem files, TimeSpan? lockTime
 
     private void ReadRecord(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
-        if (!Revision.TryRead(key, out Revision revision, out _))
+        if (!Revision.TryRead(key, out Revision revision, out bool tombstone))
             throw InBucketKey($"cannot parse revision key: {Convert.ToHexStringLower(key)}");
         _revision = revision.Main;
         try
         {
-            KeyValue.Parser.ParseFrom(value);
+            ByteString name = KeyValue.Parser.ParseFrom(value).Key;
+            if (tombstone)
+                _liveKeys.Remove(name);
+            else
+                _liveKeys.Add(name);
         }
         catch (InvalidProtocolBufferException malformed)
         {

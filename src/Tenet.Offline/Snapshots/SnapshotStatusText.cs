@@ -5,8 +5,8 @@ using Tenet.Foundation.Text;
 namespace Tenet.Offline.Snapshots;
 
 /// <summary>Formats the status of a snapshot.</summary>
-/// <param name="tellsVersion">True to include the version of the schema, as since etcd 3.6.</param>
-internal sealed class SnapshotStatusText(bool tellsVersion)
+/// <param name="asEtcd35">True for the output of etcdctl 3.5: it counts records instead of keys, and lacks the version of the schema.</param>
+internal sealed class SnapshotStatusText(bool asEtcd35)
 {
     private static readonly string[] Heads = ["hash", "revision", "total keys", "total size"];
 
@@ -18,23 +18,23 @@ internal sealed class SnapshotStatusText(bool tellsVersion)
                 output.Line(string.Join(", ", Cells(status)));
                 break;
             case "table":
-                output.Write(TextTable.Draw(tellsVersion ? [.. Heads, "version"] : Heads, [Cells(status)]));
+                output.Write(TextTable.Draw(asEtcd35 ? Heads : [.. Heads, "version"], [Cells(status)]));
                 break;
             case "fields":
                 output.Line($"\"Hash\" : {status.Hash}");
                 output.Line($"\"Revision\" : {status.Revision}");
-                output.Line($"\"Keys\" : {status.TotalKeys}");
+                output.Line($"\"Keys\" : {TotalKeys(status)}");
                 output.Line($"\"Size\" : {status.TotalSize}");
-                if (tellsVersion)
+                if (!asEtcd35)
                     output.Line($"\"Version\" : {status.Version}");
                 break;
             default:
                 GoJsonWriter json = new GoJsonWriter().BeginObject()
                     .Name("hash").Number((ulong)status.Hash)
                     .Name("revision").Number(status.Revision)
-                    .Name("totalKey").Number(status.TotalKeys)
+                    .Name("totalKey").Number(TotalKeys(status))
                     .Name("totalSize").Number(status.TotalSize);
-                output.Line((tellsVersion ? json.Name("version").Text(status.Version) : json).EndObject().ToString());
+                output.Line((!asEtcd35 ? json.Name("version").Text(status.Version) : json).EndObject().ToString());
                 break;
         }
     }
@@ -45,9 +45,11 @@ internal sealed class SnapshotStatusText(bool tellsVersion)
         [
             status.Hash.ToString("x", CultureInfo.InvariantCulture),
             status.Revision.ToString(CultureInfo.InvariantCulture),
-            status.TotalKeys.ToString(CultureInfo.InvariantCulture),
+            TotalKeys(status).ToString(CultureInfo.InvariantCulture),
             ByteCounts.Format(status.TotalSize),
         ];
-        return tellsVersion ? [.. cells, status.Version] : cells;
+        return !asEtcd35 ? [.. cells, status.Version] : cells;
     }
+
+    private long TotalKeys(SnapshotStatus status) => asEtcd35 ? status.Records : status.Keys;
 }

@@ -128,12 +128,14 @@ public sealed class OfflineToolTests
         Assert.EndsWith("  compaction revision:200 physical:true\n", dump, StringComparison.Ordinal);
     }
 
-    /// <summary>Both tools say the same of a file; Tenet's adds the storage version, which 3.5 does not name.</summary>
+    /// <summary>tenetctl says of a file what etcdutl 3.5 says. tenetutl differs in the number of keys, and adds the storage version.</summary>
     private static async Task<string> StatusAgreesAsync(string path)
     {
         string ours = await Tenetutl.OutputAsync("snapshot", "status", path);
         ToolResult theirs = await Tool.RunAsync(Binaries.Etcdutl, ["snapshot", "status", path]);
-        Assert.Equal($"{theirs.Output.TrimEnd('\n')}, \n", ours);
+        Assert.Equal(theirs.Output, (await Tool.RunAsync(Binaries.Tenetctl, ["snapshot", "status", path])).Output);
+        string[] expected = theirs.Output.TrimEnd('\n').Split(", ");
+        Assert.Matches($"^{expected[0]}, {expected[1]}, [0-9]+, {expected[3]}, \n$", ours);
         return ours;
     }
 

@@ -9,12 +9,12 @@ namespace Tenet.Utl.Tests.Snapshots;
 public sealed class SnapshotStatusTests
 {
     [Fact]
-    public void The_records_of_all_buckets_are_counted()
+    public void Keys_count_once_unless_deleted_and_records_count_in_all_buckets()
     {
         SimFileSystem files = SampleMember.Stopped(static member => member.Delete("key4"));
         Dictionary<string, byte[]> before = files.Everything();
         SnapshotStatus status = Read(files);
-        Assert.Equal((104L, 108L, ""), (status.Revision, status.TotalKeys, status.Version));
+        Assert.Equal((104L, 26L, 108L, ""), (status.Revision, status.Keys, status.Records, status.Version));
         Assert.NotEqual(0U, status.Hash);
         Assert.Equal(status, Read(files));
         Assert.Equal(before, files.Everything());
