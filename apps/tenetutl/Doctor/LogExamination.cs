@@ -7,6 +7,7 @@ using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
 using Tenet.Raft.Wire;
 using Tenet.Server.Tasks;
+using Tenet.State.Apply;
 using Tenet.State.Members;
 using Tenet.Utl.Wal;
 using Tenet.Wal;
@@ -240,6 +241,9 @@ internal sealed class LogExamination(IFileSystem files, DataDirectory directory,
             findings.Warning(Check, record.Path, problem, "This version cannot apply the entry, and stops when it has to. Start the member with the version that wrote the entry.", record.Offset);
         else if (entry.Type != EntryType.Normal || request?.ClusterMemberAttrSet is not null)
             _facts.MembershipEntries.Add(entry with { Data = entry.Data.ToArray() });
+
+        if (entry.Type == EntryType.Normal && EntryDecoder.IsVersion2(entry.Data.Span))
+            _facts.LastVersion2Entry = entry.Index;
 
         // Requests of clients are known to all versions; only requests between members have changed since 3.5.
         string kind = EntryKind.Of(entry, request, problem);

@@ -28,6 +28,9 @@ internal sealed class LogFacts
     /// <summary>Entries that need a version after 3.5: index, kind and version.</summary>
     public List<(ulong Index, string Kind, Version Version)> NewerEntries { get; } = [];
 
+    /// <summary>The index of the last entry of API version 2; 0 if there is none.</summary>
+    public ulong LastVersion2Entry { get; set; }
+
     /// <summary>The newest snapshot that a start can use: committed and recorded in the log.</summary>
     public WalSnapshot Start { get; set; } = WalSnapshot.Beginning;
 

@@ -41,15 +41,31 @@ internal sealed class Readiness(DataDirectory directory, LogFacts log, DatabaseF
         return null;
     }
 
-    private static string Upgrade(Version? schema) => schema is null
-        ? "upgrade: start etcd 3.5 on it once first; it records data that later versions need"
-        : schema < StorageVersions.Newest ? $"upgrade: possible to every version up to {StorageVersions.Newest.ToString(2)}" : "upgrade: not needed, the database has the newest schema";
+    private string Upgrade(Version? schema)
+    {
+        if (schema is null)
+            return "upgrade: start etcd 3.5 on it once first; it records data that later versions need";
+        if (log.LastVersion2Entry > log.Start.Index)
+        {
+            return $"upgrade: possible to Tenet and etcd 3.6; etcd 3.7 cannot read log entry {log.LastVersion2Entry} (API version 2), "
+                + "so start Tenet on it once first";
+        }
+
+        return schema < StorageVersions.Newest
+            ? $"upgrade: possible to every version up to {StorageVersions.Newest.ToString(2)}"
+            : "upgrade: not needed, the database has the newest schema";
+    }
+
+    /// <summary>A cluster goes down one minor version at a time.</summary>
+    private static string DowngradeSteps(Version cluster) => cluster.Major == Unmarked.Major && cluster.Minor > Unmarked.Minor + 1
+        ? $"run tenetctl downgrade enable {cluster.Major}.{cluster.Minor - 1}, complete or cancel that downgrade, and repeat down to 3.5"
+        : "run tenetctl downgrade enable 3.5";
 
     private string Downgrade(Version? schema, Version? cluster)
     {
         List<string> against = new();
         if (cluster is not null && cluster > Unmarked)
-            against.Add($"the cluster version is {cluster.ToString(2)} (run tenetctl downgrade enable 3.5)");
+            against.Add($"the cluster version is {cluster.ToString(2)} ({DowngradeSteps(cluster)})");
         if (schema is not null && schema > Unmarked)
             against.Add($"the database has schema {schema.ToString(2)} (a downgrade of the cluster or tenetutl migrate converts it)");
         (ulong Index, string Kind, Version Version)[] newer = [.. log.NewerEntries.Where(entry => entry.Index > log.Start.Index)];

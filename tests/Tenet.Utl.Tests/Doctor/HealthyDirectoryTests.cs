@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Google.Protobuf;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Files.Simulation;
 using Tenet.Offline;
@@ -96,6 +97,31 @@ public sealed class HealthyDirectoryTests
         SimFileSystem files = SampleMember.Stopped(static member => member.Append(new InternalRaftRequest { DowngradeVersionTest = new DowngradeVersionTestRequest { Ver = "3.6.0" } }));
         string line = Assert.Single(files.Examine().Readiness, static line => line.StartsWith("downgrade:", StringComparison.Ordinal));
         Assert.Contains("1 log entries need a later version, first entry 107 (downgrade_version_test, 3.6)", line, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false, "upgrade: possible to Tenet and etcd 3.6; etcd 3.7 cannot read log entry 107 (API version 2), so start Tenet on it once first")]
+    [InlineData(true, "upgrade: possible to every version up to 3.7")]
+    public void An_entry_of_API_version_2_keeps_3_7_from_starting_until_a_snapshot_covers_it(bool covered, string expected)
+    {
+        SimFileSystem files = SampleMember.Stopped(member =>
+        {
+            byte[] entry = new Request { ID = 5, Method = "PUT", Path = "/0/version", Val = "3.5.0" }.ToByteArray();
+            member.Save(new Entry(SampleMember.Term, member.Index + 1, EntryType.Normal, entry));
+            member.Put("after", "it");
+            if (covered)
+                member.TakeSnapshot();
+        });
+        Assert.Contains(expected, files.Examine().Readiness);
+    }
+
+    [Theory]
+    [InlineData("3.6.0", "(run tenetctl downgrade enable 3.5)")]
+    [InlineData("3.7.0", "(run tenetctl downgrade enable 3.6, complete or cancel that downgrade, and repeat down to 3.5)")]
+    public void The_advised_downgrade_is_one_that_a_member_accepts(string version, string expected)
+    {
+        SimFileSystem files = SampleMember.Stopped(member => member.Append(new InternalRaftRequest { ClusterVersionSet = new() { Ver = version } }));
+        Assert.Contains(files.Examine().Readiness, line => line.Contains(expected, StringComparison.Ordinal));
     }
 
     [Fact]
