@@ -18,6 +18,17 @@ public sealed class ConfigurationFileTests : IDisposable
         Assert.Equal(expected, Configuration.Options(Read(file)).ClusterVersion?.ToString());
 
     [Fact]
+    public void Keys_that_only_3_6_has_take_effect()
+    {
+        TenetOptions options = Configuration.Options(Read("""
+            experimental-warning-unary-request-duration: 500000000
+            experimental-peer-skip-client-san-verification: true
+            """));
+        Assert.Equal(TimeSpan.FromMilliseconds(500), options.Member.WarningUnaryRequestDuration);
+        Assert.True(options.PeerTls.SkipClientSanVerification);
+    }
+
+    [Fact]
     public void Keys_are_flag_names_and_maps_hold_the_rest()
     {
         FlagValues flags = Read("""

@@ -84,11 +84,11 @@ internal static class ConfigurationKeys
         HashSet<string> elsewhere = new(FlagsOnly, StringComparer.Ordinal);
         foreach (ConfigurationKey map in Maps)
             AddFlags(map, elsewhere);
-        return FlagTable.All.Where(
-            flag => (flag.Standing != FlagStanding.Ignored || flag.Help.Length > 0) && !elsewhere.Contains(flag.Name) && !(flag.AliasOf is { } target && elsewhere.Contains(target)))
+        return FlagTable.All.Where(flag => (flag.Standing != FlagStanding.Ignored || flag.Help.Length > 0) && !elsewhere.Contains(flag.Name))
             .Select(flag => Of(flag.Name))
             // In etcd 3.5 this key is spelled differently from its flag.
-            .Append(Of("experimental-snapshot-catch-up-entries", "experimental-snapshot-catchup-entries"));
+            .Append(Of("experimental-snapshot-catch-up-entries", "experimental-snapshot-catchup-entries"))
+            .Append(Retired("grpc-additional-server-options", "it is for Go programs that embed etcd"));
     }
 
     private static void AddFlags(ConfigurationKey key, HashSet<string> flags)

@@ -241,13 +241,13 @@ internal static class FlagTable
 
     private static Flag OfProxy(string name) => new("proxy-" + name, Unsigned, "0", "Belongs to --proxy.");
 
-    /// <summary>Flags that were experimental up to etcd 3.6. Existing configurations of 3.5 contain many of them.</summary>
+    /// <summary>Flags that were experimental up to etcd 3.6. Existing configurations of 3.5 and 3.6 contain many of them.</summary>
     private static string[] ExperimentalFlags() =>
     [
         "corrupt-check-time", "compact-hash-check-time", "compaction-batch-limit", "compaction-sleep-interval", "peer-skip-client-san-verification",
         "watch-progress-notify-interval", "downgrade-check-time", "memory-mlock", "warning-apply-duration", "bootstrap-defrag-threshold-megabytes",
         "snapshot-catchup-entries", "enable-distributed-tracing", "distributed-tracing-address", "distributed-tracing-service-name",
-        "distributed-tracing-instance-id", "distributed-tracing-sampling-rate",
+        "distributed-tracing-instance-id", "distributed-tracing-sampling-rate", "warning-unary-request-duration",
     ];
 
     /// <summary>Flags of etcd 3.5 that have become feature gates.</summary>
