@@ -15,7 +15,7 @@ internal sealed class PeerMetrics(MetricRegistry registry)
         "etcd_network_disconnected_peers_total", "How often the peer could no longer be reached.", "Local", "Remote");
 
     public MetricFamily<Gauge> KnownPeers { get; } = registry.Gauges(
-        "etcd_network_known_peers", "1 for each other member of the cluster.", "Local", "Remote");
+        "etcd_network_known_peers", "1 for each member of the cluster, this one included.", "Local", "Remote");
 
     public MetricFamily<Counter> SentBytes { get; } = registry.Counters(
         "etcd_network_peer_sent_bytes_total", "Bytes of Raft messages and snapshots sent to the peer.", "To");

@@ -62,7 +62,9 @@ public sealed class PeerTransport : IPeerTransport
         {
             Invariant.That(_context is null, $"the transport of {local.MemberId:x} is started twice");
             _watch = Options.Clock.CreateTimer(static transport => ((PeerTransport)transport!).Watch(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-            Volatile.Write(ref _context, new PeerContext(local, Options, _metrics, _streams, _requests));
+            PeerContext context = new(local, Options, _metrics, _streams, _requests);
+            _metrics.KnownPeers.With(context.LocalHexId, context.LocalHexId).Set(1);
+            Volatile.Write(ref _context, context);
         }
     }
 

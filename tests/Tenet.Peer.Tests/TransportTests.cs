@@ -33,6 +33,7 @@ public sealed class TransportTests
         Assert.All(two.Member.Received.OfType<AppendEntries>(), static append => Assert.True(append.Entries[0].Data.Span.IndexOfAnyExcept((byte)append.Index) < 0));
         Assert.Empty(one.Member.Unreachable);
         Assert.Contains("etcd_network_active_peers{Local=\"1\",Remote=\"2\"} 1", one.Page());
+        Assert.Contains("etcd_network_known_peers{Local=\"1\",Remote=\"1\"} 1", one.Page());
         Assert.Contains("etcd_network_known_peers{Local=\"1\",Remote=\"2\"} 1", one.Page());
     }
 

@@ -254,6 +254,25 @@ public sealed class StartTests
     }
 
     [Fact]
+    public void A_database_older_than_the_snapshot_of_the_log_is_refused_in_etcds_words()
+    {
+        static MemberOptions Configure(MemberOptions options) => options with { SnapshotCount = 5 };
+        TestMember first = TestMember.Started(configure: Configure);
+        first.Dispose();
+        byte[] old = first.Disk.ReadFile(TestMember.Options.BackendPath);
+        using (TestMember second = TestMember.Started(first.Disk, Configure))
+        {
+            for (int i = 0; i < 20; i++)
+                second.Put("k", "v");
+        }
+
+        first.Disk.WriteFile(TestMember.Options.BackendPath, old);
+        string refusal = Assert.Throws<MemberStartException>(() => TestMember.Started(first.Disk, Configure)).Message;
+        Assert.Contains("failed to find database snapshot file (snap: snapshot file doesn't exist)", refusal, StringComparison.Ordinal);
+        Assert.Contains("does not match with snapshot", refusal, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Old_segments_leave_the_disk_in_steps_after_their_names_are_gone_for_good()
     {
         using TestMember member = TestMember.Started(

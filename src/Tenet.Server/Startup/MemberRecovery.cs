@@ -218,9 +218,11 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
         ulong found = backend.ConsistentIndex;
         if (!environment.Files.FileExists(received))
         {
+            // etcd's words, which tools wait for, and then the cause.
+            const string Missing = "failed to recover v3 backend from snapshot: failed to find database snapshot file (snap: snapshot file doesn't exist)";
             throw Damaged(existed && found > 0
-                ? $"database file ({options.BackendPath} index {found}) does not match with snapshot (index {index})"
-                : "failed to recover v3 backend from snapshot");
+                ? $"{Missing}: database file ({options.BackendPath} index {found}) does not match with snapshot (index {index})"
+                : Missing);
         }
 
         backend.Dispose();
