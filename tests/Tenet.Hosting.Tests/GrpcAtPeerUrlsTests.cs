@@ -1,4 +1,5 @@
 using Tenet.Client;
+using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Transport.Tls;
 
@@ -18,8 +19,8 @@ public sealed class GrpcAtPeerUrlsTests : IDisposable
     {
         await using TenetMember member = await TenetMember.StartAsync(Options("http"));
         using GrpcClient grpc = new(new Uri(member.PeerUrls[0]));
-        Assert.Equal(0, (await grpc.CallAsync(MemberList, GrpcClient.Frame(new MemberListRequest()))).Status);
-        Assert.Equal(0, (await grpc.PutAsync()).Status);
+        Assert.Equal(StatusCode.Ok, (await grpc.CallAsync(MemberList, GrpcClient.Frame(new MemberListRequest()))).Code);
+        Assert.Equal(StatusCode.Ok, (await grpc.PutAsync()).Code);
         using HttpClient http = new();
         Assert.StartsWith("[{\"id\":", await http.GetStringAsync(new Uri(member.PeerUrls[0] + "/members")));
 
@@ -28,7 +29,7 @@ public sealed class GrpcAtPeerUrlsTests : IDisposable
         await SucceedAsync(grpc, "UserGrantRole", new AuthUserGrantRoleRequest { User = "root", Role = "root" });
         await SucceedAsync(grpc, "AuthEnable", new AuthEnableRequest());
         Assert.Equal("etcdserver: user name is empty", (await grpc.PutAsync()).Message);
-        await using TenetClient root = new(new TenetClientOptions { Endpoints = [member.PeerUrls[0]], UserName = "root", Password = "secret" });
+        await using TenetClient root = new(new TenetClientOptions { Endpoints = [member.PeerUrls[0]], User = "root", Password = "secret" });
         Assert.Equal("bar", (await root.GetAsync("foo"))!.ValueText);
     }
 
@@ -56,7 +57,7 @@ public sealed class GrpcAtPeerUrlsTests : IDisposable
     }
 
     private static async Task SucceedAsync(GrpcClient grpc, string method, Google.Protobuf.IMessage request) =>
-        Assert.Equal(0, (await grpc.CallAsync($"/etcdserverpb.Auth/{method}", GrpcClient.Frame(request))).Status);
+        Assert.Equal(StatusCode.Ok, (await grpc.CallAsync($"/etcdserverpb.Auth/{method}", GrpcClient.Frame(request))).Code);
 
     private static TenetOptions Options(string scheme)
     {

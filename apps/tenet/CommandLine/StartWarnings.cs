@@ -23,7 +23,8 @@ internal static class StartWarnings
         foreach (Flag old in flags.OldNames)
         {
             string now = old.AliasOf is { } flag ? $"--{flag}" : $"--feature-gates={old.Gate}=true|false";
-            log.Warn($"--{old.Name} is a name of etcd 3.5 or 3.6, which etcd 3.7 does not accept. Use {now}.");
+            string version = old.AliasOf == "warning-unary-request-duration" ? "3.6" : "3.5";
+            log.Warn($"--{old.Name} is the name in etcd {version}, which etcd 3.7 does not accept. Use {now}.");
         }
 
         foreach (Flag retired in FlagTable.All.Where(flag => flag.Standing == FlagStanding.Retired && flags.IsGiven(flag.Name)))

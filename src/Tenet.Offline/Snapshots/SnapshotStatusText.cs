@@ -34,7 +34,7 @@ internal sealed class SnapshotStatusText(bool asEtcd35)
                     .Name("revision").Number(status.Revision)
                     .Name("totalKey").Number(TotalKeys(status))
                     .Name("totalSize").Number(status.TotalSize);
-                output.Line((!asEtcd35 ? json.Name("version").Text(status.Version) : json).EndObject().ToString());
+                output.Line((asEtcd35 ? json : json.Name("version").Text(status.Version)).EndObject().ToString());
                 break;
         }
     }
@@ -48,7 +48,7 @@ internal sealed class SnapshotStatusText(bool asEtcd35)
             TotalKeys(status).ToString(CultureInfo.InvariantCulture),
             ByteCounts.Format(status.TotalSize),
         ];
-        return !asEtcd35 ? [.. cells, status.Version] : cells;
+        return asEtcd35 ? cells : [.. cells, status.Version];
     }
 
     private long TotalKeys(SnapshotStatus status) => asEtcd35 ? status.Records : status.Keys;
