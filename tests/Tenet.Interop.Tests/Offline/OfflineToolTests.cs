@@ -133,7 +133,8 @@ public sealed class OfflineToolTests
     {
         string ours = await Tenetutl.OutputAsync("snapshot", "status", path);
         ToolResult theirs = await Tool.RunAsync(Binaries.Etcdutl, ["snapshot", "status", path]);
-        Assert.Equal(theirs.Output, (await Tool.RunAsync(Binaries.Tenetctl, ["snapshot", "status", path])).Output);
+        ServerBinary tenetctl = Binaries.Built("tenetctl");
+        Assert.Equal(theirs.Output, (await Tool.RunAsync(tenetctl.FileName, [.. tenetctl.Prefix, "snapshot", "status", path])).Output);
         string[] expected = theirs.Output.TrimEnd('\n').Split(", ");
         Assert.Matches($"^{expected[0]}, {expected[1]}, [0-9]+, {expected[3]}, \n$", ours);
         return ours;
