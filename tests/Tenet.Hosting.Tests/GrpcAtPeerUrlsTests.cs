@@ -1,6 +1,7 @@
 using Tenet.Client;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Server;
 using Tenet.Transport.Tls;
 
 namespace Tenet.Hosting.Tests;
@@ -30,7 +31,7 @@ public sealed class GrpcAtPeerUrlsTests : IDisposable
         await SucceedAsync(grpc, "AuthEnable", new AuthEnableRequest());
         Assert.Equal("etcdserver: user name is empty", (await grpc.PutAsync()).Message);
         await using TenetClient root = new(new TenetClientOptions { Endpoints = [member.PeerUrls[0]], User = "root", Password = "secret" });
-        Assert.Equal("bar", (await root.GetAsync("foo"))!.ValueText);
+        Assert.Equal("bar", await root.GetAsync("foo"));
     }
 
     [Theory]
