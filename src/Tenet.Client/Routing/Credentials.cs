@@ -56,9 +56,14 @@ internal sealed class Credentials(string? user, string? password, string? fixedT
         }
     }
 
-    /// <summary>True if the text of a refusal says that the token is no longer valid.</summary>
-    public bool IsRefusal(string text) => CanRefresh &&
-        (text == EtcdErrors.InvalidAuthToken.Message || text == EtcdErrors.AuthOldRevision.Message || text == EtcdErrors.UserNameIsEmpty.Message);
+    /// <summary>True if a call that was refused with this text had no effect, and may pass when it is sent again.</summary>
+    public bool IsRefusal(string text)
+    {
+        // Users or roles changed during the call. That also meets a user who is named by a certificate. Only a fixed token may stay old.
+        if (text == EtcdErrors.AuthOldRevision.Message)
+            return string.IsNullOrEmpty(fixedToken);
+        return CanRefresh && (text == EtcdErrors.InvalidAuthToken.Message || text == EtcdErrors.UserNameIsEmpty.Message);
+    }
 
     /// <summary>Discards a refused token, unless it has been replaced already.</summary>
     public void Forget(string? refused)
