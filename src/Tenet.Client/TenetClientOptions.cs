@@ -63,7 +63,8 @@ public sealed class TenetClientOptions
     public string? ServerName { get; set; }
 
     /// <summary>
-    /// The TLS settings for endpoints with TLS, if the options above are not sufficient; null uses the certificates that the system trusts. If <see
+    /// The TLS settings for endpoints with TLS, if the options above are not sufficient; null uses the certificates that the system trusts. With
+    /// these settings .NET's rules decide whether a member is trusted, not etcd's. If <see
     /// cref="SslClientAuthenticationOptions.TargetHost"/> is set, every member's certificate must be valid for that name.
     /// </summary>
     public SslClientAuthenticationOptions? Tls { get; set; }

@@ -1,4 +1,5 @@
 using Tenet.Client.Discovery;
+using Tenet.Foundation.Net.Names;
 
 namespace Tenet.Client.Tests;
 
@@ -79,10 +80,10 @@ public sealed class SrvRecordsTests
     [Fact]
     public void Damaged_answers_are_refused_and_nothing_else_happens()
     {
-        byte[] whole = FakeDnsServer.Answer([(1, 1, 2380, "a.example.com"), (2, 1, 2380, "b.example.com")])(DnsMessage.Question(7, "_x._tcp.example.com"));
+        byte[] whole = FakeDnsServer.Answer([(1, 1, 2380, "a.example.com"), (2, 1, 2380, "b.example.com")])(DnsMessage.Question(7, "_x._tcp.example.com", DnsType.Service));
         for (int length = 0; length < whole.Length; length++)
-            Assert.Throws<FormatException>(() => DnsMessage.Read(whole.AsSpan(0, length), 7));
-        Assert.Throws<FormatException>(() => DnsMessage.Read(whole, 8));
+            Assert.Throws<FormatException>(() => DnsMessage.Read(whole.AsSpan(0, length), 7, DnsType.Service));
+        Assert.Throws<FormatException>(() => DnsMessage.Read(whole, 8, DnsType.Service));
 
         // Names that point at themselves, or forward, would be read without end.
         for (int at = 12; at < whole.Length; at++)
@@ -91,7 +92,7 @@ public sealed class SrvRecordsTests
             pointing[at] = 0xC0;
             try
             {
-                _ = DnsMessage.Read(pointing, 7);
+                _ = DnsMessage.Read(pointing, 7, DnsType.Service);
             }
             catch (FormatException)
             {

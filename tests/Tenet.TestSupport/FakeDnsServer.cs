@@ -44,13 +44,22 @@ internal sealed class FakeDnsServer : IAsyncDisposable
         foreach ((ushort priority, ushort weight, ushort port, string target) in records)
         {
             // The name is that of the question, as a pointer; the last label of the target too.
-            string[] labels = target.Split('.');
-            byte[] name = [.. labels.SelectMany(label => (byte[])[(byte)label.Length, .. Encoding.ASCII.GetBytes(label)]), 0];
+            byte[] name = Encoded(target);
             message.AddRange([0xC0, 12, 0, 33, 0, 1, 0, 0, 0, 60, 0, (byte)(6 + name.Length)]);
             message.AddRange([(byte)(priority >> 8), (byte)priority, (byte)(weight >> 8), (byte)weight, (byte)(port >> 8), (byte)port]);
             message.AddRange(name);
         }
 
+        return [.. message];
+    };
+
+    /// <summary>Answers with PTR records.</summary>
+    public static Func<byte[], byte[]> Pointers(params string[] names) => question =>
+    {
+        List<byte> message = [.. Answer([])(question)];
+        message[7] = (byte)names.Length;
+        foreach (byte[] name in names.Select(Encoded))
+            message.AddRange([0xC0, 12, 0, 12, 0, 1, 0, 0, 0, 60, 0, (byte)name.Length, .. name]);
         return [.. message];
     };
 
@@ -117,6 +126,8 @@ internal sealed class FakeDnsServer : IAsyncDisposable
         AskedNames.Add(NameIn(question));
         return _answer(question);
     }
+
+    private static byte[] Encoded(string name) => [.. name.Split('.').SelectMany(static label => (byte[])[(byte)label.Length, .. Encoding.ASCII.GetBytes(label)]), 0];
 
     private static string NameIn(byte[] question)
     {

@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using Tenet.Foundation.Certificates.Verification;
 using Tenet.Transport.Tls;
 
 namespace Tenet.Transport.Tests;
@@ -307,7 +308,7 @@ public sealed class TlsServerTests
     private static async Task<string?> ShownAsync(Uri uri)
     {
         using SslStream? stream = await HandshakeAsync(uri, new SslClientAuthenticationOptions());
-        return stream is null ? null : CertificateNames.CommonName((System.Security.Cryptography.X509Certificates.X509Certificate2)stream.RemoteCertificate!);
+        return stream is null ? null : Certificate.Parse(stream.RemoteCertificate!.GetRawCertData()).CommonName;
     }
 
     private static async Task<SslStream?> HandshakeAsync(Uri uri, SslClientAuthenticationOptions options)

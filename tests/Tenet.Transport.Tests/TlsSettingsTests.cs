@@ -1,5 +1,6 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
+using Tenet.Foundation.Certificates.Verification;
 using Tenet.Foundation.Logging;
 using Tenet.Transport.Tls;
 
@@ -51,9 +52,9 @@ public sealed class TlsSettingsTests
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, OperatingSystem.IsWindows() ? default : File.GetUnixFileMode(made.KeyFile));
         using X509Certificate2 certificate = X509Certificate2.CreateFromPem(await File.ReadAllTextAsync(made.CertFile));
         Assert.Equal("O=etcd", certificate.Subject);
-        (List<IPAddress> addresses, List<string> names) = CallerNames.Of(certificate);
-        Assert.Equal([IPAddress.Loopback], addresses);
-        Assert.Equal(["example.org"], names);
+        AlternativeNames names = Certificate.Parse(certificate.RawData).Names;
+        Assert.Equal([IPAddress.Loopback], names.Addresses);
+        Assert.Equal(["example.org"], names.Dns);
         Assert.InRange(certificate.NotAfter - certificate.NotBefore, TimeSpan.FromDays(729), TimeSpan.FromDays(731));
 
         byte[] before = await File.ReadAllBytesAsync(made.CertFile);

@@ -15,8 +15,7 @@ internal static class ResidentMemory
     {
         string url = (endpoint.Contains("://", StringComparison.Ordinal) ? endpoint : "http://" + endpoint) + "/metrics";
         using SocketsHttpHandler handler = new();
-        if (tls is not null)
-            handler.SslOptions = tls;
+        handler.SslOptions = tls ?? new ClientTls(null, null, null, null).Options;
         using HttpClient client = new(handler);
         try
         {

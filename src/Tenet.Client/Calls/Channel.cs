@@ -5,6 +5,7 @@ using System.Net.Http.Headers;
 using System.Net.Security;
 using System.Runtime.CompilerServices;
 using Tenet.Client.Calls.Http2;
+using Tenet.Foundation.Certificates.Verification;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Framing;
 
@@ -58,7 +59,7 @@ public sealed class Channel : ICallInvoker, IAsyncDisposable, IDisposable
             // The trace context is added to each request below, without a span for the transport.
             ActivityHeadersPropagator = null,
         };
-        _handler.SslOptions = Completed(_options.Tls ?? new SslClientAuthenticationOptions());
+        _handler.SslOptions = Completed(_options.Tls ?? ServerCertificate.VerifiedBy(CertificateVerifier.OfSystem, new()));
         _advice = AdviceFor(_root, _options.Tls);
         _http = new HttpMessageInvoker(_handler);
         _direct = new DirectConnection(dialer, _root, _options, _handler.SslOptions);

@@ -1,9 +1,9 @@
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging;
 using Tenet.Foundation.Certificates;
+using Tenet.Foundation.Certificates.Verification;
 
 namespace Tenet.Client.Calls;
 
@@ -19,7 +19,7 @@ internal sealed class ClientTls
     private readonly Lock _reading = new();
     private string[] _texts = [];
     private SslStreamCertificateContext? _certificate;
-    private X509ChainPolicy? _policy;
+    private CertificateVerifier _verifier = CertificateVerifier.OfSystem;
 
     /// <summary>Reads the files. Null or an empty name stands for none.</summary>
     /// <param name="certificate">The client's certificate.</param>
@@ -38,7 +38,7 @@ internal sealed class ClientTls
     }
 
     /// <summary>The settings for channels to any endpoint, as of the last reading.</summary>
-    public SslClientAuthenticationOptions Options => new() { TargetHost = _serverName, ClientCertificateContext = _certificate, CertificateChainPolicy = _policy };
+    public SslClientAuthenticationOptions Options => ServerCertificate.VerifiedBy(_verifier, new() { TargetHost = _serverName, ClientCertificateContext = _certificate });
 
     /// <summary>True if the exception means that the files cannot be used.</summary>
     public static bool IsProblem(Exception failure) => failure is IOException or UnauthorizedAccessException or FormatException or CryptographicException;
@@ -87,15 +87,14 @@ internal sealed class ClientTls
         if (texts.SequenceEqual(_texts))
             return;
         SslStreamCertificateContext? certificate = string.IsNullOrEmpty(_files[0]) ? null : PemKeyPair.Read(texts[0], texts[1]);
-        X509ChainPolicy? policy = null;
+        CertificateVerifier verifier = CertificateVerifier.OfSystem;
         if (!string.IsNullOrEmpty(_files[2]))
         {
-            policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
-            policy.CustomTrustStore.ImportFromPem(texts[2]);
-            if (policy.CustomTrustStore.Count == 0)
+            verifier = CertificateVerifier.OfPem(texts[2]);
+            if (verifier.IsEmpty)
                 throw new FormatException($"{_files[2]} has no certificate");
         }
 
-        (_texts, _certificate, _policy) = (texts, certificate, policy);
+        (_texts, _certificate, _verifier) = (texts, certificate, verifier);
     }
 }

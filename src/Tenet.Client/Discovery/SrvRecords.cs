@@ -1,21 +1,14 @@
-using System.Buffers.Binary;
 using System.Net;
-using System.Net.Sockets;
-using System.Security.Cryptography;
 using Tenet.Client.Calls;
+using Tenet.Foundation.Net.Names;
 
 namespace Tenet.Client.Discovery;
 
 /// <summary>Queries DNS servers for SRV records over UDP, and over TCP if the response is too long.</summary>
 public sealed class SrvRecords
 {
-    private const int UdpBytesMax = 4096;
-    private const int NameDoesNotExist = 3;
-    private const string NoSuchHost = "no such host";
-
     private readonly ResolverSettings _settings;
-    private readonly TimeProvider _time;
-    private int _questions = -1;
+    private readonly NameServers _servers;
 
     /// <summary>Creates a resolver for full names with the given servers.</summary>
     /// <param name="servers">The servers, asked in this order.</param>
@@ -25,7 +18,7 @@ public sealed class SrvRecords
     {
     }
 
-    internal SrvRecords(ResolverSettings settings, TimeProvider? time = null) => (_settings, _time) = (settings, time ?? TimeProvider.System);
+    internal SrvRecords(ResolverSettings settings, TimeProvider? time = null) => (_settings, _servers) = (settings, new NameServers(settings, time ?? TimeProvider.System));
 
     /// <summary>Creates a resolver with the servers, search domains and options of <c>/etc/resolv.conf</c>.</summary>
     /// <param name="configuration">The path of the file.</param>
@@ -62,39 +55,14 @@ public sealed class SrvRecords
         string? problem = null;
         foreach (string whole in _settings.NamesOf(name))
         {
-            (DnsAnswer? answer, string found) = await AskAllAsync(whole, cancellation).ConfigureAwait(false);
-            if (answer is not null)
-                return [.. answer.Services.OrderBy(static service => service.Priority).ThenByDescending(static service => service.Weight)];
+            (IReadOnlyList<DnsRecord> records, string found) = await _servers.FindAsync(whole, DnsType.Service, FailureText.Of, cancellation).ConfigureAwait(false);
+            IEnumerable<DnsService> services = records.Select(static record => new DnsService(record.Priority, record.Weight, record.Port, record.Target));
+            if (records.Count > 0)
+                return [.. services.OrderBy(static service => service.Priority).ThenByDescending(static service => service.Weight)];
             problem = found;
         }
 
         throw new IOException($"lookup {name} {problem}");
-    }
-
-    /// <summary>Gets the first response that has records or says that there are none. Without records it returns the reason.</summary>
-    private async Task<(DnsAnswer? Answer, string Problem)> AskAllAsync(string name, CancellationToken cancellation)
-    {
-        string problem = NoSuchHost;
-        int first = _settings.Rotates ? Interlocked.Increment(ref _questions) & int.MaxValue : 0;
-        for (int i = 0; i < _settings.Attempts * _settings.Servers.Count; i++)
-        {
-            IPEndPoint server = _settings.Servers[(first + i) % _settings.Servers.Count];
-            try
-            {
-                DnsAnswer answer = await AskAsync(server, name, cancellation).ConfigureAwait(false);
-                if (answer.Code == 0 && answer.Services.Count > 0)
-                    return (answer, "");
-                if (answer.Code is 0 or NameDoesNotExist)
-                    return (null, $"on {server}: {NoSuchHost}");
-                problem = $"on {server}: server misbehaving";
-            }
-            catch (Exception failure) when (failure is SocketException or FormatException or OperationCanceledException or IOException && !cancellation.IsCancellationRequested)
-            {
-                problem = $"on {server}: {(failure is OperationCanceledException ? "i/o timeout" : FailureText.Of(failure))}";
-            }
-        }
-
-        return (null, problem);
     }
 
     private async Task<(IReadOnlyList<DnsService> Found, string? Problem)> TryFindAsync(string name, CancellationToken cancellation)
@@ -107,51 +75,5 @@ public sealed class SrvRecords
         {
             return ([], failure.Message);
         }
-    }
-
-    private async Task<DnsAnswer> AskAsync(IPEndPoint server, string name, CancellationToken cancellation)
-    {
-        using CancellationTokenSource timeout = new(_settings.Timeout, _time);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
-
-        // Random, so that responses are hard to forge.
-        ushort id = BinaryPrimitives.ReadUInt16BigEndian(RandomNumberGenerator.GetBytes(sizeof(ushort)));
-        byte[] question = DnsMessage.Question(id, name);
-        if (_settings.UsesTcp)
-            return await AskTcpAsync(server, id, question, limit.Token).ConfigureAwait(false);
-        DnsAnswer answer = await AskUdpAsync(server, id, question, limit.Token).ConfigureAwait(false);
-        return answer.Truncated ? await AskTcpAsync(server, id, question, limit.Token).ConfigureAwait(false) : answer;
-    }
-
-    private static async Task<DnsAnswer> AskUdpAsync(IPEndPoint server, ushort id, byte[] question, CancellationToken cancellation)
-    {
-        using Socket socket = new(server.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
-
-        // A connected socket receives from this server only.
-        await socket.ConnectAsync(server, cancellation).ConfigureAwait(false);
-        await socket.SendAsync(question, cancellation).ConfigureAwait(false);
-        byte[] buffer = new byte[UdpBytesMax];
-        while (true)
-        {
-            int length = await socket.ReceiveAsync(buffer, cancellation).ConfigureAwait(false);
-            if (length >= 2 && BinaryPrimitives.ReadUInt16BigEndian(buffer) == id)
-                return DnsMessage.Read(buffer.AsSpan(0, length), id);
-        }
-    }
-
-    private static async Task<DnsAnswer> AskTcpAsync(IPEndPoint server, ushort id, byte[] question, CancellationToken cancellation)
-    {
-        using Socket socket = new(server.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-        await socket.ConnectAsync(server, cancellation).ConfigureAwait(false);
-        using NetworkStream stream = new(socket);
-        byte[] framed = new byte[sizeof(ushort) + question.Length];
-        BinaryPrimitives.WriteUInt16BigEndian(framed, (ushort)question.Length);
-        question.CopyTo(framed, sizeof(ushort));
-        await stream.WriteAsync(framed, cancellation).ConfigureAwait(false);
-        byte[] header = new byte[sizeof(ushort)];
-        await stream.ReadExactlyAsync(header, cancellation).ConfigureAwait(false);
-        byte[] answer = new byte[BinaryPrimitives.ReadUInt16BigEndian(header)];
-        await stream.ReadExactlyAsync(answer, cancellation).ConfigureAwait(false);
-        return DnsMessage.Read(answer, id);
     }
 }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
-using System.Security.Cryptography.X509Certificates;
+using Tenet.Foundation.Certificates.Verification;
+using Tenet.Foundation.Net.Names;
 
 namespace Tenet.Transport.Tls;
 
@@ -11,49 +12,35 @@ namespace Tenet.Transport.Tls;
 internal static class CallerNames
 {
     /// <summary>Gets the reason why it does not belong to the address, in etcd's words; null if it does.</summary>
-    public static async Task<string?> ProblemAsync(X509Certificate2 certificate, IPAddress address, CancellationToken cancellation)
+    public static async Task<string?> ProblemAsync(AlternativeNames names, IPAddress address, ReverseNames reverse, CancellationToken cancellation)
     {
         if (address.IsIPv4MappedToIPv6)
             address = address.MapToIPv4();
-        (List<IPAddress> addresses, List<string> names) = Of(certificate);
-        if (addresses.Count == 0 && names.Count == 0)
+        if (names is { Addresses.Count: 0, Dns.Count: 0 } || names.Cover(address))
             return null;
-        if (addresses.Contains(address))
+        if (names.Dns.Count == 0)
+            return $"x509: certificate is valid for {string.Join(", ", names.Addresses)}, not {address}";
+        (bool found, string? failure) = await AskSystemAsync(address, names.Dns, cancellation);
+
+        // The system's resolver gives only one of an address's names, and a pod has one for each service that selects it.
+        if (found || AnyFits(await reverse.FindAsync(address, cancellation), names.Dns))
             return null;
-        if (names.Count == 0)
-            return $"x509: certificate is valid for {string.Join(", ", addresses)}, not {address}";
-        (bool found, string? failure) = await IsNamedAsync(address, names, cancellation);
-        if (found)
-            return null;
-        string list = string.Join(' ', names.Select(static name => $"\"{name}\""));
+        string list = string.Join(' ', names.Dns.Select(static name => $"\"{name}\""));
         return $"tls: \"{address}\" does not match any of DNSNames [{list}]{(failure is null ? "" : $" ({failure})")}";
     }
 
-    /// <summary>Gets the IP addresses and DNS names of a certificate.</summary>
-    public static (List<IPAddress> Addresses, List<string> Names) Of(X509Certificate2 certificate)
-    {
-        List<IPAddress> addresses = [];
-        List<string> names = [];
-        foreach (X509SubjectAlternativeNameExtension extension in certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>())
-        {
-            addresses.AddRange(extension.EnumerateIPAddresses());
-            names.AddRange(extension.EnumerateDnsNames());
-        }
+    /// <summary>As in etcd, a wildcard stands for any number of labels here.</summary>
+    private static bool AnyFits(IEnumerable<string> hosts, IReadOnlyList<string> names) => hosts.Select(static host => host.TrimEnd('.'))
+        .Any(host => names.Any(name => name == host || (name.StartsWith("*.", StringComparison.Ordinal) && host.EndsWith(name[1..], StringComparison.Ordinal))));
 
-        return (addresses, names);
-    }
-
-    private static async Task<(bool Found, string? Failure)> IsNamedAsync(IPAddress address, List<string> names, CancellationToken cancellation)
+    private static async Task<(bool Found, string? Failure)> AskSystemAsync(IPAddress address, IReadOnlyList<string> names, CancellationToken cancellation)
     {
         string? failure = null;
         try
         {
             IPHostEntry entry = await OnOwnThread(() => Dns.GetHostEntry(address), cancellation);
-            foreach (string host in entry.Aliases.Prepend(entry.HostName).Select(static name => name.TrimEnd('.')))
-            {
-                if (names.Exists(name => name == host || (name.StartsWith("*.", StringComparison.Ordinal) && host.EndsWith(name[1..], StringComparison.Ordinal))))
-                    return (true, null);
-            }
+            if (AnyFits(entry.Aliases.Prepend(entry.HostName), names))
+                return (true, null);
         }
         catch (SocketException problem)
         {

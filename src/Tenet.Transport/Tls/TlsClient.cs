@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using Tenet.Foundation.Certificates.Verification;
 using Tenet.Foundation.Logging;
 
 namespace Tenet.Transport.Tls;
@@ -11,8 +12,7 @@ public sealed class TlsClient
     private readonly TlsSettings _settings;
     private readonly ILog _log;
     private readonly KeyPairFiles? _pair;
-    private readonly CertificatePool _trusted;
-    private readonly X509ChainPolicy _policy;
+    private readonly CertificateVerifier _trusted;
     private readonly CipherSuitesPolicy? _suites;
 
     /// <summary>Reads all files once, so that invalid ones are reported at start.</summary>
@@ -25,8 +25,7 @@ public sealed class TlsClient
         _log = log;
         (string certFile, string keyFile) = settings.ClientCertFile.Length > 0 ? (settings.ClientCertFile, settings.ClientKeyFile) : (settings.CertFile, settings.KeyFile);
         _pair = settings.IsEmpty ? null : new KeyPairFiles(certFile, keyFile);
-        _trusted = CertificatePool.Load(settings.TrustedCaFile);
-        _policy = _trusted.Policy(ofClients: false);
+        _trusted = TrustedCaFile.Load(settings.TrustedCaFile);
         _suites = TlsProtocols.Suites(settings);
     }
 
@@ -81,7 +80,7 @@ public sealed class TlsClient
             TargetHost = name,
             ApplicationProtocols = [protocol],
             ClientCertificateContext = LoadPair(),
-            CertificateChainPolicy = _policy,
+            CertificateChainPolicy = CertificateVerifier.HandshakePolicy(),
             CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
             CipherSuitesPolicy = _suites,
             EnabledSslProtocols = TlsProtocols.Versions(_settings),
@@ -96,11 +95,10 @@ public sealed class TlsClient
             return "tls: the server showed no certificate";
         if (!_settings.SkipServerVerification)
         {
-            if (_trusted.Problem(leaf, chain, TimeProvider.System.GetUtcNow()) is { } problem)
-                return "tls: failed to verify certificate: " + problem;
-            if (!CertificateNames.IsFor(leaf, name))
-                return $"tls: failed to verify certificate: x509: certificate is not valid for {name}";
-            return CertificateNames.IsAllowed(_settings, leaf) ? null : CertificateNames.NotAllowed;
+            Verdict verdict = _trusted.OfServer(leaf, chain, name, TimeProvider.System.GetUtcNow());
+            if (!verdict.IsTrusted)
+                return verdict.Problem;
+            return CertificateNames.IsAllowed(_settings, verdict.Leaf) ? null : CertificateNames.NotAllowed;
         }
 
         // Names are only checked in a verified certificate.

@@ -3,7 +3,9 @@ using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Connections;
+using Tenet.Foundation.Certificates.Verification;
 using Tenet.Foundation.Logging;
+using Tenet.Foundation.Net.Names;
 using Tenet.Transport.Listening;
 
 namespace Tenet.Transport.Tls;
@@ -24,8 +26,7 @@ public sealed class TlsServer
     private readonly ILog _log;
     private readonly TimeProvider _clock;
     private readonly KeyPairFiles _pair;
-    private readonly CertificatePool _trusted;
-    private readonly X509ChainPolicy _policy;
+    private readonly CertificateVerifier _trusted;
     private readonly CipherSuitesPolicy? _suites;
     private readonly PendingHandshakes _pending;
 
@@ -52,8 +53,7 @@ public sealed class TlsServer
         _log = log;
         _clock = clock ?? TimeProvider.System;
         _pair = new KeyPairFiles(settings.CertFile, settings.KeyFile);
-        _trusted = CertificatePool.Load(settings.TrustedCaFile);
-        _policy = _trusted.Policy(ofClients: true);
+        _trusted = TrustedCaFile.Load(settings.TrustedCaFile);
         _suites = TlsProtocols.Suites(settings);
         _pending = new PendingHandshakes(pendingMax);
         if (settings.TrustedCaFile.Length > 0)
@@ -76,8 +76,8 @@ public sealed class TlsServer
             (problem, gone) = ("too many handshakes at once", false);
         if (problem is null)
         {
-            string? name = _settings.ClientCertAuth && caller.Leaf is { } leaf ? CertificateNames.CommonName(leaf) : null;
-            new TlsSession(stream, caller.Leaf, name).Attach(connection);
+            string? name = _settings.ClientCertAuth ? caller.Leaf?.CommonName : null;
+            new TlsSession(stream, caller.Shown, name).Attach(connection);
             return true;
         }
 
@@ -110,7 +110,7 @@ public sealed class TlsServer
     {
         ServerCertificateContext = LoadPair(),
         ClientCertificateRequired = DemandsCertificate,
-        CertificateChainPolicy = _policy,
+        CertificateChainPolicy = CertificateVerifier.HandshakePolicy(),
         CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
         CipherSuitesPolicy = _suites,
         EnabledSslProtocols = TlsProtocols.Versions(_settings),
@@ -142,13 +142,15 @@ public sealed class TlsServer
             return false;
         }
 
-        // A copy: the stream's certificate is disposed if the handshake fails, but it is still needed for the log.
-        caller.Leaf = X509CertificateLoader.LoadCertificate(leaf.RawDataMemory.Span);
+        Verdict verdict = _trusted.OfClient(leaf, chain, _clock.GetUtcNow());
+        caller.Leaf = verdict.Leaf;
         caller.Serials = [leaf.SerialNumber, .. chain.ChainPolicy.ExtraStore.Select(static shown => shown.SerialNumber)];
-        if (_trusted.Problem(leaf, chain, _clock.GetUtcNow()) is { } problem)
-            caller.Problem = "tls: failed to verify certificate: " + problem;
-        else if (!CertificateNames.IsAllowed(_settings, leaf))
+        if (!verdict.IsTrusted)
+            caller.Problem = verdict.Problem;
+        else if (!CertificateNames.IsAllowed(_settings, verdict.Leaf))
             caller.Problem = CertificateNames.NotAllowed;
+        else
+            caller.Shown = X509CertificateLoader.LoadCertificate(leaf.RawDataMemory.Span);
         return caller.Problem is null;
     }
 
@@ -158,7 +160,7 @@ public sealed class TlsServer
         if (caller.Leaf is null)
             return null;
         bool mustFit = _callers == ListenerKind.Metrics || (_callers == ListenerKind.Peers && !_settings.SkipClientSanVerification);
-        if (mustFit && from is IPEndPoint { Address: { } address } && await CallerNames.ProblemAsync(caller.Leaf, address, cancellation) is { } problem)
+        if (mustFit && from is IPEndPoint { Address: { } address } && await CallerNames.ProblemAsync(caller.Leaf.Names, address, ReverseNames.OfSystem, cancellation) is { } problem)
             return problem;
         if (_settings.CrlFile.Length == 0)
             return null;
@@ -180,14 +182,17 @@ public sealed class TlsServer
             return;
         }
 
-        (List<IPAddress> addresses, List<string> names) = CallerNames.Of(caller.Leaf);
-        _log.Write(level, null, text, [from, name, new("ip-addresses", addresses.ConvertAll(static address => address.ToString())), new("dns-names", names), error]);
+        List<string> addresses = [.. caller.Leaf.Names.Addresses.Select(static address => address.ToString())];
+        _log.Write(level, null, text, [from, name, new("ip-addresses", addresses), new("dns-names", caller.Leaf.Names.Dns.ToList()), error]);
     }
 
     /// <summary>The information that a handshake has collected about its client.</summary>
     private sealed class Caller
     {
-        public X509Certificate2? Leaf { get; set; }
+        public Certificate? Leaf { get; set; }
+
+        /// <summary>The same certificate, for the session.</summary>
+        public X509Certificate2? Shown { get; set; }
 
         /// <summary>The serial numbers of all certificates that it sent, in hexadecimal.</summary>
         public IReadOnlyList<string> Serials { get; set; } = [];

@@ -1,4 +1,5 @@
 using Tenet.Interop.Tests.Processes;
+using Tenet.Interop.Tests.Wire;
 using Tenet.Protocol.Etcdserverpb;
 
 namespace Tenet.Interop.Tests.Auth;

@@ -1,19 +1,18 @@
 using System.Buffers.Binary;
 using System.Text;
 
-namespace Tenet.Client.Discovery;
+namespace Tenet.Foundation.Net.Names;
 
-/// <summary>Encodes and decodes the part of RFC 1035 and RFC 2782 that SRV queries need.</summary>
+/// <summary>Encodes and decodes the part of RFC 1035 and RFC 2782 that SRV and PTR queries need.</summary>
 internal static class DnsMessage
 {
     private const int HeaderBytes = 12;
-    private const ushort ServiceType = 33;
     private const ushort InternetClass = 1;
     private const int PointerMark = 0xC0;
 
-    /// <summary>Encodes a recursive query for the SRV records of a name.</summary>
+    /// <summary>Encodes a recursive query for the records of a name.</summary>
     /// <exception cref="FormatException">The name is malformed.</exception>
-    public static byte[] Question(ushort id, string name)
+    public static byte[] Question(ushort id, string name, DnsType type)
     {
         List<byte> message = new(name.Length + HeaderBytes + 6);
         message.AddRange([(byte)(id >> 8), (byte)id, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0]);
@@ -26,7 +25,7 @@ internal static class DnsMessage
             message.AddRange(bytes);
         }
 
-        message.AddRange([0, 0, (byte)ServiceType, 0, (byte)InternetClass]);
+        message.AddRange([0, 0, (byte)type, 0, (byte)InternetClass]);
         return [.. message];
     }
 
@@ -35,8 +34,9 @@ internal static class DnsMessage
     /// </summary>
     /// <param name="message">The message.</param>
     /// <param name="id">The ID of the query.</param>
+    /// <param name="wanted">The type of the query.</param>
     /// <exception cref="FormatException">The message is malformed or answers another query.</exception>
-    public static DnsAnswer Read(ReadOnlySpan<byte> message, ushort id)
+    public static DnsAnswer Read(ReadOnlySpan<byte> message, ushort id, DnsType wanted)
     {
         if (message.Length < HeaderBytes || BinaryPrimitives.ReadUInt16BigEndian(message) != id || (message[2] & 0x80) == 0)
             throw new FormatException("the message is not a response to the query");
@@ -51,7 +51,7 @@ internal static class DnsMessage
             at += 4;
         }
 
-        List<DnsService> records = new();
+        List<DnsRecord> records = new();
         for (int i = 0; i < answers && !truncated; i++)
         {
             SkipName(message, ref at);
@@ -60,20 +60,22 @@ internal static class DnsMessage
             int length = BinaryPrimitives.ReadUInt16BigEndian(message[(at + 8)..]);
             at += 10;
             Require(message, at, length);
-            if (type == ServiceType)
-            {
-                Require(message, at, 7);
-                records.Add(new DnsService(
-                    BinaryPrimitives.ReadUInt16BigEndian(message[at..]),
-                    BinaryPrimitives.ReadUInt16BigEndian(message[(at + 2)..]),
-                    BinaryPrimitives.ReadUInt16BigEndian(message[(at + 4)..]),
-                    ReadName(message, at + 6)));
-            }
-
+            if (type == (ushort)wanted)
+                records.Add(wanted == DnsType.Service ? ReadService(message, at) : new DnsRecord(ReadName(message, at)));
             at += length;
         }
 
         return new DnsAnswer(code, truncated, records);
+    }
+
+    private static DnsRecord ReadService(ReadOnlySpan<byte> message, int at)
+    {
+        Require(message, at, 7);
+        return new DnsRecord(
+            ReadName(message, at + 6),
+            BinaryPrimitives.ReadUInt16BigEndian(message[at..]),
+            BinaryPrimitives.ReadUInt16BigEndian(message[(at + 2)..]),
+            BinaryPrimitives.ReadUInt16BigEndian(message[(at + 4)..]));
     }
 
     private static void SkipName(ReadOnlySpan<byte> message, ref int at)

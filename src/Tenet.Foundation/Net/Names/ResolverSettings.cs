@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.NetworkInformation;
 
-namespace Tenet.Client.Discovery;
+namespace Tenet.Foundation.Net.Names;
 
 /// <summary>The settings of resolv.conf(5), with its defaults and limits.</summary>
 internal sealed record ResolverSettings(IReadOnlyList<IPEndPoint> Servers, TimeSpan Timeout)

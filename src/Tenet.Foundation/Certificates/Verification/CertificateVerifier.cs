@@ -1,0 +1,142 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+
+namespace Tenet.Foundation.Certificates.Verification;
+
+/// <summary>
+/// Decides whether the other side of a TLS handshake is trusted, by the rules of Go's crypto/x509, so that the certificates that work with etcd work
+/// here. The runtime's rules differ: it builds one chain, which must end at a root. Nothing is fetched from the network. Any thread.
+/// </summary>
+internal sealed class CertificateVerifier
+{
+    private const string ServerUsage = "1.3.6.1.5.5.7.3.1";
+    private const string ClientUsage = "1.3.6.1.5.5.7.3.2";
+    private const int RsaBitsMax = 8192;
+
+    private readonly Lazy<Trusted> _trusted;
+    private readonly bool _asksPlatform;
+
+    private CertificateVerifier(Lazy<Trusted> trusted, bool asksPlatform) => (_trusted, _asksPlatform) = (trusted, asksPlatform);
+
+    /// <summary>Trusts the system's CAs, which are read at the first use. Windows and macOS do not list theirs, so they decide themselves, as in Go.</summary>
+    public static CertificateVerifier OfSystem { get; } = new(new Lazy<Trusted>(ReadSystem, LazyThreadSafetyMode.PublicationOnly), asksPlatform: !OperatingSystem.IsLinux());
+
+    /// <summary>True if no certificate is trusted.</summary>
+    public bool IsEmpty => _trusted.Value is { Usable.Count: 0, FirstDefect: null };
+
+    /// <summary>Trusts every certificate of a CA file.</summary>
+    /// <exception cref="CryptographicException">A certificate is malformed.</exception>
+    public static CertificateVerifier OfPem(string text)
+    {
+        X509Certificate2Collection certificates = [];
+        certificates.ImportFromPem(text);
+        return new CertificateVerifier(new Lazy<Trusted>(Read(certificates)), asksPlatform: false);
+    }
+
+    /// <summary>
+    /// Gets the policy for the chain that the runtime builds in each handshake. That chain only delivers what the other side sent, so the policy
+    /// trusts nothing and downloads nothing.
+    /// </summary>
+    public static X509ChainPolicy HandshakePolicy() =>
+        new() { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
+
+    /// <summary>Verifies a client.</summary>
+    /// <param name="leaf">Its certificate.</param>
+    /// <param name="chain">The chain of the handshake.</param>
+    /// <param name="now">The current time.</param>
+    public Verdict OfClient(X509Certificate2 leaf, X509Chain chain, DateTimeOffset now) => Verify(leaf, chain, ClientUsage, now);
+
+    /// <summary>Verifies a server.</summary>
+    /// <param name="leaf">Its certificate.</param>
+    /// <param name="chain">The chain of the handshake.</param>
+    /// <param name="host">The name or address that the certificate must be valid for.</param>
+    /// <param name="now">The current time.</param>
+    public Verdict OfServer(X509Certificate2 leaf, X509Chain chain, string host, DateTimeOffset now)
+    {
+        Verdict verdict = Verify(leaf, chain, ServerUsage, now);
+        return verdict.IsTrusted && !verdict.Leaf.Names.Cover(host) ? Verdict.Refused(verdict.Leaf, $"x509: certificate is not valid for {host}") : verdict;
+    }
+
+    private Verdict Verify(X509Certificate2 shown, X509Chain chain, string usage, DateTimeOffset now)
+    {
+        Certificate? leaf = null;
+        Certificate[] sent;
+        try
+        {
+            leaf = Certificate.Parse(shown.RawData);
+            sent = [.. chain.ChainPolicy.ExtraStore.Select(static one => Certificate.Parse(one.RawData))];
+        }
+        catch (FormatException failure)
+        {
+            return Verdict.Refused(leaf, failure.Message);
+        }
+
+        string? problem = KeyProblem(leaf, sent) ?? (_asksPlatform ? PlatformProblem(shown, chain, usage, now) : PathProblem(leaf, sent, usage, now));
+        return problem is null ? Verdict.Trusted(leaf) : Verdict.Refused(leaf, problem);
+    }
+
+    private static string? KeyProblem(Certificate leaf, Certificate[] sent)
+    {
+        if (sent.Append(leaf).Any(static one => one.Key.RsaBits > RsaBitsMax))
+            return $"x509: a certificate has an RSA key larger than {RsaBitsMax} bits";
+        return leaf.Key is { Kind: KeyKind.Other } or { Kind: KeyKind.Rsa, RsaBits: < Signatures.RsaBitsMin } ? "x509: certificate contains an unsupported public key" : null;
+    }
+
+    private string? PathProblem(Certificate leaf, Certificate[] sent, string usage, DateTimeOffset now)
+    {
+        Trusted trusted = _trusted.Value;
+        string? problem = new PathSearch(trusted.Usable, sent, usage, now).Problem(leaf);
+        return problem == PathSearch.UnknownAuthority && trusted.FirstDefect is { } defect ? $"{problem} (a certificate of the CA file was left out: {defect})" : problem;
+    }
+
+    private static string? PlatformProblem(X509Certificate2 leaf, X509Chain handshake, string usage, DateTimeOffset now)
+    {
+        using X509Chain chain = new() { ChainPolicy = HandshakePolicy() };
+        chain.ChainPolicy.TrustMode = X509ChainTrustMode.System;
+        chain.ChainPolicy.ApplicationPolicy.Add(new Oid(usage));
+        chain.ChainPolicy.ExtraStore.AddRange(handshake.ChainPolicy.ExtraStore);
+        return chain.Build(leaf) ? null : ChainProblem.Text(ChainProblem.FlagsOf(chain), leaf, now) ?? PathSearch.UnknownAuthority;
+    }
+
+    private static Trusted ReadSystem()
+    {
+        using X509Store machine = new(StoreName.Root, StoreLocation.LocalMachine, OpenFlags.ReadOnly);
+        using X509Store user = new(StoreName.Root, StoreLocation.CurrentUser);
+        X509Certificate2Collection certificates = machine.Certificates;
+        try
+        {
+            // .NET programs also trust these, such as the certificate of `dotnet dev-certs`.
+            user.Open(OpenFlags.ReadOnly | OpenFlags.OpenExistingOnly);
+            certificates.AddRange(user.Certificates);
+        }
+        catch (Exception failure) when (failure is CryptographicException or InvalidOperationException)
+        {
+            // The user has no such store, or no home directory.
+        }
+
+        return Read(certificates) with { FirstDefect = null };
+    }
+
+    /// <summary>Leaves out what Go cannot read. Public bundles have such certificates, and the others still serve.</summary>
+    private static Trusted Read(X509Certificate2Collection certificates)
+    {
+        List<Certificate> usable = [];
+        string? firstDefect = null;
+        foreach (X509Certificate2 certificate in certificates)
+        {
+            try
+            {
+                using (certificate)
+                    usable.Add(Certificate.Parse(certificate.RawData));
+            }
+            catch (FormatException failure)
+            {
+                firstDefect ??= failure.Message;
+            }
+        }
+
+        return new Trusted(usable, firstDefect);
+    }
+
+    private sealed record Trusted(List<Certificate> Usable, string? FirstDefect);
+}
