@@ -16,6 +16,7 @@ public sealed class AuthAcrossProgramsTests
     [InteropTheory]
     [ThoroughData(Composition.TNN)]
     [InlineData(Composition.TTN)]
+    [NewerEtcdData(Composition.T67)]
     [Trait("Run", "Long")]
     public Task Members_of_both_programs_share_users_and_logins(string programs) =>
         Cluster.RunAsync(ClusterSettings.SmallSnapshots, Composition.Programs(programs), static async cluster =>

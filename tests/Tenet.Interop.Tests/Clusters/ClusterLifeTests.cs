@@ -13,6 +13,8 @@ public sealed class ClusterLifeTests
     [ThoroughData(Composition.TNN)]
     [ThoroughData(Composition.TTO)]
     [InlineData(Composition.TOO)]
+    [NewerEtcdData(Composition.TT6)]
+    [NewerEtcdData(Composition.TT7)]
     [Trait("Run", "Long")]
     public Task A_member_that_was_away_for_long_gets_a_snapshot_from_a_leader_of_either_kind(string programs) =>
         Cluster.RunAsync(ClusterSettings.SmallSnapshots, Composition.Programs(programs), async cluster =>
@@ -39,6 +41,9 @@ public sealed class ClusterLifeTests
     [InlineData(Composition.TNN, "Tenet")]
     [InlineData(Composition.TTO, "Etcd3516")]
     [ThoroughData(Composition.TOO, "Tenet")]
+    [NewerEtcdData(Composition.TT6, "Etcd36")]
+    [NewerEtcdData(Composition.TT7, "Etcd37")]
+    [NewerEtcdData(Composition.T67, "Tenet")]
     [Trait("Run", "Long")]
     public Task Members_serve_alike_under_every_leader_a_learner_joins_and_is_promoted_and_a_removed_member_stays_away(string programs, string joining) =>
         Cluster.RunAsync(ClusterSettings.SmallSnapshots, Composition.Programs(programs), async cluster =>
@@ -120,7 +125,7 @@ public sealed class ClusterLifeTests
     {
         Assert.Equal("x", (await Services.ReadAsync(learner, "before/1", serializable: true))?[..1]);
         // The code changed with etcd 3.6.
-        (int, string) refusal = (learner.Binary.IsEtcd ? 14 : 9, "etcdserver: rpc not supported for learner");
+        (int, string) refusal = (learner.Binary.IsEtcd35 ? 14 : 9, "etcdserver: rpc not supported for learner");
         GrpcReply<PutResponse> put = await learner.Client.PutAsync("through", "a learner");
         Assert.Equal(refusal, (put.Status, put.Text));
         GrpcReply<MemberListResponse> list = await learner.Client.MembersAsync();

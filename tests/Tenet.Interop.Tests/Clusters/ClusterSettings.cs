@@ -41,6 +41,9 @@ internal sealed record ClusterSettings
     /// <summary>The address of the archive, which is written five times a second; null: none.</summary>
     public string? BackupUrl { get; init; }
 
+    /// <summary>Flags that only members of Tenet get. They come last, so they win.</summary>
+    public IReadOnlyList<string> TenetFlags { get; init; } = [];
+
     /// <summary>Enough entries for a snapshot come within a moment, and a member that was away needs one.</summary>
     public static ClusterSettings SmallSnapshots { get; } = new() { SnapshotCount = 50, CatchUpEntries = 20 };
 
@@ -62,7 +65,7 @@ internal sealed record ClusterSettings
         {
             // On by default in Tenet.
             if (binary.IsEtcd)
-                yield return "--experimental-compact-hash-check-enabled";
+                yield return binary.IsEtcd35 ? "--experimental-compact-hash-check-enabled" : "--feature-gates=CompactHashCheck=true";
             yield return $"{binary.Renamed("compact-hash-check-time")}={Text(interval.TotalMilliseconds)}ms";
         }
 
@@ -73,7 +76,9 @@ internal sealed record ClusterSettings
         }
 
         if (InitialCorruptCheck)
-            yield return binary.IsEtcd ? "--experimental-initial-corrupt-check" : "--feature-gates=InitialCorruptCheck=true";
+            yield return binary.IsEtcd35 ? "--experimental-initial-corrupt-check" : "--feature-gates=InitialCorruptCheck=true";
+        foreach (string flag in binary.IsEtcd ? [] : TenetFlags)
+            yield return flag;
     }
 
     private static string Text(double number) => number.ToString(CultureInfo.InvariantCulture);

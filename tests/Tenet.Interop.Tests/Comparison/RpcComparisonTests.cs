@@ -1,4 +1,5 @@
 using System.Text;
+using Tenet.Interop.Tests.Clusters;
 using Tenet.Interop.Tests.Processes;
 using Xunit.Abstractions;
 
@@ -8,18 +9,27 @@ namespace Tenet.Interop.Tests.Comparison;
 public sealed class RpcComparisonTests(ITestOutputHelper output)
 {
     [InteropFact]
-    public Task Every_call_is_answered_alike() => CompareAsync(RpcScript.WithoutAuth());
+    public Task Every_call_is_answered_alike() => CompareAsync(Binaries.NewEtcd, RpcScript.WithoutAuth());
 
     [InteropFact]
-    public Task Every_call_of_every_user_is_answered_alike_with_auth_enabled() => CompareAsync(RpcScript.WithAuth());
+    public Task Every_call_of_every_user_is_answered_alike_with_auth_enabled() => CompareAsync(Binaries.NewEtcd, RpcScript.WithAuth());
 
-    private async Task CompareAsync(IReadOnlyList<Exchange> script)
+    [InteropTheory]
+    [NewerEtcdData("Etcd36", false)]
+    [NewerEtcdData("Etcd36", true)]
+    [NewerEtcdData("Etcd37", false)]
+    [NewerEtcdData("Etcd37", true)]
+    [Trait("Run", "Long")]
+    public Task Every_call_is_answered_as_by_a_newer_etcd(string etcd, bool auth) =>
+        CompareAsync(Composition.Program(etcd), auth ? RpcScript.WithAuth() : RpcScript.WithoutAuth());
+
+    private async Task CompareAsync(ServerBinary reference, IReadOnlyList<Exchange> script)
     {
         using Scratch scratch = new();
-        await using ServerProcess etcd = await ServerProcess.StartAsync(Binaries.NewEtcd, scratch["etcd"]);
+        await using ServerProcess etcd = await ServerProcess.StartAsync(reference, scratch["etcd"]);
         await using ServerProcess subject = await ServerProcess.StartAsync(Binaries.Subject, scratch["subject"]);
-        Task<List<string>> expected = new RpcPlayer(etcd).PlayAsync(script);
-        Task<List<string>> actual = new RpcPlayer(subject).PlayAsync(script);
+        Task<List<string>> expected = new RpcPlayer(etcd) { ShowsNewerFields = !reference.IsEtcd35 }.PlayAsync(script);
+        Task<List<string>> actual = new RpcPlayer(subject) { ShowsNewerFields = !reference.IsEtcd35 }.PlayAsync(script);
         await Task.WhenAll(expected, actual);
         StringBuilder differences = new();
         int accepted = 0;
@@ -27,7 +37,7 @@ public sealed class RpcComparisonTests(ITestOutputHelper output)
         {
             if (expected.Result[i] == actual.Result[i])
                 continue;
-            if (AcceptedDifferences.Reason(script[i], expected.Result[i], actual.Result[i]) is { } reason)
+            if (AcceptedDifferences.Reason(reference, script[i], expected.Result[i], actual.Result[i]) is { } reason)
             {
                 accepted++;
                 output.WriteLine($"accepted: {script[i].Method}: etcd says '{expected.Result[i]}', Tenet '{actual.Result[i]}': {reason}");

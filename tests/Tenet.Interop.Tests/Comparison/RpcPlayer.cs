@@ -31,6 +31,9 @@ internal sealed class RpcPlayer(ServerProcess server, EtcdClient? through = null
 
     private static readonly JsonFormatter Json = new(JsonFormatter.Settings.Default);
 
+    /// <summary>Whether the fields that 3.6 and 3.7 added are written down too.</summary>
+    public bool ShowsNewerFields { get; init; }
+
     public Learned Learned { get; } = new();
 
     public async Task<List<string>> PlayAsync(IReadOnlyList<Exchange> script)
@@ -116,7 +119,7 @@ internal sealed class RpcPlayer(ServerProcess server, EtcdClient? through = null
         return root.ToJsonString();
     }
 
-    private static void Mask(JsonNode node, bool wholeHash)
+    private void Mask(JsonNode node, bool wholeHash)
     {
         if (node is JsonArray array)
         {
@@ -128,7 +131,7 @@ internal sealed class RpcPlayer(ServerProcess server, EtcdClient? through = null
             foreach (string name in fields.Select(static field => field.Key).ToList())
             {
                 // The hash of the whole file is of no two files the same; that of the history is.
-                if (NewerThan35.Contains(name))
+                if (!ShowsNewerFields && NewerThan35.Contains(name))
                     fields.Remove(name);
                 else if (Masked.Contains(name) || (wholeHash && name == "hash"))
                     fields[name] = "MASKED";

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Tenet.Foundation.Randomness;
+using Tenet.Interop.Tests.Clusters;
 using Tenet.Interop.Tests.Processes;
 using Tenet.Interop.Tests.Wire;
 
@@ -22,6 +23,12 @@ public sealed class DataDirectoryTests
     [InteropFact]
     [Trait("Run", "Long")]
     public async Task Directories_with_many_raft_snapshots_are_interchangeable() => await PassAroundAsync(Binaries.NewEtcd, 3, 3, "--snapshot-count", "100");
+
+    [InteropTheory]
+    [NewerEtcdData("Etcd36")]
+    [NewerEtcdData("Etcd37")]
+    [Trait("Run", "Long")]
+    public Task Directories_of_a_newer_etcd_and_Tenet_are_interchangeable(string etcd) => PassAroundAsync(Composition.Program(etcd), 3, 4, "--snapshot-count", "500");
 
     [InteropFact]
     public Task A_snapshot_of_Tenet_restores_with_etcdutl_and_starts_etcd() => RestoreAsync(Binaries.Subject, Binaries.NewEtcd);

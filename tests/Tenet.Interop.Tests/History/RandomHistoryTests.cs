@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Tenet.Foundation.Randomness;
+using Tenet.Interop.Tests.Clusters;
 using Tenet.Interop.Tests.Processes;
 using Tenet.Interop.Tests.Wire;
 using Tenet.Protocol.Etcdserverpb;
@@ -14,18 +15,24 @@ public sealed class RandomHistoryTests
     private const int Steps = 1500;
 
     [InteropFact]
-    public Task A_random_history_gives_the_same_answers() => CompareAsync(20_261_122);
+    public Task A_random_history_gives_the_same_answers() => CompareAsync(Binaries.NewEtcd, 20_261_122);
 
     /// <summary>TENET_HISTORY_SEED chooses another seed.</summary>
     [InteropFact]
     [Trait("Run", "Long")]
     public Task A_second_random_history_gives_the_same_answers() =>
-        CompareAsync(ulong.TryParse(Environment.GetEnvironmentVariable("TENET_HISTORY_SEED"), NumberStyles.None, CultureInfo.InvariantCulture, out ulong given) ? given : 77);
+        CompareAsync(Binaries.NewEtcd, ulong.TryParse(Environment.GetEnvironmentVariable("TENET_HISTORY_SEED"), NumberStyles.None, CultureInfo.InvariantCulture, out ulong given) ? given : 77);
 
-    private static async Task CompareAsync(ulong seed)
+    [InteropTheory]
+    [NewerEtcdData("Etcd36")]
+    [NewerEtcdData("Etcd37")]
+    [Trait("Run", "Long")]
+    public Task A_random_history_gives_the_same_answers_as_a_newer_etcd(string etcd) => CompareAsync(Composition.Program(etcd), 3_637);
+
+    private static async Task CompareAsync(ServerBinary reference, ulong seed)
     {
         using Scratch scratch = new();
-        await using ServerProcess etcd = await ServerProcess.StartAsync(Binaries.NewEtcd, scratch["etcd"]);
+        await using ServerProcess etcd = await ServerProcess.StartAsync(reference, scratch["etcd"]);
         await using ServerProcess subject = await ServerProcess.StartAsync(Binaries.Subject, scratch["subject"]);
         ServerPair pair = new(etcd, subject);
         SeededRandom random = new(seed);

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Google.Protobuf;
+using Tenet.Interop.Tests.Clusters;
 using Tenet.Interop.Tests.Processes;
 using Tenet.Interop.Tests.Wire;
 using Tenet.Protocol.Etcdserverpb;
@@ -35,6 +36,39 @@ public sealed class OfflineToolTests
                 "--initial-advertise-peer-urls", ServerProcess.PeerUrl, "--initial-cluster", $"default={ServerProcess.PeerUrl}");
             Assert.EndsWith("No problems found.\n", await Tenetutl.OutputAsync("doctor", target), StringComparison.Ordinal);
             await using ServerProcess restored = await ServerProcess.StartAsync(to, target);
+            Assert.Equal(before, await restored.Client.SummaryAsync());
+            Assert.Equal(0, (await restored.Client.PutAsync("after", "restore")).Status);
+        }
+    }
+
+    [InteropTheory]
+    [NewerEtcdData("Etcd36", "Etcd36")]
+    [NewerEtcdData("Tenet", "Etcd36")]
+    [NewerEtcdData("Etcd37", "Etcd37")]
+    [NewerEtcdData("Tenet", "Etcd37")]
+    [Trait("Run", "Long")]
+    public async Task Both_tools_read_a_snapshot_alike_and_each_restores_it_for_the_other_server(string from, string newer)
+    {
+        ServerBinary etcd = Composition.Program(newer);
+        using Scratch scratch = new();
+        string snapshot = scratch["snapshot.db"];
+        string before;
+        await using (ServerProcess source = await ServerProcess.StartAsync(Composition.Program(from), scratch["source"]))
+        {
+            await FillAsync(source.Client);
+            await Tool.OutputAsync(etcd.Beside("etcdctl"), "--endpoints", source.Endpoint, "snapshot", "save", snapshot);
+            before = await source.Client.SummaryAsync();
+        }
+
+        string[] status = ["snapshot", "status", snapshot, "-w", "json"];
+        Assert.Equal(await Tool.OutputAsync(etcd.Beside("etcdutl"), status), await Tenetutl.OutputAsync(status));
+
+        string[] restore = ["snapshot", "restore", snapshot, "--initial-advertise-peer-urls", ServerProcess.PeerUrl, "--initial-cluster", $"default={ServerProcess.PeerUrl}", "--data-dir"];
+        await Tenetutl.OutputAsync([.. restore, scratch["ours"]]);
+        await Tool.OutputAsync(etcd.Beside("etcdutl"), [.. restore, scratch["theirs"]]);
+        foreach ((ServerBinary to, string directory) in new[] { (etcd, "ours"), (Binaries.Subject, "theirs") })
+        {
+            await using ServerProcess restored = await ServerProcess.StartAsync(to, scratch[directory]);
             Assert.Equal(before, await restored.Client.SummaryAsync());
             Assert.Equal(0, (await restored.Client.PutAsync("after", "restore")).Status);
         }

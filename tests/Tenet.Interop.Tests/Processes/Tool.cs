@@ -32,6 +32,14 @@ internal static class Tool
         return new(process.ExitCode, await output, await errors);
     }
 
+    /// <summary>What the tool writes; it must succeed.</summary>
+    public static async Task<string> OutputAsync(string program, params string[] arguments)
+    {
+        ToolResult run = await RunAsync(program, arguments);
+        Assert.True(run.ExitCode == 0, $"{program} {string.Join(' ', arguments)} ended with {run.ExitCode}:\n{run.Output}{run.Errors}");
+        return run.Output;
+    }
+
     public static Process Start(string program, IEnumerable<string> arguments, IReadOnlyDictionary<string, string>? environment = null)
     {
         ProcessStartInfo start = new(program, arguments)
