@@ -27,7 +27,9 @@ public sealed class RpcComparisonTests(ITestOutputHelper output)
     {
         using Scratch scratch = new();
         await using ServerProcess etcd = await ServerProcess.StartAsync(reference, scratch["etcd"]);
-        await using ServerProcess subject = await ServerProcess.StartAsync(Binaries.Subject, scratch["subject"]);
+        await using ServerProcess subject = await ServerProcess.StartAsync(Binaries.Subject, scratch["subject"], SameVersionAs(reference));
+        if (!reference.IsEtcd35)
+            await Task.WhenAll(StorageFollowsAsync(etcd, reference), StorageFollowsAsync(subject, reference));
         Task<List<string>> expected = new RpcPlayer(etcd) { ShowsNewerFields = !reference.IsEtcd35 }.PlayAsync(script);
         Task<List<string>> actual = new RpcPlayer(subject) { ShowsNewerFields = !reference.IsEtcd35 }.PlayAsync(script);
         await Task.WhenAll(expected, actual);
@@ -51,4 +53,11 @@ public sealed class RpcComparisonTests(ITestOutputHelper output)
         output.WriteLine($"{script.Count} calls of {script.Select(static exchange => exchange.Method).Distinct().Count()} kinds compared, {accepted} accepted differences");
         Assert.True(differences.Length == 0, differences.ToString());
     }
+
+    private static string[] SameVersionAs(ServerBinary etcd) => etcd.IsEtcd35 ? [] : [$"--cluster-version={etcd.EtcdRelease}"];
+
+    /// <summary>The status names the storage version, which a new member sets a moment after it serves.</summary>
+    private static Task StorageFollowsAsync(ServerProcess server, ServerBinary etcd) =>
+        Eventually.TrueAsync($"{server.Binary} has storage version {etcd.EtcdRelease}", async _ =>
+            (await server.Client.StatusAsync()).Value.StorageVersion == $"{etcd.EtcdRelease}.0");
 }
