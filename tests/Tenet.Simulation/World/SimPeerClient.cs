@@ -1,6 +1,5 @@
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
-using Tenet.Server;
 using Tenet.Server.Peers;
 using Tenet.State.Members;
 
