@@ -2,6 +2,7 @@
 # Makes what is released: tenet, tenetctl and tenetutl as single files for each platform, all three as dotnet tools, the libraries as
 # packages, and the checksums of it all. Programs for Linux are native, others bring the runtime. Needs the .NET SDK and gcc; for Linux on
 # another processor also its cross compiler (Debian: gcc-aarch64-linux-gnu, gcc-x86-64-linux-gnu), without which those bring the runtime too.
+# With micromamba, programs for Linux are linked with glibc 2.28 instead of this machine's.
 #   usage: packaging/release.sh [-o DIR] [RID ...]     (default: artifacts/release, every platform)
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -11,7 +12,7 @@ platforms=()
 while (($# > 0)); do
   case $1 in
     -o) out=${2:?release: -o needs a directory} && shift 2 ;;
-    -h | --help) sed -n '2,5s/^# \{0,1\}//p' "$0" && exit 0 ;;
+    -h | --help) sed -n '2,6s/^# \{0,1\}//p' "$0" && exit 0 ;;
     -*) echo "release: there is no option '$1'" >&2 && exit 2 ;;
     *) platforms+=("$1") && shift ;;
   esac
@@ -33,6 +34,7 @@ choose_compiler() {
     linux-arm64) processor=aarch64 ;;
     *) return ;;
   esac
+  eng/get-sysroot.sh "$1" || echo "release: the programs for $1 will need the glibc of this machine instead of 2.28" >&2
   local tools=$processor-linux-gnu
   if [[ $(uname -m) == "$processor" ]]; then
     return
@@ -55,7 +57,7 @@ for platform in "${platforms[@]}"; do
   mkdir -p "$out/$platform-symbols"
   find "$out/$platform" -name '*.dbg' -exec mv {} "$out/$platform-symbols/" \;
   cp LICENSE README.md "$out/$platform/"
-  [[ $platform == linux-* ]] && cp packaging/systemd/tenet.{service,default} "$out/$platform/"
+  [[ $platform == linux-* ]] && cp packaging/systemd/* "$out/$platform/"
   [[ $platform == win-* ]] && cp packaging/windows/install-service.ps1 "$out/$platform/"
   # Windows unpacks tar.gz since Windows 10; one kind of archive serves all.
   for folder in "$platform" "$platform-symbols"; do

@@ -51,6 +51,8 @@ internal static class Launcher
             return Failed;
         }
 
+        if (!options.EnablePprof)
+            DiagnosticSocket.Remove();
         using (log)
         {
             Task<int> Run(CancellationToken stop) => MemberProcess.RunAsync(options, tracing, log, stop);

@@ -56,6 +56,8 @@ internal sealed class StopSignals : IDisposable
     /// </summary>
     public static int End(int exitCode)
     {
+        // The runtime removes the socket only when the program returns.
+        DiagnosticSocket.Remove();
         if (exitCode is 128 + Terminate or 128 + Interrupt)
             PosixProcess.EndBy(exitCode - 128);
         return exitCode;

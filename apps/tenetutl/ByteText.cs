@@ -1,6 +1,6 @@
-using System.Security.Cryptography;
 using System.Text;
 using Tenet.CommandLine;
+using Tenet.Foundation.Hashes;
 using Tenet.Offline;
 
 namespace Tenet.Utl;
@@ -18,7 +18,7 @@ internal static class ByteText
         "hex" => Convert.ToHexStringLower(bytes),
         "bytes" => RawText.Decode(bytes),
         "auto" => IsPrintable(bytes) ? Encoding.UTF8.GetString(bytes) : Convert.ToHexStringLower(bytes),
-        "redacted" => $"<redacted len:{bytes.Length} sha256:{Convert.ToHexStringLower(SHA256.HashData(bytes))}>",
+        "redacted" => $"<redacted len:{bytes.Length} sha256:{Convert.ToHexStringLower(Sha256.Of(bytes))}>",
         _ => throw new OfflineException($"formatBytes: unsupported format: {format}"),
     };
 

@@ -1,20 +1,32 @@
-# An image of a member and its tools, from what packaging/release.sh made:
+# Two images of a member and its tools, from what packaging/release.sh made:
 #   packaging/release.sh linux-x64
 #   docker build -f packaging/docker/Dockerfile -t tenet:3.7.1 artifacts/release
-FROM debian:trixie-slim
+#   docker build -f packaging/docker/Dockerfile --target etcd -t tenet/etcd:3.7.1 artifacts/release
+FROM debian:trixie-slim AS base
 # libssl: TLS. ca-certificates: certificates that clients and peers are checked against by default.
-RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates libssl3t64 && rm -rf /var/lib/apt/lists/* \
-    && useradd --system --uid 2379 --no-create-home --shell /usr/sbin/nologin tenet \
-    && install -d -m 0700 -o tenet /var/lib/tenet
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates libssl3t64 && rm -rf /var/lib/apt/lists/*
+
+FROM base AS programs
 ARG RID=linux-x64
 COPY ${RID}/tenet ${RID}/tenetctl ${RID}/tenetutl /usr/local/bin/
+EXPOSE 2379 2380
+
+# Takes the place of etcd's image. It sets no variable, flag, user or entry point, because manifests that were written for etcd expect none.
+FROM programs AS etcd
+RUN mkdir /var/lib/etcd && ln -s tenet /usr/local/bin/etcd && ln -s tenetctl /usr/local/bin/etcdctl && ln -s tenetutl /usr/local/bin/etcdutl
+WORKDIR /var/lib/etcd
+CMD ["/usr/local/bin/etcd"]
+
+FROM programs AS tenet
+RUN useradd --system --uid 2379 --no-create-home --shell /usr/sbin/nologin tenet && install -d -m 0700 -o tenet /var/lib/tenet
 USER tenet
 WORKDIR /var/lib/tenet
-ENV ETCD_DATA_DIR=/var/lib/tenet
+# Not ETCD_DATA_DIR: a member refuses to start with that variable and --data-dir.
+ENV TENET_DEFAULT_DATA_DIR=/var/lib/tenet
 VOLUME /var/lib/tenet
-EXPOSE 2379 2380
 # Process 1 ends with 0 after SIGTERM; a leader hands over first.
 STOPSIGNAL SIGTERM
-HEALTHCHECK --interval=10s --timeout=5s --start-period=30s CMD ["tenetctl", "endpoint", "health"]
+# With authentication, the member refuses the read only after a quorum has confirmed it. So that refusal shows health too.
+HEALTHCHECK --interval=10s --timeout=5s --start-period=30s CMD tenetctl endpoint health || tenetctl get health 2>&1 | grep -q 'user name is empty'
 ENTRYPOINT ["tenet"]
 CMD ["--listen-client-urls=http://0.0.0.0:2379", "--advertise-client-urls=http://127.0.0.1:2379"]

@@ -3,6 +3,7 @@ using Amazon.Runtime;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Tenet.Foundation;
+using Tenet.Foundation.Certificates;
 
 namespace Tenet.Archive;
 
@@ -25,11 +26,12 @@ public sealed class S3Store : IArchiveStore, IDisposable
     /// <param name="bucket">The bucket. It must exist.</param>
     /// <param name="prefix">The beginning of the names of all objects, such as <c>clusters/one</c>.</param>
     /// <param name="endpoint">The address of a store that is not Amazon's; null for Amazon's.</param>
-    /// <exception cref="IOException">The settings of the SDK are incomplete.</exception>
+    /// <exception cref="IOException">The settings of the SDK are incomplete, or OpenSSL is missing.</exception>
     public S3Store(string bucket, string prefix, Uri? endpoint = null)
     {
         ArgumentException.ThrowIfNullOrEmpty(bucket);
         ArgumentNullException.ThrowIfNull(prefix);
+        OpenSsl.Require("an archive in S3");
         _bucket = bucket;
         _prefix = prefix.Trim('/') is { Length: > 0 } given ? given + "/" : "";
         Place = $"s3://{bucket}/{_prefix}";

@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
 using System.IO.Compression;
-using System.Security.Cryptography;
 using System.Text.Json;
 using Tenet.Foundation;
+using Tenet.Foundation.Hashes;
 
 namespace Tenet.Archive;
 
@@ -14,7 +14,7 @@ internal sealed class ArchiveObject : IDisposable
     /// <summary>The version of the format that is written, and the latest that can be read.</summary>
     public const int Version = 1;
 
-    private const int DigestBytes = SHA256.HashSizeInBytes;
+    private const int DigestBytes = Sha256.Bytes;
     private const int HeaderBytesMax = 64 * 1024;
     private const int CopyBytes = 1 << 20;
 

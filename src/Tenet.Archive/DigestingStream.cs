@@ -1,20 +1,20 @@
-using System.Security.Cryptography;
 using Tenet.Foundation;
+using Tenet.Foundation.Hashes;
 
 namespace Tenet.Archive;
 
 /// <summary>Passes bytes on and computes their digest.</summary>
 internal sealed class DigestingStream(Stream target) : SequentialStream
 {
-    private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+    private readonly FileDigest _hash = new();
 
     public override bool CanWrite => true;
 
-    public byte[] Digest() => _hash.GetHashAndReset();
+    public byte[] Digest() => _hash.Finish();
 
     public override void Write(ReadOnlySpan<byte> buffer)
     {
-        _hash.AppendData(buffer);
+        _hash.Append(buffer);
         target.Write(buffer);
     }
 

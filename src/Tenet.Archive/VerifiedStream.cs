@@ -1,12 +1,12 @@
-using System.Security.Cryptography;
 using Tenet.Foundation;
+using Tenet.Foundation.Hashes;
 
 namespace Tenet.Archive;
 
 /// <summary>Reads a stream up to the digest at its end, and then compares that.</summary>
 internal sealed class VerifiedStream(Stream source, int digestBytes, string path) : SequentialStream
 {
-    private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+    private readonly FileDigest _hash = new();
 
     // Read from the source and not yet returned. The last bytes of it may be the digest.
     private readonly byte[] _ahead = new byte[128 * 1024];
@@ -32,7 +32,7 @@ internal sealed class VerifiedStream(Stream source, int digestBytes, string path
         }
 
         string expected = Convert.ToHexStringLower(_ahead.AsSpan(_start, _end - _start));
-        string found = Convert.ToHexStringLower(_hash.GetHashAndReset());
+        string found = Convert.ToHexStringLower(_hash.Finish());
         return expected == found ? found : throw new CorruptionException(path, Offset, $"SHA-256 {found}", expected.Length == 0 ? "the end of the object" : expected);
     }
 
@@ -44,7 +44,7 @@ internal sealed class VerifiedStream(Stream source, int digestBytes, string path
         if (count <= 0)
             return 0;
         _ahead.AsSpan(_start, count).CopyTo(buffer);
-        _hash.AppendData(buffer[..count]);
+        _hash.Append(buffer[..count]);
         _start += count;
         Offset += count;
         return count;

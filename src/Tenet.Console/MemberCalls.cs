@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net.Http.Headers;
 using System.Net.Security;
+using Tenet.Foundation.Certificates;
 
 namespace Tenet.WebConsole;
 
@@ -93,6 +94,8 @@ internal sealed class MemberCalls(Func<string, SslClientAuthenticationOptions?> 
         string name = request.RequestUri!.IdnHost;
         try
         {
+            if (request.RequestUri.Scheme == Uri.UriSchemeHttps)
+                OpenSsl.Require("TLS");
             return (await _hosts.GetOrAdd(name, Connect).SendAsync(request, cancellation), "", true);
         }
         catch (Exception failure) when (failure is HttpRequestException or IOException or NotSupportedException)
@@ -112,7 +115,7 @@ internal sealed class MemberCalls(Func<string, SslClientAuthenticationOptions?> 
     private HttpMessageInvoker Connect(string host)
     {
         SocketsHttpHandler handler = new() { ConnectTimeout = ConnectTime, AllowAutoRedirect = false, UseCookies = false, UseProxy = false, ActivityHeadersPropagator = null };
-        if (tls(host) is { } options)
+        if (!OpenSsl.IsMissing && tls(host) is { } options)
             handler.SslOptions = options;
         return new HttpMessageInvoker(handler);
     }

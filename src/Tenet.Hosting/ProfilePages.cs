@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Text;
 using Tenet.Rpc.Http;
 
@@ -6,19 +7,22 @@ namespace Tenet.Hosting;
 
 /// <summary>
 /// The pages of <c>--enable-pprof</c> below <c>/debug/pprof/</c> (docs/adr/0004-no-pprof.md): information about threads and memory as plain
-/// text. Profiles that only Go can create are refused with the name of a .NET tool to use instead.
+/// text. Profiles that only Go can create are refused with the command to use instead.
 /// </summary>
 public static class ProfilePages
 {
     private const string Root = "/debug/pprof/";
 
+    /// <summary>The samples that dotnet-trace takes of a native program have no names of methods. Those of Linux's perf have.</summary>
+    private static readonly bool IsNative = !RuntimeFeature.IsDynamicCodeSupported;
+
     private static readonly (string Name, string Instead)[] OfGoAlone =
     [
-        ("profile", "dotnet-trace collect --profile dotnet-sampled-thread-time -p {0}"),
-        ("trace", "dotnet-trace collect -p {0}"),
+        ("profile", IsNative ? "perf record -e cpu-clock -g -p {0}" : "dotnet-trace collect --profile dotnet-sampled-thread-time -p {0}"),
+        ("trace", "dotnet-trace collect --profile dotnet-common -p {0}"),
         ("block", "dotnet-trace collect --clrevents contention -p {0}"),
         ("mutex", "dotnet-trace collect --clrevents contention -p {0}"),
-        ("symbol", "dotnet-trace report"),
+        ("symbol", IsNative ? "perf report" : "dotnet-trace report"),
     ];
 
     /// <summary>All pages.</summary>

@@ -166,7 +166,7 @@ internal static class FlagTable
     private static Flag[] ProfilingAndMonitoring() =>
     [
         new("enable-pprof", Switch, "false",
-            "Serve information on threads and memory at /debug/pprof/ of the client URLs. For profiles, attach dotnet-trace, dotnet-counters or dotnet-gcdump to the process."),
+            "Serve information on threads and memory at /debug/pprof/ of the client URLs, and let dotnet-trace and dotnet-counters attach. /debug/pprof/profile has the command for a CPU profile."),
         new("metrics", Text, "basic", "Level of detail of /metrics: basic, or extensive, which adds a histogram of the duration of calls (grpc_server_handling_seconds)."),
         new("warning-apply-duration", Duration, "100ms", "Log a warning if applying a request takes longer than this."),
         new("warning-unary-request-duration", Duration, "300ms", "Log a warning if answering a request takes longer than this; 0 means 300ms."),

@@ -25,6 +25,7 @@ internal static class StartChecks
         CheckRetired,
         CheckDiscovery,
         CheckHashTime,
+        OpenSslFlags.Check,
         TlsFlags.Check,
         CheckInitialCluster,
         static flags => Configuration.AutoCompaction(flags, new MemberOptions { Name = "", DataDirectory = "" }),

@@ -3,10 +3,11 @@ using System.Net;
 using System.Net.Sockets;
 using Tenet.App.Logging;
 using Tenet.Client;
+using Tenet.Client.Discovery;
 using Tenet.CommandLine;
+using Tenet.Foundation.Certificates;
 using Tenet.Foundation.Logging;
 using Tenet.Hosting;
-using Tenet.Client.Discovery;
 using Tenet.Proxy;
 using Tenet.Proxy.Forwarding;
 using Tenet.Transport.Tls;
@@ -74,7 +75,7 @@ internal sealed class GrpcProxyCommand
         _resolverPrefix = flags.Text("resolver-prefix", "", "key prefix under which the proxies of a cluster register, so that MemberList returns all of them");
         _resolverTtl = flags.Integer("resolver-ttl", 0, "lifetime of such a registration after its proxy has failed, in seconds");
         _namespace = flags.Text("namespace", "", "prefix that is added to all keys of clients");
-        _enablePprof = flags.Switch("enable-pprof", false, "serve information on threads and memory at /debug/pprof/; for profiles, attach dotnet-trace or dotnet-gcdump");
+        _enablePprof = flags.Switch("enable-pprof", false, "serve information on threads and memory at /debug/pprof/, and let dotnet-trace attach; /debug/pprof/profile has the command for a CPU profile");
         _dataDir = flags.Text("data-dir", "default.proxy", "directory for the certificates that --auto-tls generates");
         _maxSendBytes = flags.Integer("max-send-bytes", 1_572_864, "maximum size of a request to an etcd server, in bytes");
         _maxReceiveBytes = flags.Integer("max-recv-bytes", int.MaxValue, "maximum size of a response from an etcd server, in bytes");
@@ -114,6 +115,8 @@ internal sealed class GrpcProxyCommand
     {
         if (Problem() is { } problem)
             throw ProxyProcess.Refusal(invocation, problem);
+        if (!_enablePprof.Value)
+            DiagnosticSocket.Remove();
         using ProcessLog log = (LogSettings.Default with { Level = _debug.Value ? LogLevel.Debug : LogLevel.Info }).Open(TimeProvider.System);
         try
         {
@@ -185,6 +188,9 @@ internal sealed class GrpcProxyCommand
             return "invalid resolver-prefix \"\"";
         if (_resolverPrefix.Value.Length > 0 && _advertiseClientUrl.Value.Length == 0)
             return "invalid advertise-client-url \"\"";
+        bool usesTls = _autoTls.Value || _certFile.Value.Length > 0 || _trustedCaFile.Value.Length > 0 || _cert.Value.Length > 0 || _caCert.Value.Length > 0;
+        if (usesTls && OpenSsl.Problem("TLS") is { } missing)
+            return missing;
         if (_autoTls.Value && _selfSignedCertValidity.Value == 0)
             return "selfSignedCertValidity is invalid,it should be greater than 0";
         if (TlsProtocols.Problem(_tlsMinVersion.Value, "", []) is { } least)

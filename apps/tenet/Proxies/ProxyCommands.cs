@@ -10,6 +10,9 @@ internal static class ProxyCommands
 
     public static Task<int> RunAsync(IReadOnlyList<string> arguments)
     {
+        // Only the gRPC proxy has --enable-pprof.
+        if (arguments[0] == "gateway")
+            DiagnosticSocket.Remove();
         Command root = new Command("tenet", "a member of a Tenet or etcd cluster").Add(GrpcProxyCommand.Create(), GatewayCommand.Create());
         // etcd prints the error twice.
         return new CommandProgram(root) { ErrorEnding = static problem => problem }.RunAsync(arguments, CommandConsole.OfProcess());

@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using Tenet.Client.Calls;
 using Tenet.CommandLine;
+using Tenet.Foundation.Certificates;
 
 namespace Tenet.Ctl.Connection;
 
@@ -32,6 +33,8 @@ internal sealed record TlsFiles(string Cert, string Key, string CaCert, bool Ski
                 throw new CommandException(ExitCode.BadArguments, $"open {path}: no such file or directory");
         }
 
+        if (OpenSsl.Problem("TLS") is { } missing)
+            throw new CommandException(ExitCode.BadArguments, missing);
         SslClientAuthenticationOptions options;
         try
         {

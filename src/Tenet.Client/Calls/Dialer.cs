@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Tenet.Client.Calls.Http2;
+using Tenet.Foundation.Certificates;
 using Tenet.Foundation.Net;
 
 namespace Tenet.Client.Calls;
@@ -32,6 +33,8 @@ internal sealed class Dialer(EndpointAddress address, ChannelOptions options)
     /// <summary>Opens a connection. It has TLS already if the settings come from files, because the handler would keep the first ones.</summary>
     public async ValueTask<Stream> ConnectAsync(CancellationToken cancellation)
     {
+        if (address.Root.Scheme == Uri.UriSchemeHttps && OpenSsl.Problem("TLS") is { } problem)
+            throw new DialException(problem, new PlatformNotSupportedException(problem));
         Stream connection = await OpenAsync(cancellation).ConfigureAwait(false);
         _hasConnected = true;
         return await SecureAsync(connection, cancellation).ConfigureAwait(false);

@@ -1,6 +1,6 @@
-using System.Security.Cryptography;
 using Google.Protobuf;
 using Tenet.Foundation.Files;
+using Tenet.Foundation.Hashes;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Randomness;
 using Tenet.Offline.Output;
@@ -27,7 +27,7 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
     public const string SourceDatabase = "member.restoring-db";
 
     private const string Building = ".restoring";
-    private const int ChecksumBytes = SHA256.HashSizeInBytes;
+    private const int ChecksumBytes = Sha256.Bytes;
     private const int SectorBytes = 512;
     private const ulong Term = 1;
 
@@ -126,14 +126,14 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
             throw new OfflineException("snapshot missing hash but --skip-hash-check=false");
         long length = hasChecksum ? source.Length - ChecksumBytes : source.Length;
         using IFile copy = files.Open(target, FileOpenMode.CreateNew, FileAccess.ReadWrite);
-        using var sha256 = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        using FileDigest sha256 = new();
         byte[] piece = new byte[1 << 20];
         for (long at = 0; at < length;)
         {
             int count = source.Read(piece.AsSpan(0, (int)Math.Min(piece.Length, length - at)), at);
             if (count == 0)
                 throw new OfflineException($"{options.Snapshot} ended while it was being read");
-            sha256.AppendData(piece, 0, count);
+            sha256.Append(piece.AsSpan(0, count));
             copy.Write(piece.AsSpan(0, count), at);
             at += count;
             progress.Report("copying", at, length);
@@ -144,7 +144,7 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
             return;
         byte[] expected = new byte[ChecksumBytes];
         source.Read(expected, length);
-        byte[] found = sha256.GetHashAndReset();
+        byte[] found = sha256.Finish();
         if (!expected.AsSpan().SequenceEqual(found))
             throw new OfflineException($"expected sha256 {Text(expected)}, got {Text(found)}");
     }

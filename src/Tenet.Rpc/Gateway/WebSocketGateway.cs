@@ -1,10 +1,10 @@
 using System.IO.Pipelines;
 using System.Net.WebSockets;
-using System.Security.Cryptography;
 using System.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Primitives;
+using Tenet.Foundation.Hashes;
 using Tenet.Protocol.Errors;
 using Tenet.Rpc.Calls;
 
@@ -171,10 +171,5 @@ internal static class WebSocketGateway
         .SelectMany(static value => (value ?? "").Split(',', StringSplitOptions.TrimEntries))
         .Contains(token, StringComparer.OrdinalIgnoreCase);
 
-    private static string AcceptOf(string key)
-    {
-#pragma warning disable CA5350 // The protocol names SHA-1; nothing is kept secret by it.
-        return Convert.ToBase64String(SHA1.HashData(Encoding.ASCII.GetBytes(key + HandshakeConstant)));
-#pragma warning restore CA5350
-    }
+    private static string AcceptOf(string key) => Convert.ToBase64String(Sha1.Of(Encoding.ASCII.GetBytes(key + HandshakeConstant)));
 }

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
-using System.Security.Cryptography;
 using Tenet.Foundation;
+using Tenet.Foundation.Randomness;
 using Tenet.State.Auth;
 using Tenet.State.Mvcc;
 
@@ -27,7 +27,7 @@ internal sealed class SimpleTokens(TimeProvider clock, TimeSpan life) : TokenIss
 
     public int Count => _logins.Count;
 
-    public override string NewPrefix() => RandomNumberGenerator.GetString(Letters, PrefixLength);
+    public override string NewPrefix() => SecureRandom.Text(Letters, PrefixLength);
 
     /// <summary>The index of the login's entry. The token holds the index before it.</summary>
     public override ulong IndexOf(string token) => TryReadIndex(token, out ulong index) && index < ulong.MaxValue ? index + 1 : 0;

@@ -1,7 +1,7 @@
-using System.Security.Cryptography;
 using System.Text;
 using Google.Protobuf;
 using Tenet.Foundation.Logging;
+using Tenet.Foundation.Randomness;
 using Tenet.Foundation.Text;
 using Tenet.Protocol.Authpb;
 using Tenet.Protocol.Calls;
@@ -276,7 +276,7 @@ public sealed class AuthService
     {
         byte[] bytes = ByteText.Encode(password);
         Admission.CheckPassword(bytes).ThrowIfRefused();
-        string hash = await _passwords.HashAsync(name, () => Bcrypt.Hash(bytes, _cost, RandomNumberGenerator.GetBytes(Bcrypt.SaltLength)), context.Cancellation);
+        string hash = await _passwords.HashAsync(name, () => Bcrypt.Hash(bytes, _cost, SecureRandom.Bytes(Bcrypt.SaltLength)), context.Cancellation);
         return Convert.ToBase64String(Encoding.ASCII.GetBytes(hash));
     }
 }

@@ -1,5 +1,5 @@
-using System.Security.Cryptography;
 using Google.Protobuf;
+using Tenet.Foundation.Hashes;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Text;
 using Tenet.Protocol.Calls;
@@ -219,7 +219,7 @@ public sealed class MaintenanceService
         string version = _data.StorageVersion.Stored;
         await _requests.WaitAsync(_requests.Commits.CommitAsync(), context);
         using BackendImage image = _data.Backend.OpenImage();
-        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        using FileDigest hash = new();
         string size = ByteCounts.Format(image.Length);
         _member.Log.Info(
             "sending database snapshot to client",
@@ -233,7 +233,7 @@ public sealed class MaintenanceService
             // Each message owns its bytes: the writer may still hold the last one when the next is made.
             byte[] chunk = new byte[Math.Min(SnapshotChunkBytes, image.Length - sent)];
             int read = image.Read(chunk);
-            hash.AppendData(chunk, 0, read);
+            hash.Append(chunk.AsSpan(0, read));
             sent += read;
             await responses.WriteAsync(
                 new SnapshotResponse
@@ -246,7 +246,7 @@ public sealed class MaintenanceService
                 moreFollows: true);
         }
 
-        byte[] checksum = hash.GetHashAndReset();
+        byte[] checksum = hash.Finish();
         _member.Log.Info(
             "sending database sha256 checksum to client",
             new LogField("total-bytes", image.Length),

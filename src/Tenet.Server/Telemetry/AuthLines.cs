@@ -1,5 +1,5 @@
-using System.Security.Cryptography;
 using System.Text;
+using Tenet.Foundation.Hashes;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Authpb;
 using Tenet.Protocol.Errors;
@@ -58,7 +58,7 @@ internal static class AuthLines
     }
 
     /// <summary>A short hash that identifies a token in log lines without revealing it.</summary>
-    public static string Fingerprint(string token) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(token)))[..12];
+    public static string Fingerprint(string token) => Convert.ToHexStringLower(Sha256.Of(Encoding.UTF8.GetBytes(token)))[..12];
 
     /// <summary>The first key of a request whose permission is checked.</summary>
     public static ReadOnlyMemory<byte> FirstKey(InternalRaftRequest request) =>

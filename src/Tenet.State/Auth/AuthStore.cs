@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
-using System.Security.Cryptography;
 using Google.Protobuf;
 using Tenet.Bolt;
+using Tenet.Foundation.Hashes;
 using Tenet.Foundation.Text;
 using Tenet.Protocol.Authpb;
 using Tenet.Protocol.Errors;
@@ -287,7 +287,7 @@ public sealed class AuthStore
         {
             byte[] source = [.. new byte[sizeof(ulong)], .. ByteText.Encode(name)];
             BinaryPrimitives.WriteUInt64BigEndian(source, index);
-            ReadOnlySpan<byte> salt = SHA256.HashData(source).AsSpan(0, Bcrypt.SaltLength);
+            ReadOnlySpan<byte> salt = Sha256.Of(source).AsSpan(0, Bcrypt.SaltLength);
             return ByteString.CopyFromUtf8(Bcrypt.Hash(ByteText.Encode(password), CostOfOldEntries, salt));
         }
 

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Globalization;
-using System.Security.Cryptography;
 using System.Text;
+using Tenet.Foundation.Hashes;
 
 namespace Tenet.State.Members;
 
@@ -33,8 +33,5 @@ public static class MemberIdentity
         return FirstEightBytes(bytes);
     }
 
-    // CA5350: SHA-1 does not secure anything here. All members of a cluster must compute the same IDs.
-#pragma warning disable CA5350
-    private static ulong FirstEightBytes(ReadOnlySpan<byte> content) => BinaryPrimitives.ReadUInt64BigEndian(SHA1.HashData(content));
-#pragma warning restore CA5350
+    private static ulong FirstEightBytes(ReadOnlySpan<byte> content) => BinaryPrimitives.ReadUInt64BigEndian(Sha1.Of(content));
 }

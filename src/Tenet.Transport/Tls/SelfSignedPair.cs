@@ -3,6 +3,7 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Tenet.Foundation.Logging;
+using Tenet.Foundation.Randomness;
 
 namespace Tenet.Transport.Tls;
 
@@ -55,7 +56,7 @@ public static class SelfSignedPair
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyEncipherment | X509KeyUsageFlags.DigitalSignature | X509KeyUsageFlags.CrlSign, critical: true));
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid("1.3.6.1.5.5.7.3.1")], critical: false));
         AddNames(request, hosts);
-        byte[] serial = RandomNumberGenerator.GetBytes(SerialBytes);
+        byte[] serial = SecureRandom.Bytes(SerialBytes);
         // A positive number without leading zeros.
         serial[0] = (byte)((serial[0] & 0x7F) | 0x40);
         using X509Certificate2 certificate = request.Create(request.SubjectName, X509SignatureGenerator.CreateForECDsa(key), from, until, serial);

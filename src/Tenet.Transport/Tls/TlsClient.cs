@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using Tenet.Foundation.Certificates;
 using Tenet.Foundation.Certificates.Verification;
 using Tenet.Foundation.Logging;
 
@@ -73,6 +74,7 @@ public sealed class TlsClient
 
     private (SslClientAuthenticationOptions Options, Func<string?> Problem) OptionsAndProblem(string host, SslApplicationProtocol protocol)
     {
+        OpenSsl.Require("TLS");
         string name = _settings.ServerName.Length > 0 ? _settings.ServerName : host;
         string? problem = null;
         SslClientAuthenticationOptions options = new()

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
-using System.Security.Cryptography;
+using Tenet.Foundation.Randomness;
 
 namespace Tenet.Foundation.Net.Names;
 
@@ -50,7 +50,7 @@ internal sealed class NameServers(ResolverSettings settings, TimeProvider time)
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
 
         // Random, so that responses are hard to forge.
-        ushort id = BinaryPrimitives.ReadUInt16BigEndian(RandomNumberGenerator.GetBytes(sizeof(ushort)));
+        ushort id = BinaryPrimitives.ReadUInt16BigEndian(SecureRandom.Bytes(sizeof(ushort)));
         byte[] question = DnsMessage.Question(id, name, type);
         if (settings.UsesTcp)
             return await AskTcpAsync(server, id, type, question, limit.Token).ConfigureAwait(false);
