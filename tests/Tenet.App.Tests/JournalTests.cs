@@ -7,11 +7,9 @@ namespace Tenet.App.Tests;
 /// <summary>What systemd's journal is told about a line.</summary>
 public sealed class JournalTests
 {
-    [Fact]
+    [LinuxFact]
     public void A_journal_entry_has_priority_identifier_and_package()
     {
-        if (!OperatingSystem.IsLinux())
-            return;
         string path = Path.Combine(Path.GetTempPath(), $"{Guid.NewGuid():N}.sock");
         using Socket journal = new(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
         journal.Bind(new UnixDomainSocketEndPoint(path));

@@ -30,6 +30,38 @@ public sealed class InvokerTests
     }
 
     [Fact]
+    public async Task No_change_of_keys_members_or_users_is_repeated()
+    {
+        await using FakeServer server = await FakeServer.StartAsync(context =>
+        {
+            Interlocked.Increment(ref _calls);
+            return FakeServer.RefuseAsync(context, EtcdErrors.Timeout);
+        });
+        await using ClientInvoker invoker = Invoker([], server.Endpoint);
+        await OnceAsync(KvMethods.Txn);
+        await OnceAsync(KvMethods.DeleteRange);
+        await OnceAsync(KvMethods.Compact);
+        await OnceAsync(ClusterMethods.MemberAdd);
+        await OnceAsync(ClusterMethods.MemberRemove);
+        await OnceAsync(ClusterMethods.MemberUpdate);
+        await OnceAsync(AuthMethods.UserAdd);
+        await OnceAsync(AuthMethods.UserChangePassword);
+        await OnceAsync(AuthMethods.RoleGrantPermission);
+        await OnceAsync(AuthMethods.RoleRevokePermission);
+
+        async Task OnceAsync<TRequest, TResponse>(ClientMethod<TRequest, TResponse> method)
+            where TRequest : class, new()
+            where TResponse : class
+        {
+            _calls = 0;
+            Task call = invoker.UnaryAsync(method, new TRequest(), CallOptions.None);
+            await _clock.AdvanceUntilAsync("the call has ended", () => call.IsCompleted);
+            await Assert.ThrowsAsync<CallException>(() => call);
+            Assert.Equal((method.Path, 1), (method.Path, _calls));
+        }
+    }
+
+    [Fact]
     public async Task A_read_is_repeated_until_it_is_answered()
     {
         await using FakeServer server = await FakeServer.StartAsync(RefuseTwiceAsync);

@@ -44,7 +44,7 @@ public sealed class CompletionTests
         Assert.DoesNotContain("TOOL", run.Out);
     }
 
-    [Theory]
+    [LinuxTheory]
     [InlineData("sn", "sn", "<snapshot>")]
     [InlineData("--write-out = js", "--write-out=js", "<json>")]
     [InlineData("--write-out =", "--write-out=", "<json>")]
@@ -52,8 +52,6 @@ public sealed class CompletionTests
     [InlineData("--endpoints = 127.0.0.1 : 2379 get sn", "--endpoints=127.0.0.1:2379 get sn", "<snapshot>")]
     public async Task Bash_completes_with_the_script(string broken, string typed, string offered)
     {
-        if (!File.Exists("/bin/bash"))
-            return;
         string script = (await ToolRun.OfAsync(WithCompletion(), "completion", "bash")).Out;
         ProcessStartInfo start = new("/bin/bash", ["--norc", "-c", $$"""
             {{script}}

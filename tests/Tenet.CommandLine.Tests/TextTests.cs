@@ -105,14 +105,12 @@ public sealed class TextTests
         Assert.Matches("^\\{\"level\":\"warn\",\"ts\":\"[^\"]+\",\"logger\":\"etcd-client\",\"msg\":\"failed\",\"attempt\":3,\"error\":\"why\"\\}\n$", Encoding.UTF8.GetString(stream.ToArray()));
     }
 
-    [Theory]
+    [LinuxTheory]
     [InlineData("", "is a directory")]
     [InlineData("missing", "no such file or directory")]
     [InlineData("missing/file", "no such file or directory")]
     public void A_file_error_is_reported_in_the_systems_words(string below, string problem)
     {
-        if (OperatingSystem.IsWindows())
-            return;
         string path = Path.Combine(AppContext.BaseDirectory, below);
         Exception failure = Record.Exception(() => File.ReadAllText(path));
         Assert.Equal($"open {path}: {problem}", FileProblem.Text(failure));

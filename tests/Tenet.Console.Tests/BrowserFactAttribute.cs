@@ -13,3 +13,10 @@ internal sealed class BrowserTheoryAttribute : TheoryAttribute
 {
     public BrowserTheoryAttribute() => Skip = Browser.WhyNone;
 }
+
+/// <summary>A test that needs Chromium and real etcd.</summary>
+[AttributeUsage(AttributeTargets.Method)]
+internal sealed class BrowserAndEtcdFactAttribute : FactAttribute
+{
+    public BrowserAndEtcdFactAttribute() => Skip = Browser.WhyNone ?? new RealEtcdFactAttribute().Skip;
+}

@@ -11,11 +11,9 @@ namespace Tenet.WebConsole.Tests;
 [Collection(BrowserGroup.Name)]
 public sealed class EtcdTests(Browser browser)
 {
-    [RealEtcdFact]
+    [BrowserAndEtcdFact]
     public async Task The_same_console_works_with_etcd()
     {
-        if (Browser.Program is null)
-            return;
         using TemporaryDirectory directory = new();
         using RealEtcd etcd = new(directory["etcd"]);
         etcd.Control("put", "/app/color", "green");
@@ -45,11 +43,9 @@ public sealed class EtcdTests(Browser browser)
         await Expect(window.TableRow("n1").Locator(".tag")).ToHaveTextAsync("leader");
     }
 
-    [RealEtcdFact]
+    [BrowserAndEtcdFact]
     public async Task Users_of_etcd_sign_in_and_are_offered_what_they_may_do()
     {
-        if (Browser.Program is null)
-            return;
         using TemporaryDirectory directory = new();
         using RealEtcd etcd = new(directory["etcd"]);
         etcd.Control("put", "/app/color", "green");

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Microsoft.Playwright;
 using Tenet.Client;
 using Tenet.Hosting;
@@ -24,10 +23,13 @@ public sealed class MillionKeysTests(Browser browser)
         });
         await using Window window = await browser.OpenAsync(member.Urls[0]);
         await window.SeesAsync("1,000,000 keys");
-        Stopwatch first = Stopwatch.StartNew();
+        await window.Page.EvaluateAsync("performance.clearResourceTimings()");
         await window.Page.GetByLabel("Separator of folders").SelectOptionAsync("Plain list");
         await window.Row("/items/0000003").WaitForAsync();
-        Assert.True(first.Elapsed < TimeSpan.FromSeconds(10), $"the first keys took {first.Elapsed}");
+
+        // The first keys are shown without loading the others, which would be some 80 MB.
+        double loaded = await window.Page.EvaluateAsync<double>("performance.getEntriesByType('resource').reduce((sum, entry) => sum + entry.decodedBodySize, 0)");
+        Assert.InRange(loaded, 1, 1_000_000);
 
         ILocator list = window.Page.GetByRole(AriaRole.Tree);
         await list.HoverAsync();

@@ -50,11 +50,9 @@ public sealed class UpkeepTests(Browser browser) : IDisposable
         }
     }
 
-    [RealEtcdFact]
+    [BrowserAndEtcdFact]
     public async Task An_etcd_cluster_is_maintained_from_the_console()
     {
-        if (Browser.Program is null)
-            return;
         using RealEtcd first = new(_directory["n1"]);
         RealEtcd? second = null;
         int port = Ports.Next();

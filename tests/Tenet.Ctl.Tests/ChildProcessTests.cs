@@ -6,23 +6,18 @@ namespace Tenet.Ctl.Tests;
 /// <summary>How the commands end that a lock or a watch runs.</summary>
 public sealed class ChildProcessTests
 {
-    [Theory]
+    [LinuxTheory]
     [InlineData(0, null, "true")]
     [InlineData(3, "exit status 3", "sh", "-c", "exit 3")]
     [InlineData(1, "exec: \"no-such-command\": executable file not found in $PATH", "no-such-command")]
     [InlineData(1, "fork/exec /no/such/command: no such file or directory", "/no/such/command")]
     [InlineData(1, "fork/exec /: permission denied", "/")]
-    public async Task A_command_ends_as_in_etcdctl(int exitCode, string? problem, params string[] command)
-    {
-        if (!OperatingSystem.IsWindows())
-            Assert.Equal(new ChildResult(exitCode, problem), await ChildProcess.RunAsync(Console, command, []));
-    }
+    public async Task A_command_ends_as_in_etcdctl(int exitCode, string? problem, params string[] command) =>
+        Assert.Equal(new ChildResult(exitCode, problem), await ChildProcess.RunAsync(Console, command, []));
 
-    [Fact]
+    [LinuxFact]
     public async Task A_value_too_long_for_the_environment_is_not_reported_as_a_missing_command()
     {
-        if (!OperatingSystem.IsLinux())
-            return;
         ChildResult result = await ChildProcess.RunAsync(Console, ["/bin/sh", "-c", "true"], [("ETCD_WATCH_VALUE", new string('x', 200_000))]);
         Assert.Equal(new ChildResult(1, "fork/exec /bin/sh: argument list too long"), result);
     }

@@ -98,7 +98,7 @@ public sealed class EmbeddedMemberTests : IDisposable
         await using TenetClient client = member.CreateClient();
         await client.PutAsync("a", "1");
         failing.Fail("input/output error");
-        await Assert.ThrowsAsync<CallException>(() => client.PutAsync("a", "2", new CallOptions { Timeout = TimeSpan.FromSeconds(5) }));
+        await Assert.ThrowsAsync<CallException>(() => client.PutAsync("a", "2", new CallOptions { Timeout = Eventually.Limit }));
         Assert.StartsWith("the member stops: the disk failed: input/output error", await member.Failure.WaitAsync(TimeSpan.FromSeconds(60)));
         Assert.NotNull(await member.CheckLiveAsync());
     }

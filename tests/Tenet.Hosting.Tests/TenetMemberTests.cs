@@ -83,11 +83,9 @@ public sealed class TenetMemberTests : IDisposable
         Assert.Equal(HttpStatusCode.NotFound, none.StatusCode);
     }
 
-    [Fact]
+    [LinuxFact]
     public async Task Members_share_an_address_if_they_are_told_to()
     {
-        if (!OperatingSystem.IsLinux())
-            return;
         TenetOptions sharing = Options("one") with { SocketReusePort = true };
         await using TenetMember one = await TenetMember.StartAsync(sharing);
         EtcdUrl[] same = [EtcdUrl.Parse(one.Urls[0])];

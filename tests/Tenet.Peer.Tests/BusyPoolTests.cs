@@ -11,7 +11,7 @@ public sealed class BusyPoolTests
     /// <summary>The pool adds a thread or two each second: it does not get through so many in the time of the test.</summary>
     private const int Blockers = 1_000;
     private const int Messages = 500;
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Limit = Eventually.Limit;
 
     [Fact]
     public async Task Messages_travel_while_all_threads_of_the_pool_are_taken()

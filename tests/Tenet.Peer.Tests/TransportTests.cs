@@ -210,27 +210,31 @@ public sealed class TransportTests
         await Eventually.TrueAsync("the message arrives", () => two.Member.Received.Contains(response));
     }
 
-    [Fact]
-    public async Task A_peer_that_takes_nothing_costs_messages_but_neither_time_nor_memory()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_peer_that_takes_nothing_costs_messages_but_neither_time_nor_memory(bool timesOut)
     {
         using TcpListener silent = new(IPAddress.Loopback, 0);
         silent.Start();
-        await using PeerNode one = await PeerNode.StartAsync(1, options: new PeerTransportOptions { WriteTimeout = TimeSpan.FromSeconds(1) });
+        await using PeerNode one = await PeerNode.StartAsync(1, options: new PeerTransportOptions { WriteTimeout = TimeSpan.FromSeconds(timesOut ? 1 : 3600) });
         ClusterView view = PeerNode.View((1, one.Url), (2, $"http://{silent.LocalEndpoint}"));
         one.Member.Members = view;
         one.Transport.Update(view);
         using TcpClient reader = await OpenStreamAsync(one, "msgapp");
         byte[] data = new byte[64 * 1024];
 
-        // The connection's buffers and the queue take the first ones; the rest is dropped, at once.
-        long startedAt = TimeProvider.System.GetTimestamp();
-        for (ulong i = 1; i <= 20_000; i++)
-            one.Transport.Send([new AppendEntries(2, 1, 1, 1, i - 1, [new Entry(1, i, EntryType.Normal, data)], 0)]);
-        Assert.InRange(TimeProvider.System.GetElapsedTime(startedAt), TimeSpan.Zero, TimeSpan.FromSeconds(5));
+        // The connection's buffers and the queue take the first ones; the rest is dropped, at once. A sender that waited would wait for the write timeout.
+        await Task.Run(() =>
+        {
+            for (ulong i = 1; i <= 20_000; i++)
+                one.Transport.Send([new AppendEntries(2, 1, 1, 1, i - 1, [new Entry(1, i, EntryType.Normal, data)], 0)]);
+        }).WaitAsync(Eventually.Limit);
         await Eventually.TrueAsync("drops are reported", () => one.Member.Unreachable.Contains(2ul));
 
         // And then the connection itself is given up.
-        await Eventually.TrueAsync("the connection is closed", () => Ended(reader));
+        if (timesOut)
+            await Eventually.TrueAsync("the connection is closed", () => Ended(reader));
     }
 
     [Fact]
@@ -254,13 +258,14 @@ public sealed class TransportTests
     {
         using TcpListener silent = new(IPAddress.Loopback, 0);
         silent.Start();
-        await using PeerNode one = await PeerNode.StartAsync(1, options: new PeerTransportOptions { ReadTimeout = TimeSpan.FromSeconds(1.5) });
+        RecordingLog log = new();
+        await using PeerNode one = await PeerNode.StartAsync(1, options: new PeerTransportOptions { ReadTimeout = TimeSpan.FromSeconds(1.5), Log = log });
         ClusterView view = PeerNode.View((1, one.Url), (2, $"http://{silent.LocalEndpoint}"));
         one.Member.Members = view;
         one.Transport.Update(view);
         using TcpClient accepted = await AcceptStreamAsync(silent);
         await accepted.GetStream().WriteAsync("HTTP/1.1 200 OK\r\nX-Server-Version: 3.5.30\r\nTransfer-Encoding: chunked\r\n\r\n"u8.ToArray());
-        await Eventually.TrueAsync("the stream is open", () => one.Transport.ConnectedSince(2) is not null);
+        await Eventually.TrueAsync("the stream was opened", () => log.Entries.Any(static entry => entry.Message == "established TCP streaming connection with remote peer"));
         await Eventually.TrueAsync("the stream is closed", () => Ended(accepted));
     }
 

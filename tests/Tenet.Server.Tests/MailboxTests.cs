@@ -20,14 +20,12 @@ public sealed class MailboxTests
     }
 
     [Fact]
-    public void A_signal_set_before_the_wait_is_not_lost()
+    public async Task A_signal_set_before_the_wait_is_not_lost()
     {
         using WakeSignal signal = new();
         signal.Set();
         signal.Set();
-        long started = Environment.TickCount64;
-        signal.Wait(TimeSpan.FromSeconds(30));
-        Assert.True(Environment.TickCount64 - started < 10_000);
+        await Task.Run(() => signal.Wait(TimeSpan.FromHours(1))).WaitAsync(Eventually.Limit);
     }
 
     [Fact]

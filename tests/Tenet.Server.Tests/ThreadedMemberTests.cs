@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Randomness;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Server.Requests;
 using Tenet.Server.Tests.Support;
 using Tenet.State.Mvcc;
 
@@ -82,6 +83,38 @@ public sealed class ThreadedMemberTests : IDisposable
         using RangeResult all = await again.Kv.Range(
             new RangeRequest { Key = ByteString.CopyFromUtf8("k"), RangeEnd = ByteString.CopyFromUtf8("l"), CountOnly = true }, call);
         Assert.Equal(220, all.ToResponse().Count);
+    }
+
+    [Fact]
+    public async Task Writes_and_short_reads_pass_a_long_range_that_waits_for_its_thread()
+    {
+        await using Member member = await Started();
+        using TestCall call = new();
+        foreach (int[] some in Enumerable.Range(0, (int)LongReads.KeysMin).Chunk(100))
+            await member.Kv.Txn(new TxnRequest { Success = { some.Select(static i => new RequestOp { RequestPut = TestMember.PutRequest($"k{i}", "") }) } }, call);
+
+        TaskCompletionSource release = new();
+        Task<RangeResult> waiting;
+        try
+        {
+            int running = 0;
+            for (int i = 0; i < LongReads.DefaultThreads; i++)
+                _ = member.Engine.Requests.LongReads.RunAsync(LongReads.KeysMin, () => Interlocked.Increment(ref running) > 0 && release.Task.Wait(Timeout.Infinite), default).AsTask();
+            await Eventually.TrueAsync("all threads for long reads are taken", () => running == LongReads.DefaultThreads);
+            waiting = member.Kv.Range(new RangeRequest { Key = ByteString.CopyFromUtf8("k"), RangeEnd = ByteString.CopyFromUtf8("l"), Serializable = true }, call).AsTask();
+
+            await member.Kv.Put(TestMember.PutRequest("a", "1"), call);
+            using RangeResult one = await member.Kv.Range(new RangeRequest { Key = ByteString.CopyFromUtf8("a") }, call);
+            Assert.Equal(1, one.ToResponse().Count);
+            Assert.False(waiting.IsCompleted, "the long range ran on its caller's thread");
+        }
+        finally
+        {
+            release.SetResult();
+        }
+
+        using RangeResult all = await waiting.WaitAsync(Eventually.Limit);
+        Assert.Equal(LongReads.KeysMin, all.ToResponse().Count);
     }
 
     private static async Task Write(Member member, TestCall call, int from, int to)

@@ -8,7 +8,7 @@ public sealed class DeadConnectionsTests
     private const int TcpLevel = 6;
     private const int UserTimeout = 18;
 
-    [Fact]
+    [LinuxFact]
     public async Task Accepted_connections_inherit_the_listeners_timeouts()
     {
         using Socket listener = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
@@ -20,8 +20,6 @@ public sealed class DeadConnectionsTests
         using Socket accepted = await listener.AcceptAsync();
 
         Assert.Equal(5, accepted.GetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime));
-        if (!OperatingSystem.IsLinux())
-            return;
         byte[] milliseconds = new byte[sizeof(int)];
         accepted.GetRawSocketOption(TcpLevel, UserTimeout, milliseconds);
         Assert.Equal(5_000, BitConverter.ToInt32(milliseconds));

@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 using Tenet.Foundation.Files;
 
 namespace Tenet.Foundation.Tests.Files;
@@ -12,11 +14,10 @@ public sealed class OsFileSystemTests : FileSystemContract, IDisposable
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
-    [Fact]
+    [LinuxFact]
+    [SupportedOSPlatform("linux")]
     public void Files_and_directories_get_the_permissions_asked_for()
     {
-        if (OperatingSystem.IsWindows())
-            return;
         Files.Open(Root + "/private", FileOpenMode.CreateNew, FileAccess.Write).Dispose();
         Files.Open(Root + "/shared", FileOpenMode.CreateNew, FileAccess.Write, FilePermissions.Shared).Dispose();
         Files.CreateDirectory(Root + "/a/b");
@@ -29,13 +30,30 @@ public sealed class OsFileSystemTests : FileSystemContract, IDisposable
         Assert.Equal(UnixFileMode.None, shared & ~FilePermissions.Shared);
     }
 
-    [Fact]
+    [LinuxFact]
     public void A_file_without_permission_is_refused_by_its_own_error()
     {
-        if (!OperatingSystem.IsLinux() || Environment.UserName == "root")
-            return;
+        const int Nobody = 65534;
         Files.Open(Root + "/a", FileOpenMode.CreateNew, FileAccess.Write, UnixFileMode.None).Dispose();
-        Assert.Throws<UnauthorizedAccessException>(() => Files.Open(Root + "/a", FileOpenMode.Existing, FileAccess.Read));
+
+        // Root may open anything, so this thread gives up its rights. For other users the call changes nothing.
+        int user = SetFileUserOfThread(Nobody);
+        try
+        {
+            Assert.Throws<UnauthorizedAccessException>(() => Files.Open(Root + "/a", FileOpenMode.Existing, FileAccess.Read));
+        }
+        finally
+        {
+            _ = SetFileUserOfThread(user);
+        }
+    }
+
+    /// <summary>Reading a file back shows nothing about fdatasync. An error that only the kernel can return does.</summary>
+    [LinuxFact]
+    public void A_sync_reaches_the_kernel_and_its_failure_reaches_the_caller()
+    {
+        using IFile unsyncable = Files.Open("/dev/null", FileOpenMode.Existing, FileAccess.Write);
+        Assert.Contains("fdatasync", Assert.Throws<IOException>(unsyncable.SyncData).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -53,15 +71,16 @@ public sealed class OsFileSystemTests : FileSystemContract, IDisposable
         Assert.Equal("abc"u8.ToArray(), bytes[1000..1003]);
     }
 
-    [Fact]
+    [LinuxFact]
     public void A_lock_that_cannot_be_placed_is_an_error_and_not_a_conflict()
     {
-        if (!OperatingSystem.IsLinux())
-            return;
         Files.Open(Root + "/a", FileOpenMode.CreateNew, FileAccess.Write).Dispose();
         using IFile reader = Files.Open(Root + "/a", FileOpenMode.Existing, FileAccess.Read);
 
         // The kernel places no exclusive record lock through a descriptor that cannot write.
         Assert.Throws<IOException>(() => reader.TryLock(FileLockKind.OpenFileDescription));
     }
+
+    [DllImport("libc", EntryPoint = "setfsuid")]
+    private static extern int SetFileUserOfThread(int user);
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using Google.Protobuf;
 using Tenet.Interop.Tests.Processes;
@@ -13,25 +12,12 @@ public sealed class HeavyReadTests
     private const int Keys = 90_000;
     private const int KeysAtOnce = 1_500;
     private const int Callers = 16;
-    private static readonly TimeSpan LoadTime = TimeSpan.FromSeconds(8);
+    private const int SortsOfEach = 8;
 
     [InteropFact]
     [Trait("Run", "Long")]
-    public async Task Callers_who_sort_all_keys_cost_no_leader_and_hold_up_no_write()
-    {
-        Findings etcd = await MeasureAsync(Composition.NNN);
-        Findings tenet = await MeasureAsync(Composition.TTT);
-
-        // Normally both counts are zero, unless the machine is so busy that etcd loses its leader too.
-        Assert.True(tenet.Elections <= etcd.Elections && tenet.Failures <= etcd.Failures, $"{tenet}; etcd in the same minute: {etcd}");
-        // The worst of some fifty writes is a matter of luck: two runs of the same program differ by as much on a machine that others use.
-        Assert.True(tenet.WorstPut < 2 * etcd.WorstPut + TimeSpan.FromMilliseconds(200), $"{tenet}; etcd in the same minute: {etcd}");
-    }
-
-    private static async Task<Findings> MeasureAsync(string composition)
-    {
-        Findings? found = null;
-        await Cluster.RunAsync(new ClusterSettings { TransactionOperationsMax = KeysAtOnce }, Composition.Programs(composition), async cluster =>
+    public Task Callers_who_sort_all_keys_cost_no_leader_and_hold_up_no_write() =>
+        Cluster.RunAsync(new ClusterSettings { TransactionOperationsMax = KeysAtOnce }, Composition.Programs(Composition.TTT), async cluster =>
         {
             ClusterMember leader = await cluster.LeaderAsync();
             for (int first = 0; first < Keys; first += KeysAtOnce)
@@ -39,18 +25,21 @@ public sealed class HeavyReadTests
             leader = await cluster.LeaderAsync();
             ulong term = (await leader.StatusAsync()).RaftTerm;
 
-            using CancellationTokenSource end = new(LoadTime);
-            Task[] readers = [.. Enumerable.Range(0, Callers).Select(_ => SortAsync(leader.ClientPort, end.Token))];
-            (int puts, int failures, TimeSpan worst) = await PutAsync(cluster.Members.First(member => member != leader), end.Token);
-            await Task.WhenAll(readers);
-            ClusterMember last = await cluster.LeaderAsync();
-            found = new Findings(composition, (await last.StatusAsync()).RaftTerm - term, puts, failures, worst);
+            using EtcdClient writer = new(cluster.Members.First(member => member != leader).ClientPort, TimeSpan.FromMinutes(1));
+            Task sorting = Task.WhenAll(Enumerable.Range(0, Callers).Select(_ => SortAsync(leader.ClientPort)));
+            int puts = 0;
+            for (; !sorting.IsCompleted; puts++)
+                Assert.Equal(0, (await writer.PutAsync("p", "1")).Status);
+            await sorting;
+
+            Assert.Equal(term, (await (await cluster.LeaderAsync()).StatusAsync()).RaftTerm);
+
+            // Counted in sorts and not in seconds, because a busy machine slows both. A put that queued behind the readers would last 16 sorts.
+            Assert.True(4 * puts >= Callers * SortsOfEach, $"only {puts} puts were answered during {Callers * SortsOfEach} sorts");
         });
-        return found!;
-    }
 
     /// <summary>Asks for the largest value of all, again and again.</summary>
-    private static async Task SortAsync(int port, CancellationToken end)
+    private static async Task SortAsync(int port)
     {
         using EtcdClient client = new(port, TimeSpan.FromMinutes(1));
         RangeRequest request = new()
@@ -62,25 +51,8 @@ public sealed class HeavyReadTests
             SortOrder = RangeRequest.Types.SortOrder.Descend,
             Serializable = true,
         };
-        while (!end.IsCancellationRequested)
+        for (int i = 0; i < SortsOfEach; i++)
             Assert.Equal(Keys, (await client.RangeAsync(request)).Value.Count);
-    }
-
-    private static async Task<(int Puts, int Failures, TimeSpan Worst)> PutAsync(ClusterMember follower, CancellationToken end)
-    {
-        using EtcdClient client = new(follower.ClientPort, TimeSpan.FromMinutes(1));
-        (int puts, int failures, TimeSpan worst) = (0, 0, TimeSpan.Zero);
-        while (!end.IsCancellationRequested)
-        {
-            long startedAt = Stopwatch.GetTimestamp();
-            if ((await client.PutAsync("p", "1")).Status != 0)
-                failures++;
-            TimeSpan took = Stopwatch.GetElapsedTime(startedAt);
-            worst = took > worst ? took : worst;
-            puts++;
-        }
-
-        return (puts, failures, worst);
     }
 
     private static TxnRequest Puts(int first)
@@ -91,6 +63,4 @@ public sealed class HeavyReadTests
             request.Success.Add(new RequestOp { RequestPut = new PutRequest { Key = ByteString.CopyFromUtf8(string.Create(CultureInfo.InvariantCulture, $"k{i:00000}")), Value = value } });
         return request;
     }
-
-    private sealed record Findings(string Programs, ulong Elections, int Puts, int Failures, TimeSpan WorstPut);
 }

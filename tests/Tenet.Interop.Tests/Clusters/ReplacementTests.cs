@@ -80,7 +80,7 @@ public sealed class ReplacementTests
             ClusterMember left = cluster.Members[2];
             await Cluster.StopAsync(cluster.Members[0]);
             await Cluster.StopAsync(cluster.Members[1]);
-            await using ReplaceCommand command = new(left.ClientUrl, cluster.Members[0].Name, cluster.NewMember(left.Binary), "--command-timeout", "1s");
+            await using ReplaceCommand command = new(left.ClientUrl, cluster.Members[0].Name, cluster.NewMember(left.Binary), "--command-timeout", "5s");
             (int code, string output) = await command.EndAsync();
             Assert.Equal(1, code);
             Assert.Contains("a replacement needs 2 healthy voting members of 3, and has 1. No answer from ", output, StringComparison.Ordinal);

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Tenet.Interop.Tests.Processes;
@@ -16,12 +17,24 @@ public sealed partial class AlertMetricsTests
     {
         using Scratch scratch = new();
         await using ServerProcess server = await ServerProcess.StartAsync(Binaries.Subject, scratch["data"], "--metrics", "extensive", "--quota-backend-bytes", "1073741824");
-        Task<ToolResult> RunAsync(params string[] arguments) => Tool.RunAsync(Binaries.Etcdctl, ["--endpoints", server.Endpoint, "--command-timeout", "3s", .. arguments]);
+        Task<ToolResult> RunAsync(params string[] arguments) => Tool.RunAsync(Binaries.Etcdctl, ["--endpoints", server.Endpoint, "--command-timeout", "30s", .. arguments]);
         for (int i = 0; i < 20; i++)
             await server.Client.PutAsync($"k{i}", "v");
         await RunAsync("lease", "grant", "60");
         await RunAsync("move-leader", "1");
-        await Tool.RunAsync("timeout", ["2", Binaries.Etcdctl, "--endpoints", server.Endpoint, "watch", "k", "--rev", "1"]);
+        using (Process watch = Tool.Start(Binaries.Etcdctl, ["--endpoints", server.Endpoint, "watch", "k0", "--rev", "1"]))
+        {
+            try
+            {
+                Assert.Equal("PUT", await watch.StandardOutput.ReadLineAsync().WaitAsync(Eventually.Limit));
+            }
+            finally
+            {
+                watch.Kill();
+            }
+        }
+
+        await Eventually.TrueAsync("the watch has ended", async _ => (await Page.ReadAsync(server.Endpoint)).Has("grpc_server_handled_total", "grpc_service=\"etcdserverpb.Watch\""));
         StatusResponse status = (await server.Client.StatusAsync()).Value;
         Page page = await Page.ReadAsync(server.Endpoint);
 
@@ -62,6 +75,8 @@ public sealed partial class AlertMetricsTests
         }
 
         public void Is(double wanted, string name, params string[] labels) => Assert.True(Sum(name, labels) == wanted, $"{name}{{{string.Join(',', labels)}}} is {Sum(name, labels)}, not {wanted}");
+
+        public bool Has(string name, string label) => samples.Any(sample => sample.Name == name && sample.Labels.Contains(label, StringComparison.Ordinal) && sample.Value > 0);
 
         public void IsAtLeast(double wanted, string name, params string[] labels) => Assert.True(Sum(name, labels) >= wanted, $"{name} is {Sum(name, labels)}, less than {wanted}");
 

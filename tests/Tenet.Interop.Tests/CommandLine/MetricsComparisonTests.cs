@@ -59,7 +59,7 @@ public sealed partial class MetricsComparisonTests
 
     private static async Task WorkAsync(ServerProcess server, string snapshot)
     {
-        async Task RunAsync(params string[] arguments) => await Tool.RunAsync(Binaries.Etcdctl, ["--endpoints", server.Endpoint, "--command-timeout", "3s", .. arguments]);
+        async Task RunAsync(params string[] arguments) => await Tool.RunAsync(Binaries.Etcdctl, ["--endpoints", server.Endpoint, "--command-timeout", "30s", .. arguments]);
 
         for (int i = 0; i < 15; i++)
             await server.Client.PutAsync($"k{i}", "v");

@@ -32,7 +32,7 @@ internal static class AcceptedEnds
     public static string? Reason(string row, string etcd, string tenet)
     {
         // Only a snapshot stream finishes by itself, and that races with the event under test.
-        if (row.Contains("Maintenance/Snapshot", StringComparison.Ordinal) && (etcd == Complete || tenet == Complete))
+        if (row.Contains("Maintenance/Snapshot", StringComparison.Ordinal) && (tenet == Complete || (etcd == Complete && IsEndByEvent(tenet))))
             return "the last of the snapshot was sent before the end came";
         foreach ((string begin, string theirs, string ours, string reason) in All)
         {
@@ -42,4 +42,6 @@ internal static class AcceptedEnds
 
         return null;
     }
+
+    private static bool IsEndByEvent(string end) => end is Stopped or Overdue or OpenCall.Closed or "14 etcdserver: no leader";
 }

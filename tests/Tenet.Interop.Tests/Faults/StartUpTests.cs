@@ -129,12 +129,10 @@ public sealed class StartUpTests
         Assert.Contains(Forbidden, actual.Errors);
     }
 
-    [InteropFact]
+    [TenetOnlyFact("etcd waits for the lock for ever; Tenet gives up with a line that names the file")]
     [Trait("Run", "Long")]
     public async Task A_data_directory_that_another_process_holds_is_not_touched()
     {
-        if (Binaries.Subject.IsEtcd)
-            return; // etcd waits for the lock for ever; Tenet gives up with a line that names the file
         using Scratch scratch = new();
         await using ServerProcess holder = await ServerProcess.StartAsync(Binaries.NewEtcd, scratch["data"]);
         await holder.Client.PutAsync("k", "v");
@@ -145,11 +143,9 @@ public sealed class StartUpTests
         Assert.Equal(0, (await holder.Client.PutAsync("k", "w")).Status);
     }
 
-    [InteropFact]
+    [TenetOnlyFact("etcd starts, and has lost the one log or the other")]
     public async Task A_write_ahead_log_of_another_member_is_refused()
     {
-        if (Binaries.Subject.IsEtcd)
-            return; // etcd starts, and has lost the one log or the other
         using Scratch scratch = new();
         await using (ServerProcess one = await ServerProcess.StartAsync(Binaries.Subject, scratch["one"]))
         {

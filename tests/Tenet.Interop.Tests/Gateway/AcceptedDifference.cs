@@ -8,24 +8,24 @@ internal sealed record AcceptedDifference(string Reason, Func<GatewayRequest, Ga
     public static IReadOnlyList<AcceptedDifference> All { get; } =
     [
         new(
-            "the downgrade of a cluster of 3.7 is not that of a cluster of 3.5",
-            (request, _, _) => request.Path == "/v3/maintenance/downgrade"),
+            "etcd 3.7 cancels a downgrade that is not under way without complaint",
+            (request, etcd, tenet) => request.Path == "/v3/maintenance/downgrade" && Says(etcd, "no inflight downgrade job") && tenet.Status == 200),
         new(
             "the length of every single answer is told; Go's server tells it up to 2 KiB",
             (_, etcd, tenet) => etcd.Status == tenet.Status && etcd.Body == tenet.Body && etcd.Headers.Replace("; chunked", "; with length", StringComparison.Ordinal) == tenet.Headers),
         new(
             "etcd refuses unknown sort orders and targets since 3.6",
-            (_, etcd, tenet) => etcd.Status == 200 && tenet.Body.Contains("etcdserver: invalid sort option", StringComparison.Ordinal)),
+            (request, etcd, tenet) => request.Body.Contains("sort", StringComparison.Ordinal) && etcd.Status == 200 && Says(tenet, "etcdserver: invalid sort option")),
         new(
             "etcd proposes new URLs without a look at them, at which other members panic; here they are looked at first",
-            (request, _, tenet) => request.Path == "/v3/cluster/member/update" && tenet.Body.Contains("given member URLs are invalid", StringComparison.Ordinal)),
+            (request, etcd, tenet) => request.Path == "/v3/cluster/member/update" && Says(etcd, "member not found") && Says(tenet, "given member URLs are invalid")),
         new(
             "whether authentication is on is told to everybody, as by etcd 3.7",
-            (request, etcd, tenet) => request.Path == "/v3/auth/status" && etcd.Status == 400 && tenet.Status == 200),
+            (request, etcd, tenet) => request.Path == "/v3/auth/status" && etcd.Status == 400 && Says(tenet, "\"enabled\":true")),
         new(
             "the Maintenance service of etcd 3.5 refuses for want of rights with words and codes of its own",
             (request, etcd, tenet) => request.Path.StartsWith("/v3/maintenance/", StringComparison.Ordinal)
-                && etcd.Body.Contains("\"auth: ", StringComparison.Ordinal) && tenet.Body.Contains("\"etcdserver: ", StringComparison.Ordinal)),
+                && new[] { "user name is empty", "invalid auth token", "permission denied" }.Any(why => Says(etcd, $"\"auth: {why}") && Says(tenet, $"\"etcdserver: {why}"))),
         new(
             "etcd tells no compact revision with the hash of a revision below 0",
             (request, etcd, tenet) => request.Path == "/v3/maintenance/hashkv" && etcd.Status == tenet.Status
@@ -39,6 +39,8 @@ internal sealed record AcceptedDifference(string Reason, Func<GatewayRequest, Ga
             (_, etcd, tenet) => etcd.Body.Replace("stream terminated by RST_STREAM with error code: CANCEL", "context deadline exceeded", StringComparison.Ordinal) == tenet.Body
                 && etcd.Headers == tenet.Headers && tenet.Body.Contains("\"code\":4", StringComparison.Ordinal)),
     ];
+
+    private static bool Says(GatewayAnswer answer, string text) => answer.Body.Contains(text, StringComparison.Ordinal);
 
     private static string FirstLine(GatewayAnswer answer) => answer.Body.Split('\n')[0];
 }

@@ -126,8 +126,13 @@ public sealed partial class ProxyProgramTests
         await ExpectAsync(proxy, "OK\n", "put", "a", "1");
         Assert.Contains("\"msg\":\"received payload logged as grpc.request.content field\",\"grpc.request.content\":\"{\\\"key\\\":\\\"YQ==\\\",\\\"value\\\":\\\"MQ==\\\"}\",\"grpc.service\":\"etcdserverpb.KV\",\"grpc.method\":\"Put\",\"peer.address\":\"127.0.0.1:", proxy.Log);
         await etcd.KillAsync();
-        Assert.NotEqual(0, (await proxy.EtcdctlAsync("put", "a", "2", "--command-timeout", "500ms")).ExitCode);
-        Assert.True(proxy.Log.Contains($"\"msg\":\"{url} is not used for a while: ", StringComparison.Ordinal), proxy.Log);
+
+        // On a busy machine etcdctl may give up before its request has reached the proxy.
+        await Eventually.TrueAsync("the proxy reports the endpoint", async complaint =>
+        {
+            Assert.NotEqual(0, (await proxy.EtcdctlAsync("put", "a", "2", "--command-timeout", "500ms")).ExitCode);
+            return proxy.Log.Contains($"\"msg\":\"{url} is not used for a while: ", StringComparison.Ordinal) || complaint.Note(proxy.Log);
+        });
     }
 
     [InteropFact]

@@ -58,15 +58,19 @@ public sealed class LockAndElectionTests
         await client.GrantAsync(0x7a1, 600);
         await client.GrantAsync(0x7a2, 600);
         await LockAsync(client, log, "l", 0x7a1);
-        using EtcdClient hasty = new(client.Grpc.Http.BaseAddress!.Port, TimeSpan.FromSeconds(1));
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(
-            () => hasty.Grpc.CallAsync<LockResponse>(Lock, new LockRequest { Name = Bytes("l"), Lease = 0x7a2 }));
-        await KeysAsync(client, "l/", 1);
+        using EtcdClient hasty = new(client.Grpc.Http.BaseAddress!.Port, Eventually.Limit);
+        await GiveUpAsync(hasty.Grpc.CallAsync<LockResponse>(Lock, new LockRequest { Name = Bytes("l"), Lease = 0x7a2 }));
         await LockAsync(client, log, "l", 0x7a1);
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(
-            () => hasty.Grpc.CallAsync<CampaignResponse>(Campaign, new CampaignRequest { Name = Bytes("l"), Lease = 0x7a2 }));
-        await KeysAsync(client, "l/", 1);
+        await GiveUpAsync(hasty.Grpc.CallAsync<CampaignResponse>(Campaign, new CampaignRequest { Name = Bytes("l"), Lease = 0x7a2 }));
         log((await client.EverythingAsync()).ToString());
+
+        async Task GiveUpAsync(Task waiting)
+        {
+            await KeysAsync(client, "l/", 2);
+            hasty.Grpc.Http.CancelPendingRequests();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
+            await KeysAsync(client, "l/", 1);
+        }
     });
 
     [InteropFact]

@@ -79,12 +79,14 @@ public sealed partial class RandomMessageTests(ITestOutputHelper output)
     /// <summary>Why a difference is accepted, or null.</summary>
     private static string? Reason(MessageDescriptor type, byte[] message, string etcd, string tenet)
     {
-        if (tenet == "3 etcdserver: invalid sort option")
+        if (tenet == "3 etcdserver: invalid sort option" && HasUnknownSort(type.Parser.ParseFrom(message)))
             return "3.7 refuses a sort order that there is none; 3.5 takes it for ascending";
         if (etcd == "unreadable" && Beyond32Bits().IsMatch(Convert.ToHexStringLower(message)))
             return "Google.Protobuf drops what a tag or a length has beyond 32 bits; no encoder writes that";
         if (type == AuthRoleGetRequest.Descriptor && tenet == etcd + RootPermission)
             return "3.7 tells of role root that it may do everything; 3.5 tells nothing";
+        if (tenet != "unreadable")
+            return null;
         InvalidProtocolBufferException? refusal = Record.Exception(() => type.Parser.ParseFrom(message)) as InvalidProtocolBufferException;
         return refusal?.Message switch
         {
@@ -93,6 +95,13 @@ public sealed partial class RandomMessageTests(ITestOutputHelper output)
             _ => null,
         };
     }
+
+    private static bool HasUnknownSort(IMessage? request) => request switch
+    {
+        RangeRequest range => !Enum.IsDefined(range.SortOrder) || !Enum.IsDefined(range.SortTarget),
+        TxnRequest txn => txn.Success.Concat(txn.Failure).Any(static operation => HasUnknownSort(operation.RequestRange) || HasUnknownSort(operation.RequestTxn)),
+        _ => false,
+    };
 
     [GeneratedRegex("^(..)*([89a-f].){4}([89a-f].|[1-7].)")]
     private static partial Regex Beyond32Bits();
