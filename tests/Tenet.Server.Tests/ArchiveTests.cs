@@ -562,6 +562,22 @@ public sealed class ArchiveTests
     }
 
     [Fact]
+    public void An_object_that_was_written_to_a_directory_survives_a_power_failure()
+    {
+        _disk.SyncDirectory("/");
+        byte[] content = [.. Enumerable.Range(0, 20_000).Select(static i => (byte)(1 + (i % 255)))];
+        _store.Write("entries/object", stream => stream.Write(content), default);
+        SeededRandom random = new(1);
+        for (int i = 0; i < 50; i++)
+        {
+            using Stream stored = new DirectoryStore(_disk.Crash(random), "/archive").Read("entries/object", default);
+            using MemoryStream found = new();
+            stored.CopyTo(found);
+            Assert.Equal(content, found.ToArray());
+        }
+    }
+
+    [Fact]
     public void A_directory_that_is_missing_is_not_created()
     {
         _disk.DeleteDirectory("/archive");

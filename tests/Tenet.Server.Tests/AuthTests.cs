@@ -67,6 +67,17 @@ public sealed class AuthTests : IDisposable
     }
 
     [Fact]
+    public void A_read_fails_if_permissions_change_while_it_runs()
+    {
+        CollectingWriter<State.Mvcc.RangeResult, AuthUserRevokeRoleResponse> revoking = new(
+            _ => Served.Run(Served.Member.Auth.UserRevokeRole(new AuthUserRevokeRoleRequest { Name = "u", Role = "r" }, Root)));
+        RangeRequest request = Range("a", "b");
+        request.Serializable = true;
+        Task read = Served.Member.Kv.RangeStream(request, revoking, User);
+        Assert.Equal(EtcdErrors.AuthOldRevision, Assert.Throws<RefusalException>(() => Served.Run(read)).Error);
+    }
+
+    [Fact]
     public void A_denied_request_is_not_proposed()
     {
         ulong committed = Served.Member.Status.CommittedIndex;

@@ -167,6 +167,30 @@ public sealed class MaintenanceTests
         Assert.Empty(roomy.Member.Status.Alarms);
     }
 
+    /// <summary>Without an alarm, an entry that exceeds the quota is applied although it is refused. So it must not be proposed.</summary>
+    [Theory]
+    [InlineData("put")]
+    [InlineData("txn")]
+    [InlineData("lease")]
+    public void The_first_write_beyond_the_quota_changes_nothing(string kind)
+    {
+        TestMember first = TestMember.Started();
+        first.Put("large", new string('x', 200_000));
+        first.Dispose();
+
+        using TestMember full = TestMember.Started(first.Disk, options => options with { QuotaBackendBytes = 100_000 });
+        PutRequest put = TestMember.PutRequest("k", "v");
+        EtcdError refusal = kind switch
+        {
+            "put" => full.Refused(() => full.Member.Kv.Put(put, full.Call)),
+            "txn" => full.Refused(() => full.Member.Kv.Txn(new TxnRequest { Success = { new RequestOp { RequestPut = put } } }, full.Call)),
+            _ => full.Refused(() => full.Member.Lease.LeaseGrant(new LeaseGrantRequest { TTL = 60 }, full.Call)),
+        };
+        Assert.Equal(EtcdErrors.NoSpace, refusal);
+        Assert.Null(full.Get("k"));
+        Assert.Empty(full.Run(full.Member.Lease.LeaseLeases(new LeaseLeasesRequest(), full.Call)).Leases);
+    }
+
     [Theory]
     [InlineData(QuotaMode.File)]
     [InlineData(QuotaMode.InUse)]

@@ -72,6 +72,23 @@ public sealed class ReadTests
         Completes(read);
     }
 
+    /// <summary>Its index is from before this reader came, and may lack a write that was acknowledged meanwhile.</summary>
+    [Fact]
+    public void A_late_answer_for_an_earlier_round_does_not_end_a_later_one()
+    {
+        Task first = Wait();
+        Run();
+        Answer(_asked[0], index: 0);
+        Completes(first);
+
+        Task second = Wait();
+        Run();
+        Answer(_asked[0], index: 0);
+        Assert.False(second.IsCompleted);
+        Answer(_asked[1], index: 0);
+        Completes(second);
+    }
+
     [Fact]
     public void A_round_ends_with_the_request_timeout_or_the_stop_of_the_member()
     {
