@@ -1,0 +1,112 @@
+using System.Text.Json.Nodes;
+using Tenet.Interop.Tests.Offline;
+using Tenet.Interop.Tests.Processes;
+
+namespace Tenet.Interop.Tests.Field;
+
+/// <summary>Three members with authentication, and what their operator does with etcdctl, tenetctl and tenetutl.</summary>
+internal sealed class FieldCluster
+{
+    public const string Password = "a password for the test";
+
+    private readonly Site _site;
+    private readonly string _archiveUrl;
+
+    public FieldCluster(Site site)
+    {
+        _site = site;
+        _archiveUrl = $"file://{Directory.CreateDirectory(site["archive"]).FullName}";
+        Members = [new(site, "m1"), new(site, "m2"), new(site, "m3")];
+        AsRoot = TlsFlags(site.Issue("root", "root"));
+    }
+
+    public IReadOnlyList<FieldMember> Members { get; }
+
+    public IEnumerable<FieldMember> Running => Members.Where(static member => member.IsRunning);
+
+    /// <summary>The client URLs of all members, with commas.</summary>
+    public string Endpoints => string.Join(',', Members.Select(static member => member.ClientUrl));
+
+    /// <summary>The flags of etcdctl for the user root, who is known by the certificate's common name.</summary>
+    public string[] AsRoot { get; }
+
+    /// <summary>Starts the members and enables authentication. Each user may read and write only below the given prefixes.</summary>
+    public async Task FoundAsync(IReadOnlyDictionary<string, string[]> prefixesByUser)
+    {
+        await Task.WhenAll(Members.Select(StartAsync));
+        await Task.WhenAll([AddUserAsync("root", []), .. prefixesByUser.Select(user => AddUserAsync(user.Key, user.Value))]);
+        await EtcdctlAsync("auth", "enable");
+    }
+
+    public Task StartAsync(FieldMember member) => member.StartAsync(string.Join(',', Members.Select(static each => $"{each.Name}={each.PeerUrl}")), _archiveUrl);
+
+    public string[] TlsFlags(TestPair pair) => [$"--cacert={_site.IntermediateCa}", $"--cert={pair.CertFile}", $"--key={pair.KeyFile}"];
+
+    public Task<FieldMember> LeaderAsync() => Eventually.GetAsync("one running member leads", async _ =>
+    {
+        List<FieldMember> leaders = [];
+        foreach (FieldMember member in Running)
+        {
+            if (await member.MetricAsync("etcd_server_is_leader") == 1)
+                leaders.Add(member);
+        }
+
+        return leaders is [var leader] ? leader : null;
+    }, Site.Patience);
+
+    /// <summary>Runs etcdctl as root against the running members, until it succeeds.</summary>
+    public Task<string> EtcdctlAsync(params string[] words) => UntilSuccessAsync(ServerBinary.Native("etcdctl", Binaries.Etcdctl), [.. RootAtRunning, .. words]);
+
+    /// <summary>The keys below a prefix, in the order in which they were last written.</summary>
+    public async Task<List<Write>> ListAsync(string prefix)
+    {
+        JsonNode answer = JsonNode.Parse(await EtcdctlAsync("get", "--prefix", prefix, "--keys-only", "--write-out=json"))!;
+        return [.. (answer["kvs"]?.AsArray() ?? []).Select(static kv => Write.FromJson(kv!)).OrderBy(static write => write.Revision)];
+    }
+
+    /// <summary>All members have the same history, and a member that is restored from the archive has the same keys and values.</summary>
+    public async Task CheckCopiesAsync()
+    {
+        string[] everything = ["get", "--prefix", "", "--write-out=json"];
+        JsonNode stored = JsonNode.Parse(await EtcdctlAsync(everything))!;
+        long revision = (long)stored["header"]!["revision"]!;
+
+        string hashes = await UntilSuccessAsync(Binaries.Built("tenetctl"), [.. RootAtRunning, "endpoint", "hashkv", $"--rev={revision}", "--write-out=json"]);
+        long[] hashByMember = [.. JsonNode.Parse(hashes)!.AsArray().Select(static member => (long)member!["HashKV"]!["hash"]!)];
+        Assert.Equal(Members.Select(_ => hashByMember[0]), hashByMember);
+
+        await Eventually.TrueAsync(
+            $"revision {revision} is archived", async _ => await (await LeaderAsync()).MetricAsync("tenet_archive_revision") >= revision, Site.Patience);
+        await Tenetutl.OutputAsync("backup", "restore", $"--backup-url={_archiveUrl}", $"--to-revision={revision}", $"--data-dir={_site["restored"]}");
+        await using ServerProcess member = await ServerProcess.StartAsync(Binaries.Built("tenet"), _site["restored"]);
+        string restored = await UntilSuccessAsync(
+            ServerBinary.Native("etcdctl", Binaries.Etcdctl), [$"--endpoints={member.Endpoint}", $"--user=root:{Password}", .. everything, $"--rev={revision}"]);
+        Assert.Equal(KeyValues(stored), KeyValues(JsonNode.Parse(restored)!));
+        _site.Note($"{KeyValues(stored).Length} keys at revision {revision} are the same after a restore");
+
+        static string[] KeyValues(JsonNode answer) => [.. answer["kvs"]!.AsArray().Select(static kv => kv!.ToJsonString())];
+    }
+
+    private string[] RootAtRunning => [$"--endpoints={string.Join(',', Running.Select(static member => member.ClientUrl))}", .. AsRoot];
+
+    private async Task AddUserAsync(string name, string[] prefixes)
+    {
+        await EtcdctlAsync("role", "add", name);
+        await EtcdctlAsync("user", "add", $"{name}:{Password}");
+        await EtcdctlAsync("user", "grant-role", name, name);
+        foreach (string prefix in prefixes)
+            await EtcdctlAsync("role", "grant-permission", name, "--prefix", "readwrite", prefix);
+    }
+
+    private Task<string> UntilSuccessAsync(ServerBinary tool, string[] words) => Eventually.GetAsync($"{tool} {string.Join(' ', words)} succeeds", async complaint =>
+    {
+        ToolResult result = await Tool.RunAsync(tool.FileName, [.. tool.Prefix, "--dial-timeout=20s", "--command-timeout=20s", .. words]);
+        complaint.Text = result.Errors;
+
+        // A try that timed out may have added the user or role.
+        if (result.ExitCode == 0 || result.Errors.Contains("name already exists", StringComparison.Ordinal))
+            return result.Output;
+        _site.Note($"{tool}: {result.Errors}");
+        return null;
+    }, Site.Patience);
+}

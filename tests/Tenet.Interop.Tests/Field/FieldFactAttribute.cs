@@ -1,0 +1,14 @@
+using Tenet.Interop.Tests.Processes;
+
+namespace Tenet.Interop.Tests.Field;
+
+/// <summary>A test that needs the programs of <c>eng/get-field.sh</c>, and etcdctl.</summary>
+[AttributeUsage(AttributeTargets.Method)]
+internal sealed class FieldFactAttribute : FactAttribute
+{
+    public FieldFactAttribute()
+    {
+        string[] needed = [.. Kubernetes.Needs, .. Patroni.Needs, .. Prometheus.Needs, .. PythonGrpc.Needs];
+        Skip = Binaries.Missing() ?? (Array.Find(needed, static path => !Path.Exists(path)) is { } missing ? $"needs {missing}: run eng/get-field.sh" : null);
+    }
+}

@@ -1,0 +1,80 @@
+using System.Globalization;
+using Tenet.Interop.Tests.Processes;
+
+namespace Tenet.Interop.Tests.Field;
+
+/// <summary>A member with production settings: client certificates on both ports, an archive and a memory limit. All else is the default.</summary>
+internal sealed class FieldMember(Site site, string name)
+{
+    /// <summary>The limit of a container. In one, the runtime allows its heap three quarters of it.</summary>
+    private const long MemoryLimit = 512 << 20;
+
+    private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(10) };
+
+    private static readonly ServerBinary Binary = Binaries.Built("tenet") with
+    {
+        Variables = new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = $"{MemoryLimit / 4 * 3:x}" },
+    };
+
+    private readonly TestPair _server = site.Issue($"{name}-server", name);
+    private readonly TestPair _peer = site.Issue($"{name}-peer", name);
+    private readonly string _metricsUrl = $"http://127.0.0.1:{Ports.Next()}";
+    private RunningProgram? _program;
+
+    public string Name => name;
+
+    public string Address { get; } = $"127.0.0.1:{Ports.Next()}";
+
+    public string ClientUrl => $"https://{Address}";
+
+    public string PeerUrl { get; } = $"https://127.0.0.1:{Ports.Next()}";
+
+    public RunningProgram Program => _program ?? throw new InvalidOperationException($"{name} was never started");
+
+    public bool IsRunning => _program is { HasExited: false, IsPaused: false };
+
+    public Task StartAsync(string initialCluster, string archiveUrl)
+    {
+        _program = site.Start(name, Binary,
+        [
+            $"--name={name}",
+            $"--data-dir={site[name]}",
+            $"--listen-client-urls={ClientUrl}",
+            $"--advertise-client-urls={ClientUrl}",
+            $"--listen-peer-urls={PeerUrl}",
+            $"--initial-advertise-peer-urls={PeerUrl}",
+            $"--listen-metrics-urls={_metricsUrl}",
+            $"--initial-cluster={initialCluster}",
+            "--initial-cluster-token=field",
+            "--client-cert-auth",
+            $"--cert-file={_server.CertFile}",
+            $"--key-file={_server.KeyFile}",
+            $"--trusted-ca-file={site.IntermediateCa}",
+            "--peer-client-cert-auth",
+            $"--peer-cert-file={_peer.CertFile}",
+            $"--peer-key-file={_peer.KeyFile}",
+            $"--peer-trusted-ca-file={site.IntermediateCa}",
+            $"--backup-url={archiveUrl}",
+            "--backup-interval=1s",
+        ]);
+        return _program.ServesAsync(Site.Patience);
+    }
+
+    /// <summary>A metric without labels; 0 if the member does not have it.</summary>
+    public async Task<double> MetricAsync(string metric)
+    {
+        string page = await Http.GetStringAsync(new Uri($"{_metricsUrl}/metrics"));
+        string? line = Array.Find(page.Split('\n'), line => line.StartsWith($"{metric} ", StringComparison.Ordinal));
+        return line is null ? 0 : double.Parse(line[metric.Length..], CultureInfo.InvariantCulture);
+    }
+
+    /// <summary>The member still runs, and its resident memory has never been more than a container would allow.</summary>
+    public void AssertAliveWithinMemoryLimit()
+    {
+        Assert.False(Program.HasExited, $"{name} has ended by itself");
+        string peak = File.ReadLines($"/proc/{Program.Id}/status").Single(static line => line.StartsWith("VmHWM:", StringComparison.Ordinal));
+        long bytes = 1024 * long.Parse(peak["VmHWM:".Length..^"kB".Length], CultureInfo.InvariantCulture);
+        site.Note($"{name} has used at most {bytes >> 20} MiB");
+        Assert.InRange(bytes, 1, MemoryLimit);
+    }
+}

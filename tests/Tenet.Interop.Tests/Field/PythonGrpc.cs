@@ -1,0 +1,60 @@
+using System.Globalization;
+using Tenet.Interop.Tests.Processes;
+
+namespace Tenet.Interop.Tests.Field;
+
+/// <summary>Runs <c>python_grpc.py</c>, which writes through every member and has a watch at each of them.</summary>
+internal sealed class PythonGrpc(Site site, FieldCluster cluster) : IFieldProgram
+{
+    public const string User = "python";
+    public const string Prefix = "/python/";
+
+    private const string Python = "/usr/bin/python3";
+
+    // It has no common name, so only the login gives the program its rights.
+    private readonly TestPair _pair = site.Issue(User, commonName: "");
+    private RunningProgram? _program;
+
+    public static string[] Needs => [Python, "/usr/lib/python3/dist-packages/grpc", "/usr/lib/python3/dist-packages/etcd3"];
+
+    public Task StartAsync()
+    {
+        string script = Path.Combine(AppContext.BaseDirectory, "Field", "python_grpc.py");
+        _program = site.Start(
+            "python", Python, [script, site.RootCa, _pair.CertFile, _pair.KeyFile, User, FieldCluster.Password, Prefix, .. cluster.Members.Select(static member => member.Address)]);
+        return WorksAsync();
+    }
+
+    /// <summary>Waits until each running member has acknowledged new writes, and its watch has reported them.</summary>
+    public async Task WorksAsync()
+    {
+        foreach (FieldMember member in cluster.Running)
+        {
+            int before = Lines("put", member).Count;
+            await Eventually.TrueAsync($"Python writes and watches at {member.Name}", _ =>
+            {
+                Assert.False(_program!.HasExited, "Python has ended");
+                List<Write> puts = Lines("put", member);
+                return Task.FromResult(puts.Count > before + 1 && Lines("event", member).Contains(puts[before + 1]));
+            }, Site.Patience);
+        }
+    }
+
+    public Task CheckAsync() => Write.CheckAsync(
+        cluster,
+        Prefix,
+        [.. cluster.Members.SelectMany(member => Lines("put", member))],
+        cluster.Members.Select(member => (Func<IReadOnlyList<Write>>)(() => Lines("event", member))));
+
+    private List<Write> Lines(string kind, FieldMember member)
+    {
+        string start = $"{kind} {member.Address} ";
+        return
+        [
+            .. from line in _program!.Log.Split('\n')
+               where line.StartsWith(start, StringComparison.Ordinal)
+               let words = line.Split(' ')
+               select new Write(words[2], long.Parse(words[3], CultureInfo.InvariantCulture)),
+        ];
+    }
+}

@@ -1,0 +1,110 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Text;
+using Tenet.Interop.Tests.Processes;
+
+namespace Tenet.Interop.Tests.Field;
+
+/// <summary>The host of a field test: a directory, the CAs, and everything that runs there. Disposing it ends all of that.</summary>
+internal sealed class Site : IAsyncDisposable
+{
+    private readonly Scratch _scratch = new();
+    private readonly TestAuthority _root;
+    private readonly TestAuthority _intermediate;
+    private readonly ConcurrentQueue<(string Name, RunningProgram Program)> _programs = new();
+    private readonly ConcurrentQueue<string> _journal = new();
+    private readonly ConcurrentQueue<Func<Task>> _cleanUps = new();
+    private readonly Stopwatch _time = Stopwatch.StartNew();
+
+    public Site()
+    {
+        // PostgreSQL runs as another user if the test runs as root.
+        if (!OperatingSystem.IsWindows())
+            File.SetUnixFileMode(_scratch.Path, File.GetUnixFileMode(_scratch.Path) | UnixFileMode.OtherExecute);
+        _root = new TestAuthority(_scratch.Path, "root-ca");
+        _intermediate = new TestAuthority(_scratch.Path, "intermediate-ca", _root);
+    }
+
+    /// <summary>The longest wait for any condition. It is far more than a busy machine needs.</summary>
+    public static TimeSpan Patience { get; } = TimeSpan.FromSeconds(120);
+
+    /// <summary>For programs that use OpenSSL, which needs a chain to end at a root.</summary>
+    public string RootCa => _root.File;
+
+    /// <summary>The issuer of all certificates. Members and Go programs trust only this CA.</summary>
+    public string IntermediateCa => _intermediate.File;
+
+    /// <summary>The steps of the test and the calls that failed, with their times.</summary>
+    public string Journal => string.Join('\n', _journal);
+
+    public string this[string name] => _scratch[name];
+
+    /// <summary>Issues a certificate for 127.0.0.1. Its file also has the intermediate CA.</summary>
+    public TestPair Issue(string file, string commonName)
+    {
+        lock (_intermediate)
+        {
+            TestPair pair = _intermediate.Issue(file, commonName, "127.0.0.1");
+            File.AppendAllText(pair.CertFile, $"\n{_intermediate.Pem}\n");
+            return pair;
+        }
+    }
+
+    public RunningProgram Start(string name, ServerBinary binary, IEnumerable<string> arguments)
+    {
+        RunningProgram program = RunningProgram.Start(binary, arguments);
+        _programs.Enqueue((name, program));
+        return program;
+    }
+
+    public RunningProgram Start(string name, string path, IEnumerable<string> arguments) => Start(name, ServerBinary.Native(name, path), arguments);
+
+    /// <summary>Starts processes that use all the CPU time they get. They end with the test's process at the latest.</summary>
+    public void KeepBusy(int processesPerCore)
+    {
+        for (int i = 0; i < processesPerCore * Environment.ProcessorCount; i++)
+            Start("busy", "sh", ["-c", $"while kill -0 {Environment.ProcessId}; do :; done"]);
+    }
+
+    /// <summary>Registers work that runs at the end, before the remaining programs are killed.</summary>
+    public void AtEnd(Func<Task> cleanUp) => _cleanUps.Enqueue(cleanUp);
+
+    public void Note(string line) => _journal.Enqueue($"{DateTime.UtcNow:HH:mm:ss} {_time.Elapsed.TotalSeconds,6:F1} s  {line.Trim()}");
+
+    /// <summary>Writes all logs to a directory that outlives the test.</summary>
+    /// <returns>Its path, and the last lines of each log.</returns>
+    public string SaveLogs()
+    {
+        const int Lines = 12;
+        const int LineLength = 400;
+        string parent = Environment.GetEnvironmentVariable("TENET_CLUSTER_LOGS") ?? Path.GetTempPath();
+        string directory = Directory.CreateDirectory(Path.Combine(parent, $"{Path.GetFileName(_scratch.Path)}-logs")).FullName;
+        Dictionary<string, string> logs = _programs.GroupBy(static run => run.Name, static run => run.Program.Log).ToDictionary(static runs => runs.Key, string.Concat);
+        logs["journal"] = Journal;
+        StringBuilder text = new($"The whole logs are in {directory}.\n");
+        foreach ((string name, string log) in logs)
+        {
+            File.WriteAllText(Path.Combine(directory, $"{name}.log"), log);
+            text.Append("=== ").AppendLine(name);
+            foreach (string line in log.Split('\n').TakeLast(Lines))
+                text.AppendLine(line.Length > LineLength ? line[..LineLength] : line);
+        }
+
+        return text.ToString();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        try
+        {
+            await Task.WhenAll(_cleanUps.Select(static cleanUp => cleanUp()));
+        }
+        finally
+        {
+            await Task.WhenAll(_programs.Select(static run => run.Program.DisposeAsync().AsTask()));
+            _intermediate.Dispose();
+            _root.Dispose();
+            _scratch.Dispose();
+        }
+    }
+}
