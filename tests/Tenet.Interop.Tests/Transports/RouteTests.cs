@@ -108,14 +108,14 @@ public sealed class RouteTests(RouteTests.Deployments deployments) : IClassFixtu
 
         internal async Task<Deployment> GetAsync(Transport transport)
         {
-            if (!_all.ContainsKey(transport))
+            if (!_all.TryGetValue(transport, out (Deployment Deployment, Task Started) known))
             {
                 Deployment deployment = new(transport);
-                _all[transport] = (deployment, deployment.StartAsync());
+                _all[transport] = known = (deployment, deployment.StartAsync());
             }
 
-            await _all[transport].Started;
-            return _all[transport].Deployment;
+            await known.Started;
+            return known.Deployment;
         }
     }
 
