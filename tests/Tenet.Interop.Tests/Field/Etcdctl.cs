@@ -45,7 +45,7 @@ internal sealed class Etcdctl(Site site, FieldCluster cluster) : IFieldProgram
         async Task RenewsAsync()
         {
             int before = Renewals();
-            await Eventually.TrueAsync("etcdctl renews its lease", _ => Task.FromResult(Renewals() > before || holder.HasExited), Site.Patience);
+            await Eventually.TrueAsync("etcdctl renews its lease", _ => Task.FromResult(Renewals() > before || holder.HasExited), Site.WaitMax);
             Assert.False(holder.HasExited, "etcdctl has given up its lease");
         }
     }

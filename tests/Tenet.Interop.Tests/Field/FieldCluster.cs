@@ -16,7 +16,8 @@ internal sealed class FieldCluster
     {
         _site = site;
         _archiveUrl = $"file://{Directory.CreateDirectory(site["archive"]).FullName}";
-        Members = [new(site, "m1"), new(site, "m2"), new(site, "m3")];
+        string tokenKey = site.Issue("tokens", "tokens").KeyFile;
+        Members = [new(site, "m1", tokenKey), new(site, "m2", tokenKey), new(site, "m3", tokenKey)];
         AsRoot = TlsFlags(site.Issue("root", "root"));
     }
 
@@ -52,7 +53,7 @@ internal sealed class FieldCluster
         }
 
         return leaders is [var leader] ? leader : null;
-    }, Site.Patience);
+    }, Site.WaitMax);
 
     /// <summary>Runs etcdctl as root against the running members, until it succeeds.</summary>
     public Task<string> EtcdctlAsync(params string[] words) => UntilSuccessAsync(ServerBinary.Native("etcdctl", Binaries.Etcdctl), [.. RootAtRunning, .. words]);
@@ -76,7 +77,7 @@ internal sealed class FieldCluster
         Assert.Equal(Members.Select(_ => hashByMember[0]), hashByMember);
 
         await Eventually.TrueAsync(
-            $"revision {revision} is archived", async _ => await (await LeaderAsync()).MetricAsync("tenet_archive_revision") >= revision, Site.Patience);
+            $"revision {revision} is archived", async _ => await (await LeaderAsync()).MetricAsync("tenet_archive_revision") >= revision, Site.WaitMax);
         await Tenetutl.OutputAsync("backup", "restore", $"--backup-url={_archiveUrl}", $"--to-revision={revision}", $"--data-dir={_site["restored"]}");
         await using ServerProcess member = await ServerProcess.StartAsync(Binaries.Built("tenet"), _site["restored"]);
         string restored = await UntilSuccessAsync(
@@ -108,5 +109,5 @@ internal sealed class FieldCluster
             return result.Output;
         _site.Note($"{tool}: {result.Errors}");
         return null;
-    }, Site.Patience);
+    }, Site.WaitMax);
 }

@@ -3,8 +3,8 @@ using Tenet.Interop.Tests.Processes;
 
 namespace Tenet.Interop.Tests.Field;
 
-/// <summary>A member with production settings: client certificates on both ports, an archive and a memory limit. All else is the default.</summary>
-internal sealed class FieldMember(Site site, string name)
+/// <summary>A member with production settings: client certificates on both ports, JWT tokens, an archive and a memory limit. All else is the default.</summary>
+internal sealed class FieldMember(Site site, string name, string tokenKeyFile)
 {
     /// <summary>The limit of a container. In one, the runtime allows its heap three quarters of it.</summary>
     private const long MemoryLimit = 512 << 20;
@@ -54,10 +54,13 @@ internal sealed class FieldMember(Site site, string name)
             $"--peer-cert-file={_peer.CertFile}",
             $"--peer-key-file={_peer.KeyFile}",
             $"--peer-trusted-ca-file={site.IntermediateCa}",
+
+            // A member forgets simple tokens when it restarts, as etcd does, and Patroni 3.0 does not log in again for a keep-alive.
+            $"--auth-token=jwt,priv-key={tokenKeyFile},sign-method=RS256,ttl=1h",
             $"--backup-url={archiveUrl}",
             "--backup-interval=1s",
         ]);
-        return _program.ServesAsync(Site.Patience);
+        return _program.ServesAsync(Site.WaitMax);
     }
 
     /// <summary>A metric without labels; 0 if the member does not have it.</summary>

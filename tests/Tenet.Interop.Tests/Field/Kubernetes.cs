@@ -59,7 +59,7 @@ internal sealed class Kubernetes(Site site, FieldCluster cluster) : IFieldProgra
             "--watch-cache-sizes=configmaps#0",
         ]);
         await Eventually.TrueAsync(
-            "kube-apiserver listens", _ => Task.FromResult(server.HasExited || server.Log.Contains("Serving securely", StringComparison.Ordinal)), Site.Patience);
+            "kube-apiserver listens", _ => Task.FromResult(server.HasExited || server.Log.Contains("Serving securely", StringComparison.Ordinal)), Site.WaitMax);
         Assert.False(server.HasExited, "kube-apiserver has ended");
         await KubectlAsync("get", "--raw=/readyz");
         _watch = new ToolWatch(
@@ -100,5 +100,5 @@ internal sealed class Kubernetes(Site site, FieldCluster cluster) : IFieldProgra
         ToolResult result = await Tool.RunAsync(Kubectl, [.. KubectlFlags, "--request-timeout=20s", .. words]);
         complaint.Text = result.Errors;
         return result.ExitCode == 0 ? result.Output : null;
-    }, Site.Patience);
+    }, Site.WaitMax);
 }

@@ -45,7 +45,7 @@ internal sealed class Patroni(Site site, FieldCluster cluster, int nodeCount) : 
         {
             Assert.DoesNotContain(_nodes, static node => node.Program.HasExited);
             return Task.FromResult(Renewals() >= wanted);
-        }, Site.Patience);
+        }, Site.WaitMax);
     }
 
     /// <summary>One node is the primary, and all others follow it.</summary>
@@ -53,7 +53,7 @@ internal sealed class Patroni(Site site, FieldCluster cluster, int nodeCount) : 
     {
         string[] recovering = await Task.WhenAll(_nodes.Select(static node => QueryAsync(node.Port, "select pg_is_in_recovery()")));
         return recovering.Order().SequenceEqual(["f", .. Enumerable.Repeat("t", nodeCount - 1)]) || complaint.Note(string.Join(", ", recovering));
-    }, Site.Patience);
+    }, Site.WaitMax);
 
     /// <summary>Demands that the primary keeps its lock and its process while something happens.</summary>
     public async Task KeepsPrimaryAsync(Func<Task> meanwhile)

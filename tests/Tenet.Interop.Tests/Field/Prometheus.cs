@@ -53,5 +53,5 @@ internal sealed class Prometheus(Site site, FieldCluster cluster) : IFieldProgra
     {
         string answer = await Http.GetStringAsync(new Uri($"http://{_address}/api/v1/query?query={Uri.EscapeDataString(query)}"));
         return JsonNode.Parse(answer)!["data"]!["result"]!.AsArray().Count > 0;
-    }, Site.Patience);
+    }, Site.WaitMax);
 }

@@ -36,7 +36,7 @@ internal sealed class PythonGrpc(Site site, FieldCluster cluster) : IFieldProgra
                 Assert.False(_program!.HasExited, "Python has ended");
                 List<Write> puts = Lines("put", member);
                 return Task.FromResult(puts.Count > before + 1 && Lines("event", member).Contains(puts[before + 1]));
-            }, Site.Patience);
+            }, Site.WaitMax);
         }
     }
 

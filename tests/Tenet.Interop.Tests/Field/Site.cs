@@ -26,7 +26,7 @@ internal sealed class Site : IAsyncDisposable
     }
 
     /// <summary>The longest wait for any condition. It is far more than a busy machine needs.</summary>
-    public static TimeSpan Patience { get; } = TimeSpan.FromSeconds(120);
+    public static TimeSpan WaitMax { get; } = TimeSpan.FromSeconds(120);
 
     /// <summary>For programs that use OpenSSL, which needs a chain to end at a root.</summary>
     public string RootCa => _root.File;

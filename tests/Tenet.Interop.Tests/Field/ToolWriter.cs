@@ -45,6 +45,6 @@ internal sealed class ToolWriter
             if (_writing.IsFaulted)
                 await _writing;
             return _acknowledged.Count >= wanted;
-        }, Site.Patience);
+        }, Site.WaitMax);
     }
 }

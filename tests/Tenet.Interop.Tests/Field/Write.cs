@@ -23,7 +23,7 @@ internal readonly record struct Write(string Key, long Revision)
         foreach (Func<IReadOnlyList<Write>> events in watches)
         {
             await Eventually.TrueAsync(
-                $"a watch of {prefix} has reached revision {last}", _ => Task.FromResult(events().Any(seen => seen.Revision >= last)), Site.Patience);
+                $"a watch of {prefix} has reached revision {last}", _ => Task.FromResult(events().Any(seen => seen.Revision >= last)), Site.WaitMax);
             Assert.Equal(stored, events().Where(seen => seen.Revision <= last));
         }
     }

@@ -38,7 +38,7 @@ internal static class Extension
 
     public static X509Extension Policies(params string[] policies) => new("2.5.29.32", Nest(policies.Select(static policy => Nest([Oid(policy)]))), critical: false);
 
-    public static X509Extension RequiresPolicy() => new("2.5.29.36", Nest([Written(static writer => writer.WriteInteger(0, Field(0)))]), critical: true);
+    public static X509Extension RequiresPolicy() => new("2.5.29.36", Nest([Written(static writer => writer.WriteInteger(0, ContextTag(0)))]), critical: true);
 
     public static X509Extension InhibitsAnyPolicy() => new("2.5.29.54", Written(static writer => writer.WriteInteger(0)), critical: true);
 
@@ -51,17 +51,17 @@ internal static class Extension
     public static X509Extension Critical(X509Extension extension, bool critical = true) => new(extension.Oid!, extension.RawData, critical);
 
     private static X509Extension Constraints(int field, string[] names) =>
-        new("2.5.29.30", Nest([Nest(names.Select(static name => Nest([Name(name)])), Field(field))]), critical: true);
+        new("2.5.29.30", Nest([Nest(names.Select(static name => Nest([Name(name)])), ContextTag(field))]), critical: true);
 
     private static byte[] Name(string text) => text.Split(':', 2) switch
     {
         ["email", var name] => Primitive(1, Encoding.UTF8.GetBytes(name)),
         ["DNS", var name] => Primitive(2, Encoding.UTF8.GetBytes(name)),
-        ["dir", var name] => Nest([new X500DistinguishedName(name).RawData], Field(4)),
+        ["dir", var name] => Nest([new X500DistinguishedName(name).RawData], ContextTag(4)),
         ["URI", var name] => Primitive(6, Encoding.UTF8.GetBytes(name)),
         ["IP", var name] => Primitive(7, [.. name.Split('/').SelectMany(static part => IPAddress.Parse(part).GetAddressBytes())]),
         _ => throw new ArgumentException(text),
     };
 
-    private static byte[] Primitive(int field, byte[] content) => Written(writer => writer.WriteOctetString(content, Field(field)));
+    private static byte[] Primitive(int field, byte[] content) => Written(writer => writer.WriteOctetString(content, ContextTag(field)));
 }

@@ -51,7 +51,7 @@ internal sealed record Issued(string Name, Issued? Issuer, X509Extension[] Exten
 
     public static byte[] Oid(string id) => Written(writer => writer.WriteObjectIdentifier(id));
 
-    public static Asn1Tag Field(int number) => new(TagClass.ContextSpecific, number);
+    public static Asn1Tag ContextTag(int number) => new(TagClass.ContextSpecific, number);
 
     public byte[] Subject() => new X500DistinguishedName($"CN={Name}").RawData;
 
@@ -64,9 +64,9 @@ internal sealed record Issued(string Name, Issued? Issuer, X509Extension[] Exten
             Written(writer => writer.WriteInteger(Serial)), algorithm, issuer.Subject(), Nest([Day(Days.From), Day(Days.Until)]), Subject(), PublicKey(),
         ];
         if (Version > 1)
-            fields.Insert(0, Nest([Written(writer => writer.WriteInteger(Version - 1))], Field(0)));
+            fields.Insert(0, Nest([Written(writer => writer.WriteInteger(Version - 1))], ContextTag(0)));
         if (Extensions.Length > 0)
-            fields.Add(Nest([Nest(Extensions.Select(Encoded))], Field(3)));
+            fields.Add(Nest([Nest(Extensions.Select(Encoded))], ContextTag(3)));
         byte[] signed = Nest(fields);
         return Nest([signed, algorithm, Written(writer => writer.WriteBitString(Sign(issuer.Key, signed)))]);
     }
