@@ -174,7 +174,9 @@ public sealed class TenetMember : IAsyncDisposable
             InProcessHost host = options.Host ?? new InProcessNetwork().AddHost(TenetOptions.OwnAddress);
             console = options.Console == ConsoleMode.Off || !options.JsonGateway ? null : new ConsoleAtMember(options.Console, member, metrics, plan.Tls, log);
             GrpcServer server = await GrpcServer.StartAsync(ServerOptions(options, plan, member, pages, console, host, metrics, log), cancellation);
-            peers.ServeGrpc(server);
+            // Unlike etcd 3.5: a plain peer port must not be a way around client certificates.
+            if (!plan.Tls.ClientCertAuth && plan.Tls.TrustedCaFile.Length == 0)
+                peers.ServeGrpc(server);
             plan.Announce(server.Urls, log);
             return new TenetMember(options, log, member, metrics, meter, peers, metricsServer, server, pages, host) { _console = console };
         }

@@ -56,7 +56,7 @@ public sealed record TenetOptions
 
     /// <summary>
     /// The URLs for other members. Port 0 lets the system choose. Empty listens nowhere, which is sufficient for a single member.
-    /// Without <see cref="PeerTls"/> they answer gRPC too, as in etcd 3.5.
+    /// Without <see cref="PeerTls"/> they answer gRPC too, as in etcd 3.5, unless clients need certificates.
     /// </summary>
     public IReadOnlyList<EtcdUrl> ListenPeerUrls { get; init; } = [EtcdUrl.Parse("http://localhost:2380")];
 

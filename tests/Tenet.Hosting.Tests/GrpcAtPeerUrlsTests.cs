@@ -57,6 +57,20 @@ public sealed class GrpcAtPeerUrlsTests : IDisposable
         await Assert.ThrowsAsync<HttpRequestException>(() => http.SendAsync(call));
     }
 
+    [Fact]
+    public async Task A_plain_peer_URL_is_no_way_around_client_certificates()
+    {
+        using TestAuthority authority = new(_scratch);
+        TestPair pair = authority.Issue("server", "server", "127.0.0.1");
+        await using TenetMember member = await TenetMember.StartAsync(Options("http") with
+        {
+            ListenClientUrls = [EtcdUrl.Parse("https://127.0.0.1:0")],
+            ClientTls = new TlsSettings { CertFile = pair.CertFile, KeyFile = pair.KeyFile, TrustedCaFile = authority.File },
+        });
+        using GrpcClient grpc = new(new Uri(member.PeerUrls[0]));
+        await Assert.ThrowsAsync<HttpRequestException>(() => grpc.PutAsync());
+    }
+
     private static async Task SucceedAsync(GrpcClient grpc, string method, Google.Protobuf.IMessage request) =>
         Assert.Equal(StatusCode.Ok, (await grpc.CallAsync($"/etcdserverpb.Auth/{method}", GrpcClient.Frame(request))).Code);
 
