@@ -47,6 +47,7 @@ public sealed class AccessibilityTests(Browser browser) : IAsyncLifetime
     [BrowserTheory]
     [InlineData(ColorScheme.Light)]
     [InlineData(ColorScheme.Dark)]
+    [Trait("Run", "Long")]
     public async Task Contrast_names_and_roles_meet_WCAG_AA(ColorScheme colors)
     {
         // The rules are a script, which the page would not let in.

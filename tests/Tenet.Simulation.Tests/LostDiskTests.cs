@@ -15,6 +15,7 @@ public sealed class LostDiskTests
     [InlineData(4, nameof(FaultKind.PowerCutOfAll))]
     [InlineData(5, nameof(FaultKind.IsolateLeader))]
     [InlineData(6, nameof(FaultKind.Drop))]
+    [Trait("Run", "Long")]
     public void Members_that_lose_their_disks_are_replaced_and_nothing_is_lost(int seed, string other)
     {
         int lost = 0;

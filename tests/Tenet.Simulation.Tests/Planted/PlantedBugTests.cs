@@ -29,6 +29,7 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     [InlineData(nameof(ArchivedBeforeDurable), 5UL)]
     [InlineData(nameof(GapAtNewWriter), 5UL)]
     [InlineData(nameof(LeaseMissingFromBase), 20UL)]
+    [Trait("Run", "Long")]
     public void A_planted_bug_is_found_by_the_checker_whose_business_it_is(string name, ulong first)
     {
         (Func<PlantedBug> plant, string checker) = PlantedBugs.All[name];
