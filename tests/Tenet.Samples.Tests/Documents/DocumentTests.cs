@@ -11,7 +11,7 @@ public sealed partial class DocumentTests
 {
     [Theory]
     [InlineData("README.md", 1)]
-    [InlineData("docs/client-guide.md", 11)]
+    [InlineData("docs/client-guide.md", 12)]
     [InlineData("docs/embedding.md", 3)]
     [InlineData("src/Tenet.Client/README.md", 4)]
     [InlineData("src/Tenet.DistributedLock/README.md", 2)]
