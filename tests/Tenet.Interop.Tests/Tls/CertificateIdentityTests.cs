@@ -73,7 +73,7 @@ public sealed partial class CertificateIdentityTests
                 using HttpResponseMessage response = await http.SendAsync(request);
                 string text = path is "/metrics" or "/version" ? "" : await response.Content.ReadAsStringAsync();
                 string origin = response.Headers.TryGetValues("Access-Control-Allow-Origin", out IEnumerable<string>? values) ? string.Join(',', values) : "none";
-                text = Identity().Replace(text, "$1");
+                text = RepeatedMessage().Replace(Identity().Replace(text, "$1"), "$1");
                 answer = $"{(int)response.StatusCode} {text.Replace(" ", "", StringComparison.Ordinal).Trim()} {response.Content.Headers.ContentType?.MediaType} cors {origin}";
                 if (response.StatusCode == HttpStatusCode.BadRequest && !text.StartsWith('{'))
                     answer = $"{(int)response.StatusCode} {text} cors {origin}";
@@ -131,6 +131,10 @@ public sealed partial class CertificateIdentityTests
     }
 
     /// <summary>What comes from the peer URL, and how many elections there were.</summary>
+    /// <summary>etcd's own builds of 3.5 repeat the message as <c>error</c>, and so does Tenet. Debian's builds do not.</summary>
+    [GeneratedRegex("""("message": ?("[^"]*")), ?"error": ?\2""")]
+    private static partial Regex RepeatedMessage();
+
     [GeneratedRegex("\"(cluster_id|member_id|raft_term)\": ?\"\\d+\"")]
     private static partial Regex Identity();
 
