@@ -18,6 +18,10 @@ public sealed class ConfigurationFileTests : IDisposable
         Assert.Equal(expected, Configuration.Options(Read(file)).ClusterVersion?.ToString());
 
     [Fact]
+    public void A_wrong_cluster_version_is_refused_with_the_right_ones() =>
+        Assert.Contains("use one of 3.5, 3.6, 3.7", Assert.Throws<FlagsRefusedException>(() => Read("cluster-version: 3.6.0")).Message, StringComparison.Ordinal);
+
+    [Fact]
     public void Keys_that_only_3_6_has_take_effect()
     {
         TenetOptions options = Configuration.Options(Read("""

@@ -33,6 +33,9 @@ internal sealed record Flag(string Name, FlagKind Kind, string Default, string H
     /// <summary>The valid values of a <see cref="FlagKind.Choice"/>.</summary>
     public string[] Choices { get; init; } = [];
 
+    /// <summary>True if the error for a wrong value lists the choices. The errors of etcd's flags keep etcd's words.</summary>
+    public bool ListsChoices { get; init; }
+
     /// <summary>The maximum of an <see cref="FlagKind.Unsigned"/> flag.</summary>
     public ulong Maximum { get; init; } = ulong.MaxValue;
 

@@ -64,7 +64,7 @@ internal static class FlagTable
         new("max-wals", Unsigned, "5", "Maximum number of write-ahead log files to keep; files that are still needed are always kept. 0 keeps all."),
         new("quota-backend-bytes", Integer, "0", "Maximum size of the database in bytes. Beyond it, writes are refused and an alarm is raised. 0 means 2 GiB, a negative value no limit."),
         new("quota-mode", Choice, "file", "What --quota-backend-bytes limits: file (its size, as in etcd), or in-use (without free pages, so that a compaction alone ends the alarm). This flag is Tenet's own.")
-            { Choices = ["file", "in-use"] },
+            { Choices = ["file", "in-use"], ListsChoices = true },
         new("backend-bbolt-freelist-type", Text, "map", "Accepted for compatibility with etcd; has no effect."),
         new("backend-batch-interval", Duration, "0s", "Maximum time between two commits of the database; 0 means 100ms."),
         new("backend-batch-limit", Integer, "0", "Maximum number of operations between two commits of the database; 0 means 10000."),
@@ -81,7 +81,7 @@ internal static class FlagTable
         new("socket-reuse-address", Switch, "false", "Set SO_REUSEADDR on listeners: an address can be used again while its old connections are in TIME_WAIT."),
         new("enable-grpc-gateway", Switch, "true", "Serve the API as JSON over HTTP too, below /v3/."),
         new("console", Choice, "read", "Web page at the client URLs that shows keys and the cluster: off, read, or write, which can also change them. Needs --enable-grpc-gateway. This flag is Tenet's own.")
-            { Choices = ["off", "read", "write"] },
+            { Choices = ["off", "read", "write"], ListsChoices = true },
         new("enable-grpc-reflection", Switch, "false", "Serve gRPC reflection, which tells tools such as grpcurl which methods exist. This flag is Tenet's own."),
     ];
 
@@ -94,7 +94,7 @@ internal static class FlagTable
         new("advertise-client-urls", Urls, "http://localhost:2379", "Comma-separated client URLs of this member that are announced to clients."),
         new("cluster-version", Choice, "",
             "Raise the cluster version to 3.5, 3.6 or 3.7 once all members support it, and hold it there under any leader. Empty: 3.5, unless a leader of etcd raises it. This flag is Tenet's own.")
-            { Choices = ["", "3.5", "3.6", "3.7"] },
+            { Choices = ["", "3.5", "3.6", "3.7"], ListsChoices = true },
         new("strict-reconfig-check", Switch, "true", "Refuse membership changes that would cost the cluster its quorum."),
         new("pre-vote", Switch, "true", "Ask the other members, before an election, whether this member could win it. Prevents needless elections."),
         new("auto-compaction-mode", Text, "periodic", "Unit of --auto-compaction-retention: periodic (time) or revision (number of revisions)."),

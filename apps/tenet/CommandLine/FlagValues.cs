@@ -50,7 +50,7 @@ internal sealed class FlagValues
             FlagKind.Integer => GoNumber.Whole(value, long.MinValue, long.MaxValue, out string? error) is null ? error : null,
             FlagKind.Duration => GoDurationReader.TryParse(value, out _, out _) ? null : GoNumber.ParseError,
             FlagKind.Urls => UrlsProblem(flag, value),
-            FlagKind.Choice => flag.Choices.Contains(value) ? null : "invalid value",
+            FlagKind.Choice => ChoiceProblem(flag, value),
             _ => null,
         };
         if (problem is null)
@@ -109,5 +109,12 @@ internal sealed class FlagValues
         {
             return problem.Message;
         }
+    }
+
+    private static string? ChoiceProblem(Flag flag, string value)
+    {
+        if (flag.Choices.Contains(value))
+            return null;
+        return flag.ListsChoices ? $"use one of {string.Join(", ", flag.Choices.Where(static choice => choice.Length > 0))}" : "invalid value";
     }
 }

@@ -130,11 +130,11 @@ public sealed partial class CertificateIdentityTests
         return X509CertificateLoader.LoadPkcs12(fromPem.Export(X509ContentType.Pkcs12), null);
     }
 
-    /// <summary>What comes from the peer URL, and how many elections there were.</summary>
     /// <summary>etcd's own builds of 3.5 repeat the message as <c>error</c>, and so does Tenet. Debian's builds do not.</summary>
     [GeneratedRegex("""("message": ?("[^"]*")), ?"error": ?\2""")]
     private static partial Regex RepeatedMessage();
 
+    /// <summary>What comes from the peer URL, and how many elections there were.</summary>
     [GeneratedRegex("\"(cluster_id|member_id|raft_term)\": ?\"\\d+\"")]
     private static partial Regex Identity();
 
