@@ -3,6 +3,7 @@ using System.Text;
 using Google.Protobuf;
 using Tenet.Interop.Tests.Processes;
 using Tenet.Interop.Tests.Wire;
+using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Raftpb;
 
@@ -25,6 +26,13 @@ public sealed class BadPeerInputTests
             (string What, bool SameBody, Func<ulong, byte[]> Request)[] cases = [.. Cases(clusterId, cluster.Members[1].Id, removed)];
             string[] expected = await AskAllAsync(etcd, cases);
             string[] actual = await AskAllAsync(tenet, cases);
+
+            // etcd's follower denies a lease that it may not have applied yet. Tenet's says that it does not lead, and only its leader denies one.
+            int unknown = Array.FindIndex(cases, static one => one.What == "lease inside: unknown");
+            Assert.StartsWith("500;", actual[unknown], StringComparison.Ordinal);
+            Assert.Contains(EtcdErrors.LeaderChanged.Message, actual[unknown], StringComparison.Ordinal);
+            actual[unknown] = (await AskAllAsync(cluster.Members[1], [cases[unknown]]))[0];
+
             StringBuilder differences = new();
             for (int i = 0; i < cases.Length; i++)
             {
