@@ -78,6 +78,24 @@ public sealed class PasswordsTests : IDisposable
     }
 
     [Fact]
+    public async Task A_flood_that_repeats_one_password_fills_its_queue_too()
+    {
+        for (int i = 0; i < WrongPasswords.FloodCount; i++)
+            Assert.False(await LogInAsync("proxy", "root", "stale"));
+        _slowRuns.Reset();
+        Task<bool> running = LogInAsync("proxy", "root", "stale");
+        await Eventually.TrueAsync("the slow thread hashes", () => _hashed.Last().Slowed);
+
+        Task<bool>[] waiting = [.. Enumerable.Range(0, 2 * Passwords.FloodWaitingMax).Select(_ => LogInAsync("proxy", "root", "stale"))];
+        Assert.True(_passwords.IsFullFor("proxy", "root"));
+        await Assert.ThrowsAsync<RefusalException>(() => LogInAsync("proxy", "root", "stale"));
+
+        _slowRuns.Set();
+        Assert.All(await Task.WhenAll([running, .. waiting]), Assert.False);
+        Assert.False(_passwords.IsFullFor("proxy", "root"));
+    }
+
+    [Fact]
     public async Task A_wrong_password_of_long_ago_does_not_make_a_sender_of_a_flood()
     {
         Assert.False(await LogInAsync("home", "u", "typo"));

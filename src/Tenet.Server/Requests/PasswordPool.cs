@@ -8,13 +8,18 @@ namespace Tenet.Server.Requests;
 /// </summary>
 /// <param name="threadsMax">Gets the number of passwords that may be hashed at once now, at least 1.</param>
 /// <param name="waitingMax">The number of jobs that may wait.</param>
+/// <param name="sharingMax">
+/// The number of callers that may wait for another caller's job. Further ones need a job of their own. Without this limit, a flood that repeats
+/// one password would never fill the queue, and thousands of its calls would be answered at once.
+/// </param>
 /// <param name="continuations">Determines where the callers' continuations run.</param>
-internal sealed class PasswordPool(Func<int> threadsMax, int waitingMax, TaskCreationOptions continuations)
+internal sealed class PasswordPool(Func<int> threadsMax, int waitingMax, int sharingMax, TaskCreationOptions continuations)
 {
     private readonly Lock _lock = new();
     private readonly PasswordQueue _waiting = new(waitingMax);
     private readonly Dictionary<object, Job> _unfinished = [];
     private int _threads;
+    private int _sharing;
 
     /// <summary>True if work would be refused now. This check is cheaper than a refused job, which matters in a flood of logins.</summary>
     public bool IsFullFor(string source, string user)
@@ -32,7 +37,7 @@ internal sealed class PasswordPool(Func<int> threadsMax, int waitingMax, TaskCre
     /// <exception cref="RefusalException">Too many wait, now or before it is the caller's turn.</exception>
     public async Task<T> RunAsync<T>(string source, string user, object key, Func<T> work, CancellationToken cancellation)
     {
-        Job job = Join(source, user, key, () => work());
+        (Job job, bool shares) = Join(source, user, key, () => work());
         try
         {
             return (T)(await job.Result.Task.WaitAsync(cancellation))!;
@@ -40,21 +45,33 @@ internal sealed class PasswordPool(Func<int> threadsMax, int waitingMax, TaskCre
         finally
         {
             lock (_lock)
+            {
                 job.Callers--;
+                if (shares)
+                    _sharing--;
+            }
         }
     }
 
-    private Job Join(string source, string user, object key, Func<object?> work)
+    private (Job Job, bool Shares) Join(string source, string user, object key, Func<object?> work)
     {
         int threads = threadsMax();
         Job? job;
+        bool shares;
         PasswordJob? displaced = null;
         lock (_lock)
         {
             // Also if equal work waits: else a full queue would tell, without a hash, whether a guess equals somebody's password.
             if (!_waiting.Takes(source, user))
                 throw EtcdErrors.TooManyRequests.ToException();
-            if (!_unfinished.TryGetValue(key, out job))
+            if (_sharing == sharingMax && _unfinished.ContainsKey(key))
+                key = new object();
+            shares = _unfinished.TryGetValue(key, out job);
+            if (job is not null)
+            {
+                _sharing++;
+            }
+            else
             {
                 Job added = _unfinished[key] = job = new Job(key, work, new TaskCompletionSource<object?>(continuations));
                 _waiting.TryAdd(source, user, new PasswordJob(() => Run(added), () => Refuse(added)), out displaced);
@@ -69,7 +86,7 @@ internal sealed class PasswordPool(Func<int> threadsMax, int waitingMax, TaskCre
         }
 
         displaced?.Refuse();
-        return job;
+        return (job, shares);
     }
 
     private void Run(Job job)

@@ -16,7 +16,10 @@ internal sealed class Passwords
     /// <summary>Hashes that may wait for ordinary logins.</summary>
     public const int WaitingMax = 1024;
 
-    /// <summary>Hashes that may wait for the senders of a flood.</summary>
+    /// <summary>Ordinary logins that may wait for the hash of an equal one: a whole fleet that starts with one user.</summary>
+    public const int SharingMax = 8192;
+
+    /// <summary>Hashes that may wait for the senders of a flood. As many of their logins may share one of these.</summary>
     public const int FloodWaitingMax = 64;
 
     private readonly WrongPasswords _wrong;
@@ -28,8 +31,8 @@ internal sealed class Passwords
     {
         _wrong = new WrongPasswords(clock);
         // A flood from ever new addresses has no known senders, so it arrives among the ordinary logins.
-        _ordinary = new PasswordPool(() => _wrong.IsFlood ? Math.Max(1, cores / 4) : cores, WaitingMax, continuations);
-        _flood = new PasswordPool(static () => 1, FloodWaitingMax, continuations);
+        _ordinary = new PasswordPool(() => _wrong.IsFlood ? Math.Max(1, cores / 4) : cores, WaitingMax, SharingMax, continuations);
+        _flood = new PasswordPool(static () => 1, FloodWaitingMax, FloodWaitingMax, continuations);
         _verify = verify;
     }
 
