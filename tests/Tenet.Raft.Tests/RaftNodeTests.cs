@@ -238,6 +238,30 @@ public sealed class RaftNodeTests
         }
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_member_votes_for_one_candidate_in_a_term(bool restarts)
+    {
+        _storage.ApplySnapshot(new Snapshot(2, 1, new ConfState([1, 2, 3]), default));
+        RaftNode node = Node(new RaftOptions { Id = 1 });
+        Assert.True(GivesVote(node, candidate: 2, term: 5));
+        if (restarts)
+            node = Node(new RaftOptions { Id = 1 });
+
+        Assert.False(GivesVote(node, candidate: 3, term: 5));
+        Assert.True(GivesVote(node, candidate: 2, term: 5));
+        Assert.True(GivesVote(node, candidate: 3, term: 6));
+    }
+
+    private bool GivesVote(RaftNode node, ulong candidate, ulong term)
+    {
+        node.Step(new VoteRequest(node.Id, candidate, term, PreVote: false, LogTerm: 1, Index: 2, Transfer: false));
+        StorageAppend append = node.TakeReady().Append!;
+        Store(node, append);
+        return !Assert.Single(append.Responses.OfType<VoteResponse>()).Reject;
+    }
+
     private static void Refused(string message, RaftOptions options)
     {
         ArgumentException failure = Assert.Throws<ArgumentException>(
