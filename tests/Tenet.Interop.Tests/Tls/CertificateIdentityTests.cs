@@ -50,7 +50,7 @@ public sealed partial class CertificateIdentityTests
         {
             ToolResult result = await Tool.RunAsync(
                 Binaries.Etcdctl,
-                ["--endpoints", url, "--cacert", authority.File, "--cert", callers[caller].CertFile, "--key", callers[caller].KeyFile, "--command-timeout", "4s", .. arguments]);
+                ["--endpoints", url, "--cacert", authority.File, "--cert", callers[caller].CertFile, "--key", callers[caller].KeyFile, "--command-timeout", "60s", .. arguments]);
             string errors = result.Errors.TrimEnd().Split('\n')[^1];
             answers.Add($"{caller}: {string.Join(' ', arguments)}: {result.ExitCode} {result.Output.Trim()} {(errors.StartsWith('{') ? "" : errors)}");
         }

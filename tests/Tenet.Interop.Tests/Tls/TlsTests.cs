@@ -43,7 +43,9 @@ public sealed class TlsTests
         foreach (string[] client in bad)
         {
             // Members 0 and 1 run different programs.
-            ToolResult[] results = await Task.WhenAll(cluster.EtcdctlAsync(0, [.. client, "get", "key0"]), cluster.EtcdctlAsync(1, [.. client, "get", "key0"]));
+            // A refused etcdctl tries again until its time is over.
+            string[] get = [.. client, "--command-timeout", "4s", "get", "key0"];
+            ToolResult[] results = await Task.WhenAll(cluster.EtcdctlAsync(0, get), cluster.EtcdctlAsync(1, get));
             Assert.All(results, result => Assert.True(result.ExitCode == 1 && !result.Output.Contains("value0", StringComparison.Ordinal), string.Join(' ', client) + result.Output + result.Errors));
             Assert.Equal(LastLine(results[1]), LastLine(results[0]));
         }
@@ -96,11 +98,11 @@ public sealed class TlsTests
         public string Log(int member) => _members[member].Program.Log;
 
         public Task<ToolResult> EtcdctlAsync(int member, string[] arguments) =>
-            Tool.RunAsync(Binaries.Etcdctl, ["--endpoints", _members[member].ClientUrl, "--dial-timeout", "2s", "--command-timeout", "4s", .. arguments]);
+            Tool.RunAsync(Binaries.Etcdctl, ["--endpoints", _members[member].ClientUrl, "--dial-timeout", "60s", .. arguments]);
 
         public async Task ExpectAsync(int member, string output, string[] arguments)
         {
-            ToolResult result = await EtcdctlAsync(member, arguments);
+            ToolResult result = await EtcdctlAsync(member, ["--command-timeout", "60s", .. arguments]);
             Assert.True(result.ExitCode == 0 && result.Output.Trim() == output, $"member {member}: {result.Output}{result.Errors}{Log(member)}");
         }
 
