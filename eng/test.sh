@@ -1,10 +1,15 @@
 #!/usr/bin/env bash
 # Runs tests that have been built in Release. Result files go to artifacts/test-results, where eng/test-report.sh reads them.
-#   usage: eng/test.sh FILTER [options of dotnet test]       FILTER is one of dotnet test, such as Run!=Long
+#   usage: eng/test.sh projects|programs FILTER [options of dotnet test]
+#   projects   the tests of each project
+#   programs   the tests of packages, interop and field. The last two start the programs in TENET_PROGRAMS, if it is set
+#   FILTER     a filter of dotnet test, such as Run!=Long
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
-filter=${1:?usage: eng/test.sh FILTER [options of dotnet test]}
-options=("${@:2}")
+usage='usage: eng/test.sh projects|programs FILTER [options of dotnet test]'
+stage=${1:?$usage}
+filter=${2:?$usage}
+options=("${@:3}")
 results=artifacts/test-results
 mkdir -p "$results"
 
@@ -29,21 +34,30 @@ start() {
 # Projects that have tests for this filter, the longest first, so that the cores finish together.
 projects() {
   local project
-  for project in tests/Tenet.{Simulation,Console,Client,Server,Fuzz}.Tests tests/*.Tests; do
+  for project in tests/Tenet.{Simulation,Console,Client,Rpc,Server,Wal,State,Transport,Fuzz}.Tests tests/*.Tests; do
     [[ $filter != Run=Long* ]] || grep -rqF 'Trait("Run", "Long")' "$project" --include='*.cs' || continue
     echo "${project#tests/}"
   done | awk '!seen[$0]++' | grep -v -x Tenet.Interop.Tests
 }
 
-# The tests of packages pack the projects, which rewrites files that other tests run.
 packing=Tenet.Samples.Tests.Packages.
 field=Tenet.Interop.Tests.Field.
-for project in $(projects); do
-  start "$project" "$project" "FullyQualifiedName!~$packing"
-done
-wait
-run Tenet.Samples.Tests packages "FullyQualifiedName~$packing"
-# Clusters of processes need all cores, and the field tests bring their own load.
-run Tenet.Interop.Tests interop "FullyQualifiedName!~$field"
-run Tenet.Interop.Tests field "FullyQualifiedName~$field"
+case $stage in
+  projects)
+    for project in $(projects); do
+      start "$project" "$project" "FullyQualifiedName!~$packing"
+    done
+    wait ;;
+  programs)
+    run Tenet.Samples.Tests packages "FullyQualifiedName~$packing" &
+    # Packing rewrites the programs that were built beside the tests, but not the native ones.
+    [[ -n ${TENET_PROGRAMS:-} ]] || wait
+    run Tenet.Interop.Tests interop "FullyQualifiedName!~$field"
+    wait
+    # The field tests bring their own load.
+    run Tenet.Interop.Tests field "FullyQualifiedName~$field" ;;
+  *)
+    echo "$usage" >&2
+    exit 2 ;;
+esac
 [[ ! -e $results/failed ]]

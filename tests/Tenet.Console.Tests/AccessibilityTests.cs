@@ -72,6 +72,7 @@ public sealed class AccessibilityTests(Browser browser) : IAsyncLifetime
     }
 
     [BrowserFact]
+    [Trait("Run", "Long")]
     public async Task Every_control_is_reached_with_the_tabulator_and_shows_that_it_has_the_focus()
     {
         await using Window window = await browser.OpenAsync(_member.Urls[0]);
@@ -137,6 +138,7 @@ public sealed class AccessibilityTests(Browser browser) : IAsyncLifetime
     }
 
     [BrowserFact]
+    [Trait("Run", "Long")]
     public async Task A_phone_shows_everything_without_scrolling_sideways()
     {
         await using Window window = await browser.OpenAsync(

@@ -72,6 +72,7 @@ public sealed class ClusterTests(Browser browser)
     }
 
     [BrowserFact]
+    [Trait("Run", "Long")]
     public async Task A_full_database_raises_an_alarm_that_can_be_cleared()
     {
         TenetOptions options = TenetOptions.InMemory() with { Console = ConsoleMode.Write, ListenClientUrls = [Server.EtcdUrl.Parse("http://127.0.0.1:0")] };

@@ -44,6 +44,7 @@ public sealed class EtcdTests(Browser browser)
     }
 
     [BrowserAndEtcdFact]
+    [Trait("Run", "Long")]
     public async Task Users_of_etcd_sign_in_and_are_offered_what_they_may_do()
     {
         using TemporaryDirectory directory = new();

@@ -11,6 +11,7 @@ namespace Tenet.WebConsole.Tests;
 public sealed class PeopleTests(Browser browser)
 {
     [BrowserFact]
+    [Trait("Run", "Long")]
     public async Task Locks_show_who_holds_them_and_who_waits()
     {
         await using TenetMember member = await Browser.StartMemberAsync();
@@ -41,6 +42,7 @@ public sealed class PeopleTests(Browser browser)
     }
 
     [BrowserFact]
+    [Trait("Run", "Long")]
     public async Task Users_and_roles_are_made_authentication_is_switched_on_and_everybody_sees_what_is_theirs()
     {
         await using TenetMember member = await Browser.StartMemberAsync();

@@ -7,9 +7,6 @@ public sealed class SeedTests
 {
     [Theory]
     [InlineData(2)]
-    [InlineData(7)]
-    [InlineData(18)]
-    [InlineData(36)]
     public void The_same_seed_gives_the_same_trace_twice(int seed)
     {
         RunResult first = Runner.Run((ulong)seed);
@@ -17,6 +14,13 @@ public sealed class SeedTests
 
         Assert.Equal(first.Hash.ToString("x16", CultureInfo.InvariantCulture), second.Hash.ToString("x16", CultureInfo.InvariantCulture));
     }
+
+    [Theory]
+    [InlineData(7)]
+    [InlineData(18)]
+    [InlineData(36)]
+    [Trait("Run", "Long")]
+    public void More_seeds_give_the_same_trace_twice(int seed) => The_same_seed_gives_the_same_trace_twice(seed);
 
     [Fact]
     public void Histories_with_odd_seeds_keep_every_promise() => SeedRange.RequireFirstToPass(1);
