@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net.Http.Headers;
 using System.Net.Security;
 using Tenet.Foundation.Certificates;
+using Tenet.Foundation.Net;
 
 namespace Tenet.WebConsole;
 
@@ -104,12 +105,22 @@ internal sealed class MemberCalls(Func<string, SslClientAuthenticationOptions?> 
             _hosts.TryRemove(name, out _);
             bool wasSent = failure is IOException
                 or HttpRequestException { HttpRequestError: not (HttpRequestError.NameResolutionError or HttpRequestError.ConnectionError or HttpRequestError.SecureConnectionError) };
-            return (null, failure.InnerException?.Message ?? failure.Message, wasSent);
+            return (null, Describe(failure, request.RequestUri), wasSent);
         }
         catch (OperationCanceledException failure) when (!cancellation.IsCancellationRequested)
         {
             return (null, failure.InnerException?.Message ?? "it takes too long to connect", false);
         }
+    }
+
+    private static string Describe(Exception failure, Uri url)
+    {
+        if (TlsAlerts.Find(failure) is { } alert)
+            return alert;
+        string text = failure.InnerException?.Message ?? failure.Message;
+        // With TLS 1.3, a server checks the client's certificate after the handshake, and may then just close the connection.
+        bool wasClosed = failure is HttpRequestException { HttpRequestError: HttpRequestError.ResponseEnded or HttpRequestError.Unknown };
+        return wasClosed && url.Scheme == Uri.UriSchemeHttps ? $"{text} Does the member want a client certificate?" : text;
     }
 
     private HttpMessageInvoker Connect(string host)

@@ -1,8 +1,10 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Processes;
+using Tenet.Foundation.Certificates.Verification;
 using Tenet.WebConsole;
 
 namespace Tenet.Ctl.Browsing;
@@ -39,12 +41,22 @@ internal static class ConsoleCommand
                 throw new CommandException(ExitCode.Error, $"{url} cannot be served: {problem.Message}. Choose another port with --port.", problem);
             }
 
+            if (HasCommonName(tls.Cert))
+                invocation.Console.Error.Line($"{tls.Cert} has a common name. While authentication is on, members refuse it for the console: use a certificate without one, and sign in on the page.");
             invocation.Console.Out.Line($"Open {url} in a browser. Ctrl+C ends it.");
             invocation.Console.Out.Flush();
             await server.RunAsync(interruption.Token);
             return ExitCode.Success;
         };
         return command;
+    }
+
+    private static bool HasCommonName(string certificateFile)
+    {
+        if (certificateFile.Length == 0)
+            return false;
+        using X509Certificate2 certificate = X509Certificate2.CreateFromPem(File.ReadAllText(certificateFile));
+        return DistinguishedName.CommonNameOf(certificate.SubjectName.RawData).Length > 0;
     }
 
     private static int FreePort()

@@ -1,6 +1,7 @@
 using Tenet.Client.Calls.Methods;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
+using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using static Tenet.Protocol.Etcdserverpb.DowngradeRequest.Types;
 
@@ -25,7 +26,7 @@ internal static class DowngradeCommands
         {
             DowngradeRequest request = new() { Action = action, Version = takesTarget ? Target(invocation.Arguments) : "" };
             await using Session session = await Session.OpenAsync(globals, invocation);
-            DowngradeResponse response = await session.CallAsync(MaintenanceMethods.Downgrade, request);
+            DowngradeResponse response = await SendAsync(session, request);
             session.Display.Show(new()
             {
                 Message = response,
@@ -34,6 +35,20 @@ internal static class DowngradeCommands
             return ExitCode.Success;
         };
         return command;
+    }
+
+    private static async Task<DowngradeResponse> SendAsync(Session session, DowngradeRequest request)
+    {
+        try
+        {
+            return await session.CallAsync(MaintenanceMethods.Downgrade, request);
+        }
+        catch (CommandException refusal) when (refusal.Message == EtcdErrors.InvalidDowngradeTargetVersion.Message)
+        {
+            // The last line stays etcdctl's.
+            session.Console.Error.Line("The target must be one minor version below the cluster version, which a member's /version shows. From 3.7, go to 3.6 first. Tenet does not go below 3.5.");
+            throw;
+        }
     }
 
     private static string Target(IReadOnlyList<string> arguments) => arguments switch

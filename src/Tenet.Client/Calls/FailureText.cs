@@ -32,6 +32,10 @@ internal static class FailureText
         ServerNotBelievedException or DialException or FormatException => cause.Message,
         // Our own certificate checks use these texts too.
         AuthenticationException when cause.Message.StartsWith("tls: ", StringComparison.Ordinal) => cause.Message,
+        _ when cause.Message.Contains("ca md too weak", StringComparison.Ordinal) =>
+            "tls: OpenSSL does not send this client's certificate, because its signature is too weak; sign it with SHA-256",
+        _ when cause.Message.Contains("key too small", StringComparison.Ordinal) =>
+            "tls: OpenSSL does not send this client's certificate, because a key is too small; use ECDSA, or RSA with 2048 bits",
         TimeoutException => "i/o timeout",
         // A handshake fails without an inner exception only because of certificate checks.
         AuthenticationException { InnerException: null } => cause.Message.Contains("Callback", StringComparison.Ordinal)
