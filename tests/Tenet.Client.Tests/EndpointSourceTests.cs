@@ -16,6 +16,7 @@ public sealed class EndpointSourceTests(SharedServers servers)
     private readonly VirtualClock _clock = new();
 
     [Fact]
+    [Trait("Run", "Long")]
     public async Task A_client_that_reads_the_member_list_goes_on_after_all_members_have_been_replaced()
     {
         int[] ports = [Ports.Next(), Ports.Next(), Ports.Next(), Ports.Next()];

@@ -125,6 +125,7 @@ public sealed class ManyCallsTests
     [InlineData(1)]
     [InlineData(16)]
     [InlineData(300)]
+    [Trait("Run", "Long")]
     public async Task Callers_that_block_or_work_do_not_stop_other_calls(int callers)
     {
         await using TestServer server = await TestServer.StartAsync(ServerKind.Tenet);

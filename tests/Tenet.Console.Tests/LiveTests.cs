@@ -55,6 +55,7 @@ public sealed class LiveTests(Browser browser)
     }
 
     [BrowserFact]
+    [Trait("Run", "Long")]
     public async Task Nothing_is_missed_when_the_leader_dies_and_when_the_member_restarts()
     {
         using TemporaryDirectory directory = new();

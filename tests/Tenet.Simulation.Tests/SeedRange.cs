@@ -3,7 +3,7 @@ namespace Tenet.Simulation.Tests;
 /// <summary>The seeds that test runs go through: some of them always, the others where there is time.</summary>
 internal static class SeedRange
 {
-    private const ulong Often = 8;
+    private const ulong Often = 4;
     private const ulong Last = 150;
 
     public static void RequireFirstToPass(ulong first) => RequireToPass(first, Often);

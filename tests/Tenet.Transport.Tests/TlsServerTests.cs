@@ -172,6 +172,7 @@ public sealed class TlsServerTests
     [Theory]
     [InlineData(SslProtocols.Tls12)]
     [InlineData(SslProtocols.Tls13)]
+    [Trait("Run", "Long")]
     public async Task A_handshake_may_be_broken_off_anywhere(SslProtocols version)
     {
         await using TlsFixture tls = new();

@@ -53,6 +53,7 @@ public sealed class RealEtcdTests : IDisposable
     }
 
     [RealEtcdFact]
+    [Trait("Run", "Long")]
     public void Real_etcd_replays_a_log_that_was_rewritten_in_small_segments()
     {
         RunRealMember();

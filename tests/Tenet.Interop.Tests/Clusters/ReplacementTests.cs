@@ -45,6 +45,7 @@ public sealed class ReplacementTests
     [InteropTheory]
     [InlineData(Composition.TTT)]
     [ThoroughData(Composition.NNN)]
+    [Trait("Run", "Long")]
     public Task A_dead_member_is_replaced_and_an_interrupted_command_continues(string programs) =>
         Cluster.RunAsync(new(), Composition.Programs(programs), async cluster =>
         {
@@ -74,6 +75,7 @@ public sealed class ReplacementTests
         });
 
     [InteropFact]
+    [Trait("Run", "Long")]
     public Task Nothing_is_changed_without_a_quorum_and_the_missing_members_are_named() =>
         Cluster.RunAsync(new(), Composition.Programs(Composition.TTT), async cluster =>
         {

@@ -25,6 +25,7 @@ public sealed partial class RandomMessageTests(ITestOutputHelper output)
     ];
 
     [InteropFact]
+    [Trait("Run", "Long")]
     public Task Random_messages_mean_the_same() => CompareAsync(1, Messages);
 
     private async Task CompareAsync(ulong seed, int count)

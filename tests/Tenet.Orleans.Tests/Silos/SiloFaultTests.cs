@@ -6,6 +6,7 @@ namespace Tenet.Orleans.Tests.Silos;
 public sealed class SiloFaultTests
 {
     [Fact]
+    [Trait("Run", "Long")]
     public async Task A_killed_silo_is_noticed_and_its_grains_go_on_at_the_other()
     {
         await using TenetTestCluster cluster = await TenetTestCluster.StartAsync(1);
