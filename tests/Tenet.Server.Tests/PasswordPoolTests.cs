@@ -11,7 +11,7 @@ public sealed class PasswordPoolTests
     [Fact]
     public async Task Users_take_turns_at_the_password_pool_and_only_a_full_queue_refuses()
     {
-        PasswordPool pool = new(static () => 1, WaitingMax, Passwords.SharingMax, TaskCreationOptions.RunContinuationsAsynchronously);
+        PasswordPool pool = new(static () => 1, WaitingMax, static () => Passwords.SharingMax, TaskCreationOptions.RunContinuationsAsynchronously);
         using ManualResetEventSlim hold = new();
         using ManualResetEventSlim held = new();
         List<string> order = new();
@@ -34,7 +34,7 @@ public sealed class PasswordPoolTests
     [Fact]
     public async Task Equal_work_runs_once_also_if_its_first_caller_has_gone_and_its_result_is_not_kept()
     {
-        PasswordPool pool = new(static () => 1, WaitingMax, Passwords.SharingMax, TaskCreationOptions.RunContinuationsAsynchronously);
+        PasswordPool pool = new(static () => 1, WaitingMax, static () => Passwords.SharingMax, TaskCreationOptions.RunContinuationsAsynchronously);
         using ManualResetEventSlim hold = new();
         using ManualResetEventSlim held = new();
         int runs = 0;

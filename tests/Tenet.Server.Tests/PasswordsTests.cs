@@ -96,6 +96,17 @@ public sealed class PasswordsTests : IDisposable
     }
 
     [Fact]
+    public async Task Wrong_passwords_that_share_a_hash_count_against_each_of_their_addresses()
+    {
+        _ordinaryRuns.Reset();
+        Task<bool[]> logins = Task.WhenAll(Enumerable.Range(0, WrongPasswords.FloodCount).Select(i => LogInAsync($"host{i}", "u", "stale")));
+        _ordinaryRuns.Set();
+        Assert.All(await logins, Assert.False);
+        Assert.False(await LogInAsync("host7", "u", "stale"));
+        Assert.Equal([("stale", false), ("stale", true)], _hashed);
+    }
+
+    [Fact]
     public async Task A_wrong_password_of_long_ago_does_not_make_a_sender_of_a_flood()
     {
         Assert.False(await LogInAsync("home", "u", "typo"));

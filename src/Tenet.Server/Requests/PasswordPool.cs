@@ -9,11 +9,11 @@ namespace Tenet.Server.Requests;
 /// <param name="threadsMax">Gets the number of passwords that may be hashed at once now, at least 1.</param>
 /// <param name="waitingMax">The number of jobs that may wait.</param>
 /// <param name="sharingMax">
-/// The number of callers that may wait for another caller's job. Further ones need a job of their own. Without this limit, a flood that repeats
+/// Gets the number of callers that may wait for another caller's job. Further ones need a job of their own. Without this limit, a flood that repeats
 /// one password would never fill the queue, and thousands of its calls would be answered at once.
 /// </param>
 /// <param name="continuations">Determines where the callers' continuations run.</param>
-internal sealed class PasswordPool(Func<int> threadsMax, int waitingMax, int sharingMax, TaskCreationOptions continuations)
+internal sealed class PasswordPool(Func<int> threadsMax, int waitingMax, Func<int> sharingMax, TaskCreationOptions continuations)
 {
     private readonly Lock _lock = new();
     private readonly PasswordQueue _waiting = new(waitingMax);
@@ -56,6 +56,7 @@ internal sealed class PasswordPool(Func<int> threadsMax, int waitingMax, int sha
     private (Job Job, bool Shares) Join(string source, string user, object key, Func<object?> work)
     {
         int threads = threadsMax();
+        int sharers = sharingMax();
         Job? job;
         bool shares;
         PasswordJob? displaced = null;
@@ -64,7 +65,7 @@ internal sealed class PasswordPool(Func<int> threadsMax, int waitingMax, int sha
             // Also if equal work waits: else a full queue would tell, without a hash, whether a guess equals somebody's password.
             if (!_waiting.Takes(source, user))
                 throw EtcdErrors.TooManyRequests.ToException();
-            if (_sharing == sharingMax && _unfinished.ContainsKey(key))
+            if (_sharing >= sharers && _unfinished.ContainsKey(key))
                 key = new object();
             shares = _unfinished.TryGetValue(key, out job);
             if (job is not null)

@@ -19,6 +19,9 @@ internal sealed class Passwords
     /// <summary>Ordinary logins that may wait for the hash of an equal one: a whole fleet that starts with one user.</summary>
     public const int SharingMax = 8192;
 
+    /// <summary>The same in a flood. Its first logins count as ordinary ones, and all that wait for one hash are answered at once.</summary>
+    public const int SharingInFloodMax = 256;
+
     /// <summary>Hashes that may wait for the senders of a flood. As many of their logins may share one of these.</summary>
     public const int FloodWaitingMax = 64;
 
@@ -31,8 +34,8 @@ internal sealed class Passwords
     {
         _wrong = new WrongPasswords(clock);
         // A flood from ever new addresses has no known senders, so it arrives among the ordinary logins.
-        _ordinary = new PasswordPool(() => _wrong.IsFlood ? Math.Max(1, cores / 4) : cores, WaitingMax, SharingMax, continuations);
-        _flood = new PasswordPool(static () => 1, FloodWaitingMax, FloodWaitingMax, continuations);
+        _ordinary = new PasswordPool(() => _wrong.IsFlood ? Math.Max(1, cores / 4) : cores, WaitingMax, () => _wrong.IsFlood ? SharingInFloodMax : SharingMax, continuations);
+        _flood = new PasswordPool(static () => 1, FloodWaitingMax, static () => FloodWaitingMax, continuations);
         _verify = verify;
     }
 
@@ -50,23 +53,27 @@ internal sealed class Passwords
     /// <exception cref="Protocol.Errors.RefusalException">Too many wait.</exception>
     public async Task<bool> IsRightAsync(string source, string user, LoginAttempt attempt, CancellationToken cancellation)
     {
+        bool wasHashed = false;
         bool Verify(Action? pause)
         {
+            wasHashed = true;
             bool isRight = _verify(attempt.Password, attempt.Hash.Span, pause);
+            // On the hashing thread, so that its next job knows of it.
             if (!isRight)
                 _wrong.Add(source, user);
             return isRight;
         }
 
-        while (!_wrong.IsInFlood(source, user))
-        {
-            // A flood fills the queue before its first password is known to be wrong, so each job asks again when its turn comes.
-            bool? answer = await _ordinary.RunAsync<bool?>(source, user, attempt, () => _wrong.IsInFlood(source, user) ? null : Verify(null), cancellation);
-            if (answer is { } isRight)
-                return isRight;
-        }
+        bool? answer = null;
+        // A flood fills the queue before its first password is known to be wrong, so each job asks again when its turn comes.
+        while (answer is null && !_wrong.IsInFlood(source, user))
+            answer = await _ordinary.RunAsync<bool?>(source, user, attempt, () => _wrong.IsInFlood(source, user) ? null : Verify(null), cancellation);
+        answer ??= await _flood.RunAsync(source, user, attempt, () => Verify(static () => Thread.Sleep(1)), cancellation);
 
-        return await _flood.RunAsync(source, user, attempt, () => Verify(static () => Thread.Sleep(1)), cancellation);
+        // A wrong password counts against its sender also if it shared the hash of another login.
+        if (answer == false && !wasHashed)
+            _wrong.Add(source, user);
+        return answer.Value;
     }
 
     /// <summary>Hashes a new password. It uses the empty address, so root gets its own turn beside the addresses that logins come from.</summary>
