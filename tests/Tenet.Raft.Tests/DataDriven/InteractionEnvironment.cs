@@ -272,9 +272,9 @@ internal sealed class InteractionEnvironment
         List<ScriptedNode> nodes = [.. directive.Arguments.Where(a => a.Values.Count == 0).Select(a => Node(Argument.Parse(a.Key)))];
         if (nodes.Count == 0)
             nodes = _nodes;
-        while (StabilizeOnce(nodes))
-        {
-        }
+        // Members of a faulty Raft can answer each other for ever. That must fail the test, not hang it.
+        for (int round = 0; StabilizeOnce(nodes); round++)
+            Assert.True(round < 1000, "the members still send messages after 1,000 rounds");
 
         _output.Level = level;
     }
