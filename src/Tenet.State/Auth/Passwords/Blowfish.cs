@@ -1,4 +1,3 @@
-using System.Numerics;
 using System.Runtime.CompilerServices;
 
 namespace Tenet.State.Auth.Passwords;
@@ -9,14 +8,9 @@ internal sealed class Blowfish
     private const int Rounds = 16;
     private const int SubkeyCount = Rounds + 2;
     private const int BoxSize = 256;
-    private const int WordCount = SubkeyCount + 4 * BoxSize;
 
-    /// <summary>
-    /// The initial state of the cipher is the fraction of pi in binary: first the subkeys, then the four boxes. Computed when first needed.
-    /// </summary>
-    private static readonly Lazy<uint[]> Pi = new(ComputePi);
-
-    private readonly uint[] _subkeys = Pi.Value[..SubkeyCount];
+    // The initial state of the cipher is the fraction of pi: first the subkeys, then the four boxes.
+    private readonly uint[] _subkeys = Pi.Fraction[..SubkeyCount].ToArray();
     private readonly uint[] _box0 = Box(0);
     private readonly uint[] _box1 = Box(1);
     private readonly uint[] _box2 = Box(2);
@@ -59,7 +53,7 @@ internal sealed class Blowfish
         right = l;
     }
 
-    private static uint[] Box(int number) => Pi.Value[(SubkeyCount + number * BoxSize)..(SubkeyCount + (number + 1) * BoxSize)];
+    private static uint[] Box(int number) => Pi.Fraction.Slice(SubkeyCount + number * BoxSize, BoxSize).ToArray();
 
     private void Fill(uint[] words, ReadOnlySpan<uint> salt, ref uint left, ref uint right, ref int position)
     {
@@ -76,33 +70,5 @@ internal sealed class Blowfish
             words[i] = left;
             words[i + 1] = right;
         }
-    }
-
-    /// <summary>Machin's formula, pi = 16 arctan(1/5) − 4 arctan(1/239), in fixed point.</summary>
-    private static uint[] ComputePi()
-    {
-        const int GuardBits = 64;
-        const int Bits = 32 * WordCount + GuardBits;
-        BigInteger pi = 16 * ArcTangentOfInverse(5, Bits) - 4 * ArcTangentOfInverse(239, Bits);
-        byte[] fraction = ((pi - (new BigInteger(3) << Bits)) >> GuardBits).ToByteArray(isUnsigned: true, isBigEndian: true);
-        var words = new uint[WordCount];
-
-        // Pi's fraction begins with a bit pattern whose first byte is not zero, so nothing was cut off in front.
-        for (int i = 0; i < WordCount; i++)
-            words[i] = System.Buffers.Binary.BinaryPrimitives.ReadUInt32BigEndian(fraction.AsSpan(4 * i));
-        return words;
-    }
-
-    private static BigInteger ArcTangentOfInverse(int x, int bits)
-    {
-        BigInteger power = (BigInteger.One << bits) / x;
-        BigInteger sum = power;
-        for (int n = 3; !power.IsZero; n += 2)
-        {
-            power /= x * x;
-            sum += (n & 2) != 0 ? -(power / n) : power / n;
-        }
-
-        return sum;
     }
 }
