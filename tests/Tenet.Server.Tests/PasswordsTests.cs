@@ -86,13 +86,26 @@ public sealed class PasswordsTests : IDisposable
         Task<bool> running = LogInAsync("proxy", "root", "stale");
         await Eventually.TrueAsync("the slow thread hashes", () => _hashed.Last().Slowed);
 
-        Task<bool>[] waiting = [.. Enumerable.Range(0, 2 * Passwords.FloodWaitingMax).Select(_ => LogInAsync("proxy", "root", "stale"))];
+        Task<bool>[] waiting = [.. Enumerable.Range(0, Passwords.SharingInFloodMax + Passwords.FloodWaitingMax).Select(_ => LogInAsync("proxy", "root", "stale"))];
         Assert.True(_passwords.IsFullFor("proxy", "root"));
         await Assert.ThrowsAsync<RefusalException>(() => LogInAsync("proxy", "root", "stale"));
 
         _slowRuns.Set();
         Assert.All(await Task.WhenAll([running, .. waiting]), Assert.False);
         Assert.False(_passwords.IsFullFor("proxy", "root"));
+        Assert.Single(_hashed, static hashed => hashed.Slowed);
+    }
+
+    [Fact]
+    public async Task A_fleet_that_sent_an_old_password_logs_in_with_the_new_one_for_one_hash()
+    {
+        for (int i = 0; i < WrongPasswords.FloodCount; i++)
+            Assert.False(await LogInAsync("proxy", "app", "old"));
+        _slowRuns.Reset();
+        Task<bool[]> fleet = Task.WhenAll(Enumerable.Range(0, 300).Select(_ => LogInAsync("proxy", "app", "right")));
+        _slowRuns.Set();
+        Assert.All(await fleet, Assert.True);
+        Assert.Single(_hashed, static hashed => hashed.Slowed);
     }
 
     [Fact]

@@ -9,8 +9,8 @@ namespace Tenet.Server.Requests;
 /// <param name="threadsMax">Gets the number of passwords that may be hashed at once now, at least 1.</param>
 /// <param name="waitingMax">The number of jobs that may wait.</param>
 /// <param name="sharingMax">
-/// Gets the number of callers that may wait for another caller's job. Further ones need a job of their own. Without this limit, a flood that repeats
-/// one password would never fill the queue, and thousands of its calls would be answered at once.
+/// Gets the number of callers that may wait for another caller's job. Further ones get its result too, but take a place in the queue.
+/// Without this limit, a flood that repeats one password would never fill the queue, and thousands of its calls would be answered at once.
 /// </param>
 /// <param name="continuations">Determines where the callers' continuations run.</param>
 internal sealed class PasswordPool(Func<int> threadsMax, int waitingMax, Func<int> sharingMax, TaskCreationOptions continuations)
@@ -65,8 +65,8 @@ internal sealed class PasswordPool(Func<int> threadsMax, int waitingMax, Func<in
             // Also if equal work waits: else a full queue would tell, without a hash, whether a guess equals somebody's password.
             if (!_waiting.Takes(source, user))
                 throw EtcdErrors.TooManyRequests.ToException();
-            if (_sharing >= sharers && _unfinished.ContainsKey(key))
-                key = new object();
+            if (_sharing >= sharers && _unfinished.TryGetValue(key, out Job? equal))
+                (key, work) = (new object(), ResultOr(equal.Result.Task, work));
             shares = _unfinished.TryGetValue(key, out job);
             if (job is not null)
             {
@@ -89,6 +89,9 @@ internal sealed class PasswordPool(Func<int> threadsMax, int waitingMax, Func<in
         displaced?.Refuse();
         return (job, shares);
     }
+
+    /// <summary>Work that takes the result of equal work, if that is there by its turn.</summary>
+    private static Func<object?> ResultOr(Task<object?> equal, Func<object?> work) => () => equal.IsCompletedSuccessfully ? equal.Result : work();
 
     private void Run(Job job)
     {

@@ -19,10 +19,10 @@ internal sealed class Passwords
     /// <summary>Ordinary logins that may wait for the hash of an equal one: a whole fleet that starts with one user.</summary>
     public const int SharingMax = 8192;
 
-    /// <summary>The same in a flood. Its first logins count as ordinary ones, and all that wait for one hash are answered at once.</summary>
+    /// <summary>The same in a flood, for its senders and for others. It is small because all that wait for one hash are answered at once.</summary>
     public const int SharingInFloodMax = 256;
 
-    /// <summary>Hashes that may wait for the senders of a flood. As many of their logins may share one of these.</summary>
+    /// <summary>Hashes that may wait for the senders of a flood.</summary>
     public const int FloodWaitingMax = 64;
 
     private readonly WrongPasswords _wrong;
@@ -35,7 +35,7 @@ internal sealed class Passwords
         _wrong = new WrongPasswords(clock);
         // A flood from ever new addresses has no known senders, so it arrives among the ordinary logins.
         _ordinary = new PasswordPool(() => _wrong.IsFlood ? Math.Max(1, cores / 4) : cores, WaitingMax, () => _wrong.IsFlood ? SharingInFloodMax : SharingMax, continuations);
-        _flood = new PasswordPool(static () => 1, FloodWaitingMax, static () => FloodWaitingMax, continuations);
+        _flood = new PasswordPool(static () => 1, FloodWaitingMax, static () => SharingInFloodMax, continuations);
         _verify = verify;
     }
 
