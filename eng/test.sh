@@ -12,6 +12,8 @@ filter=${2:?$usage}
 options=("${@:3}")
 results=artifacts/test-results
 mkdir -p "$results"
+# A test process ends before it pays to optimize each method that has run 30 times.
+export DOTNET_TC_CallCountThreshold=0x1000
 
 # run PROJECT NAME [FILTER]: one test process. Prints one line with its time, and its whole output if it fails.
 run() {

@@ -110,6 +110,7 @@ public sealed class AccessibilityTests(Browser browser) : IAsyncLifetime
     }
 
     [BrowserFact]
+    [Trait("Run", "Long")]
     public async Task Dialogs_and_menus_open_with_Enter_and_close_with_Escape()
     {
         await using Window window = await browser.OpenAsync(_member.Urls[0]);

@@ -49,6 +49,7 @@ public sealed class ClusterTests(Browser browser)
     }
 
     [BrowserFact]
+    [Trait("Run", "Long")]
     public async Task A_member_is_added_and_a_snapshot_saved()
     {
         await using TenetMember member = await Browser.StartMemberAsync();

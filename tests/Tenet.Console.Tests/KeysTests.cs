@@ -74,6 +74,7 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
     }
 
     [BrowserFact]
+    [Trait("Run", "Long")]
     public async Task An_object_of_Kubernetes_is_shown_with_the_names_of_its_fields()
     {
         static byte[] Field(int number, params byte[][] parts) => [(byte)((number << 3) | 2), (byte)parts.Sum(part => part.Length), .. parts.SelectMany(part => part)];
@@ -106,6 +107,7 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
     }
 
     [BrowserFact]
+    [Trait("Run", "Long")]
     public async Task Undo_and_Delete_mean_the_key_that_somebody_sees()
     {
         await _client.Kv.PutAsync("first", "1");
@@ -137,6 +139,7 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
     }
 
     [BrowserFact]
+    [Trait("Run", "Long")]
     public async Task A_deletion_of_much_data_is_undone_except_for_what_had_ended_meanwhile()
     {
         for (int i = 0; i < 120; i++)
@@ -247,6 +250,7 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
     }
 
     [BrowserFact]
+    [Trait("Run", "Long")]
     public async Task What_is_exported_can_be_imported_after_it_was_deleted()
     {
         byte[] bytes = [0, 255, 10, 13];
@@ -286,6 +290,7 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
     }
 
     [BrowserFact]
+    [Trait("Run", "Long")]
     public async Task A_file_written_by_hand_is_imported_as_YAML_means_it_or_not_at_all()
     {
         await using Window window = await OpenAsync();
@@ -307,6 +312,7 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
     }
 
     [BrowserFact]
+    [Trait("Run", "Long")]
     public async Task Keys_are_found_by_prefix_and_by_text()
     {
         for (int i = 0; i < 300; i++)
@@ -341,6 +347,7 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
     }
 
     [BrowserFact]
+    [Trait("Run", "Long")]
     public async Task Values_are_searched_too_if_somebody_asks_for_it()
     {
         for (int i = 0; i < 300; i++)
@@ -358,6 +365,7 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
 
     /// <summary>The page finds a position by counting the keys before it, without reading them.</summary>
     [BrowserFact]
+    [Trait("Run", "Long")]
     public async Task The_end_and_the_middle_of_a_long_list_are_read_without_what_is_before()
     {
         const int Count = 30_000;

@@ -38,6 +38,7 @@ public sealed class LiveTests(Browser browser)
     }
 
     [BrowserFact]
+    [Trait("Run", "Long")]
     public async Task Changes_that_were_compacted_are_said_to_be_missing()
     {
         await using TenetMember member = await Browser.StartMemberAsync();

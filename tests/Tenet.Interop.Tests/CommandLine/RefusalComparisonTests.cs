@@ -64,6 +64,7 @@ public sealed class RefusalComparisonTests
     ];
 
     [InteropFact]
+    [Trait("Run", "Long")]
     public async Task Flags_that_etcd_refuses_are_refused_in_its_words()
     {
         List<string> differences = [];

@@ -18,6 +18,7 @@ public sealed class SignalTests
         """;
 
     [InteropFact]
+    [Trait("Run", "Long")]
     public async Task A_signal_ends_the_member_as_it_ends_etcd()
     {
         (string Ignored, string[] Signals)[] cases =

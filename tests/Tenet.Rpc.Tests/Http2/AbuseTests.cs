@@ -41,6 +41,7 @@ public sealed class AbuseTests
 
     [Theory]
     [MemberData(nameof(FloodNames))]
+    [Trait("Run", "Long")]
     public async Task A_flood_ends_its_connection_and_nothing_else(string flood)
     {
         const int FramesMax = 2_000_000;
