@@ -39,8 +39,9 @@ public class GatewayComparisonTests(ITestOutputHelper output)
             Task<GatewayAnswer> asking = GatewayAnswer.AskAsync(http, etcd, request, etcdToken);
             GatewayAnswer ours = await GatewayAnswer.AskAsync(http, tenet, request, tenetToken);
             GatewayAnswer theirs = await asking;
-            // Seen once, for a removal of no member: etcd gave no answer within the limit. Why is not known; it is asked a second time.
-            if (theirs.IsMissing && !ours.IsMissing)
+            // etcd 3.5 answers a membership change before its Raft knows that the change is applied. Raft drops the next one if it comes
+            // in between ("ignoring conf change"), and that call gets no answer.
+            if (theirs.IsMissing && request.Path.StartsWith("/v3/cluster/member/", StringComparison.Ordinal))
                 theirs = await GatewayAnswer.AskAsync(http, etcd, request, etcdToken);
             etcdToken = theirs.Token ?? etcdToken;
             tenetToken = ours.Token ?? tenetToken;

@@ -212,13 +212,15 @@ internal static class GatewayScript
         yield return new("/v3/auth/status", "");
         yield return new("/v3/auth/user/add", """{"name":"root","password":"r"}""");
         yield return new("/v3/auth/user/add", """{"name":"root","password":"r"}""");
-        yield return new("/v3/auth/user/add", """{"name":"al<i>ce","password":"a"}""");
         yield return new("/v3/auth/role/add", """{"name":"root"}""");
+        // Root gets its role before the second user exists. A lookup in etcd 3.5's read buffer can find a stale slot behind the used ones,
+        // and with two users that slot can hold root without its role. etcd then refuses root until its next batch is committed.
+        yield return new("/v3/auth/user/grant", """{"user":"root","role":"root"}""");
+        yield return new("/v3/auth/user/add", """{"name":"al<i>ce","password":"a"}""");
         yield return new("/v3/auth/role/add", """{"name":"reader"}""");
         yield return new("/v3/auth/role/grant", """{"name":"reader","perm":{"permType":"READ","key":"YQ==","range_end":"Yg=="}}""");
         yield return new("/v3/auth/role/grant", """{"name":"reader","perm":{"permType":2,"key":"eA=="}}""");
         yield return new("/v3/auth/user/grant", """{"user":"al<i>ce","role":"reader"}""");
-        yield return new("/v3/auth/user/grant", """{"user":"root","role":"root"}""");
         yield return new("/v3/auth/role/get", """{"role":"reader"}""");
         yield return new("/v3/auth/role/list", "{}");
         yield return new("/v3/auth/user/get", """{"name":"al<i>ce"}""");
