@@ -12,6 +12,7 @@ command -v npm >/dev/null || packages+=(npm)
 debian_install "${packages[@]}" || status=1
 
 if [[ ! -d $dir/node_modules/@grpc/grpc-js ]]; then
+  command -v npm >/dev/null || { echo "get-clients: grpc-js needs npm" >&2; exit 1; }
   npm install --prefix "$dir" --silent --no-audit --no-fund --no-update-notifier --ignore-scripts @grpc/grpc-js@1.14 >&2
 fi
 exit $status

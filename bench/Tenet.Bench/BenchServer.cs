@@ -98,7 +98,7 @@ internal sealed class BenchServer : IDisposable
 
     private async Task SignalAsync(string name)
     {
-        using Process kill = Process.Start("kill", ["-" + name, _process.Id.ToString(CultureInfo.InvariantCulture)]);
+        using Process kill = Process.Start("sh", ["-c", $"kill -{name} {_process.Id}"]);
         await kill.WaitForExitAsync();
     }
 

@@ -34,7 +34,7 @@ public sealed class TelemetryTests
             },
         };
         ActivitySource.AddActivityListener(listener);
-        ConcurrentQueue<int> statuses = [];
+        ConcurrentQueue<(int Status, double Seconds)> calls = [];
         using MeterListener meters = new();
         meters.InstrumentPublished = (instrument, meter) =>
         {
@@ -46,11 +46,11 @@ public sealed class TelemetryTests
         };
         meters.SetMeasurementEventCallback<double>((_, seconds, tags, _) =>
         {
-            Assert.True(seconds > 0);
+            // This runs inside the calls of other tests too, and those with a virtual clock take no time. So it asserts nothing.
             foreach ((string name, object? value) in tags)
             {
                 if (name == "rpc.grpc.status_code" && Activity.Current?.TraceId == test.TraceId)
-                    statuses.Enqueue((int)value!);
+                    calls.Enqueue(((int)value!, seconds));
             }
         });
         meters.Start();
@@ -63,7 +63,8 @@ public sealed class TelemetryTests
         refuse = true;
         await Assert.ThrowsAsync<CallException>(() => client.Kv.PutAsync("key", "value"));
         Assert.Equal(ActivityStatusCode.Error, spans.Last().Status);
-        Assert.Equal([(int)StatusCode.Ok, (int)StatusCode.InvalidArgument], statuses);
+        Assert.Equal([(int)StatusCode.Ok, (int)StatusCode.InvalidArgument], calls.Select(call => call.Status));
+        Assert.All(calls, call => Assert.True(call.Seconds > 0));
     }
 
     [Fact]

@@ -97,7 +97,8 @@ internal sealed class RealEtcd : IDisposable
     /// <summary>Ends it as an operator would: it commits what it has.</summary>
     public void Stop()
     {
-        using Process stop = Process.Start("kill", ["-TERM", $"{_process.Id}"]);
+        // The shell's own kill: a minimal system has no program of that name.
+        using Process stop = Process.Start("sh", ["-c", $"kill -TERM {_process.Id}"]);
         stop.WaitForExit();
         Assert.True(_process.WaitForExit(30_000), Log);
     }
