@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Tenet.Foundation.Tests.Repository;
 
-/// <summary>What the formatter does not keep.</summary>
+/// <summary>Rules of style that the build does not check.</summary>
 public sealed partial class StyleTests
 {
     private const int LineMax = 200;
@@ -15,6 +15,13 @@ public sealed partial class StyleTests
         let problem = line.Text.Length > LineMax && !line.Text.Contains('"') ? $"longer than {LineMax}" : NewObject().IsMatch(line.Text) ? "write T x = new()" : null
         where problem is not null
         select $"{Path.GetRelativePath(SourceTree.Root, file)}:{line.Number}: {problem}");
+
+    [Fact]
+    public void Source_files_end_with_a_newline_and_have_no_byte_order_mark() => Assert.Empty(
+        from file in ReferenceTests.Files(SourceTree.Root)
+        where Path.GetExtension(file) == ".cs"
+        where File.ReadAllBytes(file) is [0xEF, ..] or not [.., (byte)'\n']
+        select Path.GetRelativePath(SourceTree.Root, file));
 
     [GeneratedRegex(@"^\s*(using |await using )?var \w+ = new [A-Z][\w.<>]*(\([^()]*\);)?$")]
     private static partial Regex NewObject();
