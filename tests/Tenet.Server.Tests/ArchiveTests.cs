@@ -324,6 +324,27 @@ public sealed class ArchiveTests
     }
 
     [Fact]
+    public void A_leader_whose_last_write_failed_reports_nothing_of_the_archive_as_a_follower()
+    {
+        FailingStore store = new(_store);
+        TestCluster cluster = new() { Archive = store };
+        cluster.Members.ForEach(static member => member.Start());
+        ClusterMemberUnderTest first = cluster.Leader;
+        cluster.RunFor(2 * Interval);
+        store.Fails = true;
+        cluster.Put(first, "k", "v");
+        cluster.RunFor(Interval);
+        Assert.Contains("tenet_archive_failing 1", first.Metrics);
+
+        store.Fails = false;
+        Assert.Null(cluster.Run(first.Running.Engine.Requests.Leadership.MoveAsync(new(cluster.FollowerOf(first).Id), default)));
+        cluster.RunFor(Interval);
+        Assert.Equal(
+            ["tenet_archive_failing 0", "tenet_archive_last_success_timestamp_seconds 0", "tenet_archive_revision 0"],
+            first.Metrics.Where(static line => line.StartsWith("tenet_archive_", StringComparison.Ordinal)));
+    }
+
+    [Fact]
     public void The_log_keeps_what_the_archive_lacks()
     {
         FailingStore store = new(_store);

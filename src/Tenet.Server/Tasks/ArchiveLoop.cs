@@ -103,11 +103,12 @@ internal sealed class ArchiveLoop : ITurn
         if (now < _nextAt)
             return false;
         _nextAt = now + _period;
-        bool isLeader = _member.State.IsLeader;
+        bool isLeader = _member.State.IsLeader && _member.Healing.Serves;
         if (!isLeader)
         {
             _tail = null;
             _retention.Forget();
+            _failingMetric.Set(0);
             _revisionMetric.Set(0);
             _successMetric.Set(0);
             if (now < _lookAt)
@@ -292,12 +293,25 @@ internal sealed class ArchiveLoop : ITurn
             return;
 
         // A damaged copy would get a valid digest, and the sound ones before it would be deleted in time.
-        image.Verify();
+        Verify(image);
         ObjectName name = new(_cluster, IsBase: true, point.Index, point);
         ArchiveObject.Write(_store, name, previous: null, body => tail = Copy(image, body, tail), _member.StoppingToken);
         _member.Log.Info("archived the database", new LogField("archive", _store.Place), new LogField("revision", point.Revision), new LogField("total-bytes", image.Length));
         _tail = tail with { Base = point };
         _retention.FindExpired(tail.Last.Index);
+    }
+
+    private void Verify(BackendImage image)
+    {
+        try
+        {
+            image.Verify();
+        }
+        catch (CorruptionException damage)
+        {
+            _member.Healing.ReportDamage(damage.Message);
+            throw;
+        }
     }
 
     /// <summary>Copies the database. That can take minutes, so new entries are archived meanwhile, in objects of their own.</summary>
