@@ -217,7 +217,9 @@ public sealed class BoltBucket
     {
         PageSource pages = _transaction.Snapshot.Pages;
         BucketHeader header = BucketHeader.Read(value.Span, pages.Path, offset);
-        ReadOnlyMemory<byte> inline = header.Root == 0 ? value[BucketHeader.Bytes..] : default;
+
+        // An inline bucket has no checksum of its own, so it is copied while the page around it has just been verified.
+        ReadOnlyMemory<byte> inline = header.Root == 0 ? value[BucketHeader.Bytes..].ToArray() : default;
         Tree tree = new(pages, (_transaction as BoltWriteTransaction)?.Ledger, header.Root, inline, offset + BucketHeader.Bytes);
         return new BoltBucket(_transaction, tree, header.Sequence);
     }

@@ -48,7 +48,7 @@ public sealed class BoltCursor
             if (!OnEntry())
                 return default;
             ref Frame leaf = ref _frames[_leaf];
-            return leaf.Node is not null ? _entry.Key.Span : _tree.View(leaf.Page).Key(leaf.Index);
+            return leaf.Node is not null ? _entry.Key.Span : _tree.Entered(leaf.Page).Key(leaf.Index);
         }
     }
 
@@ -62,7 +62,7 @@ public sealed class BoltCursor
             ref Frame leaf = ref _frames[_leaf];
             if (leaf.Node is not null)
                 return (_entry.Flags & PageFlags.BucketElement) == 0 ? _entry.Value.Span : default;
-            PageView page = _tree.View(leaf.Page);
+            PageView page = _tree.Entered(leaf.Page);
             return (page.Flags(leaf.Index) & PageFlags.BucketElement) == 0 ? page.Value(leaf.Index) : default;
         }
     }
@@ -75,7 +75,7 @@ public sealed class BoltCursor
             if (!OnEntry())
                 return false;
             ref Frame leaf = ref _frames[_leaf];
-            uint flags = leaf.Node is not null ? _entry.Flags : _tree.View(leaf.Page).Flags(leaf.Index);
+            uint flags = leaf.Node is not null ? _entry.Flags : _tree.Entered(leaf.Page).Flags(leaf.Index);
             return (flags & PageFlags.BucketElement) != 0;
         }
     }
@@ -145,7 +145,7 @@ public sealed class BoltCursor
             }
             else
             {
-                PageView page = _tree.View(frame.Page);
+                PageView page = _tree.Entered(frame.Page);
                 frame.Index = frame.IsLeaf ? page.Search(key, out _) : page.ChildIndex(key);
             }
 
@@ -243,7 +243,7 @@ public sealed class BoltCursor
         if (frame.Node is not null)
             Push(frame.Node[frame.Index].Child, frame.Node[frame.Index].Page);
         else
-            Push(null, _tree.View(frame.Page).Child(frame.Index));
+            Push(null, _tree.Entered(frame.Page).Child(frame.Index));
     }
 
     private void Push(Node? node, ulong page)
@@ -263,7 +263,7 @@ public sealed class BoltCursor
         }
         else
         {
-            PageView view = _tree.View(page);
+            PageView view = _tree.Enter(page);
             frame.IsLeaf = view.IsLeaf;
             frame.Count = view.Count;
         }

@@ -149,8 +149,7 @@ public sealed class BoltDatabase : IDisposable
     }
 
     /// <summary>
-    /// Forgets which pages were verified, so that the checksum of each is verified again when it is read next. Damage on the disk shows only when
-    /// the system reads a page again.
+    /// Forgets which branch pages were verified, so that the next search for a key verifies them again. Leaves are verified at every read.
     /// </summary>
     public void VerifyAgain() => _verified.Clear();
 

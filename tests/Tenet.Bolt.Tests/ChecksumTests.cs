@@ -68,19 +68,46 @@ public sealed class ChecksumTests
         Assert.Contains($"= {ValueBytes + 8}:", ReadAll(file));
     }
 
-    [Fact]
-    public void Later_damage_is_found_when_pages_are_verified_again()
+    [Theory]
+    [InlineData("get")]
+    [InlineData("scan")]
+    [InlineData("write")]
+    [InlineData("copy")]
+    public void A_page_that_changes_after_it_was_read_is_not_served_and_gets_no_new_checksum(string use)
     {
         using BoltDatabase database = _files.Open();
-        database.Fill(100);
+        database.Write(static transaction =>
+        {
+            BoltBucket bucket = transaction.CreateBucket("b"u8);
+            for (int i = 0; i < 100; i++)
+                bucket.Put(Databases.Bytes($"k{i:d5}"), new byte[100]);
+        });
         database.Describe();
-        byte[] file = _files.ReadAll();
-        using Foundation.Files.IFile open = _files.Open(Databases.Path, Foundation.Files.FileOpenMode.Existing, FileAccess.ReadWrite);
-        int at = file.AsSpan().IndexOf("k00050"u8) + 50;
-        open.Write([0x10], at);
-        database.VerifyAgain();
-        CorruptionException damage = Assert.Throws<CorruptionException>(() => database.Describe());
-        Assert.Equal(at / 4096 * 4096, damage.Offset);
+        int at = _files.ReadAll().AsSpan().IndexOf("k00050"u8) + 50;
+        _files.FlipBit(Databases.Path, at, 4);
+        using BoltReadTransaction read = database.BeginRead();
+        using BoltDatabase target = new SimFileSystem().Open();
+        Action used = use switch
+        {
+            "get" => () => read.Bucket("b"u8)!.TryGet("k00050"u8, out _),
+            "scan" => () => database.Describe(),
+            "write" => () => database.Write(static transaction => transaction.Bucket("b"u8)!.Put("k00050a"u8, [])),
+            _ => () => new BoltCopy(read, target).Step(1000, long.MaxValue),
+        };
+        Assert.Equal(at / 4096 * 4096, Assert.Throws<CorruptionException>(used).Offset);
+    }
+
+    [Fact]
+    public void An_open_inline_bucket_keeps_its_values_when_the_page_around_it_changes()
+    {
+        using BoltDatabase database = _files.Open();
+        database.Write(static transaction => transaction.CreateBucket("b"u8).Put("k"u8, "MARK"u8));
+        using BoltReadTransaction read = database.BeginRead();
+        BoltBucket bucket = read.Bucket("b"u8)!;
+        _files.FlipBit(Databases.Path, _files.ReadAll().AsSpan().IndexOf("MARK"u8), 0);
+        Assert.True(bucket.TryGet("k"u8, out ReadOnlySpan<byte> value));
+        Assert.Equal("MARK"u8, value);
+        Assert.Throws<CorruptionException>(() => database.Describe());
     }
 
     /// <summary>Everything in the file; null if it is refused as damaged.</summary>

@@ -6,7 +6,11 @@ using Tenet.Foundation.Files;
 
 namespace Tenet.Bolt.Files;
 
-/// <summary>The pages of a committed state. A page's ID is checked at every read, and its checksum at the first read (docs/spec/storage.md, 4.1).</summary>
+/// <summary>The pages of a committed state, checked as they are read (docs/spec/storage.md, 4.1).</summary>
+/// <remarks>
+/// A page can change while the file is open, because the system reads it from the disk again. So a checksum is verified at every read. Only the
+/// branches on the way to one key are verified just once: a wrong branch can hide a record, but not change it.
+/// </remarks>
 internal sealed class PageSource(Meta meta, IFileMapping mapping, VerifiedPages? verified, string path)
 {
     private readonly int _pageSize = meta.PageSize;
@@ -27,29 +31,31 @@ internal sealed class PageSource(Meta meta, IFileMapping mapping, VerifiedPages?
     /// <summary>Gets a branch or leaf page with its continuation pages.</summary>
     public PageView Page(ulong id) => new(Raw(id), path, OffsetOf(id));
 
+    /// <summary>Gets a branch or leaf page, and verifies it even if it is a branch that was verified before.</summary>
+    public PageView VerifiedPage(ulong id)
+    {
+        ReadOnlySpan<byte> page = Unverified(id);
+        if (verified is not null)
+            PageChecksum.Verify(page, path, OffsetOf(id));
+        return new PageView(page, path, OffsetOf(id));
+    }
+
+    /// <summary>Gets a branch or leaf page that the caller has just verified.</summary>
+    public PageView PageAgain(ulong id) => new(Unverified(id), path, OffsetOf(id));
+
+    /// <summary>The number of pages that a page and its continuation pages take.</summary>
+    public uint CountOf(ulong id) => (uint)(Unverified(id).Length / _pageSize);
+
     /// <summary>Gets any page except a meta page, with its continuation pages.</summary>
     public ReadOnlySpan<byte> Raw(ulong id)
     {
-        if (id < 2 || id >= _highWater)
-            ThrowOutside(id, 0);
-        ReadOnlySpan<byte> page = mapping.Slice(OffsetOf(id), _pageSize);
-        ulong found = BinaryPrimitives.ReadUInt64LittleEndian(page);
-        if (found != id)
-            ThrowOther(id, found);
-        uint overflow = BinaryPrimitives.ReadUInt32LittleEndian(page[12..]);
-        if (overflow != 0)
-        {
-            if (overflow >= _highWater - id || (overflow + 1L) * _pageSize > int.MaxValue)
-                ThrowOutside(id, overflow);
-            page = mapping.Slice(OffsetOf(id), (int)((overflow + 1) * _pageSize));
-        }
-
-        if (verified is not null && !verified.Contains(id))
-        {
-            PageChecksum.Verify(page, path, OffsetOf(id));
+        ReadOnlySpan<byte> page = Unverified(id);
+        bool isBranch = PageHeader.Read(page).Flags == PageFlags.Branch;
+        if (verified is null || (isBranch && verified.Contains(id)))
+            return page;
+        PageChecksum.Verify(page, path, OffsetOf(id));
+        if (isBranch)
             verified.Add(id);
-        }
-
         return page;
     }
 
@@ -58,6 +64,22 @@ internal sealed class PageSource(Meta meta, IFileMapping mapping, VerifiedPages?
 
     /// <summary>Gets unverified bytes of the file below the high water mark.</summary>
     public ReadOnlySpan<byte> Bytes(long offset, int length) => mapping.Slice(offset, length);
+
+    private ReadOnlySpan<byte> Unverified(ulong id)
+    {
+        if (id < 2 || id >= _highWater)
+            ThrowOutside(id, 0);
+        ReadOnlySpan<byte> page = mapping.Slice(OffsetOf(id), _pageSize);
+        ulong found = BinaryPrimitives.ReadUInt64LittleEndian(page);
+        if (found != id)
+            ThrowOther(id, found);
+        uint overflow = BinaryPrimitives.ReadUInt32LittleEndian(page[12..]);
+        if (overflow == 0)
+            return page;
+        if (overflow >= _highWater - id || (overflow + 1L) * _pageSize > int.MaxValue)
+            ThrowOutside(id, overflow);
+        return mapping.Slice(OffsetOf(id), (int)((overflow + 1) * _pageSize));
+    }
 
     [DoesNotReturn]
     private void ThrowOutside(ulong id, uint overflow) => throw new CorruptionException(

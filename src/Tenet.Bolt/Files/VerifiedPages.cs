@@ -1,8 +1,8 @@
 namespace Tenet.Bolt.Files;
 
 /// <summary>
-/// Remembers which pages were verified since they were written, so that each is verified only when it is read first. Any thread may read and
-/// add; only the writer removes and grows.
+/// Remembers which branch pages were verified since they were written, so that a search for one key verifies only its leaf. Any thread may read
+/// and add; only the writer removes and grows.
 /// </summary>
 internal sealed class VerifiedPages
 {

@@ -66,7 +66,7 @@ internal static class FreePageScan
         long offset = (long)id * pages.Meta.PageSize;
         if (depth == Tree.DepthMax)
             throw new CorruptionException(pages.Path, offset, $"a tree of at most {Tree.DepthMax} levels", $"page {id} still deeper");
-        uint count = (uint)(pages.Raw(id).Length / pages.Meta.PageSize);
+        uint count = pages.CountOf(id);
         for (ulong page = id; page < id + count; page++)
         {
             if (reached.Contains(page))

@@ -174,7 +174,7 @@ internal sealed partial class Tree
                 onBucket(view.Key(i).ToArray(), ValueMemory(page, view, i, out _));
         }
 
-        _ledger!.Free(page, (uint)(_pages.Raw(page).Length / _pages.Meta.PageSize));
+        _ledger!.Free(page, _pages.CountOf(page));
     }
 
     private readonly struct Merging(Tree tree, long threshold)

@@ -58,6 +58,12 @@ internal sealed partial class Tree
     /// <summary>Gets a page of this tree; 0 is the inline page.</summary>
     public PageView View(ulong page) => page == 0 ? new PageView(InlinePage.Span, _pages.Path, _inlineOffset) : _pages.Page(page);
 
+    /// <summary>Gets a page for a cursor that enters it. A wrong branch would make the cursor skip records, so branches are verified too.</summary>
+    public PageView Enter(ulong page) => page == 0 ? View(0) : _pages.VerifiedPage(page);
+
+    /// <summary>Gets a page that a cursor has entered.</summary>
+    public PageView Entered(ulong page) => page == 0 ? View(0) : _pages.PageAgain(page);
+
     /// <summary>Finds a key.</summary>
     public bool TryFind(scoped ReadOnlySpan<byte> key, out uint flags, out ReadOnlySpan<byte> value)
     {
@@ -249,9 +255,11 @@ internal sealed partial class Tree
     private Node TakeApart(ulong page)
     {
         Invariant.That(_ledger is not null, $"page {page} is changed in a read transaction");
-        ReadOnlySpan<byte> raw = _pages.Raw(page);
-        Node node = Node.Decode(_pages.Page(page), _pages.Memory(_pages.OffsetOf(page), raw.Length));
-        _ledger.Free(page, (uint)(raw.Length / _pages.Meta.PageSize));
+        uint count = _pages.CountOf(page);
+
+        // The content is written again with a new checksum, which would make damage look right.
+        Node node = Node.Decode(_pages.VerifiedPage(page), _pages.Memory(_pages.OffsetOf(page), (int)count * _pages.Meta.PageSize));
+        _ledger.Free(page, count);
         return node;
     }
 

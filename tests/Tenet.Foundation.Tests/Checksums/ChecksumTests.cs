@@ -31,6 +31,19 @@ public class ChecksumTests
             Assert.Equal(whole, Crc32C.Update(Crc32C.Compute(bytes.AsSpan(0, cut)), bytes.AsSpan(cut)));
     }
 
+    [Theory]
+    [InlineData(4079)]
+    [InlineData(4080)]
+    [InlineData(4088)]
+    [InlineData(100_003)]
+    public void Crc32C_of_many_bytes_is_that_of_their_small_pieces(int length)
+    {
+        byte[] bytes = new byte[length + 1];
+        new SeededRandom(3).Fill(bytes);
+        uint inPieces = bytes.Skip(1).Chunk(50).Aggregate(7u, static (checksum, piece) => Crc32C.Update(checksum, piece));
+        Assert.Equal(inPieces, Crc32C.Update(7, bytes.AsSpan(1)));
+    }
+
     [Fact]
     public void Crc32C_equals_the_bitwise_definition_at_every_length()
     {
