@@ -20,16 +20,6 @@ internal static class MemberProcess
         using TracerProvider? spans = Tracing.Start(tracing, log);
         using StopSignals signals = new();
         using CancellationTokenRegistration stopped = stop.Register(signals.Stop);
-        while (true)
-        {
-            if (await RunOnceAsync(options, signals, log) is { } code)
-                return code;
-        }
-    }
-
-    /// <summary>Returns the exit code; null if the member has stopped because of damaged data that the other members can replace.</summary>
-    private static async Task<int?> RunOnceAsync(TenetOptions options, StopSignals signals, ILog log)
-    {
         using CancellationTokenSource starting = new();
         Task<TenetMember> start = TenetMember.StartAsync(options, log, starting.Token);
         if (await Task.WhenAny(start, signals.Received) == signals.Received)
@@ -64,12 +54,6 @@ internal static class MemberProcess
                 string failure = await member.Failure;
                 if (failure == MemberRemovedException.Line)
                     return Done;
-                if (member.Member.HealsOnNextStart)
-                {
-                    log.Error("member stopped; it starts again to be replaced by the others", new LogField("error", failure));
-                    return null;
-                }
-
                 log.Fatal("member stopped", new LogField("error", failure));
                 return Failed;
             }

@@ -122,12 +122,37 @@ internal sealed class PeerClient(HttpMessageInvoker requests) : IPeerClient
                 throw new NotSupportedException($"{answer.Url}: members of etcd cannot replace a member");
             case HttpStatusCode.PreconditionFailed:
                 throw new EtcdError(StatusCode.FailedPrecondition, answer.Text.TrimEnd('\n')).ToException();
+            case HttpStatusCode.Conflict:
+                throw new EtcdError(StatusCode.AlreadyExists, answer.Text.TrimEnd('\n')).ToException();
         }
 
         Expect(answer, HttpStatusCode.OK);
         if (!HexId.TryParse(answer.ClusterId, out ulong clusterId))
             throw new PeerRequestException($"{answer.Url}: the answer names no cluster");
         return Read(answer, root => new PeerReplacement(root.GetProperty("id").GetUInt64(), clusterId, ReadMembers(root.GetProperty("members"))));
+    }
+
+    public async Task<PeerStanding> GetStandingAsync(string url, HealingPeer? asker, CancellationToken cancellation)
+    {
+        using HttpRequestMessage request = new(HttpMethod.Get, new Uri(Of(url, StandingPages.StandingPath), StandingPages.StandingQuery(asker)));
+        Answer answer = await AskAsync(request, cancellation);
+        if (answer.Status != HttpStatusCode.NotFound)
+        {
+            Expect(answer, HttpStatusCode.OK);
+            return Read(answer, StandingPages.Read);
+        }
+
+        // An older Tenet knows the path for replacements, and refuses only the method.
+        using HttpRequestMessage probe = new(HttpMethod.Get, Of(url, ReplacementPage.Path));
+        bool isTenet = (await AskAsync(probe, cancellation)).Status == HttpStatusCode.MethodNotAllowed;
+        return PeerStanding.Of(await GetMembersAsync(url, cancellation), isTenet ? PeerKind.OlderTenet : PeerKind.Etcd);
+    }
+
+    public async Task RequestDatabaseAsync(string url, ulong memberId, ulong index, CancellationToken cancellation)
+    {
+        Uri target = new(Of(url, StandingPages.DatabasePath), StandingPages.DatabaseQuery(memberId, index));
+        using HttpRequestMessage request = new(HttpMethod.Post, target) { Content = new ByteArrayContent([]) };
+        Expect(await AskAsync(request, cancellation), HttpStatusCode.Accepted);
     }
 
     private async Task<Answer> PostAsync(Uri url, IMessage message, CancellationToken cancellation)
@@ -175,8 +200,7 @@ internal sealed class PeerClient(HttpMessageInvoker requests) : IPeerClient
 
     private static List<ClusterMember> ReadMembers(Answer answer) => Read(answer, ReadMembers);
 
-    private static List<ClusterMember> ReadMembers(JsonElement members) =>
-        [.. members.EnumerateArray().Select(static member => MemberJson.ReadContext(System.Text.Encoding.UTF8.GetBytes(member.GetRawText()), "an answer").Member)];
+    private static List<ClusterMember> ReadMembers(JsonElement members) => [.. members.EnumerateArray().Select(StandingPages.ReadMember)];
 
     private static T Read<T>(Answer answer, Func<JsonElement, T> read)
     {

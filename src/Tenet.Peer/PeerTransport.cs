@@ -27,6 +27,7 @@ public sealed class PeerTransport : IPeerTransport
     private readonly Lock _lock = new();
     private readonly List<Task> _stopping = [];
     private PeerContext? _context;
+    private PeerStanding? _announced;
     private PeerLink[] _links = [];
     private RemoteLink[] _remotes = [];
     private ITimer? _watch;
@@ -54,6 +55,13 @@ public sealed class PeerTransport : IPeerTransport
 
     /// <summary>The member of this transport; null before it exists and after it has stopped.</summary>
     internal PeerContext? Context => Volatile.Read(ref _stopped) ? null : Volatile.Read(ref _context);
+
+    /// <summary>What the peer URLs answer before the member exists; null if nothing.</summary>
+    internal PeerStanding? Announced => Volatile.Read(ref _context) is null ? Volatile.Read(ref _announced) : null;
+
+    IReadOnlyList<string> IPeerTransport.RemoteUrls => [.. Volatile.Read(ref _remotes).SelectMany(static remote => remote.Urls)];
+
+    void IPeerTransport.Announce(PeerStanding standing) => Volatile.Write(ref _announced, standing);
 
     /// <inheritdoc/>
     public void Start(IPeerService local)

@@ -1,9 +1,9 @@
 using System.ComponentModel;
-using Tenet.Foundation;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Raft;
 using Tenet.Server.Apply;
+using Tenet.Server.Healing;
 using Tenet.Server.Loops;
 using Tenet.Server.Messages;
 using Tenet.Server.Peers;
@@ -12,7 +12,6 @@ using Tenet.Server.Services;
 using Tenet.Server.Services.Elections;
 using Tenet.Server.Services.Locks;
 using Tenet.Server.Services.Recipes;
-using Tenet.Server.Startup;
 using Tenet.Server.Tasks;
 using Tenet.Server.Threads;
 using Tenet.State.Members;
@@ -42,7 +41,7 @@ public sealed class Member : IAsyncDisposable
         Maintenance = new MaintenanceService(local, data, requests, tasks.Defragmentation);
         Lock = new LockService(BeginRecipe);
         Election = new ElectionService(BeginRecipe);
-        Peers = new PeerService(local, data, requests, engine.PeerInbox, Lease, Cluster);
+        Peers = new PeerService(local, data, requests, engine.PeerInbox, Lease, Cluster, engine.Healing.Donor);
         Gate = new CallGate(local, data.Members, tasks.LeaderWatch);
         _threads = withThreads ? new MemberThreads(engine) : null;
     }
@@ -84,7 +83,7 @@ public sealed class Member : IAsyncDisposable
     public Task Ready => _engine.Ready;
 
     /// <summary>
-    /// Whether <see cref="Failure"/> was damaged data, and the other members can replace this one: they are asked when it is started again.
+    /// Whether <see cref="Failure"/> is a step of the member's healing, which goes on when it is started again.
     /// </summary>
     public bool HealsOnNextStart => _engine.HealsOnNextStart;
 
@@ -149,18 +148,9 @@ public sealed class Member : IAsyncDisposable
 
     private static async Task<Member> OpenAsync(MemberOptions options, MemberEnvironment environment, bool withThreads)
     {
-        try
-        {
-            Member member = new(await MemberEngine.OpenAsync(options, environment), withThreads);
-            await member.ConnectPeersAsync();
-            return member;
-        }
-        catch (Exception failure) when (failure is CorruptionException or MemberStartException { Damage: not null })
-        {
-            if (new MemberHealing(options, environment).Begin(failure))
-                throw new MemberStartException(failure.Message, failure) { HealsOnNextStart = true };
-            throw;
-        }
+        Member member = new(await MemberEngine.OpenAsync(options, environment), withThreads);
+        await member.ConnectPeersAsync();
+        return member;
     }
 
     /// <summary>Overload for programs that use the former name of the environment type.</summary>
@@ -183,6 +173,8 @@ public sealed class Member : IAsyncDisposable
             return EtcdErrors.Stopped.Message;
         if (serializable)
             return null;
+        if (!_engine.Local.Healing.Serves)
+            return CallGate.Damaged.Message;
 
         // A read by itself waits without a limit until its index is applied, as in etcd.
         using Deadline deadline = new(_engine.Local.Clock, _engine.Local.Options.RequestTimeout, cancellation, _engine.Local.StoppingToken);
@@ -262,7 +254,7 @@ public sealed class Member : IAsyncDisposable
             return;
         try
         {
-            await new InitialHashCheck(_engine.Local, _engine.Data).RunAsync();
+            await new StartComparison(_engine.Local, _engine.Data, _engine.Requests).RunAsync();
         }
         catch
         {

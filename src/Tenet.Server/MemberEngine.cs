@@ -4,6 +4,7 @@ using Tenet.Raft;
 using Tenet.Server.Apply;
 using Tenet.Server.Auth;
 using Tenet.Server.Consensus;
+using Tenet.Server.Healing;
 using Tenet.Server.Loops;
 using Tenet.Server.Messages;
 using Tenet.Server.Requests;
@@ -52,6 +53,7 @@ internal sealed class MemberEngine
         CommitLoop commitLoop = new(member, recovered.Snapshot.Index, Data.Backend, recovered.SnapshotFiles, dispatch.Send, _inboxes);
         StateGauges.Register(member, Data, Requests.Pending);
         AbsentParts.Register(member.Metrics.Registry);
+        Healing = new HealingLoop(member, Data, Requests, PeerInbox, _inboxes.Apply);
 
         LoopShell log = new("tenet log", _inboxes.LogSignal, [logLoop]);
         LoopShell apply = new("tenet apply", _inboxes.ApplySignal, [applyLoop]);
@@ -61,7 +63,7 @@ internal sealed class MemberEngine
             ? new LoopShell("tenet engine", _inboxes.ConsensusSignal, [_consensusLoop, logLoop, applyLoop])
             : new LoopShell("tenet consensus", _inboxes.ConsensusSignal, [_consensusLoop]);
         SplitShells = alone ? [log, apply] : [];
-        OtherShells = alone ? [commit, .. Tasks.Shells] : [log, apply, commit, .. Tasks.Shells];
+        OtherShells = alone ? [commit, .. Tasks.Shells, HealingShell()] : [log, apply, commit, .. Tasks.Shells, HealingShell()];
     }
 
     /// <summary>The member's identity, options and status.</summary>
@@ -75,6 +77,9 @@ internal sealed class MemberEngine
 
     /// <summary>The background tasks.</summary>
     public MemberTasks Tasks { get; }
+
+    /// <summary>What the member does about damaged data, its own and that of its peers.</summary>
+    public HealingLoop Healing { get; }
 
     /// <summary>The members of a cluster that is being joined for the first time.</summary>
     public IReadOnlyList<ClusterMember> Remotes { get; }
@@ -93,7 +98,7 @@ internal sealed class MemberEngine
 
     public Task Ready => Tasks.Versions.Ready;
 
-    /// <summary>Whether the member has failed because of damaged data, and will be replaced at the next start.</summary>
+    /// <summary>Whether the member has stopped because of damaged data, and its healing goes on at the next start.</summary>
     public bool HealsOnNextStart { get; private set; }
 
     /// <summary>Receives the peers' messages for Raft.</summary>
@@ -114,21 +119,26 @@ internal sealed class MemberEngine
     public IReadOnlyList<ITurn> Turns => [.. EngineShell.Turns, .. OtherShells.SelectMany(static shell => shell.Turns)];
 
     /// <exception cref="MemberStartException">The member cannot start.</exception>
-    public static async Task<MemberEngine> OpenAsync(MemberOptions options, MemberEnvironment environment)
+    public static Task<MemberEngine> OpenAsync(MemberOptions options, MemberEnvironment environment)
     {
         MemberMetrics metrics = new(environment.Metrics);
         TokenIssuer tokens = TokenOptions.Open(options, environment);
-        RecoveredMember recovered = await new MemberRecovery(options, environment, new WalMeter(metrics)).RunAsync();
+        HealingStart start = new(options, environment, new MemberRecovery(options, environment, new WalMeter(metrics)));
+        return start.OpenAsync(recovered => Assemble(options, environment, metrics, tokens, recovered));
+    }
+
+    private static MemberEngine Assemble(MemberOptions options, MemberEnvironment environment, MemberMetrics metrics, TokenIssuer tokens, RecoveredMember recovered)
+    {
         CancellationTokenSource stopping = new();
         LocalMember member = new(options, environment, metrics, recovered.MemberId, recovered.ClusterId, stopping.Token);
         try
         {
+            member.Healing.Begin(recovered.IsBlank ? recovered.LastIndex : 0, recovered.NeedsConfirmation, recovered.Damage);
             return new MemberEngine(member, stopping, recovered, tokens);
         }
         catch
         {
-            recovered.Log.Dispose();
-            recovered.Backend.Dispose();
+            recovered.Close();
             throw;
         }
     }
@@ -181,7 +191,12 @@ internal sealed class MemberEngine
             return;
         }
 
-        Local.Log.Panic(Line(failure), new LogField("error", failure));
+        if (failure is HealingRestartException)
+            Local.Log.Warn(Line(failure));
+        else if (Heals(failure) || failure is MemberStartException)
+            Local.Log.Error(Line(failure));
+        else
+            Local.Log.Panic(Line(failure), new LogField("error", failure));
     }
 
     /// <summary>
@@ -197,14 +212,19 @@ internal sealed class MemberEngine
         if (Interlocked.Exchange(ref _stopped, 1) == 0)
             Close();
 
-        // The report is written before Failure completes, because its observer may restart the member at once.
-        if (failure is CorruptionException)
-            HealsOnNextStart = new MemberHealing(Local.Options, Local.Environment).Begin(failure, Local.MemberId, Local.ClusterId, Data.Members.Current);
+        HealsOnNextStart = Heals(failure);
+        if (failure is CorruptionException && !HealsOnNextStart && Data.Members.Current.Members.Count == 1)
+            Local.Log.Error($"the data of this member cannot be used, and no other member has a copy; {DamageReport.AdviceFor(Local.Environment)}");
         _failure.TrySetResult(Line(failure));
     }
 
+    /// <summary>A loop cannot go on after it has met damage. The next start runs on the log alone, or on the database if the damage has passed.</summary>
+    private bool Heals(Exception failure) =>
+        failure is HealingRestartException || (failure is CorruptionException && Local.Options.SelfHeal && Data.Members.Current.Members.Count > 1);
+
     private static string Line(Exception failure) => failure switch
     {
+        HealingRestartException => $"the member restarts to heal: {failure.Message}",
         MemberRemovedException => MemberRemovedException.Line,
         InvariantException => $"the member stops: an internal invariant was violated: {failure.Message}",
         CorruptionException => $"the member stops: damaged data: {failure.Message}",
@@ -233,6 +253,7 @@ internal sealed class MemberEngine
 
     private void Close()
     {
+        Local.Healing.Close();
         try
         {
             _log.Dispose();
@@ -270,13 +291,23 @@ internal sealed class MemberEngine
             OthersJoined = () => OthersJoined?.Invoke(),
         };
 
+    /// <summary>A thread of its own, because its loops read the whole database.</summary>
+    private LoopShell HealingShell()
+    {
+        List<ITurn> turns = [Healing, .. Tasks.Checks];
+        if (Local.Options.SelfHeal)
+            turns.Add(new HandOverLoop(Local, Data.Members, Requests.Leadership));
+        if (Local.Healing.HasDatabase)
+            turns.Add(new ScrubLoop(Local, Data.Backend, () => Data.Members.Current.Members.Count > 1));
+        return new LoopShell("tenet healing", Local.Healing.Signal, turns);
+    }
+
     private ApplyEvents NewApplyEvents()
     {
         ApplyEvents events = new(Local, Data.Members, Data.Alarms, Data.Auth)
         {
             RaiseNoSpace = Requests.Admission.RaiseNoSpaceAsync,
             CompactionStarted = Tasks.Compaction.Wake,
-            AlarmsChanged = Local.WakeCorruptionLoop,
             TermOpened = Tasks.Leases.OnTermOpened,
             VersionsDue = Tasks.Versions.Wake,
         };

@@ -2,7 +2,6 @@ using System.Runtime.InteropServices;
 using Tenet.Foundation.Metrics;
 using Tenet.Server.Apply;
 using Tenet.Server.Messages;
-using Tenet.Server.Startup;
 
 namespace Tenet.Server;
 
@@ -33,10 +32,6 @@ internal static class StateGauges
         registry.Gauge("etcd_debugging_auth_revision", "The revision of users and roles.", () => data.Auth.Current.Revision);
         registry.Gauge("os_fd_limit", "Files that the process may have open.", ProcessMetrics.OpenFilesMax);
         registry.Gauge("os_fd_used", "Files that the process has open.", ProcessMetrics.OpenFiles);
-
-        // Counted once: copies are made only before a start, and a page of metrics must not wait for the disk.
-        int copies = new MemberHealing(member.Options, member.Environment).SetAside().Count;
-        registry.Gauge("tenet_damaged_copies", "Directories with damaged data that were set aside. After each, this member was replaced by a new one.", () => copies);
 
         registry.Gauge("etcd_mvcc_db_total_size_in_bytes", "Size of the backend, free pages included.", () => data.Backend.Size);
         registry.Gauge("etcd_mvcc_db_total_size_in_use_in_bytes", "Size of the backend without free pages.", () => data.Backend.SizeInUse);

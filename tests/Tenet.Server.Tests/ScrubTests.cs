@@ -1,16 +1,15 @@
-using Tenet.Foundation;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Files.Simulation;
 using Tenet.Foundation.Randomness;
+using Tenet.Server.Healing;
 using Tenet.Server.Messages;
-using Tenet.Server.Tasks;
 using Tenet.Server.Telemetry;
 using Tenet.Server.Tests.Support;
 using Tenet.State.Backends;
 
 namespace Tenet.Server.Tests;
 
-/// <summary>The daily reading of all records.</summary>
+/// <summary>The repeated reading of all records.</summary>
 public sealed class ScrubTests
 {
     private const string Database = "/data/member/snap/db";
@@ -18,8 +17,10 @@ public sealed class ScrubTests
     private readonly SimFileSystem _disk = new();
     private readonly VirtualClock _clock = new();
 
-    [Fact]
-    public void A_scrub_reads_everything_within_a_day_and_finds_damage()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_scrub_reads_everything_within_a_day_and_finds_damage(bool heals)
     {
         using (TestMember member = TestMember.Started(_disk))
         {
@@ -30,35 +31,30 @@ public sealed class ScrubTests
         using Backend backend = Backend.Open(_disk, Database, new BackendOptions());
         RecordingLog log = new();
         MemberEnvironment environment = new() { Files = _disk, Clock = _clock, Log = log, Random = new SeededRandom(1) };
-        LocalMember local = new(TestMember.Options, environment, new MemberMetrics(environment.Metrics), default, 0, default);
-        bool isAlone = false;
-        ScrubLoop scrub = new(local, backend, () => !isAlone);
+        LocalMember local = new(TestMember.Options with { SelfHeal = heals }, environment, new MemberMetrics(environment.Metrics), default, 0, default);
+        ScrubLoop scrub = new(local, backend, static () => false);
         Assert.False(scrub.RunTurn());
         Assert.InRange(Round(scrub), 6, 10);
+        Assert.Null(local.Healing.Damage);
 
         using IFile file = _disk.Open(Database, FileOpenMode.Existing, FileAccess.ReadWrite);
         byte[] content = new byte[file.Length];
         file.Read(content, 0);
-        int at = content.AsSpan().IndexOf("k17"u8) + 100;
-        file.Write([(byte)'w'], at);
-        CorruptionException damage = Assert.Throws<CorruptionException>(() => Round(scrub));
-        Assert.InRange(at - damage.Offset, 0, 110_000);
-
-        // Nobody has a copy, so the member serves on what it can.
-        isAlone = true;
+        file.Write([(byte)'w'], content.AsSpan().IndexOf("k17"u8) + 100);
         Round(scrub);
-        Assert.Contains(log.Lines, static line => line.Contains("a part of the database is damaged", StringComparison.Ordinal));
+        Assert.Contains("a page with the checksum", heals ? local.Healing.Damage : log.Lines[^1], StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_scrub_reports_a_read_error_as_corruption()
+    public void A_scrub_reports_a_read_error_as_damage()
     {
         TestMember.Started(_disk).Dispose();
         using Backend backend = Backend.Open(_disk, Database, new BackendOptions());
         BrokenFiles files = new(_disk, static path => path == Database);
         MemberEnvironment environment = new() { Files = files, Clock = _clock, Random = new SeededRandom(1) };
-        ScrubLoop scrub = new(new LocalMember(TestMember.Options, environment, new MemberMetrics(environment.Metrics), default, 0, default), backend, static () => true);
-        Assert.Contains("Input/output error", Assert.Throws<CorruptionException>(() => Round(scrub)).Message, StringComparison.Ordinal);
+        LocalMember local = new(TestMember.Options, environment, new MemberMetrics(environment.Metrics), default, 0, default);
+        Round(new ScrubLoop(local, backend, static () => true));
+        Assert.Contains("Input/output error", local.Healing.Damage, StringComparison.Ordinal);
     }
 
     /// <returns>The number of steps.</returns>

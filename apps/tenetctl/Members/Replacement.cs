@@ -10,7 +10,7 @@ using Tenet.Protocol.Etcdserverpb;
 
 namespace Tenet.Ctl.Members;
 
-/// <summary>Replaces a member. The next step depends only on the current member list, so the same command continues after an interruption.</summary>
+/// <summary>Replaces a member. The next step depends only on the current member list, so the same command continues after an interruption before the promotion.</summary>
 internal sealed class Replacement(Session session, string old, string[] peerUrls, string givenName, CancellationToken interrupted) : IAsyncDisposable
 {
     /// <summary>A learner with at most this many entries to apply has caught up; a busy cluster always has some.</summary>
@@ -39,7 +39,7 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
         // A member whose data is lost can be replaced at its own address.
         if (leaving is null && joining is { IsLearner: false } && survey.AnswerOf(joining) is null && Find([joining]) is { } lost)
             (leaving, joining) = (lost, null);
-        if (leaving is null && joining is { IsLearner: false })
+        if (leaving is null && joining is { IsLearner: false } && Find([joining]) is not null)
         {
             Say($"Nothing to do: member {joining.ID:x} has these peer URLs and is a voting member");
             return survey.List;
@@ -51,7 +51,7 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
         {
             bool isGone = survey.AnswerOf(leaving!) is null;
             if (isGone)
-                await RemoveAsync(leaving!);
+                await RemoveAsync(leaving!, interrupted);
             joining = await AddAsync(survey, leaving!, isGone);
             leaving = isGone ? null : leaving;
         }
@@ -62,8 +62,10 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
 
         if (joining.IsLearner)
             await PromoteAsync(joining);
+
+        // The same command could not continue after the promotion, so an interruption waits for the removal.
         if (leaving is not null)
-            await RemoveAsync(leaving);
+            await RemoveAsync(leaving, CancellationToken.None);
         return await _client.Invoker.UnaryAsync(ClusterMethods.MemberList, new MemberListRequest { Linearizable = true }, session.Bounded);
     }
 
@@ -88,11 +90,12 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
         if (joining is null && survey.AnswerOf(leaving!) is null && survey.Members.FirstOrDefault(static member => member.IsLearner) is { } learner)
             throw new CommandException(ExitCode.Error, $"{ClusterSurvey.NameOf(learner)} is a learner, and the new member has to be one first. Promote or remove the other one before");
 
-        // An interrupted replacement leaves one extra voter, normally an even number. Otherwise these URLs may belong to an unrelated member.
-        if (leaving is not null && joining is { IsLearner: false } && survey.Voters.Count() % 2 != 0)
+        // The member list cannot tell an interrupted replacement from a mistake in the arguments, and a removal cannot be undone.
+        if (joining is { IsLearner: false })
         {
-            throw new CommandException(ExitCode.Error, $"{ClusterSurvey.NameOf(joining)} has these peer URLs, and is a voting member already. "
-                + $"To have one member less, use `member remove {leaving.ID:x}`");
+            throw new CommandException(ExitCode.Error, $"{ClusterSurvey.NameOf(joining)} has these peer URLs, and is a voting member already. " + (leaving is null
+                ? $"No member has the name or ID {TerminalText.Safe(old)}: if you have replaced it, nothing is left to do"
+                : $"If it is the replacement of {ClusterSurvey.NameOf(leaving)}, finish with `member remove {leaving.ID:x}`"));
         }
     }
 
@@ -216,9 +219,9 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
         return false;
     }
 
-    private async Task RemoveAsync(Member leaving)
+    private async Task RemoveAsync(Member leaving, CancellationToken cancellation)
     {
-        ClusterSurvey survey = await SurveyAsync();
+        ClusterSurvey survey = await ClusterSurvey.TakeAsync(session, _client, _anonymous, linearizable: true).WaitAsync(cancellation);
         Member[] staying = [.. survey.Voters.Where(member => member.ID != leaving.ID)];
         survey.RequireQuorum(staying, $"the cluster without {ClusterSurvey.NameOf(leaving)}");
         MemberAnswer[] others = [.. staying.Select(survey.AnswerOf).OfType<MemberAnswer>()];
@@ -227,7 +230,7 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
 
         // The old member stops as soon as it is removed, and may be the only endpoint that the user has named.
         _client.Invoker.UseEndpoints([.. others.Select(static other => other.Url)]);
-        MemberRemoveResponse removed = await ChangeAsync(ClusterMethods.MemberRemove, new MemberRemoveRequest { ID = leaving.ID }, interrupted);
+        MemberRemoveResponse removed = await ChangeAsync(ClusterMethods.MemberRemove, new MemberRemoveRequest { ID = leaving.ID }, cancellation);
         Say($"Member {leaving.ID:x} removed from cluster {removed.Header.ClusterId:x}");
     }
 

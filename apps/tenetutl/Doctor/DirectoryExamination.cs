@@ -71,7 +71,7 @@ internal sealed class DirectoryExamination(IFileSystem files, IProgressLine prog
             if (name == "proxy")
                 findings.Error("directories", Path.Combine(directory.Root, name), "a directory of an etcd 2 proxy", "Members do not start while it is there. Move it elsewhere.");
             else if (name == DamageReport.FileName && DamageReport.Read(files, directory.Root) is { } damage)
-                findings.Error("directories", Path.Combine(directory.Root, name), $"the data of this member cannot be used: {damage.Damage}", Advice.Healing);
+                findings.Error("directories", Path.Combine(directory.Root, name), $"this member heals ({damage.State.Name()}): {damage.Damage}", Advice.Healing(damage));
             else if (name.StartsWith(DamageReport.SetAsidePrefix, StringComparison.Ordinal))
                 findings.Warning("directories", Path.Combine(directory.Root, name), SetAside(Path.Combine(directory.Root, name)), Advice.SetAside);
             else if (name is not ("member" or ".touch"))

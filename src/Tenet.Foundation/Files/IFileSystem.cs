@@ -39,4 +39,7 @@ public interface IFileSystem
 
     /// <summary>Makes creations, renames and removals in this directory durable.</summary>
     void SyncDirectory(string path);
+
+    /// <summary>The bytes that can still be written in an existing directory; null if the file system does not say.</summary>
+    internal long? FreeBytes(string directory) => null;
 }

@@ -36,6 +36,18 @@ public sealed class OsFileSystem : IFileSystem
         return new OsFile(stream.SafeFileHandle, path);
     }
 
+    long? IFileSystem.FreeBytes(string directory)
+    {
+        try
+        {
+            return new DriveInfo(Path.GetFullPath(directory)).AvailableFreeSpace;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            return null;
+        }
+    }
+
     /// <inheritdoc/>
     public bool FileExists(string path) => File.Exists(path);
 

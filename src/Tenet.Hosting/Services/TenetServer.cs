@@ -15,7 +15,7 @@ public sealed class TenetServer : IHostedService, IAsyncDisposable
     private readonly ILoggerFactory _loggers;
     private readonly TaskCompletionSource<string> _failure = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _stopping = new();
-    private volatile TaskCompletionSource<TenetMember> _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<TenetMember> _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task _running = Task.CompletedTask;
     private int _disposed;
 
@@ -25,10 +25,7 @@ public sealed class TenetServer : IHostedService, IAsyncDisposable
         _loggers = loggers;
     }
 
-    /// <summary>
-    /// Completes with the member when it serves requests. Fails if its start fails. While a member with damaged data is replaced by a new one, this is the task
-    /// of the new one.
-    /// </summary>
+    /// <summary>Completes with the member when it serves requests. Fails if its start fails.</summary>
     public Task<TenetMember> Started => _started.Task;
 
     /// <summary>Completes with the reason when the service has failed; otherwise it never completes.</summary>
@@ -82,20 +79,9 @@ public sealed class TenetServer : IHostedService, IAsyncDisposable
         LoggerLog log = new(_loggers);
         try
         {
-            while (true)
-            {
-                await using TenetMember member = await TenetMember.StartAsync(_options(), log, _stopping.Token);
-                _started.TrySetResult(member);
-                string why = await member.Failure.WaitAsync(_stopping.Token);
-                if (!member.Member.HealsOnNextStart)
-                {
-                    Fail(why, log);
-                    return;
-                }
-
-                log.Error("the member has stopped; it starts again to be replaced by the others", new LogField("error", why));
-                _started = new TaskCompletionSource<TenetMember>(TaskCreationOptions.RunContinuationsAsynchronously);
-            }
+            await using TenetMember member = await TenetMember.StartAsync(_options(), log, _stopping.Token);
+            _started.TrySetResult(member);
+            Fail(await member.Failure.WaitAsync(_stopping.Token), log);
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {

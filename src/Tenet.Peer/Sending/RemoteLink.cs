@@ -13,6 +13,8 @@ internal sealed class RemoteLink(PeerContext context, ulong memberId, IReadOnlyL
 
     public ulong MemberId => memberId;
 
+    public IReadOnlyList<string> Urls => urls;
+
     /// <summary>Queues a message, or drops it if the queue is full.</summary>
     public void Send(Message message)
     {

@@ -40,6 +40,8 @@ internal sealed class PeerApplication(PeerTransport transport) : IHttpApplicatio
     {
         if (path == "/raft/probing")
             return Probing.AnswerAsync(http, transport.Options.Clock);
+        if (path == StandingPages.StandingPath)
+            return StandingPages.StandingAsync(http, transport);
         if (transport.Context is not { } peers)
         {
             http.Abort();
@@ -53,6 +55,7 @@ internal sealed class PeerApplication(PeerTransport transport) : IHttpApplicatio
             "/members" => MembershipPages.MembersAsync(http, peers),
             "/members/hashkv" => HashPage.AnswerAsync(http, peers),
             ReplacementPage.Path => ReplacementPage.AnswerAsync(http, peers),
+            StandingPages.DatabasePath => StandingPages.DatabaseAsync(http, peers),
             "/leases" => LeasePages.RenewAsync(http, peers),
             "/leases/internal" => LeasePages.TimeToLiveAsync(http, peers),
             "/downgrade/enabled" => MembershipPages.DowngradeAsync(http, peers),

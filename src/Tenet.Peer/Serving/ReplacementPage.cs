@@ -46,6 +46,7 @@ internal static class ReplacementPage
             peers.Log.Warn("failed to replace a member", new("member-id", HexId.Text(lost.Id)), new("error", refusal));
             int status = refusal.Error == EtcdErrors.MemberNotFound ? StatusCodes.Status404NotFound
                 : refusal.Error.Code == StatusCode.FailedPrecondition ? StatusCodes.Status412PreconditionFailed
+                : refusal.Error.Code == StatusCode.AlreadyExists ? StatusCodes.Status409Conflict
                 : StatusCodes.Status500InternalServerError;
             await Replies.ErrorAsync(http, status, refusal.Error == EtcdErrors.MemberNotFound ? NotFound : refusal.Message);
         }
@@ -62,6 +63,8 @@ internal static class ReplacementPage
         json.WriteEndArray();
         json.WriteBoolean("wasAsked", lost.WasAsked);
         json.WriteBoolean("isLearner", lost.IsLearner);
+        json.WriteBoolean("isEmpty", lost.IsEmpty);
+        json.WriteNumber("process", lost.Process);
     });
 
     private static byte[] Write(PeerReplacement replacement) => Write(json =>
@@ -73,7 +76,8 @@ internal static class ReplacementPage
         json.WriteEndArray();
     });
 
-    private static byte[] Write(Action<Utf8JsonWriter> content)
+    /// <summary>Writes a JSON object.</summary>
+    public static byte[] Write(Action<Utf8JsonWriter> content)
     {
         using MemoryStream bytes = new();
         using (Utf8JsonWriter json = new(bytes))
@@ -96,8 +100,10 @@ internal static class ReplacementPage
             return urls.Length > 0 && urls.All(PeerTransport.CanDial)
                 ? new LostMember(root.GetProperty("id").GetUInt64(), root.GetProperty("clusterID").GetUInt64(), urls, root.GetProperty("wasAsked").GetBoolean())
                 {
-                    // Older members do not send it.
+                    // Older members do not send these.
                     IsLearner = root.TryGetProperty("isLearner", out JsonElement learner) && learner.GetBoolean(),
+                    IsEmpty = root.TryGetProperty("isEmpty", out JsonElement empty) && empty.GetBoolean(),
+                    Process = root.TryGetProperty("process", out JsonElement process) ? process.GetUInt64() : 0,
                 }
                 : null;
         }

@@ -30,9 +30,6 @@ internal sealed class ApplyEvents(LocalMember member, MemberStore members, Alarm
     /// <summary>The entry that opens a leader's term has been applied.</summary>
     public Action<ulong> TermOpened { get; set; } = static _ => { };
 
-    /// <summary>An alarm was raised or has ended.</summary>
-    public Action AlarmsChanged { get; set; } = static () => { };
-
     /// <summary>Wakes the loop that maintains the versions.</summary>
     public Action VersionsDue { get; set; } = static () => { };
 
@@ -47,6 +44,7 @@ internal sealed class ApplyEvents(LocalMember member, MemberStore members, Alarm
     public void Applied(InternalRaftRequest request, in ApplyOutcome outcome, AuthView usersBefore, TimeSpan took)
     {
         Count(request, outcome);
+        TellHealing(request);
         AuthLines.Applied(member.Log, request, outcome, usersBefore, auth.Current);
 
         // Compacted counts as success, as in etcd: it is no failure of the member.
@@ -83,7 +81,7 @@ internal sealed class ApplyEvents(LocalMember member, MemberStore members, Alarm
         if ((effects & ApplyEffects.AlarmsChanged) != 0)
         {
             ShowAlarms();
-            AlarmsChanged();
+            member.Healing.Wake();
         }
 
         if ((effects & ApplyEffects.ClusterVersionSet) != 0)
@@ -194,6 +192,18 @@ internal sealed class ApplyEvents(LocalMember member, MemberStore members, Alarm
         }
 
         VersionsDue();
+    }
+
+    private void TellHealing(InternalRaftRequest request)
+    {
+        if (request.Alarm is { } alarm && Leaves.IsRequest(alarm))
+            member.Healing.Leaves.OnRequested(alarm.MemberID);
+        if (request.ClusterMemberAttrSet is not { } published)
+            return;
+        if (members.Current.Find(published.MemberID) is { } listed)
+            member.Healing.Leaves.OnPublished(Leaves.PlaceOf(listed));
+        member.Healing.Peers.Remove(published.MemberAttributes?.Name ?? "");
+        member.Healing.Wake();
     }
 
     private void Count(InternalRaftRequest request, in ApplyOutcome outcome)

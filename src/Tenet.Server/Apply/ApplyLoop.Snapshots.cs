@@ -1,7 +1,9 @@
+using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Raft;
 using Tenet.Server.Messages;
 using Tenet.State.Apply;
+using Tenet.State.Members;
 using Tenet.State.Mvcc;
 
 namespace Tenet.Server.Apply;
@@ -33,18 +35,15 @@ internal sealed partial class ApplyLoop
         // further than that. Then it contains all of the snapshot, and stays as it is.
         ApplyEffects effects = ApplyEffects.None;
         if (_applier.IsNew(snapshot.Index))
-        {
-            string received = _snapshotFiles.DatabasePath(snapshot.Index);
-            effects = _applier.Install(received, snapshot.Index, snapshot.Data, _environment.Parallel ?? SequentialRunner.Instance);
-            _batchOpenedAt = long.MaxValue;
-        }
-
+            effects = _healing.HasDatabase ? InstallDatabase(snapshot) : InstallMembers(snapshot);
         _confState = snapshot.ConfState;
         _appliedTerm = snapshot.Term;
         _cutIndex = Math.Max(_cutIndex, snapshot.Index);
         _diskSnapshotIndex = Math.Max(_diskSnapshotIndex, snapshot.Index);
         _snapshotForced = false;
         _bytesSinceDiskSnapshot = 0;
+        _healing.UnsavedBytes = 0;
+        _healing.SnapshotIndex = _diskSnapshotIndex;
         _storageVersion.Reload();
         _state.AppliedIndex = snapshot.Index;
         _environment.Peers.Update(_members.Current);
@@ -54,6 +53,26 @@ internal sealed partial class ApplyLoop
         _metrics.SnapshotApplyInProgress.Set(0);
         _environment.Log.Info("applied snapshot", new LogField("incoming-leader-snapshot-index", snapshot.Index));
         return true;
+    }
+
+    private ApplyEffects InstallDatabase(Snapshot snapshot)
+    {
+        string received = _snapshotFiles.DatabasePath(snapshot.Index);
+        ApplyEffects effects = _applier.Install(received, snapshot.Index, snapshot.Data, _environment.Parallel ?? SequentialRunner.Instance);
+        _batchOpenedAt = long.MaxValue;
+        _healing.ReportInstalled();
+        return effects;
+    }
+
+    /// <summary>A member without a database takes only the membership. The healing examines the leader's database like any other.</summary>
+    private ApplyEffects InstallMembers(Snapshot snapshot)
+    {
+        if (snapshot.Data.IsEmpty)
+            throw new HealingRestartException("the leader has sent a database");
+        _members.Correct(V2StoreDocument.Read(snapshot.Data, $"the snapshot of index {snapshot.Index}"));
+        _backend.SetLastApplied(new EntryId(snapshot.Term, snapshot.Index));
+        _healing.Offers.TryPost(new OfferedDatabase(_snapshotFiles.DatabasePath(snapshot.Index), _state.Lead));
+        return ApplyEffects.None;
     }
 
     private bool TakeSnapshotDemands()

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Tenet.Foundation;
+using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
 using Tenet.Raft.Wire;
 using Tenet.Server.Loops;
@@ -31,6 +32,7 @@ internal sealed partial class ApplyLoop : ITurn
     private readonly MemberOptions _options;
     private readonly MemberEnvironment _environment;
     private readonly EngineState _state;
+    private readonly HealingStatus _healing;
     private readonly Backend _backend;
     private readonly Applier _applier;
     private readonly MemberStore _members;
@@ -78,6 +80,7 @@ internal sealed partial class ApplyLoop : ITurn
         _options = member.Options;
         _environment = member.Environment;
         _state = member.State;
+        _healing = member.Healing;
         _backend = data.Backend;
         _applier = data.Applier;
         _marks = data.Marks;
@@ -98,6 +101,7 @@ internal sealed partial class ApplyLoop : ITurn
         _appliedTerm = snapshot.Term;
         _cutIndex = _diskSnapshotIndex = snapshot.Index;
         _state.AppliedIndex = snapshot.Index;
+        _healing.SnapshotIndex = snapshot.Index;
     }
 
     public string Name => "apply";
@@ -161,8 +165,9 @@ internal sealed partial class ApplyLoop : ITurn
         if (left == _environment.ApplyStepEntries)
             return installed;
         _waits.Reached(_state.AppliedIndex);
+        _healing.UnsavedBytes = _bytesSinceDiskSnapshot;
         _marks?.Applied(_state.AppliedIndex, _store.CurrentRevision);
-        if (CutIsDue)
+        if (CutIsDue && !_healing.KeepsLog)
             CutLog();
         return true;
     }
@@ -248,6 +253,8 @@ internal sealed partial class ApplyLoop : ITurn
         // etcd 3.7 panics at an entry of API version 2.
         if (!isLocal && EntryDecoder.IsVersion2(entry.Data.Span))
             MarkUnreadable(entry.Index);
+        if (!_healing.HasDatabase && !ConcernsMembers(request))
+            request = null;
         bool isNew = _applier.IsNew(entry.Index);
         AuthView usersBefore = _events.Users;
         ApplyOutcome outcome = _applier.Apply(IdOf(entry), request, waiter is not null, Now);
@@ -273,6 +280,10 @@ internal sealed partial class ApplyLoop : ITurn
         else
             _answers.Complete(waiter, outcome);
     }
+
+    /// <summary>What a member without a database applies. The other entries stay in its log, for the database that it gets.</summary>
+    private static bool ConcernsMembers(InternalRaftRequest? request) =>
+        request is { ClusterMemberAttrSet: not null } or { ClusterVersionSet: not null } or { DowngradeInfoSet: not null } or { Alarm: not null };
 
     /// <summary>Writes the spans on the thread pool, so that traced requests do not delay the others.</summary>
     private void WriteSpans(PendingRequest request, ActivityContext parent, ulong index)
@@ -393,6 +404,7 @@ internal sealed partial class ApplyLoop : ITurn
         ulong applied = _state.AppliedIndex;
         ulong count = _options.SnapshotCount == 0 ? MemberOptions.DefaultSnapshotCount : _options.SnapshotCount;
         return applied > _diskSnapshotIndex
+            && !_healing.HoldsSnapshots
             && (_snapshotForced || applied - _diskSnapshotIndex > count || _bytesSinceDiskSnapshot > _options.SnapshotCatchUpBytes);
     }
 
@@ -401,6 +413,7 @@ internal sealed partial class ApplyLoop : ITurn
     {
         _snapshotForced = false;
         _diskSnapshotIndex = _state.AppliedIndex;
+        _healing.SnapshotIndex = _diskSnapshotIndex;
         _bytesSinceDiskSnapshot = 0;
         CutLog();
         return AppliedState();

@@ -42,6 +42,9 @@ internal sealed class ConsensusLoop : ITurn
     private readonly FirstElection _firstElection;
     private readonly AwaitingDisk _awaitingDisk;
     private readonly LogTail _tail;
+    private readonly HealingStatus _healing;
+    private readonly LossDetection _lossDetection;
+    private readonly bool _heals;
     private readonly List<(PendingRequest Waiter, ApplyOutcome Outcome)> _changes = [];
 
     private ConfState _confState;
@@ -84,6 +87,9 @@ internal sealed class ConsensusLoop : ITurn
         _loss = new LeaderLoss(node, options.PreVote, _tickInterval);
         _nextTickAt = environment.Clock.GetTimestamp();
         _firstElection = new FirstElection(member, node);
+        _healing = member.Healing;
+        _lossDetection = new LossDetection(member, node);
+        _heals = options.SelfHeal;
         _confState = storage.InitialState.ConfState;
         _tail = new LogTail(options.SnapshotCatchUpEntries, options.SnapshotCatchUpBytes);
         if (storage.Count > 0 && storage.Entries(storage.FirstIndex, storage.LastIndex + 1, ulong.MaxValue, out Entry[] recovered) == LogRead.Found)
@@ -110,7 +116,7 @@ internal sealed class ConsensusLoop : ITurn
     {
         long now = _environment.Clock.GetTimestamp();
         if (now >= _leaveAt)
-            throw new MemberRemovedException();
+            End();
         bool worked = StepPersisted(now);
         worked |= Tick(now);
         worked |= StepApplied(now);
@@ -143,6 +149,15 @@ internal sealed class ConsensusLoop : ITurn
         _transfers.Stop();
     }
 
+    /// <summary>The member was removed. Only the healing can tell whether that was a part of its own replacement.</summary>
+    private void End()
+    {
+        if (!_heals)
+            throw new MemberRemovedException();
+        _leaveAt = long.MaxValue;
+        _healing.ReportRemoved();
+    }
+
     private bool Tick(long now)
     {
         if (now < _nextTickAt)
@@ -152,16 +167,24 @@ internal sealed class ConsensusLoop : ITurn
         _nextTickAt = Math.Max(_nextTickAt + _tickInterval, now);
         _disk.OnTick(now);
         _outbox.IsMute = _disk.IsMute;
-        if (_node.Role == RaftRole.Leader || !_disk.IsStalled)
-            _node.Tick();
-        _firstElection.OnTick(now, _confState, IsOnlyVoter);
-        CampaignIfAlone();
+        if (_healing.IsMute)
+            _firstElection.OnMuteTick();
+        else
+            TickRaft(now);
         _state.LastTickAt = now;
         _deadlines.RefuseOverdue(now, _node, _confState);
         _orphans.OnTick(now);
         _proposals.Release();
         _transfers.Check(now);
         return true;
+    }
+
+    private void TickRaft(long now)
+    {
+        if (_node.Role == RaftRole.Leader || !_disk.IsStalled)
+            _node.Tick();
+        _firstElection.OnTick(now, _confState, IsOnlyVoter);
+        CampaignIfAlone();
     }
 
     private bool StepPersisted(long now)
@@ -245,7 +268,7 @@ internal sealed class ConsensusLoop : ITurn
     /// </summary>
     private void CampaignIfAlone()
     {
-        if (_node.Role == RaftRole.Follower && _node.Lead == 0 && IsOnlyVoter)
+        if (_node.Role == RaftRole.Follower && _node.Lead == 0 && IsOnlyVoter && !_healing.IsMute)
             _node.Campaign();
     }
 
@@ -348,8 +371,13 @@ internal sealed class ConsensusLoop : ITurn
         List<Message> messages = _inbox.TakeMessages();
         foreach (Message message in messages)
         {
+            if (_healing.IsMute || _lossDetection.Proves(message, _confState))
+                continue;
             switch (message)
             {
+                case AppendEntries { Entries.Count: > 0 } when _healing.RefusesEntries:
+                    // To the leader this is a follower that lags.
+                    break;
                 case Proposal proposal:
                     _proposals.Step(proposal, now);
                     break;

@@ -19,9 +19,19 @@ internal sealed class FirstElection(LocalMember member, RaftNode node)
         ? member.Clock.GetTimestamp() + member.Clock.TimestampsOf(TimeToAdvance)
         : long.MinValue;
 
+    private int _muteTicks;
+
+    /// <summary>Called in place of <see cref="OnTick"/> while the member takes no part in Raft.</summary>
+    public void OnMuteTick() => _muteTicks = Math.Min(_muteTicks + 1, member.Options.ElectionTicks);
+
     /// <summary>Called once for each tick.</summary>
     public void OnTick(long now, ConfState configuration, bool isOnlyVoter)
     {
+        // A founder that has waited for the others does not wait a whole election timeout again.
+        bool hasWaited = _muteTicks == member.Options.ElectionTicks;
+        _muteTicks = 0;
+        if (hasWaited && node.Lead == 0)
+            Advance();
         if (now >= _until)
             return;
         if (node.Lead != 0 || isOnlyVoter)
@@ -39,12 +49,17 @@ internal sealed class FirstElection(LocalMember member, RaftNode node)
 
         if (connected <= 1)
             return;
-        _until = long.MinValue;
         member.Log.Info(
             "initialized peer connections; fast-forwarding election ticks",
             member.IdField,
             new LogField("forward-ticks", member.Options.ElectionTicks - 2),
             new LogField("active-remote-members", connected));
+        Advance();
+    }
+
+    private void Advance()
+    {
+        _until = long.MinValue;
         for (int i = 0; i < member.Options.ElectionTicks - 2; i++)
             node.Tick();
     }

@@ -20,6 +20,9 @@ internal sealed class PeerInbox(LocalMember member, MemberStore members, Consens
 
     private int _receiving;
 
+    /// <summary>True while a database arrives.</summary>
+    public bool IsReceiving => Volatile.Read(ref _receiving) > 0;
+
     /// <summary>Posts a message to the consensus loop.</summary>
     /// <returns>Null, or the reason why it was dropped.</returns>
     public string? Receive(Message message)
@@ -40,6 +43,8 @@ internal sealed class PeerInbox(LocalMember member, MemberStore members, Consens
             throw new EtcdError(StatusCode.Unknown, refusal).ToException();
         if (message.Snapshot.IsEmpty)
             throw new EtcdError(StatusCode.Unknown, "the snapshot is empty").ToException();
+        if (IsRequested(message) && !member.Healing.AwaitsDatabase)
+            throw new EtcdError(StatusCode.Unknown, "this member has not asked for a database").ToException();
         if (Interlocked.Increment(ref _receiving) > ReceivingMax)
         {
             Interlocked.Decrement(ref _receiving);
@@ -48,7 +53,8 @@ internal sealed class PeerInbox(LocalMember member, MemberStore members, Consens
 
         try
         {
-            return new Arrival(this, message, snapshots.ReceiveDatabase(message.Snapshot.Index));
+            ulong index = message.Snapshot.Index;
+            return new Arrival(this, message, IsRequested(message) ? snapshots.ReceiveRequestedDatabase(index) : snapshots.ReceiveDatabase(index));
         }
         catch
         {
@@ -73,14 +79,22 @@ internal sealed class PeerInbox(LocalMember member, MemberStore members, Consens
     /// <summary>A peer says that this member was removed.</summary>
     public void ReportRemoved() => consensus.Reports.TryPost(new PeerReport.SelfRemoved());
 
-    private void Post(InstallSnapshot message, long bytes)
+    /// <summary>A database that the healing has asked for has no term: it may come from any member, and Raft does not see it.</summary>
+    private static bool IsRequested(InstallSnapshot message) => message.Term == 0;
+
+    private void Post(InstallSnapshot message, ReceivedDatabase database)
     {
         member.Log.Info(
             "received and saved database snapshot",
             new LogField("from", new MemberId(message.From)),
             new LogField("snapshot-index", message.Snapshot.Index),
-            new LogField("bytes", bytes));
-        if (!consensus.TryPost(message))
+            new LogField("bytes", database.Length));
+
+        // Once Raft has recorded the snapshot, any later start may put this database in place.
+        if (!IsRequested(message))
+            member.Healing.MarkCopied(message.Snapshot.Index);
+        bool isPosted = IsRequested(message) ? member.Healing.Offers.TryPost(new OfferedDatabase(database.Path, message.From)) : consensus.TryPost(message);
+        if (!isPosted)
             throw new IOException("too many messages wait");
     }
 
@@ -127,7 +141,7 @@ internal sealed class PeerInbox(LocalMember member, MemberStore members, Consens
             long receivedAt = inbox.Now;
             database.Complete();
             inbox.Measure(_startedAt, receivedAt);
-            inbox.Post(message, database.Length);
+            inbox.Post(message, database);
         }
 
         public override void Dispose()

@@ -6,18 +6,23 @@ using Tenet.State.Members;
 namespace Tenet.Server;
 
 /// <summary>
-/// Records that the data of a member must not be used any more, and why. The file is in the data directory until the member has been replaced; then it
-/// is kept with the damaged data.
+/// What a healing member has found, and how far it has come (docs/spec/healing.md). The file is in the data directory until the healing ends; then it
+/// is kept with the damaged data. It condemns nothing: every start examines the data again.
 /// </summary>
 internal sealed record DamageReport
 {
     public const string FileName = "damaged.json";
 
-    /// <summary>The beginning of the name that the directory <c>member</c> gets when it is set aside.</summary>
+    /// <summary>The beginning of the name of a directory with data that was set aside.</summary>
     public const string SetAsidePrefix = "member.damaged-";
 
     /// <summary>What is damaged, where, what was expected and what was found.</summary>
     public required string Damage { get; init; }
+
+    public HealingState State { get; init; } = HealingState.WaitingForReplacement;
+
+    /// <summary>What the healing waits for, or what the operator has to do; empty if nothing is known yet.</summary>
+    public string Next { get; init; } = "";
 
     public DateTimeOffset FoundAt { get; init; }
 
@@ -33,19 +38,19 @@ internal sealed record DamageReport
     /// <summary>The peer URLs of the other members.</summary>
     public IReadOnlyList<string> PeerUrls { get; init; } = [];
 
-    /// <summary>True if the member is a learner, as far as is known.</summary>
-    public bool IsLearner { get; init; }
-
     /// <summary>True if there was no log: the disk was lost, or is not mounted yet.</summary>
     public bool IsEmpty { get; init; }
+
+    /// <summary>True if only the database is affected, so that the member keeps its ID.</summary>
+    public bool KeepsLog { get; init; }
+
+    /// <summary>A peer has shown that a log which ends at or before this index lacks entries; null if there is no such evidence.</summary>
+    public ulong? ShortUpTo { get; init; }
 
     /// <summary>The time when a start last found the report. A long gap means that the machine may have been rebooted.</summary>
     public DateTimeOffset SeenAt { get; init; }
 
-    /// <summary>When the other members were last asked to replace this one; null if never.</summary>
-    public DateTimeOffset? AskedAt { get; init; }
-
-    /// <summary>The name that the directory <c>member</c> gets when it is set aside; empty before that.</summary>
+    /// <summary>The name of the directory in which the data is set aside; empty before that.</summary>
     public string SetAsideAs { get; init; } = "";
 
     /// <summary>What to do if no other member has the data.</summary>
@@ -53,52 +58,44 @@ internal sealed record DamageReport
         ? $"restore it from the archive at {archive.Place}: tenetutl backup restore"
         : "restore it from a snapshot file: tenetutl snapshot restore";
 
-    /// <summary>Reads the report in a directory; null if there is none. One that cannot be read says only that the data is damaged.</summary>
+    /// <summary>Reads the report in a directory; null if there is none. One that cannot be read says only that.</summary>
     public static DamageReport? Read(IFileSystem files, string directory)
     {
         string path = Path.Combine(directory, FileName);
-        if (!files.FileExists(path))
+        if (WholeFile.Read(files, path) is not { } bytes)
             return null;
-        using IFile file = files.Open(path, FileOpenMode.Existing, FileAccess.Read);
-        byte[] bytes = new byte[file.Length];
-        int length = file.Read(bytes, 0);
         try
         {
-            using JsonDocument document = JsonDocument.Parse(bytes.AsMemory(0, length));
-            JsonElement root = document.RootElement;
-            return new DamageReport
-            {
-                Damage = root.GetProperty("damage").GetString() ?? "",
-                FoundAt = root.GetProperty("found-at").GetDateTimeOffset(),
-                MemberId = HexId.TryParse(root.GetProperty("member-id").GetString(), out ulong id) ? id : 0,
-                ClusterId = root.TryGetProperty("cluster-id", out JsonElement cluster) && HexId.TryParse(cluster.GetString(), out ulong clusterId) ? clusterId : 0,
-                PeerUrls = [.. root.GetProperty("peer-urls").EnumerateArray().Select(static url => url.GetString() ?? "")],
-                IsLearner = root.TryGetProperty("learner", out JsonElement learner) && learner.GetBoolean(),
-                IsEmpty = root.GetProperty("empty").GetBoolean(),
-                SeenAt = root.TryGetProperty("seen-at", out JsonElement seen) ? seen.GetDateTimeOffset() : default,
-                AskedAt = root.TryGetProperty("asked-at", out JsonElement asked) ? asked.GetDateTimeOffset() : null,
-                SetAsideAs = root.GetProperty("set-aside-as").GetString() ?? "",
-            };
+            using JsonDocument document = JsonDocument.Parse(bytes);
+            return Read(document.RootElement);
         }
         catch (Exception malformed) when (malformed is JsonException or InvalidOperationException or FormatException or KeyNotFoundException)
         {
-            return new DamageReport { Damage = $"{path} cannot be read: {malformed.Message}" };
+            // Only a report that can be read may lead to a replacement.
+            return new DamageReport { Damage = $"{path} cannot be read: {malformed.Message}", KeepsLog = true };
         }
     }
 
     /// <summary>Writes the report, durably and as a whole or not at all.</summary>
-    public void Write(IFileSystem files, string directory)
-    {
-        string path = Path.Combine(directory, FileName);
-        using (IFile file = files.Open(path + ".tmp", FileOpenMode.Truncate, FileAccess.ReadWrite))
-        {
-            file.Write(ToJson(), 0);
-            file.Sync();
-        }
+    public void Write(IFileSystem files, string directory) => WholeFile.Write(files, Path.Combine(directory, FileName), ToJson());
 
-        files.Rename(path + ".tmp", path);
-        files.SyncDirectory(directory);
-    }
+    private static DamageReport Read(JsonElement root) => new()
+    {
+        Damage = root.GetProperty("damage").GetString() ?? "",
+        State = HealingStates.Parse(Optional(root, "state")?.GetString()) ?? HealingState.WaitingForReplacement,
+        Next = Optional(root, "next")?.GetString() ?? "",
+        FoundAt = root.GetProperty("found-at").GetDateTimeOffset(),
+        MemberId = HexId.TryParse(root.GetProperty("member-id").GetString(), out ulong id) ? id : 0,
+        ClusterId = HexId.TryParse(Optional(root, "cluster-id")?.GetString(), out ulong clusterId) ? clusterId : 0,
+        PeerUrls = [.. root.GetProperty("peer-urls").EnumerateArray().Select(static url => url.GetString() ?? "")],
+        IsEmpty = root.GetProperty("empty").GetBoolean(),
+        KeepsLog = Optional(root, "keeps-log")?.GetBoolean() ?? false,
+        ShortUpTo = HexId.TryParse(Optional(root, "short-up-to")?.GetString(), out ulong index) ? index : null,
+        SeenAt = Optional(root, "seen-at")?.GetDateTimeOffset() ?? default,
+        SetAsideAs = root.GetProperty("set-aside-as").GetString() ?? "",
+    };
+
+    private static JsonElement? Optional(JsonElement root, string name) => root.TryGetProperty(name, out JsonElement value) ? value : null;
 
     private byte[] ToJson()
     {
@@ -107,6 +104,8 @@ internal sealed record DamageReport
         {
             json.WriteStartObject();
             json.WriteString("damage", Damage);
+            json.WriteString("state", State.Name());
+            json.WriteString("next", Next);
             json.WriteString("found-at", FoundAt);
             json.WriteString("member-id", HexId.Text(MemberId));
             json.WriteString("cluster-id", HexId.Text(ClusterId));
@@ -114,11 +113,11 @@ internal sealed record DamageReport
             foreach (string url in PeerUrls)
                 json.WriteStringValue(url);
             json.WriteEndArray();
-            json.WriteBoolean("learner", IsLearner);
             json.WriteBoolean("empty", IsEmpty);
+            json.WriteBoolean("keeps-log", KeepsLog);
+            if (ShortUpTo is { } index)
+                json.WriteString("short-up-to", HexId.Text(index));
             json.WriteString("seen-at", SeenAt);
-            if (AskedAt is { } asked)
-                json.WriteString("asked-at", asked);
             json.WriteString("set-aside-as", SetAsideAs);
             json.WriteEndObject();
         }

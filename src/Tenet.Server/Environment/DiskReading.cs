@@ -1,3 +1,4 @@
+using System.Buffers;
 using Tenet.Foundation;
 using Tenet.Foundation.Files;
 
@@ -9,35 +10,38 @@ namespace Tenet.Server;
 /// </summary>
 internal static class DiskReading
 {
-    private const int PieceBytes = 1 << 20;
-
-    /// <summary>Reads the next part of a file.</summary>
-    /// <returns>Where to continue; 0 after the end.</returns>
-    /// <exception cref="CorruptionException">A place cannot be read.</exception>
-    public static long Step(IFileSystem files, string path, long offset)
-    {
-        using IFile file = files.Open(path, FileOpenMode.Existing, FileAccess.Read);
-        return Step(file, new byte[PieceBytes], offset);
-    }
+    private const int PieceBytes = 64 * 1024;
 
     /// <summary>Reads a whole file, if it exists.</summary>
     /// <exception cref="CorruptionException">A place cannot be read.</exception>
     public static void All(IFileSystem files, string path)
     {
-        if (!files.FileExists(path))
-            return;
-        using IFile file = files.Open(path, FileOpenMode.Existing, FileAccess.Read);
-        byte[] piece = new byte[(int)Math.Min(file.Length, PieceBytes)];
-        for (long next = Step(file, piece, 0); next > 0;)
-            next = Step(file, piece, next);
+        if (files.FileExists(path))
+            Part(files, path, 0, long.MaxValue);
     }
 
-    private static long Step(IFile file, byte[] piece, long offset)
+    /// <summary>Reads a file from one offset up to another, or to its end.</summary>
+    /// <exception cref="CorruptionException">A place cannot be read.</exception>
+    public static void Part(IFileSystem files, string path, long from, long to)
+    {
+        using IFile file = files.Open(path, FileOpenMode.Existing, FileAccess.Read);
+        byte[] piece = ArrayPool<byte>.Shared.Rent(PieceBytes);
+        try
+        {
+            while (from < to && Read(file, piece, from) is var count and > 0)
+                from += count;
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(piece);
+        }
+    }
+
+    private static int Read(IFile file, byte[] piece, long offset)
     {
         try
         {
-            int count = file.Read(piece, offset);
-            return count > 0 && offset + count < file.Length ? offset + count : 0;
+            return file.Read(piece, offset);
         }
         catch (IOException failure)
         {

@@ -68,6 +68,12 @@ public record MemberEnvironment
     /// <summary>Applied entries after which the log in memory may be cut again. Only simulations lower it.</summary>
     internal ulong EntriesPerCut { get; init; } = 100;
 
+    /// <summary>The time that a disk gets to be mounted before the empty directory in its place counts as a lost disk. Only simulations lower it.</summary>
+    internal TimeSpan MountTimeout { get; init; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>Ends a start that waits for the other members to replace this one.</summary>
+    internal CancellationToken StartCancellation { get; init; }
+
     /// <summary>Observes what the member applies; null if there is no observer.</summary>
     internal IMemberObserver? Observer { get; init; }
 

@@ -200,8 +200,8 @@ public sealed record MemberOptions
     public TimeSpan CompactHashCheckTime { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>
-    /// If data of this member is damaged or lost, have the other members replace it by a new one that gets its data from them. A member of etcd
-    /// stops and stays down.
+    /// If data of this member is damaged or lost, get it from the other members again. A member that begins empty also makes sure that its ID
+    /// never ran before it votes. A member of etcd does neither.
     /// </summary>
     public bool SelfHeal { get; init; } = true;
 

@@ -16,8 +16,8 @@ public sealed class MemberStartException : Exception
     }
 
     /// <summary>
-    /// True if the member's data is damaged or lost and the other members can replace it: they are asked at the next start, so whoever runs the member should
-    /// start it again after a few seconds.
+    /// True if the member's data is damaged or lost, and its healing goes on at the next start. Whoever runs the member should start it again after
+    /// a few seconds.
     /// </summary>
     public bool HealsOnNextStart { get; init; }
 

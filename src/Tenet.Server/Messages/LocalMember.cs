@@ -42,18 +42,8 @@ internal sealed class LocalMember(
 
     public TimeProvider Clock { get; } = environment.Clock;
 
-    /// <summary>Damage that was found outside the loops; null if there is none. The corruption loop then stops the member.</summary>
-    public CorruptionException? Damage { get; private set; }
-
-    /// <summary>Wakes the corruption loop.</summary>
-    public Action WakeCorruptionLoop { get; set; } = static () => { };
-
-    /// <summary>Reading data has shown that it is damaged: the member must not go on. Any thread.</summary>
-    public void ReportDamage(CorruptionException damage)
-    {
-        Damage = damage;
-        WakeCorruptionLoop();
-    }
+    /// <summary>What is wrong with the member's data, and what the loops may do meanwhile.</summary>
+    public HealingStatus Healing { get; } = new(options, environment);
 
     /// <summary>The member's monotonic time.</summary>
     public TimeSpan Now => Clock.GetElapsedTime(0);

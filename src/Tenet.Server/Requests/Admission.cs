@@ -80,7 +80,9 @@ internal sealed class Admission(LocalMember member, Quota quota, Proposals propo
 
     /// <summary>An action that etcd does not know would be replicated, and stop every member that applies it.</summary>
     public static EtcdError? Check(AlarmRequest request) =>
-        Enum.IsDefined(request.Action) ? null : new EtcdError(StatusCode.InvalidArgument, "etcdserver: unknown alarm action");
+        !Enum.IsDefined(request.Action) ? new EtcdError(StatusCode.InvalidArgument, "etcdserver: unknown alarm action")
+        : Leaves.IsRequest(request) ? new EtcdError(StatusCode.InvalidArgument, "etcdserver: this alarm type is reserved for self-healing")
+        : null;
 
     /// <summary>
     /// Refuses while the member is too far behind with applying. With priority requests on, revocations may go on for longer: they free

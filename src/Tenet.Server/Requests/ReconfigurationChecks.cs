@@ -101,13 +101,8 @@ internal sealed class ReconfigurationChecks(LocalMember local, MemberStore clust
             throw Refused("rejecting member replace request; not enough healthy members", new(member.Id), NoMajorityWithout);
     }
 
-    /// <summary>
-    /// True if damaged data may stop this member, because the others can replace it: the same condition as for <see cref="RequireReplaceable"/>. Otherwise the
-    /// cluster could lose its quorum, so the member serves what can still be read.
-    /// </summary>
-    public bool CanBeReplaced => local.Options.SelfHeal && HasMajorityWithout(local.MemberId);
-
-    private bool HasMajorityWithout(MemberId id)
+    /// <summary>True if a majority of all voters has been connected for five seconds without this member.</summary>
+    public bool HasMajorityWithout(MemberId id)
     {
         List<ClusterMember> voters = Voters();
         return Connected(voters.FindAll(member => member.Id != id)) >= Quorum(voters.Count);

@@ -21,16 +21,24 @@ internal sealed class SnapshotDispatch(LocalMember member, MemberStore members, 
 
     private async Task VerifyAndSendAsync(InstallSnapshot message, BackendImage image)
     {
+        if (member.Healing.Damage is { } known)
+        {
+            Drop(message, image);
+            await LeaveAsync(known);
+            return;
+        }
+
         try
         {
             await requests.LongReads.RunAsync(LongReads.Everything, () => Verify(image), member.StoppingToken);
         }
         catch (Exception failure) when (failure is IOException or RefusalException or OperationCanceledException)
         {
-            image.Dispose();
-            consensus.Reports.TryPost(new PeerReport.SnapshotEnded(new(message.To), Delivered: false));
-            if (failure is CorruptionException)
-                await LeaveAsync(failure);
+            Drop(message, image);
+            if (failure is not CorruptionException)
+                return;
+            member.Healing.ReportDamage(failure.Message);
+            await LeaveAsync(failure.Message);
             return;
         }
 
@@ -50,16 +58,19 @@ internal sealed class SnapshotDispatch(LocalMember member, MemberStore members, 
         return true;
     }
 
-    /// <summary>
-    /// Gives up leadership but keeps running, because the lagging follower may be needed for the quorum. This member is replaced when the daily scrub
-    /// finds the damage.
-    /// </summary>
-    private async Task LeaveAsync(Exception damage)
+    private void Drop(InstallSnapshot message, BackendImage image)
     {
-        member.Log.Error("the database is damaged, so it is not sent to a follower", new LogField("damage", damage.Message));
+        image.Dispose();
+        consensus.Reports.TryPost(new PeerReport.SnapshotEnded(new(message.To), Delivered: false));
+    }
+
+    /// <summary>Gives up leadership but keeps running, because the lagging follower may be needed for the quorum.</summary>
+    private async Task LeaveAsync(string damage)
+    {
+        member.Log.Error("the database is damaged, so it is not sent to a follower", new LogField("damage", damage));
 
         // Of two voters, the other one is behind and cannot lead.
-        if (members.Current.Voters.Count > 2)
+        if (member.State.IsLeader && members.Current.Voters.Count > 2)
             await requests.Leadership.LeaveAsync();
     }
 }

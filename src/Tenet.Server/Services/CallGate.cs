@@ -5,7 +5,6 @@ using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server.Messages;
-using Tenet.Server.Requests;
 using Tenet.Server.Tasks;
 using Tenet.State.Members;
 
@@ -20,8 +19,10 @@ internal sealed class CallGate(LocalMember member, MemberStore cluster, LeaderWa
     private const int VersionLengthMax = 64;
 
     private readonly ConcurrentDictionary<string, bool> _versions = new(StringComparer.Ordinal);
-    private readonly ReconfigurationChecks _checks = new(member, cluster);
     private volatile Standing? _standing;
+
+    /// <summary>The refusal for a call that needs damaged data. Clients try another member after this code.</summary>
+    public static EtcdError Damaged { get; } = new(StatusCode.Unavailable, "etcdserver: the database of this member is damaged; use another member");
 
     /// <summary>A unary handler behind the checks.</summary>
     public Func<TRequest, CallContext, ValueTask<TResponse>> Unary<TRequest, TResponse>(Func<TRequest, CallContext, ValueTask<TResponse>> handler)
@@ -37,9 +38,9 @@ internal sealed class CallGate(LocalMember member, MemberStore cluster, LeaderWa
             {
                 response = await handler(request, context);
             }
-            catch (CorruptionException damage) when (_checks.CanBeReplaced)
+            catch (CorruptionException damage) when (Report(damage))
             {
-                throw Stopped(damage);
+                throw Damaged.ToException();
             }
 
             TimeSpan took = member.Clock.GetElapsedTime(startedAt);
@@ -69,11 +70,12 @@ internal sealed class CallGate(LocalMember member, MemberStore cluster, LeaderWa
         }
     }
 
-    /// <summary>A call that finds damaged data stops the member. The client gets the error for a stopped server, and tries another member.</summary>
-    private RefusalException Stopped(CorruptionException damage)
+    /// <summary>Tells the healing of damage that a call has found.</summary>
+    /// <returns>True if another member can answer. Otherwise the client gets the damage itself.</returns>
+    private bool Report(CorruptionException damage)
     {
-        member.ReportDamage(damage);
-        return EtcdErrors.Stopped.ToException();
+        member.Healing.ReportDamage(damage.Message);
+        return member.Options.SelfHeal && cluster.Current.Members.Count > 1;
     }
 
     private async Task StreamAsync(Task handling)
@@ -82,9 +84,9 @@ internal sealed class CallGate(LocalMember member, MemberStore cluster, LeaderWa
         {
             await handling;
         }
-        catch (CorruptionException damage) when (_checks.CanBeReplaced)
+        catch (CorruptionException damage) when (Report(damage))
         {
-            throw Stopped(damage);
+            throw Damaged.ToException();
         }
     }
 
@@ -92,6 +94,8 @@ internal sealed class CallGate(LocalMember member, MemberStore cluster, LeaderWa
     {
         if (member.State.Stopping)
             throw EtcdErrors.Stopped.ToException();
+        if (!member.Healing.Serves)
+            throw Damaged.ToException();
         ClusterView members = cluster.Current;
         if (members.ClusterVersion is null)
             throw EtcdErrors.NotCapable.ToException();

@@ -6,10 +6,8 @@ using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
 using Tenet.Server.Apply;
 using Tenet.Server.Messages;
-using Tenet.Server.Peers;
 using Tenet.Server.Requests;
 using Tenet.Server.Tasks;
-using Tenet.State.Alarms;
 using Tenet.State.Apply;
 using Tenet.State.Members;
 using ClusterMember = Tenet.State.Members.ClusterMember;
@@ -22,7 +20,6 @@ public sealed class ClusterService
 {
     private readonly LocalMember _member;
     private readonly MemberStore _members;
-    private readonly AlarmStore _alarms;
     private readonly MemberRequests _requests;
     private readonly ReconfigurationChecks _checks;
 
@@ -30,7 +27,6 @@ public sealed class ClusterService
     {
         _member = member;
         _members = data.Members;
-        _alarms = data.Alarms;
         _requests = requests;
         _checks = new ReconfigurationChecks(member, _members);
     }
@@ -120,77 +116,6 @@ public sealed class ClusterService
         }
     }
 
-    /// <summary>
-    /// Replaces a member that has lost its data by a new one at the same URLs (docs/adr/0014): removes it, adds the new one, and clears its CORRUPT alarm. May
-    /// be repeated at any point. A refusal with <see cref="StatusCode.FailedPrecondition"/> says that nothing was changed.
-    /// </summary>
-    internal async ValueTask<PeerReplacement> ReplaceAsync(LostMember lost, CancellationToken cancellation)
-    {
-        if (lost.ClusterId != 0 && lost.ClusterId != _member.ClusterId)
-            throw new EtcdError(StatusCode.FailedPrecondition, "cluster ID mismatch").ToException();
-        try
-        {
-            await _requests.Reads.WaitAsync(cancellation);
-        }
-        catch (RefusalException refusal)
-        {
-            throw new EtcdError(StatusCode.FailedPrecondition, refusal.Message).ToException();
-        }
-
-        ClusterView cluster = _members.Current;
-        ClusterMember? old = lost.Id != 0 ? cluster.Find(lost.Id) : At(lost.PeerUrls);
-        if (old is not null)
-        {
-            _checks.RequireReplaceable(old);
-            _member.Log.Warn("a member has lost its data and is replaced", new LogField("replaced-member-id", new MemberId(old.Id)), new LogField("peer-urls", old.PeerUrls));
-            try
-            {
-                await ChangeAsync(ConfChangeType.RemoveNode, new(old.Id), default, null);
-            }
-            catch (RefusalException refusal) when (refusal.Error == EtcdErrors.MemberNotFound)
-            {
-                // An earlier request has removed it.
-            }
-        }
-
-        IReadOnlyList<string> urls = old?.PeerUrls ?? lost.PeerUrls;
-        ClusterMember? successor = At(urls);
-        if (successor is null && (old is not null || lost.WasAsked))
-        {
-            successor = new ClusterMember(NewId(urls), urls, old?.IsLearner ?? lost.IsLearner, "", []);
-            await ChangeAsync(successor.IsLearner ? ConfChangeType.AddLearnerNode : ConfChangeType.AddNode, new(successor.Id), MemberJson.Write(successor), null);
-        }
-
-        // A member that has already started cannot be the requester.
-        if (successor is null or { Name.Length: > 0 })
-            throw EtcdErrors.MemberNotFound.ToException();
-        await ClearAlarmsOfRemovedAsync();
-        return new PeerReplacement(successor.Id, _member.ClusterId, _members.Current.Members);
-    }
-
-    /// <summary>An id is derived from the URLs and the current second. The id of a member that was removed within this second cannot be reused.</summary>
-    private ulong NewId(IReadOnlyList<string> urls)
-    {
-        long second = _member.Clock.GetUtcNow().ToUnixTimeSeconds();
-        while (_members.Current.WasRemoved(MemberIdentity.MemberId(urls, "", second)))
-            second++;
-        return MemberIdentity.MemberId(urls, "", second);
-    }
-
-    /// <summary>Clears the CORRUPT alarms of all members that are gone, also those that an earlier request did not get to.</summary>
-    private async ValueTask ClearAlarmsOfRemovedAsync()
-    {
-        // An alarm with member id 0 means that no hash had a majority.
-        Alarm[] cleared = [.. _alarms.All.Where(alarm => alarm is { Type: AlarmType.Corrupt, MemberId: not 0 } && _members.Current.Find(alarm.MemberId) is null)];
-        foreach (Alarm alarm in cleared)
-        {
-            AlarmRequest request = new() { Action = AlarmRequest.Types.AlarmAction.Deactivate, MemberID = alarm.MemberId, Alarm = AlarmType.Corrupt };
-            await _requests.ReplicateAsync("Alarm", new InternalRaftRequest { Alarm = request }, null);
-        }
-    }
-
-    private ClusterMember? At(IReadOnlyList<string> peerUrls) => _members.Current.Members.FirstOrDefault(member => member.PeerUrls.Intersect(peerUrls).Any());
-
     private static ListedMember Listed(ClusterMember member) => new()
     {
         ID = member.Id,
@@ -245,7 +170,7 @@ public sealed class ClusterService
         error == EtcdErrors.LearnerNotReady || error == EtcdErrors.MemberNotFound || error == EtcdErrors.MemberNotLearner;
 
     /// <summary>Replicates a change and waits until Raft has applied it, so that the caller's next change is not refused because of this one.</summary>
-    private async ValueTask<IReadOnlyList<ClusterMember>> ChangeAsync(ConfChangeType type, MemberId id, ReadOnlyMemory<byte> change, CallContext? context)
+    internal async ValueTask<IReadOnlyList<ClusterMember>> ChangeAsync(ConfChangeType type, MemberId id, ReadOnlyMemory<byte> change, CallContext? context)
     {
         Admission.CheckReadOnly(_member.Options, request: null).ThrowIfRefused();
         ApplyOutcome result = await _requests.Proposals.SubmitChangeAsync(new ConfChange(null, type, id, change), context);

@@ -4,6 +4,7 @@ using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
 using Tenet.Server.Apply;
 using Tenet.Server.Consensus;
+using Tenet.Server.Healing;
 using Tenet.Server.Messages;
 using Tenet.Server.Requests;
 using Tenet.Server.Tasks;
@@ -23,9 +24,10 @@ public sealed class PeerService : IPeerService
     private readonly PeerInbox _inbox;
     private readonly LeaseService _leases;
     private readonly ClusterService _cluster;
-    private readonly ReconfigurationChecks _checks;
+    private readonly DatabaseDonor _donor;
+    private readonly ReplacementSponsor _sponsor;
 
-    internal PeerService(LocalMember member, MemberData data, MemberRequests requests, PeerInbox inbox, LeaseService leases, ClusterService cluster)
+    internal PeerService(LocalMember member, MemberData data, MemberRequests requests, PeerInbox inbox, LeaseService leases, ClusterService cluster, DatabaseDonor donor)
     {
         _member = member;
         _data = data;
@@ -33,7 +35,8 @@ public sealed class PeerService : IPeerService
         _inbox = inbox;
         _leases = leases;
         _cluster = cluster;
-        _checks = new ReconfigurationChecks(member, data.Members);
+        _donor = donor;
+        _sponsor = new ReplacementSponsor(member, data, requests, (type, id, change) => cluster.ChangeAsync(type, id, change, null).AsTask());
     }
 
     /// <inheritdoc/>
@@ -74,6 +77,7 @@ public sealed class PeerService : IPeerService
     /// <inheritdoc/>
     public async ValueTask<bool> IsDowngradeEnabledAsync(CancellationToken cancellation)
     {
+        RequireServing();
         await _requests.Reads.WaitAsync(cancellation);
         return _data.Members.Current.Downgrade.Enabled;
     }
@@ -81,36 +85,59 @@ public sealed class PeerService : IPeerService
     /// <inheritdoc/>
     public PeerHash HashKv(long revision)
     {
-        HashKvResult hash = _data.Store.HashKv(revision).OrThrow();
-        return new PeerHash(hash.Hash, hash.CompactRevision, _data.Store.CurrentRevision, hash.Revision);
-    }
-
-    /// <inheritdoc/>
-    public async ValueTask<PeerHash> HashKvAsync(long revision, CancellationToken cancellation)
-    {
+        RequireServing();
         try
         {
-            return await _requests.LongReads.RunAsync(LongReads.Everything, () => HashKv(revision), cancellation);
+            HashKvResult hash = _data.Store.HashKv(revision).OrThrow();
+            return new PeerHash(hash.Hash, hash.CompactRevision, _data.Store.CurrentRevision, hash.Revision);
         }
-        catch (CorruptionException damage) when (_checks.CanBeReplaced)
+        catch (CorruptionException damage) when (_member.Options.SelfHeal)
         {
-            _member.ReportDamage(damage);
-            throw;
+            _member.Healing.ReportDamage(damage.Message);
+            throw CallGate.Damaged.ToException();
         }
     }
 
     /// <inheritdoc/>
-    public async ValueTask<long> RenewLeaseAsync(long id, CancellationToken cancellation) =>
-        await _leases.RenewHereAsync(new(id), cancellation) ?? throw EtcdErrors.NotLeader.ToException();
+    public ValueTask<PeerHash> HashKvAsync(long revision, CancellationToken cancellation) =>
+        _requests.LongReads.RunAsync(LongReads.Everything, () => HashKv(revision), cancellation);
 
     /// <inheritdoc/>
-    public ValueTask<LeaseTimeToLiveResponse?> GetLeaseAsync(LeaseTimeToLiveRequest request, CancellationToken cancellation) =>
-        _leases.LookUpHereAsync(request, cancellation);
+    public async ValueTask<long> RenewLeaseAsync(long id, CancellationToken cancellation)
+    {
+        RequireServing();
+        return await _leases.RenewHereAsync(new(id), cancellation) ?? throw EtcdErrors.NotLeader.ToException();
+    }
 
     /// <inheritdoc/>
-    public ValueTask<IReadOnlyList<ClusterMember>> PromoteAsync(ulong id, string? token, CancellationToken cancellation) =>
-        _cluster.PromoteAsync(new(id), token, null, cancellation);
+    public async ValueTask<LeaseTimeToLiveResponse?> GetLeaseAsync(LeaseTimeToLiveRequest request, CancellationToken cancellation)
+    {
+        RequireServing();
+        return await _leases.LookUpHereAsync(request, cancellation);
+    }
 
     /// <inheritdoc/>
-    public ValueTask<PeerReplacement> ReplaceAsync(LostMember lost, CancellationToken cancellation) => _cluster.ReplaceAsync(lost, cancellation);
+    public async ValueTask<IReadOnlyList<ClusterMember>> PromoteAsync(ulong id, string? token, CancellationToken cancellation)
+    {
+        RequireServing();
+        return await _cluster.PromoteAsync(new(id), token, null, cancellation);
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask<PeerReplacement> ReplaceAsync(LostMember lost, CancellationToken cancellation)
+    {
+        RequireServing();
+        return await _sponsor.ReplaceAsync(lost, cancellation);
+    }
+
+    PeerStanding IPeerService.Standing(HealingPeer? asker) => _donor.Standing(asker);
+
+    void IPeerService.SendDatabase(ulong memberId, ulong index) => _donor.Send(memberId, index);
+
+    /// <summary>A member without a sound database knows no leases and no users, so its "not found" and "permitted" would be wrong.</summary>
+    private void RequireServing()
+    {
+        if (!_member.Healing.Serves)
+            throw CallGate.Damaged.ToException();
+    }
 }

@@ -58,17 +58,20 @@ internal sealed class ClusterFounding(MemberOptions options, MemberEnvironment e
 
     /// <summary>
     /// Refuses to found the cluster again after this member's disk was lost: it would have forgotten its votes. A member that has started before has
-    /// client URLs in the peers' member list. It is found there by id, or by peer URLs if it was replaced and has another id. If no peer answers, they
-    /// are assumed to be founding too.
+    /// client URLs in the peers' member list. It is found there by id, or by peer URLs if it was replaced and has another id. If no peer knows of it,
+    /// the member starts, and with self-healing it stays silent until enough peers have answered.
     /// </summary>
     private async Task RequireNewAsync(InitialMap map)
     {
-        (PeerMembership? cluster, _) = await _questions.FirstAsync(
-            map.OtherUrls, options.BootstrapTimeout, static (client, url, token) => client.GetMembersAsync(url, token), null, default);
-        ClusterMember? self = cluster?.Members.FirstOrDefault(member => member.Id == map.Self.Id)
-            ?? (cluster?.ClusterId == map.ClusterId ? cluster.Members.FirstOrDefault(member => member.PeerUrls.SequenceEqual(map.Self.PeerUrls)) : null);
-        if (self is { ClientUrls.Count: > 0 })
-            throw ClusterJoin.AlreadyStarted(self, cluster!, map.OtherUrls);
+        (PeerMembership? Cluster, Exception? _)[] answers = await Task.WhenAll(map.OtherUrls.Select(url =>
+            _questions.FirstAsync([url], options.BootstrapTimeout, static (client, address, token) => client.GetMembersAsync(address, token), null, default)));
+        foreach (PeerMembership cluster in answers.Select(static answer => answer.Cluster).OfType<PeerMembership>())
+        {
+            ClusterMember? self = cluster.Members.FirstOrDefault(member => member.Id == map.Self.Id)
+                ?? (cluster.ClusterId == map.ClusterId ? cluster.Members.FirstOrDefault(member => member.PeerUrls.SequenceEqual(map.Self.PeerUrls)) : null);
+            if (self is { ClientUrls.Count: > 0 })
+                throw ClusterJoin.AlreadyStarted(self, cluster, map.OtherUrls);
+        }
     }
 
     /// <summary>Checks that this member's URLs in the initial cluster are the ones that it advertises.</summary>

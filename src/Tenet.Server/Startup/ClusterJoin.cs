@@ -49,47 +49,50 @@ internal sealed class ClusterJoin(MemberOptions options, MemberEnvironment envir
                 MemberId = self.Id,
                 ClusterId = cluster.ClusterId,
                 Members = cluster.Members,
-                PeerUrls = [.. otherUrls],
+                PeerUrls = [.. otherUrls.Union(cluster.Members.Where(member => member.Id != self.Id).SelectMany(static member => member.PeerUrls))],
                 IsEmpty = true,
+                State = HealingState.WaitingForDisk,
             },
         };
     }
 
     /// <summary>
-    /// Asks one peer after another until one lists this member as not started yet. A list that shows it as started (with a name) may be outdated and
-    /// refer to a removed member at the same URLs. Starting under that id would be unsafe, because its votes and the entries that it acknowledged are
-    /// lost.
+    /// Asks all peers, and takes an ID that one of them lists as not started and none as started. A peer that lags may not know that an ID has run,
+    /// or may still list a removed member at the same URLs. Starting under an ID that has run would be unsafe, because its votes and the entries that
+    /// it acknowledged are lost.
     /// </summary>
     private async Task<(PeerMembership Cluster, MemberId Self)> FindSelfAsync(InitialMap map)
     {
+        (PeerMembership? Cluster, Exception? _)[] answers = await Task.WhenAll(map.OtherUrls.Select(url =>
+            _questions.FirstAsync([url], MembersTimeout, static (client, address, token) => client.GetMembersAsync(address, token), "failed to get cluster response", default)));
         MemberStartException? mismatch = null;
-        (ClusterMember Self, PeerMembership Cluster)? started = null;
-        foreach (string url in map.OtherUrls)
+        List<(ClusterMember Self, PeerMembership Cluster)> found = [];
+        foreach (PeerMembership cluster in answers.Select(static answer => answer.Cluster).OfType<PeerMembership>())
         {
-            (PeerMembership? cluster, _) = await _questions.FirstAsync(
-                [url],
-                MembersTimeout,
-                static (client, address, token) => client.GetMembersAsync(address, token),
-                "failed to get cluster response",
-                default);
-            if (cluster is null)
-                continue;
             try
             {
                 MemberId self = await MatchAsync(map, cluster);
-                ClusterMember own = cluster.Members.First(member => member.Id == self);
-                if (own.Name.Length == 0)
-                    return (cluster, self);
-                started ??= (own, cluster);
+                found.Add((cluster.Members.First(member => member.Id == self), cluster));
             }
             catch (MemberStartException problem)
             {
                 mismatch ??= problem;
+
+                // The initial cluster of a member that has run is as old as its first start, and the cluster may have grown since.
+                if (options.SelfHeal && cluster.Members.FirstOrDefault(member => member.Name.Length > 0 && PeerSurvey.IsAtOwnUrls(member, options)) is { } own)
+                    found.Add((own, cluster));
             }
         }
 
-        if (started is { } found)
-            throw AlreadyStarted(found.Self, found.Cluster, map.OtherUrls);
+        ulong[] started = [.. found.Where(static each => each.Self.Name.Length > 0).Select(static each => each.Self.Id)];
+        foreach ((ClusterMember self, PeerMembership cluster) in found)
+        {
+            if (!started.Contains(self.Id))
+                return (cluster, new MemberId(self.Id));
+        }
+
+        if (found is [var first, ..])
+            throw AlreadyStarted(first.Self, first.Cluster, map.OtherUrls);
         throw mismatch
             ?? new MemberStartException("cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs");
     }

@@ -38,7 +38,8 @@ internal static class DataDirectory
         {
             isMember |= name == "member";
             isProxy |= name == "proxy";
-            if (name is not ("member" or "proxy" or Probe or DamageReport.FileName) && !name.StartsWith(DamageReport.SetAsidePrefix, StringComparison.Ordinal))
+            if (name is not ("member" or "proxy" or Probe or DamageReport.FileName or DamageReport.FileName + ".tmp")
+                && !name.StartsWith(DamageReport.SetAsidePrefix, StringComparison.Ordinal))
             {
                 environment.Log.Warn(
                     "found invalid file under data directory",

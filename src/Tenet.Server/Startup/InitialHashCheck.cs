@@ -3,7 +3,6 @@ using Tenet.Protocol.Errors;
 using Tenet.Server.Apply;
 using Tenet.Server.Messages;
 using Tenet.Server.Tasks;
-using Tenet.State.Members;
 using Tenet.State.Mvcc;
 
 namespace Tenet.Server.Startup;
@@ -15,28 +14,35 @@ namespace Tenet.Server.Startup;
 /// </summary>
 internal sealed class InitialHashCheck(LocalMember member, MemberData data)
 {
-    /// <exception cref="MemberStartException">It differs; the text is etcd's.</exception>
-    public async Task RunAsync()
+    /// <summary>False if the options turn it off, or if there is nobody to compare with.</summary>
+    public bool IsDue =>
+        member.Options.InitialCorruptCheck && !member.Options.ForceNewCluster && data.Members.Current.Members.Any(other => other.Id != member.MemberId);
+
+    /// <summary>Gets this member's hash and those of the others.</summary>
+    /// <exception cref="MemberStartException">This member has no hash; the text is etcd's.</exception>
+    /// <exception cref="Foundation.CorruptionException">Its database is damaged.</exception>
+    public async Task<(HashKvResult Own, IReadOnlyList<HashAnswer> Answers)> AskAsync()
     {
-        IReadOnlyList<ClusterMember> members = data.Members.Current.Members;
-        if (!member.Options.InitialCorruptCheck || member.Options.ForceNewCluster || members.All(other => other.Id == member.MemberId))
-            return;
-        string self = member.MemberId.ToString();
         member.Log.Info("starting initial corruption check", member.IdField, new LogField("timeout", member.Options.RequestTimeout));
         Outcome<HashKvResult> outcome = data.Store.HashKv(0);
         if (outcome.IsRefused)
-            throw new MemberStartException($"{self} failed to fetch hash ({outcome.Error.Message})");
+            throw new MemberStartException($"{member.MemberId} failed to fetch hash ({outcome.Error.Message})");
 
         HashKvResult own = outcome.Response;
-        PeerHashes peers = new(member, data.Members);
-        IReadOnlyList<HashAnswer> answers = await peers.AskAsync(own.Revision, member.StoppingToken);
+        IReadOnlyList<HashAnswer> answers = await new PeerHashes(member, data.Members).AskAsync(own, member.StoppingToken);
         foreach (HashAnswer answer in answers)
             Log(answer, own);
+        return (own, answers);
+    }
+
+    /// <exception cref="MemberStartException">The hashes differ, and this member's has no majority; the text is etcd's.</exception>
+    public void RequireAgreement(HashKvResult own, IReadOnlyList<HashAnswer> answers)
+    {
         HashVerdict verdict = HashVerdict.Of(member.MemberId, own, answers);
-        if (verdict.Divergent.Count > 0 && verdict.Agreeing < members.Count / 2 + 1)
+        if (verdict.Divergent.Count > 0 && verdict.Agreeing < (answers.Count + 1) / 2 + 1)
         {
-            string problem = $"{self} found data inconsistency with peers";
-            throw new MemberStartException(problem) { Damage = verdict.Divergent.Contains(member.MemberId) ? new DamageReport { Damage = problem } : null };
+            member.Log.Error(HashVerdict.NoMajorityAdvice);
+            throw new MemberStartException($"{member.MemberId} found data inconsistency with peers");
         }
 
         member.Log.Info("initial corruption checking passed; no corruption", member.IdField);

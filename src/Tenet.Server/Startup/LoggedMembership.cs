@@ -54,7 +54,7 @@ internal sealed class LoggedMembership(SnapshotFiles snapshots, WalSnapshot from
     }
 
     /// <summary>The members as of the snapshot; null if it has none. Leaders from etcd 3.8 on send snapshots without a version 2 store.</summary>
-    private ClusterView? Documented()
+    public ClusterView? Documented()
     {
         if (from.Index == 0)
             return new ClusterView([], [], null, DowngradeInfo.None);

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Tenet.Foundation;
+using Tenet.Foundation.Files.Simulation;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Text;
 using Tenet.Protocol.Calls;
@@ -33,27 +34,40 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
     /// <exception cref="CorruptionException">A file is damaged beyond what may be repaired.</exception>
     public async Task<RecoveredMember> RunAsync()
     {
-        DataDirectory.Prepare(options, environment);
-        try
-        {
-            MemberHealing healing = new(options, environment);
-            if (healing.Find() is { } damage)
-                return await ReplaceAsync(healing, damage);
-            _snapshots.RemoveLeftovers();
-            return WriteAheadLog.Exists(environment.Files, options.EffectiveWalDirectory) ? Restart() : Begin(await StartAsync());
-        }
-        catch (Exception failure) when (failure is (IOException and not CorruptionException) or UnauthorizedAccessException)
-        {
-            throw new MemberStartException(failure.Message, failure);
-        }
+        _snapshots.RemoveLeftovers();
+        return WriteAheadLog.Exists(environment.Files, options.EffectiveWalDirectory) ? Restart() : Begin(await StartAsync());
     }
 
-    private async Task<RecoveredMember> ReplaceAsync(MemberHealing healing, DamageReport damage)
+    /// <summary>Recovers a member from its log alone. The database's file is not touched.</summary>
+    /// <param name="damage">Why the database cannot be used.</param>
+    /// <returns>Null if the membership as of the last Raft snapshot cannot be read either.</returns>
+    /// <exception cref="CorruptionException">The log is damaged.</exception>
+    public RecoveredMember? RunWithoutDatabase(string damage)
     {
-        (ClusterStart start, damage) = await healing.ReplaceAsync(damage);
-        RecoveredMember member = Begin(start);
-        healing.End(damage);
-        return member;
+        WalSnapshot from = LastSnapshot();
+        if (new LoggedMembership(_snapshots, from, environment.Log).Documented() is not { } members)
+            return null;
+        WalRecovery recovery = WriteAheadLog.Open(environment.Files, options.EffectiveWalDirectory, from, _walOptions);
+        Metadata metadata = Metadata.Parser.ParseChecked(recovery.Metadata.Span);
+        LogStart(new MemberId(metadata.NodeID), metadata.ClusterID, members.ClusterVersion);
+        ConfState configuration = from.ConfState ?? new ConfState(members.Voters, members.Learners);
+        return Restarted(recovery, new Snapshot(from.Index, from.Term, configuration, default), StandIn(from, members), recovery.HardState) with { Damage = damage };
+    }
+
+    /// <summary>The Raft snapshot at which the log begins. The database must hold everything up to it.</summary>
+    /// <exception cref="CorruptionException">The log is damaged.</exception>
+    public WalSnapshot LastSnapshot() =>
+        WriteAheadLog.ValidSnapshots(environment.Files, options.EffectiveWalDirectory, environment.Log) is [.., var last] ? last : WalSnapshot.Beginning;
+
+    private static Backend StandIn(WalSnapshot from, ClusterView members)
+    {
+        Backend standIn = Backend.Open(new SimFileSystem(), "/stand-in", new BackendOptions());
+        MemberStore store = new(standIn);
+        store.Correct(members);
+        if (members.ClusterVersion is { } version)
+            store.SetClusterVersion(version, persist: true);
+        standIn.SetLastApplied(new EntryId(from.Term, from.Index));
+        return standIn;
     }
 
     private Task<ClusterStart> StartAsync()
@@ -65,7 +79,8 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
             : new ClusterFounding(options, environment).FoundAsync();
     }
 
-    private RecoveredMember Begin(ClusterStart start)
+    /// <summary>Creates the log and the database of a member that has none.</summary>
+    public RecoveredMember Begin(ClusterStart start)
     {
         Backend backend = OpenBackend();
         try
@@ -98,12 +113,13 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
         Entries = [],
         Founders = [.. start.Founders.Select(static member => (member.Id, (ReadOnlyMemory<byte>)MemberJson.Write(member)))],
         Remotes = start.Remotes,
+        IsBlank = true,
+        NeedsConfirmation = start.Founders.Count != 1 && !start.IsConfirmed,
     };
 
     private RecoveredMember Restart()
     {
-        IReadOnlyList<WalSnapshot> snapshots = WriteAheadLog.ValidSnapshots(environment.Files, options.EffectiveWalDirectory, environment.Log);
-        WalSnapshot from = snapshots.Count > 0 ? snapshots[^1] : WalSnapshot.Beginning;
+        WalSnapshot from = LastSnapshot();
         bool existed = environment.Files.FileExists(options.BackendPath);
         string received = _snapshots.DatabasePath(from.Index);
         if (!existed && from.Index > 0 && !environment.Files.FileExists(received))
@@ -157,20 +173,31 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
         // backend.
         if (logHoldsApplied)
             hardState = hardState with { Commit = Math.Max(hardState.Commit, backend.ConsistentIndex) };
+
+        // Configuration changes up to the consistent index are not passed to Raft again.
+        return Restarted(recovery, new Snapshot(from.Index, from.Term, logged.ConfState, default), backend, hardState);
+    }
+
+    private RecoveredMember Restarted(WalRecovery recovery, Snapshot from, Backend backend, HardState hardState)
+    {
+        Metadata metadata = Metadata.Parser.ParseChecked(recovery.Metadata.Span);
+
+        // The founding entries have term 1, and the first election has term 2.
+        bool isBlank = from.Index == 0 && hardState.Term <= 1 && !options.ForceNewCluster;
         return new RecoveredMember
         {
-            MemberId = self,
+            MemberId = new MemberId(metadata.NodeID),
             ClusterId = metadata.ClusterID,
             Log = recovery.Log,
             SnapshotFiles = _snapshots,
             Backend = backend,
-
-            // Configuration changes up to the consistent index are not passed to Raft again.
-            Snapshot = new Snapshot(from.Index, from.Term, logged.ConfState, default),
+            Snapshot = from,
             HardState = hardState,
-            Entries = entries,
+            Entries = recovery.Entries,
             Founders = [],
             Remotes = [],
+            IsBlank = isBlank,
+            NeedsConfirmation = isBlank && recovery.Entries.Count != 1,
         };
     }
 
@@ -241,7 +268,7 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
         $"--force-new-cluster cannot use this directory: its log ends at index {last}, before the database's index {applied}. "
         + $"Make a new cluster from the database instead: tenetutl snapshot restore {options.BackendPath} --skip-hash-check --data-dir <new directory>");
 
-    private static MemberStartException Damaged(string what) => new(what) { Damage = new DamageReport { Damage = what } };
+    private static MemberStartException Damaged(string what) => new(what) { Damage = new DamageReport { Damage = what, KeepsLog = true } };
 
     private Backend OpenBackend()
     {
@@ -315,7 +342,7 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
         }
 
         if (members.WasRemoved(metadata.NodeID))
-            throw new MemberStartException("the member has been permanently removed from the cluster");
+            throw new MemberStartException(MemberRemovedException.Line);
         if (members.Find(metadata.NodeID) is { Name.Length: > 0 } self && self.Name != options.Name)
         {
             environment.Log.Warn(

@@ -31,6 +31,25 @@ internal sealed record RecoveredMember
 
     /// <summary>The members of a cluster that is being joined for the first time; empty otherwise.</summary>
     public required IReadOnlyList<ClusterMember> Remotes { get; init; }
+
+    /// <summary>True if nothing in the log shows that this ID has ever voted or confirmed an entry. It may have, on a disk that is gone.</summary>
+    public bool IsBlank { get; init; }
+
+    /// <summary>True if a blank member has to ask the others whether its ID has run.</summary>
+    public bool NeedsConfirmation { get; init; }
+
+    /// <summary>Why <see cref="Backend"/> is a stand-in in memory that holds only the membership; null if it is the member's database.</summary>
+    public string? Damage { get; init; }
+
+    /// <summary>The index at which the log ends, the founding entries included.</summary>
+    public ulong LastIndex => Entries.Count > 0 ? Entries[^1].Index : Snapshot.Index + (ulong)Founders.Count;
+
+    /// <summary>Closes the files of a member that does not start after all.</summary>
+    public void Close()
+    {
+        Log.Dispose();
+        Backend.Dispose();
+    }
 }
 
 /// <summary>The identity and cluster of a member that starts without a log.</summary>
@@ -39,4 +58,8 @@ internal sealed record RecoveredMember
 /// <param name="Founders">The founding members by ascending id, the order that their entries must have on every member. Empty when joining.</param>
 /// <param name="Remotes">When joining: the peers that the member may answer before it has applied the membership.</param>
 internal sealed record ClusterStart(
-    MemberId MemberId, ulong ClusterId, IReadOnlyList<ClusterMember> Founders, IReadOnlyList<ClusterMember> Remotes);
+    MemberId MemberId, ulong ClusterId, IReadOnlyList<ClusterMember> Founders, IReadOnlyList<ClusterMember> Remotes)
+{
+    /// <summary>True if a linearizable answer has said that this ID never ran.</summary>
+    public bool IsConfirmed { get; init; }
+}

@@ -1,4 +1,3 @@
-using System.Runtime.ExceptionServices;
 using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Text;
@@ -16,8 +15,8 @@ namespace Tenet.Server.Tasks;
 
 /// <summary>
 /// As leader, compares the members' histories by their hashes: those that compactions left behind, often and at little cost, and the whole
-/// history now and then. A member that differs gets a CORRUPT alarm, after which the cluster refuses requests. That member compares its history itself, and if
-/// the majority has another one, it stops and is replaced (docs/adr/0014), which ends the alarm.
+/// history now and then. A member that differs gets a CORRUPT alarm, after which the cluster refuses requests. The healing of that member
+/// takes over from there.
 /// </summary>
 /// <remarks>
 /// A difference counts only if a second comparison finds it again. Members that do not answer, are behind, or have another compact revision
@@ -28,19 +27,14 @@ internal sealed class CorruptionLoop : ITurn
     /// <summary>The number of times that a member that seems to be ahead of its leader is checked before an alarm is raised.</summary>
     private const int AheadChecks = 3;
 
-    /// <summary>The time between two comparisons of a member that the CORRUPT alarm names.</summary>
-    private static readonly TimeSpan OwnCheckInterval = TimeSpan.FromSeconds(10);
-
     private readonly LocalMember _member;
     private readonly MemberData _data;
     private readonly MemberRequests _requests;
     private readonly PeerHashes _peers;
-    private readonly ReconfigurationChecks _checks;
     private readonly WakeSignal _signal;
     private readonly long _fullInterval;
     private readonly long _compactionInterval;
     private Task? _check;
-    private long _nextOwnAt;
     private long _nextFullAt;
     private long _nextCompactionAt;
     private long _checkedRevision;
@@ -52,7 +46,6 @@ internal sealed class CorruptionLoop : ITurn
         _requests = requests;
         _signal = signal;
         _peers = new PeerHashes(member, data.Members);
-        _checks = new ReconfigurationChecks(member, data.Members);
         _fullInterval = member.Clock.TimestampsOf(member.Options.CorruptCheckTime);
         _compactionInterval = member.Options.CompactHashCheck ? member.Clock.TimestampsOf(member.Options.CompactHashCheckTime) : 0;
         long now = member.Clock.GetTimestamp();
@@ -62,25 +55,14 @@ internal sealed class CorruptionLoop : ITurn
 
     public string Name => "corruption";
 
-    public long WakeAt => _member.Damage is not null ? 0 : _check is not null ? long.MaxValue : Math.Min(IsAccused ? _nextOwnAt : long.MaxValue, Math.Min(_nextFullAt, _nextCompactionAt));
-
-    /// <summary>True if self-healing is on and a CORRUPT alarm names this member.</summary>
-    private bool IsAccused => _member.Options.SelfHeal && _data.Alarms.All.Contains(new Alarm(_member.MemberId, AlarmType.Corrupt));
+    public long WakeAt => _check is not null ? long.MaxValue : Math.Min(_nextFullAt, _nextCompactionAt);
 
     public bool RunTurn()
     {
-        if (_member.Damage is { } damage)
-            ExceptionDispatchInfo.Throw(damage);
         if (_check is { IsCompleted: false })
             return false;
         bool ended = TakeCheck();
         long now = _member.Clock.GetTimestamp();
-        if (now >= _nextOwnAt && IsAccused)
-        {
-            _nextOwnAt = now + _member.Clock.TimestampsOf(OwnCheckInterval);
-            return Begin(CheckOwnAsync());
-        }
-
         if (now >= _nextCompactionAt)
         {
             _nextCompactionAt = After(now, _compactionInterval);
@@ -158,16 +140,9 @@ internal sealed class CorruptionLoop : ITurn
         _member.Log.Info("finished peer corruption check", new LogField("number-of-peers-checked", answers.Count(static answer => answer.Hash is not null)));
     }
 
-    /// <summary>
-    /// Stops this member if the majority agrees on another history than its own. The alarm alone does not suffice: clients can raise it too.
-    /// </summary>
-    private async Task CheckOwnAsync()
-    {
-        if (Hash(0) is { } own && (await CompareAsync(own)).Verdict.Divergent.Contains(_member.MemberId))
-            throw new CorruptionException(_data.Backend.Path, 0, $"the history of the majority up to revision {own.Revision}", $"another one, with hash {own.Hash:x8}");
-    }
-
-    private bool BeginAsLeader(Func<Task> check) => !_member.State.IsLeader || _data.Members.Current.Members.Count < 2 || Begin(check());
+    /// <summary>A member whose own state may be wrong accuses nobody.</summary>
+    private bool BeginAsLeader(Func<Task> check) =>
+        !_member.State.IsLeader || !_member.Healing.Serves || _data.Members.Current.Members.Count < 2 || Begin(check());
 
     private bool Begin(Task check)
     {
@@ -185,8 +160,8 @@ internal sealed class CorruptionLoop : ITurn
         {
             case null or OperationCanceledException:
                 return true;
-            case CorruptionException when _checks.CanBeReplaced:
-                check.GetAwaiter().GetResult();
+            case CorruptionException damage when _member.Options.SelfHeal:
+                _member.Healing.ReportDamage(damage.Message);
                 return true;
             case RefusalException or IOException:
                 _member.Log.Warn("failed to check hash KV", new LogField("error", check.Exception.InnerException.Message));
@@ -201,11 +176,11 @@ internal sealed class CorruptionLoop : ITurn
     /// <summary>Compares twice if there is a difference.</summary>
     private async Task<(HashVerdict Verdict, IReadOnlyList<HashAnswer> Answers)> CompareAsync(HashKvResult own)
     {
-        IReadOnlyList<HashAnswer> answers = await _peers.AskAsync(own.Revision, _member.StoppingToken);
+        IReadOnlyList<HashAnswer> answers = await _peers.AskAsync(own, _member.StoppingToken);
         HashVerdict verdict = HashVerdict.Of(_member.MemberId, own, answers);
         if (verdict.Divergent.Count == 0)
             return (verdict, answers);
-        answers = await _peers.AskAsync(own.Revision, _member.StoppingToken);
+        answers = await _peers.AskAsync(own, _member.StoppingToken);
         return (HashVerdict.Of(_member.MemberId, own, answers), answers);
     }
 
@@ -247,6 +222,8 @@ internal sealed class CorruptionLoop : ITurn
                 new LogField("leader-hash", own.Hash),
                 new LogField("peer-ids", HexId.Text(id)),
                 new LogField("quorum-exist", id != 0));
+            if (id == 0)
+                _member.Log.Error(HashVerdict.NoMajorityAdvice);
             if (_data.Alarms.All.Contains(new Alarm(id, AlarmType.Corrupt)))
                 continue;
             AlarmRequest alarm = new() { Action = AlarmRequest.Types.AlarmAction.Activate, MemberID = id, Alarm = AlarmType.Corrupt };

@@ -75,6 +75,8 @@ internal sealed class DefragmentationLoop(LocalMember member, MvccStore store, B
         catch (IOException failure)
         {
             // The old file is still in use, so the member continues, and the callers get the error. If the old file is damaged too, the next commit fails.
+            if (failure is CorruptionException)
+                member.Healing.ReportDamage(failure.Message);
             End(failure);
             return true;
         }

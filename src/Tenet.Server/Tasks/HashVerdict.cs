@@ -9,6 +9,11 @@ namespace Tenet.Server.Tasks;
 /// empty if all agree.</param>
 internal sealed record HashVerdict(int Compared, int Agreeing, IReadOnlyList<ulong> Divergent)
 {
+    /// <summary>What an operator does when the members' data differs and no automatic step is safe.</summary>
+    public const string NoMajorityAdvice = "the members' data differs, and independent copies make no majority, so you have to decide which is right: compare them with "
+        + "'tenetctl endpoint hashkv --cluster' and 'tenetctl get --consistency=s', replace each wrong member ('tenetctl member replace', with an empty data directory), "
+        + "then run 'tenetctl alarm disarm'";
+
     /// <summary>
     /// Hashes are comparable only if they cover the same revisions: up to the same one, after the same compaction. Members before 3.6 do not
     /// say up to which they hashed; it is the one that they were asked for, or they would have refused.

@@ -14,10 +14,7 @@ internal sealed class MemberTasks
     public MemberTasks(LocalMember member, MemberData data, MemberRequests requests, WriteAheadLog log, Inboxes inboxes)
     {
         WakeSignal upkeepSignal = new();
-        WakeSignal corruptionSignal = new();
         WakeSignal defragmentationSignal = new();
-        ReconfigurationChecks checks = new(member, data.Members);
-        member.WakeCorruptionLoop = corruptionSignal.Set;
         Leases = new LeaseClock(member, data.Lessor, requests.Proposals);
         Compaction = new CompactionLoop(member, data.Store, data.Backend, upkeepSignal, inboxes.ApplySignal.Set);
         Defragmentation = new DefragmentationLoop(member, data.Store, data.Backend, defragmentationSignal);
@@ -26,32 +23,33 @@ internal sealed class MemberTasks
         UnlinkedFiles = new UnlinkedFiles(PurgeSignal);
         data.Backend.TakesReplaced = UnlinkedFiles.Add;
         ArchiveLoop? archive = member.Environment.Archive is { } store ? new ArchiveLoop(member, store, data.Marks!, data.Backend) : null;
+        PurgeLoop purge = new(member.Options, member.Environment, log, UnlinkedFiles, archive);
+
+        // The other tasks would take the stand-in for the member's state.
+        if (!member.Healing.HasDatabase)
+        {
+            Checks = [];
+            Shells = [new("tenet purge", PurgeSignal, [purge])];
+            return;
+        }
+
+        Checks = [new CorruptionLoop(member, data, requests, member.Healing.Signal)];
         Shells =
         [
             new("tenet defragment", defragmentationSignal, [Defragmentation]),
             new("tenet watch", inboxes.WatchSignal, [new WatchLoop(member.Environment, data.Watches)]),
             new("tenet upkeep", upkeepSignal, [Leases, Compaction, Versions, LeaderWatch, new AutoCompactionLoop(member, data.Store, requests.Proposals)]),
 
-            // A hash over the whole history takes long.
-            new(
-                "tenet corruption",
-                corruptionSignal,
-                [
-                    new CorruptionLoop(member, data, requests, corruptionSignal),
-                    new ScrubLoop(member, data.Backend, () => checks.CanBeReplaced),
-                ]),
-
             // It waits for the disk, which must not delay the timers of the other tasks.
-            new("tenet purge", PurgeSignal,
-            [
-                new PurgeLoop(member.Options, member.Environment, log, UnlinkedFiles, archive),
-                .. member.Options.QuotaMode == QuotaMode.InUse ? [new SpaceLoop(member, data, requests.Proposals)] : Array.Empty<ITurn>(),
-            ]),
+            new("tenet purge", PurgeSignal, [purge, .. member.Options.QuotaMode == QuotaMode.InUse ? [new SpaceLoop(member, data, requests.Proposals)] : Array.Empty<ITurn>()]),
 
             // It waits for the archive store.
             .. archive is null ? Array.Empty<LoopShell>() : [new("tenet archive", new WakeSignal(), [archive])],
         ];
     }
+
+    /// <summary>Tasks that read the whole database. They share the thread of the healing.</summary>
+    public IReadOnlyList<ITurn> Checks { get; }
 
     public LeaseClock Leases { get; }
 

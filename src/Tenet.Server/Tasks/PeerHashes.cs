@@ -1,6 +1,7 @@
 using Tenet.Server.Messages;
 using Tenet.Server.Peers;
 using Tenet.State.Members;
+using Tenet.State.Mvcc;
 
 namespace Tenet.Server.Tasks;
 
@@ -9,16 +10,30 @@ internal sealed class PeerHashes(LocalMember member, MemberStore members)
 {
     private readonly PeerQuestions _questions = new(member.Environment);
 
-    /// <param name="revision">Up to which revision.</param>
+    /// <param name="own">The hash that theirs are to be compared with.</param>
     /// <param name="cancellation">Ends the wait.</param>
-    public async Task<IReadOnlyList<HashAnswer>> AskAsync(long revision, CancellationToken cancellation) =>
-        await Task.WhenAll(members.Current.Members.Where(other => other.Id != member.MemberId).Select(other => AskAsync(other, revision, cancellation)));
+    public async Task<IReadOnlyList<HashAnswer>> AskAsync(HashKvResult own, CancellationToken cancellation) => await Task.WhenAll(
+        members.Current.Members.Where(other => other.Id != member.MemberId).Select(other => AskAsync(other, own, member.Options.RequestTimeout, cancellation)));
 
-    private async Task<HashAnswer> AskAsync(ClusterMember other, long revision, CancellationToken cancellation)
+    /// <summary>Asks one member for a hash that can be compared with this one.</summary>
+    public async Task<HashAnswer> AskAsync(ClusterMember other, HashKvResult own, TimeSpan timeout, CancellationToken cancellation)
+    {
+        HashAnswer answer = await AskAsync(other, own.Revision, timeout, cancellation);
+
+        // For the revision of a compaction, members answer with the hash that the compaction took of the history before it. Revision 0 gives the
+        // present one, which is the same state as long as nothing was written since.
+        bool isOfCompaction = own.CompactRevision == own.Revision && answer.Hash is { } hash && hash.CompactRevision < own.CompactRevision && hash.Revision == own.Revision;
+        if (!isOfCompaction)
+            return answer;
+        HashAnswer present = await AskAsync(other, 0, timeout, cancellation);
+        return present.Hash?.Revision == own.Revision ? present : answer;
+    }
+
+    private async Task<HashAnswer> AskAsync(ClusterMember other, long revision, TimeSpan timeout, CancellationToken cancellation)
     {
         (PeerHash? hash, Exception? failure) = await _questions.FirstAsync(
             other.PeerUrls,
-            member.Options.RequestTimeout,
+            timeout,
             (client, url, token) => client.GetHashKvAsync(url, member.ClusterId, revision, token),
             "failed hash kv request",
             cancellation);

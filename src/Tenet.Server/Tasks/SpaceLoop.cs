@@ -12,13 +12,12 @@ namespace Tenet.Server.Tasks;
 
 /// <summary>
 /// Clears this member's NOSPACE alarm when a compaction has freed enough of its database. Only for <see cref="QuotaMode.InUse"/>. Each member clears
-/// only its own alarm, because only it knows its size. Like every change of an alarm, this goes through the log.
+/// its own alarm, because only it knows its size, and those of removed members, for whom nobody else would. Like every change of an alarm, this goes through the log.
 /// </summary>
 internal sealed class SpaceLoop(LocalMember member, MemberData data, Proposals proposals) : ITurn
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    private readonly Alarm _alarm = new(member.MemberId, AlarmType.Nospace);
     private readonly long _interval = member.Clock.TimestampsOf(Interval);
     private long _nextAt = member.Clock.GetTimestamp();
     private Task _disarming = Task.CompletedTask;
@@ -33,19 +32,21 @@ internal sealed class SpaceLoop(LocalMember member, MemberData data, Proposals p
         if (now < _nextAt)
             return false;
         _nextAt = now + _interval;
-        if (!_disarming.IsCompleted || !data.Alarms.All.Contains(_alarm))
+        if (!_disarming.IsCompleted || data.Alarms.Get(AlarmType.Nospace).Where(IsOwn).ToArray() is not [var alarm, ..])
             return true;
 
         // A commit normally releases the pages, but there is none while all writes are refused.
         data.Backend.ReleasePages();
         if (data.Quota.HasSpace)
-            _disarming = DisarmAsync();
+            _disarming = DisarmAsync(alarm);
         return true;
     }
 
-    private async Task DisarmAsync()
+    private bool IsOwn(Alarm alarm) => alarm.MemberId == member.MemberId || data.Members.Current.WasRemoved(alarm.MemberId);
+
+    private async Task DisarmAsync(Alarm alarm)
     {
-        AlarmRequest request = new() { Action = AlarmRequest.Types.AlarmAction.Deactivate, MemberID = _alarm.MemberId, Alarm = _alarm.Type };
+        AlarmRequest request = new() { Action = AlarmRequest.Types.AlarmAction.Deactivate, MemberID = alarm.MemberId, Alarm = alarm.Type };
         ApplyOutcome result = await proposals.SubmitAsync(new InternalRaftRequest { Alarm = request });
         if (result.Error is { } error)
         {

@@ -142,6 +142,10 @@ internal sealed class VersionLoop : ITurn
     {
         if (_published || _publishing is not null || now < _publishAgainAt || _state.Lead == 0 || _members.Current.Find(_member.MemberId) is null)
             return;
+
+        // A published name tells the cluster that this ID has run. The log must show that first, or a power cut would look like a lost disk.
+        if (_state.AppliedIndex <= _member.Healing.BlankIndex || !_member.Healing.Serves)
+            return;
         _publishing = Submit(new InternalRaftRequest
         {
             ClusterMemberAttrSet = new ClusterMemberAttrSetRequest

@@ -18,19 +18,34 @@ public sealed class MemberStore
 
     private readonly Backend _backend;
     private volatile ClusterView _current;
+    private volatile ReplacementRecord? _replacement;
 
     /// <summary>Reads the stored membership.</summary>
     public MemberStore(Backend backend)
     {
         _backend = backend;
-        _current = Load(backend);
+        _current = Load(backend, out ReplacementRecord? replacement);
+        _replacement = replacement;
     }
 
     /// <summary>The current membership.</summary>
     public ClusterView Current => _current;
 
     /// <summary>Applies a change that <see cref="MembershipRules.Validate"/> has accepted.</summary>
-    public void Apply(MemberChange change) => SetCurrent(MembershipRules.After(_current, change), persist: true);
+    public void Apply(MemberChange change)
+    {
+        ClusterView next = MembershipRules.After(_current, change);
+        ReplacementRecord? replacement = change.Kind == MemberChangeKind.Remove ? ReplacementRecord.Of(change.Context, next) : null;
+
+        // Before the membership: whoever sees the removal must see its record.
+        _replacement = replacement ?? _replacement;
+        SetCurrent(next, persist: true);
+        if (replacement is not null)
+            _backend.Put(Bucket.MembersRemoved, Key(change.NodeId), replacement.ToBytes());
+    }
+
+    /// <summary>The member that an unfinished replacement may add; null if there is none.</summary>
+    internal ClusterMember? Awaited => _replacement is { } record && record.IsOpenIn(_current) ? record.Successor : null;
 
     /// <summary>Sets a member's name and client URLs. Ignored for a removed member.</summary>
     /// <param name="id">The member.</param>
@@ -65,10 +80,15 @@ public sealed class MemberStore
     }
 
     /// <summary>Replaces the data with that of another store, which was read from a leader's snapshot; apply thread.</summary>
-    internal void Replace(MemberStore received) => _current = received._current;
-
-    private static ClusterView Load(Backend backend)
+    internal void Replace(MemberStore received)
     {
+        _replacement = received._replacement;
+        _current = received._current;
+    }
+
+    private static ClusterView Load(Backend backend, out ReplacementRecord? lastReplacement)
+    {
+        lastReplacement = null;
         using BackendRead read = backend.OpenRead();
         List<ClusterMember> members = new();
         BackendCursor cursor = read.Scan(Bucket.Members, []);
@@ -84,7 +104,11 @@ public sealed class MemberStore
         List<ulong> removed = new();
         cursor = read.Scan(Bucket.MembersRemoved, []);
         while (cursor.MoveNext())
+        {
             removed.Add(Id(cursor.Key, "bucket members_removed of the db file"));
+            if (ReplacementRecord.Read(cursor.Value) is { } record && record.Removed > (lastReplacement?.Removed ?? 0))
+                lastReplacement = record;
+        }
 
         members.Sort(static (x, y) => x.Id.CompareTo(y.Id));
         removed.Sort();

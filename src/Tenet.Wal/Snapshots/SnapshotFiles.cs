@@ -116,6 +116,13 @@ public sealed class SnapshotFiles(IFileSystem files, string directory, ILog? log
             return new ReceivedDatabase(files, directory, DatabasePath(index));
     }
 
+    /// <summary>As <see cref="ReceiveDatabase"/>, for a database that belongs to no Raft snapshot. <see cref="RemoveLeftovers"/> deletes it too.</summary>
+    internal ReceivedDatabase ReceiveRequestedDatabase(ulong index)
+    {
+        lock (_receiving)
+            return new ReceivedDatabase(files, directory, $"{directory}/tmp-requested-{index:x16}");
+    }
+
     /// <summary>Deletes received databases of snapshots before this index, which will never be used.</summary>
     /// <returns>The deleted paths.</returns>
     public IReadOnlyList<string> RemoveDatabasesBefore(ulong index)

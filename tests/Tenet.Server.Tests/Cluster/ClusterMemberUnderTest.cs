@@ -1,3 +1,5 @@
+using System.Buffers;
+using System.Text;
 using Tenet.Foundation;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Files.Simulation;
@@ -22,6 +24,9 @@ internal sealed class ClusterMemberUnderTest(TestCluster cluster, string name, M
     /// <summary>What the member sees of its disk, if that is not all of it.</summary>
     public Func<SimFileSystem, IFileSystem> Files { get; set; } = static disk => disk;
 
+    /// <summary>The URL at which its peers reach it.</summary>
+    public string ListensAt { get; set; } = options.AdvertisePeerUrls[0];
+
     public RecordingLog Log { get; private set; } = new();
 
     public Member? Member { get; private set; }
@@ -40,6 +45,17 @@ internal sealed class ClusterMemberUnderTest(TestCluster cluster, string name, M
 
     public Member Running => Member ?? throw new InvalidOperationException($"{name} does not run");
 
+    /// <summary>The lines of its page of metrics.</summary>
+    public string[] Metrics
+    {
+        get
+        {
+            ArrayBufferWriter<byte> page = new();
+            Running.Engine.Local.Metrics.Registry.WriteText(page);
+            return Encoding.UTF8.GetString(page.WrittenSpan).Split('\n');
+        }
+    }
+
     /// <summary>Starts the member. While it asks the others, they run.</summary>
     public void Start()
     {
@@ -55,31 +71,51 @@ internal sealed class ClusterMemberUnderTest(TestCluster cluster, string name, M
             Random = new SeededRandom(cluster.Seed + _lives * 31 + (ulong)name[^1]),
             CompleteOnPool = false,
             BackendLockTimeout = TimeSpan.Zero,
-            Peers = cluster.Network.NewPort(),
+            Peers = cluster.Network.NewPort(ListensAt),
         });
         cluster.RunUntil(() => opening.IsCompleted, "its start");
+        cluster.Network.Withdraw(ListensAt);
         Member member = opening.GetAwaiter().GetResult();
         Member = member;
         Id = member.Peers.MemberId;
         _turns = member.Turns;
     }
 
-    /// <summary>Starts the member again and again until the others have replaced it.</summary>
-    public void StartHealing() => cluster.RunUntil(
-        () =>
+    /// <summary>Does what a supervisor does, until the member serves with sound data.</summary>
+    public void Heal()
+    {
+        long startedAt = cluster.Clock.GetTimestamp();
+        while (!IsSound)
         {
-            try
-            {
+            Assert.True(cluster.Clock.GetElapsedTime(startedAt) < TimeSpan.FromMinutes(3), $"{name} does not heal: {string.Join('\n', Log.Lines.TakeLast(5))}");
+            Supervise();
+        }
+    }
+
+    /// <summary>Starts the member if it is down to heal, and lets a moment pass.</summary>
+    public void Supervise()
+    {
+        if (Failure is MemberRemovedException or MemberStartException)
+            throw Failure;
+        try
+        {
+            if (!IsRunning)
                 Start();
-                return true;
-            }
-            catch (MemberStartException waits) when (waits.HealsOnNextStart)
-            {
-                cluster.RunFor(TimeSpan.FromSeconds(2));
-                return false;
-            }
-        },
-        "it is replaced");
+            cluster.RunFor(TimeSpan.FromMilliseconds(200));
+        }
+        catch (MemberStartException waits) when (waits.HealsOnNextStart)
+        {
+            cluster.RunFor(TimeSpan.FromSeconds(4));
+        }
+    }
+
+    /// <summary>True if it serves, and knows of no damage.</summary>
+    public bool IsSound => Member is { Ready.IsCompleted: true } && Healing is { Damage: null, IsMute: false, Step.State: HealingState.Healthy };
+
+    public HealingStatus Healing => Running.Engine.Local.Healing;
+
+    /// <summary>The directories that it has set aside.</summary>
+    public string[] Copies => [.. Disk.List("/data").Where(static each => each.StartsWith(DamageReport.SetAsidePrefix, StringComparison.Ordinal))];
 
     /// <summary>Runs each turn once.</summary>
     public bool RunTurns()
@@ -93,7 +129,7 @@ internal sealed class ClusterMemberUnderTest(TestCluster cluster, string name, M
             {
                 worked |= turn.RunTurn();
             }
-            catch (Exception failure) when (failure is MemberRemovedException or CorruptionException)
+            catch (Exception failure) when (failure is MemberRemovedException or CorruptionException or HealingRestartException or MemberStartException)
             {
                 Failure = failure;
                 Member!.Fail(failure);

@@ -14,6 +14,7 @@ internal sealed class TestNetwork(TimeProvider clock)
     private readonly Queue<(ulong From, Message Message)> _messages = new();
     private readonly Queue<(ulong From, OutgoingSnapshot Snapshot)> _snapshots = new();
     private readonly List<(ulong From, Message Message)> _unread = [];
+    private readonly Dictionary<string, PeerStanding> _announced = [];
     private ulong _frozen;
 
     /// <summary>Whether what goes from one member to another arrives.</summary>
@@ -28,8 +29,11 @@ internal sealed class TestNetwork(TimeProvider clock)
     /// <summary>Snapshots go without the membership as a version 2 store, as leaders of etcd from 3.8 on send them.</summary>
     public bool LeavesDocumentsOut { get; set; }
 
-    /// <summary>The other members are those of etcd, which cannot replace one.</summary>
-    public bool IsOfEtcd { get; set; }
+    /// <summary>What the other members can do for one that heals.</summary>
+    public PeerKind Kind { get; set; } = PeerKind.Tenet;
+
+    /// <summary>Peer URLs at which questions find nobody.</summary>
+    public HashSet<string> Silent { get; } = [];
 
     /// <summary>Calls to a frozen member are carried out, and only their answers are lost.</summary>
     public bool FrozenMemberWorks { get; set; }
@@ -37,7 +41,10 @@ internal sealed class TestNetwork(TimeProvider clock)
     /// <summary>Snapshots that have arrived.</summary>
     public int SnapshotsDelivered { get; private set; }
 
-    public IPeerTransport NewPort() => new Port(this, clock);
+    public IPeerTransport NewPort(string url) => new Port(this, clock, url);
+
+    /// <summary>The process that asked to be replaced at this URL has ended.</summary>
+    public void Withdraw(string url) => _announced.Remove(url);
 
     /// <summary>The member has gone, or its power has.</summary>
     public void Unplug(ulong member)
@@ -93,6 +100,10 @@ internal sealed class TestNetwork(TimeProvider clock)
             {
                 delivered = Reach(from, snapshot.Message.To) is { } receiver && Copy(snapshot, receiver);
             }
+            catch (RefusalException)
+            {
+                // The receiver does not want it.
+            }
             finally
             {
                 snapshot.Dispose();
@@ -121,7 +132,7 @@ internal sealed class TestNetwork(TimeProvider clock)
     /// <summary>Peers say where they are, so one that does not know its cluster yet can answer.</summary>
     private IPeerService Introduce(ulong from, IPeerService receiver)
     {
-        if (receiver.Members.Members.Count == 0)
+        if (receiver.Members.Find(from) is null && !receiver.Members.WasRemoved(from))
             _ports[receiver.MemberId].Meet(from);
         return receiver;
     }
@@ -129,7 +140,7 @@ internal sealed class TestNetwork(TimeProvider clock)
     private IPeerService? Reach(ulong from, ulong to) =>
         _ports.TryGetValue(from, out Port? sender) && sender.Knows(to) && _ports.TryGetValue(to, out Port? receiver) && Connects(from, to) ? receiver.Local : null;
 
-    private sealed class Port(TestNetwork network, TimeProvider clock) : IPeerTransport
+    private sealed class Port(TestNetwork network, TimeProvider clock, string url) : IPeerTransport
     {
         private readonly SortedDictionary<ulong, long> _since = [];
         private IPeerService? _local;
@@ -137,6 +148,12 @@ internal sealed class TestNetwork(TimeProvider clock)
         public IPeerService Local => _local!;
 
         public IPeerClient Client => new Questions(network);
+
+        public IReadOnlyList<string> RemoteUrls => [.. _since.Keys.SelectMany(id => network._ports.GetValueOrDefault(id)?.Local.AdvertisedUrls ?? [])];
+
+        public string Url => url;
+
+        public void Announce(PeerStanding standing) => network._announced[url] = standing;
 
         public bool Knows(ulong member) => _since.ContainsKey(member);
 
@@ -207,7 +224,17 @@ internal sealed class TestNetwork(TimeProvider clock)
             CallAsync(url, member => member.PromoteAsync(id, token, cancellation), cancellation);
 
         public Task<PeerReplacement> ReplaceAsync(string url, LostMember lost, CancellationToken cancellation) =>
-            network.IsOfEtcd ? Task.FromException<PeerReplacement>(new NotSupportedException()) : At(url).ReplaceAsync(lost, cancellation).AsTask();
+            network.Kind == PeerKind.Etcd ? Task.FromException<PeerReplacement>(new NotSupportedException()) : At(url).ReplaceAsync(lost, cancellation).AsTask();
+
+        public Task<PeerStanding> GetStandingAsync(string url, HealingPeer? asker, CancellationToken cancellation) => Task.FromResult(
+            network._announced.GetValueOrDefault(url)
+            ?? (network.Kind == PeerKind.Tenet ? At(url).Standing(asker) : PeerStanding.Of(new PeerMembership(At(url).ClusterId, At(url).Members.Members), network.Kind)));
+
+        public Task RequestDatabaseAsync(string url, ulong memberId, ulong index, CancellationToken cancellation)
+        {
+            At(url).SendDatabase(memberId, index);
+            return Task.CompletedTask;
+        }
 
         private Task<T> CallAsync<T>(string url, Func<IPeerService, ValueTask<T>> call, CancellationToken cancellation)
         {
@@ -220,6 +247,7 @@ internal sealed class TestNetwork(TimeProvider clock)
         }
 
         private IPeerService At(string url) =>
-            network._ports.Values.FirstOrDefault(port => port.Local.AdvertisedUrls.Contains(url))?.Local ?? throw new PeerRequestException($"{url}: nobody is there") { IsUnsent = true };
+            network._ports.Values.FirstOrDefault(port => port.Url == url && !network.Silent.Contains(url))?.Local
+            ?? throw new PeerRequestException($"{url}: nobody is there") { IsUnsent = true };
     }
 }

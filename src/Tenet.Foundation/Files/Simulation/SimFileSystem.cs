@@ -302,6 +302,12 @@ public sealed class SimFileSystem : IFileSystem
 
     internal void End(in DiskEvent operation) => Faults?.After(operation);
 
+    long? IFileSystem.FreeBytes(string directory)
+    {
+        lock (_gate)
+            return Math.Max(0, CapacityBytes - Occupied(_root));
+    }
+
     internal void ThrowIfFull(SimFileNode file, long end, string path)
     {
         long growth = end - file.OccupiedBytes;

@@ -43,4 +43,12 @@ public interface IPeerClient
     /// </summary>
     /// <exception cref="NotSupportedException">The peer is an etcd member, which does not support this.</exception>
     Task<PeerReplacement> ReplaceAsync(string url, LostMember lost, CancellationToken cancellation) => Task.FromException<PeerReplacement>(new NotSupportedException());
+
+    /// <summary>Gets what the peer says about its data, and tells it what the asker does, if that heals.</summary>
+    internal async Task<PeerStanding> GetStandingAsync(string url, HealingPeer? asker, CancellationToken cancellation) =>
+        PeerStanding.Of(await GetMembersAsync(url, cancellation), PeerKind.Etcd);
+
+    /// <summary>Asks the peer to send its database to a member, with everything up to an index at least. The database arrives later, as a snapshot.</summary>
+    internal Task RequestDatabaseAsync(string url, ulong memberId, ulong index, CancellationToken cancellation) =>
+        Task.FromException(new PeerRequestException($"{url} does not send its database on request"));
 }

@@ -74,4 +74,11 @@ public interface IPeerService
 
     /// <summary>Replaces a member that has lost its data by a new one at the same URLs.</summary>
     ValueTask<PeerReplacement> ReplaceAsync(LostMember lost, CancellationToken cancellation) => ValueTask.FromException<PeerReplacement>(new NotSupportedException());
+
+    /// <summary>What this member says about its data.</summary>
+    /// <param name="asker">The peer that asks, if it heals.</param>
+    internal PeerStanding Standing(HealingPeer? asker) => PeerStanding.Of(new PeerMembership(ClusterId, Members.Members), PeerKind.Etcd);
+
+    /// <summary>Begins to send the database to a member, with everything up to an index at least.</summary>
+    internal void SendDatabase(ulong memberId, ulong index) => throw new RefusalException(EtcdErrors.NotCapable);
 }

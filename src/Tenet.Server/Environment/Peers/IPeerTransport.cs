@@ -41,6 +41,15 @@ public interface IPeerTransport
     /// <summary>The server version that a member had when it was last connected; null if it has not been since this member started.</summary>
     internal Version? VersionOf(ulong memberId) => null;
 
+    /// <summary>The URLs of peers that have sent messages although they are not in the membership.</summary>
+    internal IReadOnlyList<string> RemoteUrls => [];
+
+    /// <summary>Sets what the peer URLs answer before <see cref="Start"/>, while this process asks to be replaced.</summary>
+    internal void Announce(PeerStanding standing)
+    {
+        // A transport that cannot be asked has nothing to show.
+    }
+
     /// <summary>Ends every connection. Nothing is reported any more.</summary>
     void Stop();
 }

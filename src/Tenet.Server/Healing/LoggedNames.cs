@@ -8,7 +8,7 @@ using Tenet.State.Members;
 using Tenet.Wal;
 using Tenet.Wal.Reading;
 
-namespace Tenet.Server.Startup;
+namespace Tenet.Server.Healing;
 
 /// <summary>The ids and URLs that can still be read from the log and snapshots of a damaged member.</summary>
 /// <param name="MemberId">The member; 0 if it cannot be read.</param>

@@ -1,0 +1,129 @@
+using System.Diagnostics;
+using Tenet.Foundation.Logging;
+using Tenet.Server;
+
+namespace Tenet.Hosting;
+
+/// <summary>
+/// Starts a member again for as long as its healing asks for that. This is the only restart loop: the program, <see cref="TenetMember"/> and the
+/// hosted service all run on it.
+/// </summary>
+internal sealed class MemberSupervisor(TenetOptions options, ILog log) : IAsyncDisposable
+{
+    private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1);
+
+    /// <summary>The peers forget a member that heals if it is silent for half a minute.</summary>
+    private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(8);
+
+    /// <summary>After a member has served for this long, its next restart is not a part of the same trouble.</summary>
+    private static readonly TimeSpan Settled = TimeSpan.FromSeconds(10);
+
+    private readonly TaskCompletionSource<string> _failure = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly Lock _lock = new();
+    private volatile MemberRun? _current;
+    private volatile bool _isRestarting;
+    private Task _supervising = Task.CompletedTask;
+    private Task? _stop;
+    private TimeSpan _pause;
+
+    /// <summary>The member that serves. While it restarts, the one that served last.</summary>
+    public MemberRun Current => _current!;
+
+    /// <summary>True from a stop for healing until the member serves again.</summary>
+    public bool IsRestarting => _isRestarting;
+
+    /// <summary>Completes with the reason when the member has stopped for good by itself.</summary>
+    public Task<string> Failure => _failure.Task;
+
+    /// <summary>Returns when the member serves for the first time.</summary>
+    public async Task StartAsync(CancellationToken cancellation)
+    {
+        _current = await StartUntilServingAsync(cancellation);
+        _supervising = SuperviseAsync();
+    }
+
+    /// <summary>Ends a restart that is under way, and stops the member. Further calls wait for the first one.</summary>
+    /// <param name="cutOff">True if the member was killed, and has neither disk nor network.</param>
+    public Task StopAsync(bool cutOff)
+    {
+        lock (_lock)
+            return _stop ??= StopOnceAsync(cutOff);
+    }
+
+    public async ValueTask DisposeAsync() => await StopAsync(cutOff: false);
+
+    private async Task StopOnceAsync(bool cutOff)
+    {
+        await _stopping.CancelAsync();
+        await _supervising;
+        await (_current?.StopAsync(cutOff) ?? Task.CompletedTask);
+        _stopping.Dispose();
+    }
+
+    private async Task SuperviseAsync()
+    {
+        string failure;
+        try
+        {
+            failure = await RestartWhileHealingAsync();
+        }
+        catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
+        {
+            return;
+        }
+        catch (Exception problem)
+        {
+            // All exceptions: there is no caller to take them, and a member never ends its process.
+            failure = problem.Message;
+        }
+
+        _isRestarting = false;
+
+        // On a simulated network the others must see the end of the process.
+        options.Host?.Unplug();
+        _failure.TrySetResult(failure);
+    }
+
+    /// <returns>Why the member has stopped for good.</returns>
+    private async Task<string> RestartWhileHealingAsync()
+    {
+        while (true)
+        {
+            long servedAt = Stopwatch.GetTimestamp();
+            string why = await Current.Member.Failure.WaitAsync(_stopping.Token);
+            if (!Current.Member.HealsOnNextStart)
+                return why;
+            _isRestarting = true;
+            await Current.StopAsync(cutOff: false);
+            if (Stopwatch.GetElapsedTime(servedAt) > Settled)
+                _pause = TimeSpan.Zero;
+            await PauseAsync(why, _stopping.Token);
+            _current = await StartUntilServingAsync(_stopping.Token);
+            _isRestarting = false;
+        }
+    }
+
+    private async Task<MemberRun> StartUntilServingAsync(CancellationToken cancellation)
+    {
+        while (true)
+        {
+            try
+            {
+                return await MemberRun.StartAsync(options, log, cancellation);
+            }
+            catch (MemberStartException waits) when (waits.HealsOnNextStart)
+            {
+                await PauseAsync(waits.Message, cancellation);
+            }
+        }
+    }
+
+    /// <summary>The first restart follows at once, because the cluster misses a vote meanwhile. Then the pauses double.</summary>
+    private async Task PauseAsync(string why, CancellationToken cancellation)
+    {
+        log.Warn("the member starts again, to go on with its healing", new("in", _pause), new("reason", why));
+        await Task.Delay(_pause, cancellation);
+        _pause = TimeSpan.FromTicks(Math.Clamp(2 * _pause.Ticks, FirstPause.Ticks, PauseMax.Ticks));
+    }
+}

@@ -1,0 +1,96 @@
+using System.Text;
+using System.Text.Json;
+using Microsoft.AspNetCore.Http;
+using Tenet.Foundation;
+using Tenet.Foundation.Text;
+using Tenet.Peer.Sending;
+using Tenet.Protocol.Errors;
+using Tenet.Server;
+using Tenet.Server.Peers;
+using Tenet.State.Members;
+
+namespace Tenet.Peer.Serving;
+
+/// <summary>Tells a peer about this member's data, and sends the database on request (docs/spec/healing.md). Only Tenet has these paths.</summary>
+internal static class StandingPages
+{
+    public const string StandingPath = "/members/standing";
+    public const string DatabasePath = "/members/database";
+
+    /// <summary>Answers also before a member runs, for a process that asks to be replaced.</summary>
+    public static Task StandingAsync(HttpContext http, PeerTransport transport)
+    {
+        if (!HttpMethods.IsGet(http.Request.Method))
+            return Replies.WrongMethodAsync(http, "GET");
+        string? name = http.Request.Query["name"];
+        HealingPeer? asker = name is not null && HealingStates.Parse(http.Request.Query["state"]) is { } state ? new HealingPeer(name, state) : null;
+        if ((transport.Context?.Local.Standing(asker) ?? transport.Announced) is { } standing)
+            return Replies.BodyAsync(http, StatusCodes.Status200OK, "application/json", Write(standing));
+        http.Abort();
+        return Task.CompletedTask;
+    }
+
+    public static Task DatabaseAsync(HttpContext http, PeerContext peers)
+    {
+        if (!HttpMethods.IsPost(http.Request.Method))
+            return Replies.WrongMethodAsync(http, "POST");
+        if (!HexId.TryParse(http.Request.Query["to"], out ulong to) || !HexId.TryParse(http.Request.Query["index"], out ulong index))
+            return Replies.ErrorAsync(http, StatusCodes.Status400BadRequest, "expected the parameters to and index, in hexadecimal");
+        try
+        {
+            peers.Local.SendDatabase(to, index);
+            http.Response.StatusCode = StatusCodes.Status202Accepted;
+            return Task.CompletedTask;
+        }
+        catch (RefusalException refusal)
+        {
+            return Replies.ErrorAsync(http, StatusCodes.Status412PreconditionFailed, refusal.Message);
+        }
+    }
+
+    public static string StandingQuery(HealingPeer? asker) => asker is null ? "" : $"?name={Uri.EscapeDataString(asker.Name)}&state={asker.State.Name()}";
+
+    public static string DatabaseQuery(ulong to, ulong index) => $"?to={HexId.Text(to)}&index={HexId.Text(index)}";
+
+    /// <exception cref="CorruptionException">A member is malformed. Other faults throw as <see cref="JsonElement"/> does.</exception>
+    public static PeerStanding Read(JsonElement root) => new()
+    {
+        Kind = PeerKind.Tenet,
+        MemberId = root.GetProperty("id").GetUInt64(),
+        ClusterId = root.GetProperty("clusterID").GetUInt64(),
+        Members = [.. root.GetProperty("members").EnumerateArray().Select(ReadMember)],
+        Awaited = root.TryGetProperty("awaited", out JsonElement awaited) ? ReadMember(awaited) : null,
+        Process = root.GetProperty("process").GetUInt64(),
+        Heals = root.GetProperty("heals").GetBoolean(),
+        IsDamaged = root.GetProperty("damaged").GetBoolean(),
+        IsSending = root.GetProperty("sending").GetBoolean(),
+        DatabaseBytes = root.GetProperty("databaseBytes").GetInt64(),
+        History = root.GetProperty("history").GetUInt64(),
+        IsIndependent = root.GetProperty("independent").GetBoolean(),
+    };
+
+    public static ClusterMember ReadMember(JsonElement member) => MemberJson.ReadContext(Encoding.UTF8.GetBytes(member.GetRawText()), "an answer").Member;
+
+    private static byte[] Write(PeerStanding standing) => ReplacementPage.Write(json =>
+    {
+        json.WriteNumber("id", standing.MemberId);
+        json.WriteNumber("clusterID", standing.ClusterId);
+        json.WriteStartArray("members");
+        foreach (ClusterMember member in standing.Members)
+            json.WriteRawValue(MemberJson.Write(member));
+        json.WriteEndArray();
+        if (standing.Awaited is { } awaited)
+        {
+            json.WritePropertyName("awaited");
+            json.WriteRawValue(MemberJson.Write(awaited));
+        }
+
+        json.WriteNumber("process", standing.Process);
+        json.WriteBoolean("heals", standing.Heals);
+        json.WriteBoolean("damaged", standing.IsDamaged);
+        json.WriteBoolean("sending", standing.IsSending);
+        json.WriteNumber("databaseBytes", standing.DatabaseBytes);
+        json.WriteNumber("history", standing.History);
+        json.WriteBoolean("independent", standing.IsIndependent);
+    });
+}

@@ -1,0 +1,36 @@
+using Tenet.Foundation;
+using Tenet.Raft;
+using Tenet.Server.Messages;
+
+namespace Tenet.Server.Consensus;
+
+/// <summary>Finds the messages that prove that this ID has run with more of a log than it has now. Raft must not see them.</summary>
+/// <remarks>Belongs to the consensus loop.</remarks>
+internal sealed class LossDetection(LocalMember member, RaftNode node)
+{
+    /// <returns>True if the message is such a proof. The healing has been told then.</returns>
+    public bool Proves(Message message, ConfState configuration)
+    {
+        if (!member.Options.SelfHeal || EvidenceIn(message, configuration) is not { } evidence)
+            return false;
+        member.Healing.ReportLoss(evidence);
+        return true;
+    }
+
+    private LossEvidence? EvidenceIn(Message message, ConfState configuration)
+    {
+        // Nobody else can lead a cluster of one. The messages of removed members do not get here.
+        bool leadsAlone = member.State.LeadsAlone && configuration.Voters is [var only] && only == node.Id;
+        if (leadsAlone && message is Heartbeat or AppendEntries && message.From != node.Id && message.Term != 0)
+            return new LossEvidence($"member {new MemberId(message.From)} leads a cluster with the same ID, of which this member knows nothing", node.LastIndex, IsFoundedAgain: true);
+
+        // A heartbeat's commit index is never beyond what its receiver has confirmed.
+        if (message is not Heartbeat heartbeat || heartbeat.Term < node.Term || heartbeat.Commit <= node.LastIndex)
+            return null;
+
+        // Two voters cannot replace each other. They need not: the other one has every acknowledged entry, and nobody leads without its vote.
+        if (configuration.Voters.Count <= 2 && configuration.Voters.Contains(node.Id))
+            return null;
+        return new LossEvidence($"this member has confirmed entry {heartbeat.Commit} to the leader, but its log ends at entry {node.LastIndex}", heartbeat.Commit - 1);
+    }
+}

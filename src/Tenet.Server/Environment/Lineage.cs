@@ -1,0 +1,62 @@
+using System.Globalization;
+using System.Text;
+using Tenet.Foundation.Checksums;
+using Tenet.Foundation.Files;
+using Tenet.Foundation.Text;
+
+namespace Tenet.Server;
+
+/// <summary>Where a member's data comes from (docs/spec/healing.md). It is local, and a member without the file knows none of it.</summary>
+/// <param name="History">A random number that the members of one cluster share; 0 if unknown. A cluster that is founded again has the same IDs, but another number.</param>
+/// <param name="CopiedAt">The index of the last database that this member took from another one.</param>
+/// <param name="ComparedAt">The applied index at which all members last had this member's hash; 0 if never.</param>
+internal sealed record Lineage(ulong History, ulong CopiedAt, ulong ComparedAt)
+{
+    public const string FileName = "lineage";
+
+    private const string Head = "tenet-lineage 1";
+
+    public static Lineage Unknown { get; } = new(0, 0, 0);
+
+    /// <summary>True if the database is a witness of its own. A copy repeats its source's mistakes, until every member has agreed with it.</summary>
+    public bool IsIndependent => ComparedAt > 0 && ComparedAt >= CopiedAt;
+
+    /// <summary>The history, once another member is known to have it too; otherwise 0.</summary>
+    public ulong SharedHistory => ComparedAt > 0 ? History : 0;
+
+    /// <summary>Reads the file in a member's directory. A damaged one counts as missing: a changed digit must not look like another history.</summary>
+    public static Lineage Read(IFileSystem files, string directory)
+    {
+        byte[] bytes = ReadOrEmpty(files, Path.Combine(directory, FileName));
+        if (Encoding.ASCII.GetString(bytes).Split(' ') is not [_, _, var history, var copied, var compared, _])
+            return Unknown;
+        if (!HexId.TryParse(history, out ulong id) || !ulong.TryParse(copied, CultureInfo.InvariantCulture, out ulong copiedAt)
+            || !ulong.TryParse(compared, CultureInfo.InvariantCulture, out ulong comparedAt))
+        {
+            return Unknown;
+        }
+
+        Lineage read = new(id, copiedAt, comparedAt);
+        return read.ToBytes().AsSpan().SequenceEqual(bytes) ? read : Unknown;
+    }
+
+    public void Write(IFileSystem files, string directory) => WholeFile.Write(files, Path.Combine(directory, FileName), ToBytes());
+
+    private static byte[] ReadOrEmpty(IFileSystem files, string path)
+    {
+        try
+        {
+            return WholeFile.Read(files, path) ?? [];
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return [];
+        }
+    }
+
+    private byte[] ToBytes()
+    {
+        string line = string.Create(CultureInfo.InvariantCulture, $"{Head} {History:x} {CopiedAt} {ComparedAt}");
+        return Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{line} {Crc32C.Compute(Encoding.ASCII.GetBytes(line)):x8}\n"));
+    }
+}

@@ -1,0 +1,33 @@
+using Tenet.Foundation.Files;
+
+namespace Tenet.Server;
+
+/// <summary>Reads and writes small files as a whole.</summary>
+internal static class WholeFile
+{
+    /// <summary>The limit for reading. Anything longer was not written here.</summary>
+    private const int BytesMax = 1 << 20;
+
+    /// <returns>Null if there is no such file.</returns>
+    public static byte[]? Read(IFileSystem files, string path)
+    {
+        if (!files.FileExists(path))
+            return null;
+        using IFile file = files.Open(path, FileOpenMode.Existing, FileAccess.Read);
+        byte[] bytes = new byte[Math.Min(file.Length, BytesMax)];
+        return bytes[..file.Read(bytes, 0)];
+    }
+
+    /// <summary>Writes a file durably. A crash leaves the old content or the new one.</summary>
+    public static void Write(IFileSystem files, string path, byte[] content)
+    {
+        using (IFile file = files.Open(path + ".tmp", FileOpenMode.Truncate, FileAccess.ReadWrite))
+        {
+            file.Write(content, 0);
+            file.Sync();
+        }
+
+        files.Rename(path + ".tmp", path);
+        files.SyncDirectory(Path.GetDirectoryName(path)!);
+    }
+}

@@ -1,0 +1,61 @@
+using Tenet.Protocol.Errors;
+using Tenet.Protocol.Etcdserverpb;
+using Tenet.Raft;
+using Tenet.Server.Apply;
+using Tenet.Server.Messages;
+using Tenet.Server.Peers;
+using Tenet.State.Alarms;
+
+namespace Tenet.Server.Healing;
+
+/// <summary>Tells peers about this member's data, and sends its database to a member that asks. Any thread.</summary>
+internal sealed class DatabaseDonor(LocalMember member, MemberData data, ApplyInbox apply)
+{
+    /// <summary>Until the member has applied this again, its list may lack a name that it knew before its restart.</summary>
+    private readonly ulong _committedAtStart = member.State.CommittedIndex;
+
+    public PeerStanding Standing(HealingPeer? asker)
+    {
+        HealingStatus healing = member.Healing;
+        if (asker is not null)
+            healing.Peers.Add(asker);
+        return new PeerStanding
+        {
+            Kind = PeerKind.Tenet,
+            MemberId = member.MemberId,
+            ClusterId = member.ClusterId,
+            Members = member.State.AppliedIndex >= _committedAtStart ? data.Members.Current.Members : [],
+            Awaited = data.Members.Awaited,
+            Heals = member.Options.SelfHeal,
+            IsDamaged = healing.Damage is not null || !healing.Serves,
+            IsSending = data.Backend.SendsUnderWay > 0,
+            DatabaseBytes = data.Backend.Size,
+            History = healing.Lineage.History,
+            IsIndependent = healing.Lineage.IsIndependent,
+        };
+    }
+
+    /// <summary>
+    /// Sends the database as a leader sends a snapshot, but without a term. It goes to the member's listed peer URLs, so asking gives nobody else
+    /// the data.
+    /// </summary>
+    /// <exception cref="RefusalException">This member cannot send it now.</exception>
+    public void Send(ulong to, ulong index)
+    {
+        if (Refusal(to, index) is { } refusal)
+            throw new EtcdError(StatusCode.FailedPrecondition, refusal).ToException();
+        if (!apply.SnapshotDemands.TryPost(new InstallSnapshot(to, member.MemberId, 0, new Snapshot(index, 0, ConfState.Empty, default))))
+            throw EtcdErrors.TooManyRequests.ToException();
+    }
+
+    private string? Refusal(ulong to, ulong index)
+    {
+        if (to == member.MemberId || data.Members.Current.Find(to) is null)
+            return "there is no such peer";
+        if (member.Healing.Damage is not null || !member.Healing.Serves || data.Alarms.All.Contains(new Alarm(member.MemberId, AlarmType.Corrupt)))
+            return "the database of this member is in doubt";
+        if (member.State.AppliedIndex < Math.Max(index, 1))
+            return "this member is behind";
+        return data.Backend.SendsUnderWay > 0 ? "this member is sending its database already" : null;
+    }
+}

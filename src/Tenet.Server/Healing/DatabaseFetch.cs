@@ -1,0 +1,85 @@
+using Tenet.Foundation;
+using Tenet.Foundation.Logging;
+using Tenet.Server.Consensus;
+using Tenet.Server.Messages;
+using Tenet.Server.Peers;
+using Tenet.State.Members;
+
+namespace Tenet.Server.Healing;
+
+/// <summary>Gets a peer's database into a file beside this member's.</summary>
+internal sealed class DatabaseFetch(LocalMember member, Witnesses witnesses, PeerInbox inbox)
+{
+    /// <summary>The limit for one transfer. The member writes no Raft snapshot meanwhile.</summary>
+    private static readonly TimeSpan TransferMax = TimeSpan.FromHours(1);
+
+    private readonly PeerQuestions _questions = new(member.Environment);
+    private int _turn;
+
+    public Witnesses Witnesses => witnesses;
+
+    /// <summary>The members whose database could be asked for now. Each call begins with another one, in case one of them is wrong.</summary>
+    public IReadOnlyList<ClusterMember> Donors(PeerSurvey survey)
+    {
+        ClusterMember[] donors = [.. witnesses.Others.Where(other => other.Name.Length > 0 && survey.Of(other) is { Kind: PeerKind.Tenet, IsDamaged: false })];
+        int first = _turn % Math.Max(1, donors.Length);
+        return [.. donors.Skip(first), .. donors.Take(first)];
+    }
+
+    /// <summary>Asks a member for its database and waits until it has arrived.</summary>
+    /// <returns>Null if it does not come.</returns>
+    public async Task<OfferedDatabase?> FetchAsync(ClusterMember donor)
+    {
+        _turn++;
+        (object? accepted, _) = await _questions.FirstAsync(donor.PeerUrls, member.Options.RequestTimeout, RequestAsync, "a member does not send its database", member.StoppingToken);
+        if (accepted is null)
+            return null;
+        long startedAt = member.Clock.GetTimestamp();
+        int quietRounds = 0;
+        while (!await ArrivesAsync() && member.Clock.GetElapsedTime(startedAt) < TransferMax)
+        {
+            // The donor does not report a failure. It has failed if for a while it neither verifies nor sends anything.
+            bool isUnderWay = (await witnesses.SurveyAsync()).Of(donor) is { IsSending: true } || inbox.IsReceiving;
+            quietRounds = isUnderWay ? 0 : quietRounds + 1;
+            if (quietRounds == 2)
+                break;
+        }
+
+        return TakeOffer();
+    }
+
+    /// <summary>Takes the newest database that has arrived, and deletes older ones.</summary>
+    public OfferedDatabase? TakeOffer()
+    {
+        OfferedDatabase[] offers = [.. member.Healing.Offers.TakeAll()];
+        foreach (OfferedDatabase older in offers.Where(offer => offer.Path != offers[^1].Path))
+            Discard(older);
+        return offers.LastOrDefault();
+    }
+
+    public void Discard(OfferedDatabase offer)
+    {
+        try
+        {
+            member.Healing.ChangeFiles(() => member.Environment.Files.DeleteFile(offer.Path));
+        }
+        catch (IOException failure) when (failure is not CorruptionException)
+        {
+            member.Log.Warn("failed to delete a received database", new LogField("path", offer.Path), new LogField("error", failure.Message));
+        }
+    }
+
+    private async Task<object> RequestAsync(IPeerClient client, string url, CancellationToken cancellation)
+    {
+        await client.RequestDatabaseAsync(url, member.MemberId, member.Healing.SnapshotIndex, cancellation);
+        return url;
+    }
+
+    /// <summary>Waits for an election timeout at most.</summary>
+    private async Task<bool> ArrivesAsync()
+    {
+        for (int tick = 0; tick < member.Options.ElectionTicks && member.Healing.Offers.Count == 0; tick++)
+            await Task.Delay(member.Options.HeartbeatInterval, member.Clock, member.StoppingToken);
+        return member.Healing.Offers.Count > 0;
+    }
+}

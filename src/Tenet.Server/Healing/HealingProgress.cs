@@ -1,0 +1,114 @@
+using Tenet.Foundation.Logging;
+using Tenet.Foundation.Metrics;
+using Tenet.Server.Messages;
+using Tenet.Server.Peers;
+using Tenet.State.Members;
+
+namespace Tenet.Server.Healing;
+
+/// <summary>Shows the state of a running member's healing: in its status, a metric, the log, and the report that <c>doctor</c> reads.</summary>
+internal sealed class HealingProgress
+{
+    private readonly LocalMember _member;
+    private readonly MemberStore _members;
+    private readonly MetricFamily<Gauge> _metric;
+    private DateTimeOffset? _foundAt;
+
+    public HealingProgress(LocalMember member, MemberStore members)
+    {
+        _member = member;
+        _members = members;
+        MetricRegistry registry = member.Metrics.Registry;
+        _metric = registry.Gauges("tenet_healing_state", "1 for what this member does about its own data; 0 for the other states.", "state");
+        registry.Gauge("tenet_healing_peers", "Other members that have said in the last 30 seconds that they heal.", () => member.Healing.Peers.All.Count);
+
+        // Counted once: copies are made only before a start, and a page of metrics must not wait for the disk.
+        int copies = new DamagedCopies(member.Options, member.Environment).Names.Count;
+        registry.Gauge("tenet_damaged_copies", "Directories with damaged data that this member has set aside.", () => copies);
+        Show(HealingState.Healthy);
+    }
+
+    /// <summary>The lines for the errors in a member's status: its own healing, and that of its peers.</summary>
+    public static IEnumerable<string> Lines(HealingStatus healing)
+    {
+        if (healing.Step is { State: not (HealingState.Healthy or HealingState.ConfirmingId) } own)
+            yield return $"healing: {own.State.Name()}{(own.Next.Length > 0 ? $": {own.Next}" : "")}";
+        foreach (HealingPeer peer in healing.Peers.All)
+            yield return $"member {peer.Name} heals: {peer.State.Name()}";
+    }
+
+    /// <summary>Goes to a state. Any thread.</summary>
+    /// <param name="state">The state.</param>
+    /// <param name="next">What it waits for, or what the operator has to do.</param>
+    public void Enter(HealingState state, string next = "")
+    {
+        HealingStatus healing = _member.Healing;
+        HealingStep step = new(state, next);
+        if (step == healing.Step)
+            return;
+        HealingState before = healing.Step.State;
+        healing.Step = step;
+        Show(state);
+        Log(step, before);
+        try
+        {
+            healing.ChangeFiles(() => Store(step));
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or OperationCanceledException)
+        {
+            // The report is only for the operator: a start finds the damage without it.
+            _member.Log.Debug("failed to write the report of the damage", new LogField("error", failure.Message));
+        }
+    }
+
+    /// <summary>A report with this member's IDs and peers.</summary>
+    public DamageReport Report(string damage)
+    {
+        DateTimeOffset now = _member.Clock.GetUtcNow();
+        IEnumerable<string> urls = _members.Current.Members.Where(other => other.Id != _member.MemberId).SelectMany(static other => other.PeerUrls);
+        return new DamageReport
+        {
+            Damage = damage,
+            FoundAt = _foundAt ?? now,
+            SeenAt = now,
+            MemberId = _member.MemberId,
+            ClusterId = _member.ClusterId,
+            PeerUrls = [.. urls.Union(_member.Environment.Peers.RemoteUrls)],
+        };
+    }
+
+    private void Show(HealingState state)
+    {
+        foreach (HealingState each in Enum.GetValues<HealingState>())
+            _metric.With(each.Name()).Set(each == state ? 1 : 0);
+    }
+
+    private void Log(HealingStep step, HealingState before)
+    {
+        // Every first start confirms its ID. That is worth a line only if it has to wait.
+        if (step is { State: HealingState.ConfirmingId, Next: "" } || (step.State, before) == (HealingState.Healthy, HealingState.ConfirmingId))
+            return;
+        LogLevel level = step.State switch
+        {
+            HealingState.Healthy or HealingState.ConfirmingId => LogLevel.Info,
+            HealingState.NeedsOperator => LogLevel.Error,
+            _ => LogLevel.Warn,
+        };
+        _member.Log.Write(
+            level, null, "healing", [_member.IdField, new("state", step.State.Name()), new("next", step.Next), new("damage", _member.Healing.Damage ?? "")]);
+    }
+
+    private void Store(HealingStep step)
+    {
+        if (_member.Healing.Damage is { } damage)
+        {
+            _foundAt ??= _member.Clock.GetUtcNow();
+            (Report(damage) with { KeepsLog = true, State = step.State, Next = step.Next }).Write(_member.Environment.Files, _member.Options.DataDirectory);
+        }
+        else if (_foundAt is not null)
+        {
+            _foundAt = null;
+            new DamagedCopies(_member.Options, _member.Environment).DeleteReport();
+        }
+    }
+}

@@ -1,0 +1,98 @@
+using Tenet.Server.Messages;
+using Tenet.Server.Peers;
+using Tenet.State.Members;
+
+namespace Tenet.Server.Healing;
+
+/// <summary>
+/// Asks the peers of a member that began empty whether its ID has run before (docs/adr/0014). The member is mute until enough have said no. A
+/// member has run if it has published its client URLs.
+/// </summary>
+internal sealed class IdConfirmation(LocalMember member, MemberStore members, HealingProgress progress) : IHealingTask
+{
+    /// <summary>A founding usually takes less, so the operator is not told before.</summary>
+    private static readonly TimeSpan QuietTime = TimeSpan.FromSeconds(5);
+
+    private readonly Backoff _rounds = new(member.Clock, member.Options.HeartbeatInterval, member.Options.ElectionTimeout);
+    private readonly long _startedAt = member.Clock.GetTimestamp();
+    private int _connected;
+
+    public bool IsNeeded => member.Healing.IsMute;
+
+    public HealingState? FirstState => HealingState.ConfirmingId;
+
+    public Backoff Pace { get; } = new(member.Clock, member.Options.HeartbeatInterval / 4, member.Options.HeartbeatInterval);
+
+    public async Task RunAsync()
+    {
+        // A peer that has just connected is asked at once, so that founding takes no longer than without this check.
+        int connected = members.Current.Members.Count(other => member.Environment.Peers.ConnectedSince(other.Id) is not null);
+        if (connected > _connected)
+            _rounds.Reset();
+        _connected = connected;
+        if (!_rounds.IsDue)
+            return;
+        PeerSurvey survey = await AskAsync();
+        _rounds.Wait();
+        Decide(survey);
+    }
+
+    private Task<PeerSurvey> AskAsync()
+    {
+        MemberOptions options = member.Options;
+        IEnumerable<string> urls = members.Current.Members.Where(other => other.Id != member.MemberId).SelectMany(static other => other.PeerUrls)
+            .Union(member.Environment.Peers.RemoteUrls).Union(PeerSurvey.ConfiguredUrls(options));
+
+        // On a slow machine the first timeout may never be enough.
+        TimeSpan timeout = member.Clock.GetElapsedTime(_startedAt) < QuietTime ? options.BootstrapTimeout : options.RequestTimeout;
+        return PeerSurvey.TakeAsync(options, member.Environment, new SurveyQuestion(urls, member.ClusterId, HealingState.ConfirmingId, timeout), member.StoppingToken);
+    }
+
+    private void Decide(PeerSurvey survey)
+    {
+        if (survey.Listed.Any(listed => listed.Id == member.MemberId && HasRun(listed)))
+        {
+            member.Healing.ReportLoss(new LossEvidence($"member {member.MemberId} has already been bootstrapped, but its log is empty", member.Healing.BlankIndex));
+            return;
+        }
+
+        if (Succession.HasReplaced(survey, member.MemberId))
+        {
+            member.Healing.ReportRemoved();
+            return;
+        }
+
+        // A list without this ID is from before it was added or after it was removed, and says nothing.
+        PeerStanding[] knowing = [.. survey.Standings.Where(standing => standing.Members.Any(listed => listed.Id == member.MemberId))];
+        string[] missing = [.. knowing.Select(standing => Missing(survey, standing.Members)).OfType<string>()];
+        if (knowing.Length > 0 && missing.Length == 0)
+            member.Healing.ConfirmId();
+        else if (member.Clock.GetElapsedTime(_startedAt) >= QuietTime)
+            progress.Enter(HealingState.ConfirmingId, Advice(missing.FirstOrDefault() ?? "its peers"));
+    }
+
+    /// <returns>Null if enough voters of this list have answered; otherwise the names of those that have not.</returns>
+    private string? Missing(PeerSurvey survey, IReadOnlyList<ClusterMember> listed)
+    {
+        int voters = listed.Count(static each => !each.IsLearner);
+        int quorum = voters / 2 + 1;
+        ClusterMember[] others = [.. listed.Where(each => !each.IsLearner && each.Id != member.MemberId)];
+        bool clusterHasRun = survey.Listed.Any(HasRun);
+        ClusterMember[] silent = [.. others.Where(other => !Confirms(survey.Of(other), clusterHasRun))];
+
+        // Whatever this ID helped to commit is also on a quorum less one of the others, so this many include one that knows of it. Where nobody has
+        // run yet, a majority founds the cluster, as in etcd.
+        int needed = clusterHasRun ? Math.Min(voters - quorum + 1, others.Length) : quorum - 1;
+        return others.Length - silent.Length >= needed ? null : string.Join(", ", silent.Select(static other => other.Name.Length > 0 ? other.Name : other.HexId));
+    }
+
+    /// <summary>In a cluster that has run, a peer that knows nothing of that may have lost its own memory.</summary>
+    private bool Confirms(PeerStanding? peer, bool clusterHasRun) =>
+        peer is not null && peer.Members.Any(listed => listed.Id == member.MemberId) && (!clusterHasRun || peer.Members.Any(HasRun));
+
+    private static bool HasRun(ClusterMember listed) => listed.ClientUrls.Count > 0;
+
+    private static string Advice(string missing) =>
+        $"this member began empty, and does not vote until enough members have said that it never ran; it waits for {missing}. "
+        + "If they are gone and this member really never ran, start it once with --self-heal=false";
+}

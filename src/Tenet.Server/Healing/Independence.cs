@@ -1,0 +1,62 @@
+using Tenet.Foundation.Randomness;
+using Tenet.Server.Messages;
+using Tenet.Server.Peers;
+using Tenet.State.Mvcc;
+
+namespace Tenet.Server.Healing;
+
+/// <summary>
+/// Makes a sound member a witness (<see cref="Lineage"/>): it takes the cluster's history number, and compares its database with those of all members.
+/// That happens after the first start, and again whenever the database was copied from another member.
+/// </summary>
+internal sealed class Independence(LocalMember member, Witnesses witnesses) : IHealingTask
+{
+    /// <summary>Pauses after a round that asked something, because a comparison makes every member read its whole database.</summary>
+    private readonly Backoff _rounds = new(member.Clock, member.Options.ElectionTimeout / 2, TimeSpan.FromMinutes(10));
+    private readonly SeededRandom _random = member.Environment.Random.Fork();
+
+    public bool IsNeeded => !member.Healing.Lineage.IsIndependent && witnesses.HasOthers;
+
+    public HealingState? FirstState => HealingState.Healthy;
+
+    public Backoff Pace { get; } = new(member.Clock, member.Options.ElectionTimeout / 2, TimeSpan.FromSeconds(5));
+
+    public async Task RunAsync()
+    {
+        if (!_rounds.IsDue || member.State.Lead == 0 || !witnesses.Others.All(witnesses.IsConnected))
+            return;
+        PeerSurvey survey = await witnesses.SurveyAsync();
+        if (!witnesses.Others.All(other => survey.Of(other) is { IsDamaged: false }))
+            return;
+        if (SharedHistory([.. survey.Standings.Where(static peer => peer.Heals)]) is { } history && await CompareAsync(history))
+            _rounds.Reset();
+        else
+            _rounds.Wait();
+    }
+
+    /// <summary>The number that most members have, if a peer has it. Where nobody has one, the member with the lowest ID draws it.</summary>
+    private ulong? SharedHistory(PeerStanding[] healers)
+    {
+        ulong[] known = [.. healers.Select(static peer => peer.History).Append(member.Healing.Lineage.History).Where(static history => history != 0)];
+        if (known.Length == 0)
+        {
+            if (healers.All(peer => peer.MemberId > member.MemberId))
+                member.Healing.ChangeLineage(lineage => lineage with { History = Math.Max(1, _random.NextUInt64()) });
+            return null;
+        }
+
+        ulong common = known.CountBy(static history => history).OrderByDescending(static count => count.Value).ThenBy(static count => count.Key).First().Key;
+        return healers.Any(peer => peer.History == common) ? common : null;
+    }
+
+    private async Task<bool> CompareAsync(ulong history)
+    {
+        // Read before the hash: a database that is put in place meanwhile has a higher index, and stays unconfirmed.
+        ulong index = member.State.AppliedIndex;
+        HashKvResult own = await witnesses.OwnHashAsync();
+        if (!(await witnesses.HearAsync(own)).IsUnanimous)
+            return false;
+        member.Healing.ChangeLineage(lineage => lineage with { History = history, ComparedAt = index });
+        return member.Healing.Lineage.IsIndependent;
+    }
+}

@@ -1,0 +1,66 @@
+using Tenet.Foundation;
+using Tenet.Server.Apply;
+using Tenet.Server.Messages;
+using Tenet.Server.Requests;
+using Tenet.State.Backends;
+using Tenet.State.Leases;
+using Tenet.State.Mvcc;
+
+namespace Tenet.Server.Healing;
+
+/// <summary>What reading a peer's database has shown.</summary>
+/// <param name="Index">Its consistent index.</param>
+/// <param name="Hash">The hash of its history.</param>
+/// <param name="Contradicts">True if this member can still read a record that has other content there. Healing would replace that record.</param>
+internal sealed record ReceivedFacts(ulong Index, HashKvResult Hash, bool Contradicts)
+{
+    private static readonly BackendOptions ReadOnly = new() { ReadOnly = true, LockTimeout = TimeSpan.Zero };
+
+    /// <summary>Verifies every page of the file, hashes it, and compares it with what is left of this member's database.</summary>
+    /// <exception cref="IOException">The file is damaged or gone.</exception>
+    public static ReceivedFacts Read(LocalMember member, MemberData data, string path)
+    {
+        using Backend received = Backend.Open(member.Environment.Files, path, ReadOnly);
+        using (BackendImage image = received.OpenImage())
+            image.Verify();
+        using MvccStore store = MvccStore.Restore(received, new Lessor(received, new LessorOptions()), SequentialRunner.Instance);
+        return new ReceivedFacts(received.ConsistentIndex, store.HashKv(0).OrThrow(), ContradictsOwn(member, data, received));
+    }
+
+    private static bool ContradictsOwn(LocalMember member, MemberData data, Backend received)
+    {
+        try
+        {
+            // A place that the disk cannot deliver would end the process when it is read through the mapping.
+            DiskReading.All(member.Environment.Files, member.Options.BackendPath);
+            using Backend? damaged = member.Healing.HasDatabase ? null : Backend.Open(member.Environment.Files, member.Options.BackendPath, ReadOnly);
+            using BackendRead own = (damaged ?? data.Backend).OpenRead();
+            using BackendRead theirs = received.OpenRead();
+            return AnyDiffers(own, theirs.Scan(Bucket.Key, []), member.StoppingToken);
+        }
+        catch (Exception unreadable) when (unreadable is CorruptionException or FileNotFoundException)
+        {
+            // Nothing of this member's database can be read, so nothing can be lost.
+            return false;
+        }
+    }
+
+    private static bool AnyDiffers(BackendRead own, BackendCursor theirs, CancellationToken cancellation)
+    {
+        while (theirs.MoveNext())
+        {
+            cancellation.ThrowIfCancellationRequested();
+            try
+            {
+                if (own.TryGet(Bucket.Key, theirs.Key, out ReadOnlySpan<byte> value) && !value.SequenceEqual(theirs.Value))
+                    return true;
+            }
+            catch (CorruptionException)
+            {
+                // This record is on a damaged page.
+            }
+        }
+
+        return false;
+    }
+}

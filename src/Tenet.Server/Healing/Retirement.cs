@@ -1,0 +1,54 @@
+using Tenet.Server.Apply;
+using Tenet.Server.Messages;
+using Tenet.Server.Peers;
+
+namespace Tenet.Server.Healing;
+
+/// <summary>Ends the use of an ID that has lost entries or was removed. It leaves a report if the next start may ask for a new one.</summary>
+internal sealed class Retirement(LocalMember member, MemberData data, HealingProgress progress) : IHealingTask
+{
+    public bool IsNeeded => member.Healing.Loss is not null || member.Healing.IsRemoved;
+
+    public HealingState? FirstState => null;
+
+    public Backoff Pace { get; } = new(member.Clock, member.Options.HeartbeatInterval, member.Options.ElectionTimeout);
+
+    /// <summary>True if this ID has done nothing on this disk, which may be a directory under a mount point.</summary>
+    private bool IsBlank => member.State.Term <= 1;
+
+    public async Task RunAsync()
+    {
+        if (member.Healing.Loss is { } loss)
+            throw Lost(loss);
+        DamageReport report = progress.Report(Succession.WasReplaced) with { ShortUpTo = ulong.MaxValue, IsEmpty = IsBlank };
+        SurveyQuestion question = new(report.PeerUrls.Union(PeerSurvey.ConfiguredUrls(member.Options)), member.ClusterId, HealingState.Healthy, member.Options.BootstrapTimeout);
+        PeerSurvey survey = await PeerSurvey.TakeAsync(member.Options, member.Environment, question, member.StoppingToken);
+        if (!Succession.HasReplaced(survey, member.MemberId) && !HasPlaceAtOwnUrls(survey))
+            throw new MemberRemovedException();
+        throw Restart(report);
+    }
+
+    /// <summary>An operator has added a member at this one's URLs, and this one has no data that could be meant instead.</summary>
+    private bool HasPlaceAtOwnUrls(PeerSurvey survey) => survey.Listed.Any(listed =>
+        listed.Id != member.MemberId && PeerSurvey.IsAtOwnUrls(listed, member.Options) && (IsBlank || (member.Healing.Damage is not null && listed.Name.Length == 0)));
+
+    private Exception Lost(LossEvidence loss)
+    {
+        // A store without writes is at revision 1.
+        if (loss.IsFoundedAgain && data.Store.CurrentRevision > 1)
+        {
+            return new MemberStartException(
+                $"{loss.Text}, and both have taken writes. To go on with the other cluster, move {member.Options.MemberDirectory} elsewhere and start this member again. "
+                + "To go on with this member's data, stop the other members");
+        }
+
+        return Restart(progress.Report(loss.Text) with { ShortUpTo = loss.ShortUpTo, IsEmpty = IsBlank || loss.IsFoundedAgain });
+    }
+
+    private HealingRestartException Restart(DamageReport report)
+    {
+        report = report with { FoundAt = report.SeenAt, State = report.IsEmpty ? HealingState.WaitingForDisk : HealingState.WaitingForReplacement };
+        member.Healing.ChangeFiles(() => report.Write(member.Environment.Files, member.Options.DataDirectory));
+        return new HealingRestartException(report.Damage);
+    }
+}

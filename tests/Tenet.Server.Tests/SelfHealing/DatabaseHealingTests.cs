@@ -1,0 +1,276 @@
+using Tenet.Foundation.Files.Simulation;
+using Tenet.Foundation.Randomness;
+using Tenet.Protocol.Errors;
+using Tenet.Protocol.Etcdserverpb;
+using Tenet.Raft;
+using Tenet.Server.Peers;
+using Tenet.Server.Tests.Support;
+using Tenet.Server.Threads;
+using Tenet.Server.Tests.Cluster;
+using static Tenet.Server.Tests.SelfHealing.Harm;
+
+namespace Tenet.Server.Tests.SelfHealing;
+
+/// <summary>A member whose log is intact keeps its ID and its vote while it gets a new database.</summary>
+public sealed class DatabaseHealingTests
+{
+    [Theory]
+    [InlineData("running follower")]
+    [InlineData("running leader")]
+    [InlineData("stopped")]
+    [InlineData("deleted")]
+    [InlineData("unreadable")]
+    public void A_damaged_database_is_fetched_again_and_kept_aside(string how)
+    {
+        TestCluster cluster = Filled(configure: static options => options with { SnapshotCount = 20 });
+        ClusterMemberUnderTest damaged = how == "running leader" ? cluster.Leader : cluster.FollowerOf(cluster.Leader);
+        if (!how.StartsWith("running", StringComparison.Ordinal))
+            damaged.Stop();
+        Rot(damaged);
+        if (how == "deleted")
+            damaged.Disk.DeleteFile(Database);
+        if (how == "unreadable")
+            damaged.Files = disk => new BrokenFiles(disk, path => path == Database && damaged.Copies.Length == 0 && !disk.FileExists("/data/member/db.confirmed"));
+        if (damaged.IsRunning)
+            cluster.RunUntil(() => !damaged.IsSound, "the scrub finds it");
+        RequireHeals(cluster, damaged, keepsId: true);
+
+        string copy = $"/data/{Assert.Single(damaged.Copies)}";
+        Assert.Contains(how == "deleted" ? "is missing" : Database, DamageReport.Read(damaged.Disk, copy)!.Damage, StringComparison.Ordinal);
+        Assert.Equal(how != "deleted", damaged.Disk.FileExists($"{copy}/snap/db"));
+        Assert.Contains("tenet_damaged_copies 1", damaged.Metrics);
+        Assert.Contains("tenet_healing_state{state=\"healthy\"} 1", damaged.Metrics);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_quorum_does_not_shrink_while_the_third_member_is_away(bool isRestarted)
+    {
+        TestCluster cluster = Filled();
+        (ClusterMemberUnderTest leader, ClusterMemberUnderTest damaged, ClusterMemberUnderTest away) = (cluster.Leader, cluster.FollowerOf(cluster.Leader), cluster.FollowerOf(cluster.Leader, 1));
+        away.Stop();
+        Rot(damaged);
+        RefusalException refused = Assert.Throws<RefusalException>(() => ReadAtGate(cluster, damaged, "a"));
+        Assert.Equal(StatusCode.Unavailable, refused.Error.Code);
+        if (isRestarted)
+        {
+            damaged.Stop();
+            damaged.Start();
+        }
+
+        cluster.RunFor(TimeSpan.FromSeconds(30));
+        cluster.Put(cluster.Leader, "still", "written");
+        Assert.Equal(isRestarted, Record.Exception(() => ReadAtGate(cluster, damaged, "k9")) is RefusalException);
+        Assert.StartsWith($"waiting for {away.Name}, to confirm", DamageReport.Read(damaged.Disk, "/data")!.Next, StringComparison.Ordinal);
+        Assert.Equal([$"member {damaged.Name} heals: fetching-database"], StatusErrors(cluster, leader));
+
+        away.Start();
+        RequireHeals(cluster, damaged, keepsId: true);
+        Assert.Equal("written", cluster.Get(damaged, "still"));
+        Assert.Empty(StatusErrors(cluster, leader));
+    }
+
+    [Fact]
+    public void A_member_without_a_database_wins_the_election_that_needs_its_log_and_hands_over()
+    {
+        TestCluster cluster = Filled();
+        (ClusterMemberUnderTest leader, ClusterMemberUnderTest damaged, ClusterMemberUnderTest behind) = (cluster.Leader, cluster.FollowerOf(cluster.Leader), cluster.FollowerOf(cluster.Leader, 1));
+        behind.Stop();
+        cluster.Put(leader, "acknowledged", "yes");
+        leader.CutPower(leader.Disk.Clone());
+        damaged.Stop();
+        Rot(damaged);
+        damaged.Start();
+        behind.Start();
+        cluster.RunUntil(() => behind.State.IsLeader, "the sound member leads");
+        Assert.Equal("yes", cluster.Get(behind, "acknowledged"));
+        Assert.Throws<RefusalException>(() => cluster.Run(damaged.Running.Peers.GetLeaseAsync(new LeaseTimeToLiveRequest { ID = 1 }, default)));
+    }
+
+    [Fact]
+    public void A_member_without_a_database_follows_changes_of_the_membership_and_bounds_its_log()
+    {
+        TestCluster cluster = Filled(configure: static options => options with { SnapshotCatchUpBytes = 50_000 });
+        (ClusterMemberUnderTest leader, ClusterMemberUnderTest damaged) = (cluster.Leader, cluster.FollowerOf(cluster.Leader));
+        cluster.Network.Kind = PeerKind.Etcd;
+        cluster.Network.HoldsSnapshots = true;
+        damaged.Stop();
+        Rot(damaged);
+        damaged.Start();
+        State.Members.ClusterMember learner = new(7, ["http://127.0.0.1:1"], IsLearner: true, "", []);
+        cluster.Change(leader, ConfChangeType.AddLearnerNode, learner);
+        cluster.RunUntil(() => damaged.Running.Peers.Members.Learners.Count == 1, "it knows the learner");
+        cluster.Change(leader, ConfChangeType.RemoveNode, learner);
+        for (int i = 0; i < 60; i++)
+            cluster.Put(leader, "large", new string('v', 10_000));
+        cluster.RunFor(TimeSpan.FromSeconds(5));
+        Assert.InRange(damaged.Healing.UnsavedBytes, 200_000, 260_000);
+        Assert.Contains($"etcdctl member remove {damaged.Id:x}", damaged.Healing.Step.Next, StringComparison.Ordinal);
+
+        // A leader of etcd sends its database to a follower that lags.
+        cluster.Network.HoldsSnapshots = false;
+        RequireHeals(cluster, damaged, keepsId: true);
+    }
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(5)]
+    public void Two_damaged_members_heal_one_after_the_other_and_writes_go_on(int count)
+    {
+        TestCluster cluster = Filled(count);
+        ClusterMemberUnderTest leader = cluster.Leader;
+        ClusterMemberUnderTest[] damaged = [cluster.FollowerOf(leader), cluster.FollowerOf(leader, 1)];
+        Rot(damaged[0], "a");
+        Rot(damaged[1], "b");
+        for (int i = 0; damaged.Any(static member => member.Copies.Length == 0 || !member.IsSound); i++)
+        {
+            Assert.True(i < 200, "they do not heal");
+            Assert.Contains(damaged, static member => member.IsRunning);
+            cluster.Put(leader, "k", $"{i}");
+            Array.ForEach(damaged, static member => member.Supervise());
+        }
+
+        Array.ForEach(damaged, member => RequireHeals(cluster, member, keepsId: true));
+    }
+
+    [Fact]
+    public void A_compaction_that_meets_damage_does_not_cost_the_quorum()
+    {
+        TestCluster cluster = Filled();
+        (ClusterMemberUnderTest leader, ClusterMemberUnderTest damaged) = (cluster.Leader, cluster.FollowerOf(cluster.Leader));
+        cluster.FollowerOf(leader, 1).Stop();
+        Rot(damaged);
+        long revision = cluster.Put(leader, "a", "newer").Header.Revision;
+        cluster.Run(leader.Running.Kv.Compact(new CompactionRequest { Revision = revision }, cluster.Call));
+        cluster.RunUntil(() => !damaged.IsRunning, "its compaction meets the damage");
+        damaged.Supervise();
+        cluster.Put(cluster.Leader, "still", "written");
+    }
+
+    [Fact]
+    public void Of_two_voters_the_damaged_one_serves_until_it_is_restarted_and_then_has_the_other_ones_database()
+    {
+        TestCluster cluster = Filled(2);
+        ClusterMemberUnderTest damaged = cluster.FollowerOf(cluster.Leader);
+        Rot(damaged);
+        cluster.RunFor(TimeSpan.FromSeconds(20));
+        Assert.StartsWith("healing: waiting-for-leave: the others have no majority", Assert.Single(StatusErrors(cluster, damaged)), StringComparison.Ordinal);
+        cluster.Put(damaged, "still", "written");
+        damaged.Stop();
+        RequireHeals(cluster, damaged, keepsId: true);
+    }
+
+    [Fact]
+    public void Files_that_are_whole_again_at_the_next_start_are_used()
+    {
+        TestCluster cluster = Filled();
+        cluster.Members.ForEach(static member => member.Stop());
+        foreach (ClusterMemberUnderTest member in cluster.Members[1..])
+        {
+            byte[] whole = Read(member.Disk, Database);
+            Write(member.Disk, Database, whole[..20_480]);
+            member.Supervise();
+            Assert.True(member.Disk.FileExists(Report));
+            member.Stop();
+            Write(member.Disk, Database, whole);
+        }
+
+        cluster.Members.ForEach(static member => member.Start());
+        cluster.Members.ForEach(member => RequireHeals(cluster, member, keepsId: true));
+        Assert.All(cluster.Members, static member => Assert.Empty(member.Copies));
+    }
+
+    [Fact]
+    public void Without_space_for_a_second_database_the_member_votes_and_says_what_it_needs()
+    {
+        TestCluster cluster = Filled();
+        ClusterMemberUnderTest damaged = cluster.FollowerOf(cluster.Leader);
+        damaged.Disk.CapacityBytes = damaged.Disk.OccupiedBytes + 1_000_000;
+        Rot(damaged);
+        cluster.RunFor(TimeSpan.FromSeconds(20));
+        Assert.Equal(HealingState.NeedsOperator, damaged.Healing.Step.State);
+        Assert.Contains("Enlarge the volume", damaged.Healing.Step.Next, StringComparison.Ordinal);
+        Assert.Equal(0, cluster.Network.SnapshotsDelivered);
+        damaged.Disk.CapacityBytes = long.MaxValue;
+        RequireHeals(cluster, damaged, keepsId: true);
+    }
+
+    [Fact]
+    public void Beside_older_versions_only_a_replacement_heals()
+    {
+        TestCluster cluster = Filled();
+        cluster.Network.Kind = PeerKind.OlderTenet;
+        ClusterMemberUnderTest damaged = cluster.FollowerOf(cluster.Leader);
+        Rot(damaged);
+        cluster.RunUntil(() => !damaged.IsRunning, "it has leave");
+        RequireHeals(cluster, damaged, keepsId: false);
+    }
+
+    [Fact]
+    public void Power_may_fail_at_any_step_of_putting_the_new_database_in_place()
+    {
+        TestCluster cluster = Filled();
+        ClusterMemberUnderTest damaged = cluster.FollowerOf(cluster.Leader);
+        Rot(damaged);
+        cluster.RunUntil(() => !damaged.IsRunning, "it has a new database");
+        SimFileSystem before = damaged.Disk;
+        int cuts = 0;
+        for (bool isCut = true; isCut; cuts++)
+        {
+            damaged.CutPower(before.Clone());
+            PowerCut power = new PowerCut(cuts + 1, new SeededRandom((ulong)cuts)).On(damaged.Disk);
+            damaged.Disk.Faults = power;
+            Record.Exception(damaged.Start);
+            isCut = power.Crashed is not null;
+            damaged.CutPower(power.Crashed ?? damaged.Disk.Clone());
+            damaged.Start();
+            Assert.Equal("MARK-a", ValueAt(cluster, damaged));
+            Assert.Single(damaged.Copies, copy => damaged.Disk.FileExists($"/data/{copy}/snap/db"));
+        }
+
+        RequireHeals(cluster, damaged, keepsId: true);
+        Assert.InRange(cuts, 15, 200);
+    }
+
+    [Fact]
+    public void A_leader_with_a_damaged_page_lets_another_one_send_its_database()
+    {
+        TestCluster cluster = Filled(configure: static options => options with { SnapshotCount = 10, SnapshotCatchUpEntries = 5, SelfHeal = false });
+        (ClusterMemberUnderTest leader, ClusterMemberUnderTest behind) = (cluster.Leader, cluster.FollowerOf(cluster.Leader, 1));
+        behind.Stop();
+        cluster.PutMany(leader, 200);
+        cluster.Settle();
+        Rot(leader);
+        behind.Start();
+        cluster.RunUntil(() => behind.State.AppliedIndex >= 250, "it gets the data");
+        Assert.Equal("MARK-a", ValueAt(cluster, behind));
+        Assert.False(leader.State.IsLeader);
+        Assert.Contains(leader.Log.Lines, static line => line.Contains("the database is damaged, so it is not sent to a follower", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_database_that_nobody_asked_for_is_refused_and_so_is_a_request_for_a_stranger()
+    {
+        TestCluster cluster = Filled();
+        IPeerService donor = cluster[0].Running.Peers;
+        Assert.Throws<RefusalException>(() => donor.SendDatabase(7, 0));
+        donor.SendDatabase(cluster[1].Id, 0);
+        cluster.RunFor(TimeSpan.FromSeconds(1));
+        Assert.Equal(0, cluster.Network.SnapshotsDelivered);
+        Assert.Throws<RefusalException>(() => cluster.Run(cluster[0].Running.Maintenance.Alarm(Messages.Leaves.RequestFor(7).Alarm, cluster.Call)));
+    }
+
+    [Fact]
+    public void Damage_that_a_parallel_part_of_the_start_finds_is_reported_as_damage()
+    {
+        static void Find(int part) => throw new Foundation.CorruptionException(Database, part, "a record", "something else");
+        Assert.Throws<Foundation.CorruptionException>(static () => PoolRunner.Instance.Run(4, Find));
+    }
+
+    private static void ReadAtGate(TestCluster cluster, ClusterMemberUnderTest member, string key)
+    {
+        RangeRequest request = new() { Key = Google.Protobuf.ByteString.CopyFromUtf8(key), Serializable = true };
+        cluster.Run(member.Running.Gate.Unary<RangeRequest, State.Mvcc.RangeResult>(member.Running.Kv.Range)(request, cluster.Call)).Dispose();
+    }
+}

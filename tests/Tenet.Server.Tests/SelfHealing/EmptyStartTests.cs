@@ -1,0 +1,182 @@
+using Tenet.Foundation.Files.Simulation;
+using Tenet.Raft;
+using Tenet.Server.Tests.Cluster;
+using static Tenet.Server.Tests.SelfHealing.Harm;
+
+namespace Tenet.Server.Tests.SelfHealing;
+
+/// <summary>Loss of memory is never taken for a first start, and a first start is as easy as in etcd.</summary>
+public sealed class EmptyStartTests
+{
+    [Theory]
+    [InlineData(3, 2)]
+    [InlineData(5, 3)]
+    public void A_majority_founds_a_cluster_and_the_others_come_later(int count, int first)
+    {
+        TestCluster cluster = new(count);
+        cluster[0].Start();
+        cluster.RunFor(TimeSpan.FromSeconds(20));
+        Assert.Contains("tenet_healing_state{state=\"confirming-id\"} 1", cluster[0].Metrics);
+        long startedAt = cluster.Clock.GetTimestamp();
+        cluster.Members[1..first].ForEach(static member => member.Start());
+        cluster.Put(cluster.Leader, "k", "v");
+        Assert.InRange(cluster.Clock.GetElapsedTime(startedAt), TimeSpan.Zero, 2 * cluster[0].Options.ElectionTimeout);
+        cluster.Members[first..].ForEach(static member => member.Heal());
+        cluster.Settle();
+        Assert.All(cluster.Members, static member => Assert.Empty(member.Copies));
+    }
+
+    [Fact]
+    public void An_empty_founder_does_not_help_a_member_that_lags_to_lead()
+    {
+        TestCluster cluster = Filled();
+        (ClusterMemberUnderTest leader, ClusterMemberUnderTest lost, ClusterMemberUnderTest behind) = (cluster.Leader, cluster.FollowerOf(cluster.Leader), cluster.FollowerOf(cluster.Leader, 1));
+        behind.Stop();
+        cluster.Put(leader, "acknowledged", "yes");
+        leader.CutPower(leader.Disk.Clone());
+        LoseDisk(lost, InitialClusterState.New);
+        lost.Start();
+        behind.Start();
+        for (int i = 0; i < 30; i++)
+            lost.Supervise();
+        Assert.Equal(0UL, behind.State.Lead);
+
+        leader.Start();
+        RequireHeals(cluster, lost, keepsId: false);
+        Assert.Equal("yes", cluster.Get(behind, "acknowledged"));
+        Assert.Empty(leader.Copies);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_peer_that_does_not_know_that_a_member_ran_does_not_give_it_its_id_back(bool otherAnswers)
+    {
+        TestCluster cluster = Filled(2);
+        (ClusterMemberUnderTest knows, ClusterMemberUnderTest behind) = (cluster.Leader, cluster.FollowerOf(cluster.Leader));
+        (ClusterMemberUnderTest lost, State.Members.ClusterMember description) = cluster.Newcomer(isLearner: false);
+        cluster.Change(knows, ConfChangeType.AddNode, description);
+        cluster.RunFor(TimeSpan.FromSeconds(1));
+        cluster.Network.Connects = (from, to) => from != behind.Id && to != behind.Id;
+        lost.Heal();
+        cluster.Put(knows, "acknowledged", "yes");
+        LoseDisk(lost);
+        cluster.Network.Connects = (from, to) => from != knows.Id && to != knows.Id;
+        if (!otherAnswers)
+            cluster.Network.Silent.Add(knows.Options.AdvertisePeerUrls[0]);
+        for (int i = 0; i < 40; i++)
+            lost.Supervise();
+        Assert.False(behind.State.IsLeader);
+        Assert.True(otherAnswers ? !lost.IsRunning : lost.Healing.Step.Next.Contains($"it waits for {knows.Name}. ", StringComparison.Ordinal));
+
+        cluster.Network.Connects = static (_, _) => true;
+        cluster.Network.Silent.Clear();
+        RequireHeals(cluster, lost, keepsId: false);
+        Assert.Equal("yes", cluster.Get(behind, "acknowledged"));
+    }
+
+    [Fact]
+    public void A_member_that_never_ran_may_skip_the_wait_for_a_peer_that_is_gone()
+    {
+        TestCluster cluster = new();
+        cluster.Members[..2].ForEach(static member => member.Start());
+        cluster.Put(cluster.Leader, "k", "v");
+        cluster.RunUntil(() => cluster.Running.All(static member => member.IsSound));
+        cluster[0].CutPower(new SimFileSystem());
+        cluster[2].Start();
+        cluster.RunFor(TimeSpan.FromSeconds(10));
+        Assert.Contains("start it once with --self-heal=false", cluster[2].Healing.Step.Next, StringComparison.Ordinal);
+
+        cluster[2].Stop();
+        cluster[2].Options = cluster[2].Options with { SelfHeal = false };
+        cluster[2].Heal();
+        Assert.Equal("v", cluster.Get(cluster[2], "k"));
+    }
+
+    [Fact]
+    public void A_volume_that_was_put_back_is_replaced_unless_the_right_one_returns_first()
+    {
+        TestCluster cluster = Filled();
+        ClusterMemberUnderTest member = cluster.FollowerOf(cluster.Leader);
+        SimFileSystem earlier = member.Disk.Clone();
+        cluster.PutMany(cluster.Leader, 20);
+        cluster.Settle();
+        SimFileSystem right = member.Disk.Clone();
+        member.CutPower(earlier);
+        member.Start();
+        cluster.RunUntil(() => !member.IsRunning, "it finds out");
+        Assert.Contains("has confirmed entry", member.Failure!.Message, StringComparison.Ordinal);
+
+        Write(right, Report, Read(earlier, Report));
+        member.Disk = right;
+        RequireHeals(cluster, member, keepsId: true);
+
+        member.CutPower(earlier);
+        RequireHeals(cluster, member, keepsId: false);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Any_member_of_a_cluster_that_grew_one_by_one_heals_with_its_first_flags(int index)
+    {
+        TestCluster cluster = Grown();
+        LoseDisk(cluster[index], cluster[index].Options.InitialClusterState);
+        cluster.RunFor(TimeSpan.FromSeconds(6));
+        cluster[index].Supervise();
+        cluster.RunFor(TimeSpan.FromSeconds(1));
+        RequireHeals(cluster, cluster[index], keepsId: false);
+    }
+
+    [Fact]
+    public void A_first_member_that_has_founded_again_and_taken_writes_keeps_them_for_a_person()
+    {
+        TestCluster cluster = Grown();
+        ClusterMemberUnderTest first = cluster[0];
+        LoseDisk(first, InitialClusterState.New);
+        cluster.Network.Connects = (from, to) => from != first.Id && to != first.Id;
+        first.Heal();
+        cluster.Put(first, "elsewhere", "v");
+        cluster.Network.Connects = static (_, _) => true;
+        cluster.RunUntil(() => !first.IsRunning, "it finds out");
+        Assert.Contains("both have taken writes", Assert.IsType<MemberStartException>(first.Failure).Message, StringComparison.Ordinal);
+        Assert.Empty(first.Copies);
+    }
+
+    [Fact]
+    public void Disks_that_return_to_a_cluster_which_was_founded_without_them_are_not_set_aside()
+    {
+        TestCluster cluster = Filled();
+        SimFileSystem[] disks = [.. cluster.Members.Select(static member => member.Disk.Clone())];
+        cluster.Members.ForEach(static member => LoseDisk(member, InitialClusterState.New));
+        cluster.Members.ForEach(static member => member.Start());
+        cluster.PutMany(cluster.Leader, 80, "other");
+        cluster.RunFor(TimeSpan.FromSeconds(6));
+        for (int i = 0; i < 2; i++)
+        {
+            cluster[i].CutPower(disks[i]);
+            Assert.Contains("another history with the same cluster ID", Assert.Throws<MemberStartException>(cluster[i].Start).Message, StringComparison.Ordinal);
+        }
+
+        cluster[2].CutPower(disks[2]);
+        cluster.Members.ForEach(static member => member.Start());
+        RequireHeals(cluster, cluster[0], keepsId: true);
+        Assert.All(cluster.Members, static member => Assert.Empty(member.Copies));
+    }
+
+    /// <summary>Three members, of which each was told only of those before it.</summary>
+    private static TestCluster Grown()
+    {
+        TestCluster cluster = Filled(1);
+        for (int i = 0; i < 2; i++)
+        {
+            ClusterMemberUnderTest added = cluster.Newcomer(isLearner: false).Member;
+            cluster.Run(cluster[0].Running.Cluster.MemberAdd(new() { PeerURLs = { added.Options.AdvertisePeerUrls } }, cluster.Call));
+            added.Heal();
+            cluster.RunFor(TimeSpan.FromSeconds(6));
+        }
+
+        return cluster;
+    }
+}
