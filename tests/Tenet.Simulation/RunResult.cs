@@ -6,4 +6,27 @@ namespace Tenet.Simulation;
 /// <param name="Failure">What went wrong; null if nothing did.</param>
 /// <param name="Report">The seed's fault mix, and after a failure the last events.</param>
 /// <param name="Line">One line about it.</param>
-internal sealed record RunResult(ulong Seed, ulong Hash, Exception? Failure, string Report, string Line);
+/// <param name="Healings">The damage in it, and what came of it.</param>
+internal sealed record RunResult(ulong Seed, ulong Hash, Exception? Failure, string Report, string Line, HealingCounts Healings);
+
+/// <summary>Damage and healings in some runs.</summary>
+/// <param name="Runs">The runs with damage.</param>
+/// <param name="Strikes">The times that data was damaged. Many flipped bits are harmless.</param>
+/// <param name="NewDatabases">Healings that kept the member's ID.</param>
+/// <param name="Replacements">Healings that gave it a new one.</param>
+/// <param name="AmongFaults">Healings of either kind that ended while the faults lasted.</param>
+/// <param name="ByHand">The runs in which a person had to decide.</param>
+internal readonly record struct HealingCounts(int Runs, int Strikes, int NewDatabases, int Replacements, int AmongFaults, int ByHand)
+{
+    /// <summary>Below this number, chance decides how many healings there are.</summary>
+    private const int RunsMin = 10;
+
+    /// <summary>True if the runs prove little about healing: on average there is less than one among the faults of a run with damage.</summary>
+    public bool AreTooFew => Runs >= RunsMin && AmongFaults < Runs;
+
+    public HealingCounts Plus(HealingCounts other) => new(
+        Runs + other.Runs, Strikes + other.Strikes, NewDatabases + other.NewDatabases, Replacements + other.Replacements, AmongFaults + other.AmongFaults, ByHand + other.ByHand);
+
+    public override string ToString() =>
+        $"{Runs} runs with damage, {Strikes} strikes, {NewDatabases} new databases, {Replacements} replacements, {AmongFaults} of both among the faults, {ByHand} decided by hand";
+}

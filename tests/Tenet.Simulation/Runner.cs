@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Tenet.Simulation.Checking;
 using Tenet.Simulation.Planted;
 using Tenet.Simulation.Worlds;
 
@@ -13,7 +14,8 @@ internal static class Runner
                sim --seed N [--trace]               runs one seed; with --trace every event is printed
                sim --seeds A..B [--parallel P]      runs these, P (2 unless told) at a time
                … --planted NAME                     with one of the planted bugs
-        The same seed gives the same hash on every run. Exit code 1 if a seed fails.
+               … --damage                           with damage to data in every run, not only in a third
+        The same seed gives the same hash on every run. Exit code 1 if a seed fails, or if too few healings ended among the faults.
         """;
 
     public static int Main(string[] args)
@@ -25,6 +27,7 @@ internal static class Runner
         bool trace = false;
         bool verbose = false;
         Func<PlantedBug>? planted = null;
+        Func<WorldPlan, WorldPlan>? change = null;
         while (options.TryDequeue(out string? option))
         {
             switch (option)
@@ -40,6 +43,9 @@ internal static class Runner
                     break;
                 case "--planted" when options.TryDequeue(out string? name) && PlantedBugs.All.TryGetValue(name, out (Func<PlantedBug> Plant, string Checker) bug):
                     planted = bug.Plant;
+                    break;
+                case "--damage":
+                    change = static plan => plan.WithDamage();
                     break;
                 case "--trace":
                     trace = true;
@@ -61,7 +67,7 @@ internal static class Runner
             return 2;
         }
 
-        return RunMany(first, last, trace ? 1 : parallel, trace, verbose, planted) == 0 ? 0 : 1;
+        return RunMany(first, last, trace ? 1 : parallel, verbose, seed => Run(seed, trace ? Console.WriteLine : null, planted, change)) ? 0 : 1;
     }
 
     /// <summary>Runs one seed to its end, whatever that is.</summary>
@@ -85,10 +91,13 @@ internal static class Runner
             $"seed {seed} hash {world.Trace.Hash:x16} {(failure is null ? "ok" : "FAILED")}: {world.Time.TotalSeconds:F1} s, {world.Trace.Count} events, "
             + $"{world.Turns} turns, {world.History.Operations.Count} calls, revision {world.HighestRevision}, in {watch.ElapsedMilliseconds} ms");
         string report = failure is null ? $"{world.Plan}" : $"{(echo is null ? world.Trace.Last() : "")}{world.Plan}\n{failure}\n{line}\n";
-        return new RunResult(seed, world.Trace.Hash, failure, report, line);
+        HealingChecker seen = world.Healings;
+        HealingCounts healings = new(world.Plan.HasDamage ? 1 : 0, seen.Strikes, seen.NewDatabases, seen.Replacements, seen.AmongFaults, seen.ByHand);
+        return new RunResult(seed, world.Trace.Hash, failure, report, line, healings);
     }
 
-    private static int RunMany(ulong first, ulong last, int parallel, bool trace, bool verbose, Func<PlantedBug>? planted)
+    /// <returns>True if all pass, with enough healings.</returns>
+    private static bool RunMany(ulong first, ulong last, int parallel, bool verbose, Func<ulong, RunResult> run)
     {
         var watch = Stopwatch.StartNew();
         Lock output = new();
@@ -96,6 +105,7 @@ internal static class Runner
         SortedSet<ulong> failed = new();
         ulong done = 0;
         long told = 0;
+        HealingCounts healings = default;
 
         void Work()
         {
@@ -109,10 +119,11 @@ internal static class Runner
                     seed = next++;
                 }
 
-                RunResult result = Run(seed, trace ? Console.WriteLine : null, planted);
+                RunResult result = run(seed);
                 lock (output)
                 {
                     done++;
+                    healings = healings.Plus(result.Healings);
                     if (verbose || result.Failure is not null)
                         Console.WriteLine($"{result.Report}\n{result.Line}");
                     if (result.Failure is not null)
@@ -131,7 +142,8 @@ internal static class Runner
         foreach (Thread thread in threads)
             thread.Join();
         Console.WriteLine($"seeds {first} to {last}: {failed.Count} failed in {watch.Elapsed.TotalSeconds:F0} s{(failed.Count > 0 ? $": {string.Join(' ', failed)}" : "")}");
-        return failed.Count;
+        Console.WriteLine($"{healings}{(healings.AreTooFew ? ": too few" : "")}");
+        return failed.Count == 0 && !healings.AreTooFew;
     }
 
     private static bool TryNumber(string text, out ulong number) => ulong.TryParse(text, CultureInfo.InvariantCulture, out number);

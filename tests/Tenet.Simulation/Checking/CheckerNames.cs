@@ -15,6 +15,7 @@ internal static class CheckerNames
     public const string Watch = "watch";
     public const string Leases = "leases";
     public const string Archive = "archive";
+    public const string Healing = "healing";
 
     /// <summary>No member ends or refuses to start unless its disk failed or it was removed.</summary>
     public const string Running = "members run";

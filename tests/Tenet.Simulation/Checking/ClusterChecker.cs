@@ -55,6 +55,9 @@ internal sealed class ClusterChecker
         }
     }
 
+    /// <summary>A member's disk was put back, so it cannot keep its promises.</summary>
+    public void Forget(ulong member) => _raft.Forget(member);
+
     /// <summary>One turn of this member has run.</summary>
     public void AfterTurn(IMemberProbe member)
     {

@@ -41,6 +41,6 @@ internal interface IMemberProbe
     /// <summary>An entry from <see cref="FirstIndex"/> to <see cref="LastIndex"/>.</summary>
     Entry EntryAt(ulong index);
 
-    /// <summary>HashKV at a revision with the compact revision that it belongs to; null if that is compacted.</summary>
+    /// <summary>HashKV at a revision with the compact revision that it belongs to; null if that is compacted, or damaged on purpose.</summary>
     (uint Hash, long CompactRevision)? HashAt(long revision);
 }

@@ -47,7 +47,15 @@ internal sealed class MemberProbe(Member member, int life) : IMemberProbe
 
     public (uint Hash, long CompactRevision)? HashAt(long revision)
     {
-        Outcome<HashKvResult> result = member.Engine.Data.Store.HashKv(revision);
-        return result.IsRefused ? null : (result.Response.Hash, result.Response.CompactRevision);
+        try
+        {
+            Outcome<HashKvResult> result = member.Engine.Data.Store.HashKv(revision);
+            return result.IsRefused || Canary.IsWrongAt(member) is true ? null : (result.Response.Hash, result.Response.CompactRevision);
+        }
+        catch (CorruptionException)
+        {
+            // The member notices this damage too, so it gives no wrong answer.
+            return null;
+        }
     }
 }

@@ -38,6 +38,14 @@ internal sealed class RaftSafety(Func<TimeSpan> now)
         AfterTurn(member);
     }
 
+    /// <summary>Drops what a member has promised.</summary>
+    public void Forget(ulong member)
+    {
+        _views.Remove(member);
+        foreach ((ulong Member, ulong Term) vote in _votes.Keys.Where(key => key.Member == member).ToArray())
+            _votes.Remove(vote);
+    }
+
     /// <summary>One turn of this member has run.</summary>
     public void AfterTurn(IMemberProbe member)
     {

@@ -26,5 +26,5 @@ internal enum FaultKind
     Defragment,
     LeaderTransfer,
     MembershipChange,
-    LostDisk,
+    Damage,
 }

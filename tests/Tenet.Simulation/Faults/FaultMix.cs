@@ -73,7 +73,7 @@ internal sealed class FaultMix(World world, SeededRandom random)
         FaultKind.Defragment => new Defragmentation(world, own),
         FaultKind.LeaderTransfer => new LeaderTransfer(world, own),
         FaultKind.MembershipChange => new MembershipChange(world, own),
-        FaultKind.LostDisk => new LostDisk(world, own),
+        FaultKind.Damage => new Damage(world, own),
         _ => throw new ArgumentOutOfRangeException(nameof(kind)),
     };
 }

@@ -10,9 +10,7 @@ namespace Tenet.Simulation.Faults;
 /// </summary>
 internal sealed class MembershipChange(World world, SeededRandom random) : Fault(world, random, FaultKind.MembershipChange, TimeSpan.FromSeconds(3))
 {
-    private const int VotersMin = 2;
-
-    private readonly Resizing _resizing = new(world, random) { Voters = random.Next(VotersMin, world.Plan.Members + 2) };
+    private readonly Resizing _resizing = new(world, random) { Voters = DrawVoters(world, random) };
     private bool _busy;
 
     protected override void Strike()
@@ -23,10 +21,13 @@ internal sealed class MembershipChange(World world, SeededRandom random) : Fault
         World.Clients.Within(() => _ = StepAsync(asked));
     }
 
+    /// <summary>Two voters cannot replace each other, so a cluster whose data is damaged keeps three.</summary>
+    private static int DrawVoters(World world, SeededRandom random) => random.Next(world.Plan.HasDamage ? 3 : 2, world.Plan.Members + 2);
+
     private async Task StepAsync(SimMember asked)
     {
         if (await _resizing.StepAsync(asked))
-            _resizing.Voters = Random.Next(VotersMin, World.Plan.Members + 2);
+            _resizing.Voters = DrawVoters(World, Random);
         _busy = false;
     }
 }

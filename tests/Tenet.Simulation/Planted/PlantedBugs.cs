@@ -23,6 +23,12 @@ internal static class PlantedBugs
             [nameof(ArchivedBeforeDurable)] = (static () => new ArchivedBeforeDurable(), CheckerNames.Archive),
             [nameof(GapAtNewWriter)] = (static () => new GapAtNewWriter(), CheckerNames.Archive),
             [nameof(LeaseMissingFromBase)] = (static () => new LeaseMissingFromBase(), CheckerNames.Archive),
+            [nameof(EmptyMemberVotes)] = (static () => new EmptyMemberVotes(), CheckerNames.KeptPromises),
+            [nameof(PagesTrustedAfterFirstRead)] = (static () => new PagesTrustedAfterFirstRead(), CheckerNames.EqualState),
+            [nameof(CopyIsAWitness)] = (static () => new CopyIsAWitness(), CheckerNames.Healing),
+            [nameof(DamagedMemberStops)] = (static () => new DamagedMemberStops(), CheckerNames.Running),
+            [nameof(RemovedMemberReturns)] = (static () => new RemovedMemberReturns(), CheckerNames.Healing),
+            [nameof(AccusedCannotCompare)] = (static () => new AccusedCannotCompare(), CheckerNames.Healing),
             [nameof(DoubledProposal)] = (static () => new DoubledProposal(), CheckerNames.Linearizability),
         };
 }

@@ -35,10 +35,10 @@ internal sealed class Client(World world, ClientPort port, SeededRandom random, 
 
     /// <summary>Writes a key at this very member.</summary>
     /// <returns>Whether the member confirmed it.</returns>
-    public async Task<bool> WriteThroughAsync(SimMember member)
+    public async Task<bool> WriteThroughAsync(SimMember member, PutRequest? request = null)
     {
         _target = member;
-        return await PutAsync() is not null;
+        return await (request is null ? PutAsync() : PutAsync(request)) is not null;
     }
 
     /// <summary>Reads and writes at this member only, whatever it answers, until <see cref="ClientLoad.WitnessedUntil"/>.</summary>
@@ -89,8 +89,11 @@ internal sealed class Client(World world, ClientPort port, SeededRandom random, 
         PutRequest request = new() { Key = Key(), Value = Value(), PrevKv = random.Chance(0.3) };
         if (_leases.Count > 0 && random.Chance(0.2))
             request.Lease = _leases[random.Next(_leases.Count)];
-        return CallAsync(request, static (member, put, call) => member.Gate.Unary<PutRequest, PutResponse>(member.Kv.Put)(put, call));
+        return PutAsync(request);
     }
+
+    private Task<PutResponse?> PutAsync(PutRequest request) =>
+        CallAsync(request, static (member, put, call) => member.Gate.Unary<PutRequest, PutResponse>(member.Kv.Put)(put, call));
 
     private Task<RangeResponse?> GetAsync(bool serializable)
     {

@@ -1,4 +1,5 @@
 using Tenet.Foundation.Randomness;
+using Tenet.Protocol.Etcdserverpb;
 using Tenet.Simulation.Worlds;
 
 namespace Tenet.Simulation.Workload;
@@ -31,7 +32,7 @@ internal sealed class ClientLoad
     }
 
     /// <summary>Writes a key at this very member; to be awaited by clients' code.</summary>
-    public Task<bool> WriteThroughAsync(SimMember member) => _auditor.WriteThroughAsync(member);
+    public Task<bool> WriteThroughAsync(SimMember member, PutRequest? request = null) => _auditor.WriteThroughAsync(member, request);
 
     /// <summary>Clients finish what they are at and begin nothing new.</summary>
     public bool IsStopping { get; private set; }

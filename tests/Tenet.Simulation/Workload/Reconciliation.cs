@@ -71,10 +71,13 @@ internal sealed class Reconciliation(World world)
 
     private bool BringUp(SimMember machine, ListedMember listed, IReadOnlyList<ListedMember> list)
     {
-        if (machine.BelongsTo == listed.ID)
+        if (machine.Owns(listed.ID))
         {
+            // A member that is being replaced is not listed for a moment, and was shut down.
+            if (!machine.IsWanted && machine.Injury.WasEverStruck)
+                world.FaultMix.StartLater(machine);
             machine.IsWanted = true;
-            if (machine.MemberId == 0)
+            if (machine.MemberId == 0 || (machine.Injury.ToLog && machine.Options.InitialClusterState == InitialClusterState.Existing))
                 machine.Options = Joining(machine, list);
             return machine.IsRunning;
         }

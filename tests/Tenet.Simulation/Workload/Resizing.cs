@@ -53,6 +53,7 @@ internal sealed class Resizing(World world, SeededRandom random)
                 return null;
             MemberAddRequest add = new() { PeerURLs = { spare[random.Next(spare.Length)].PeerUrl }, IsLearner = random.Chance(0.7) };
             world.Trace.Add(world.Now, TraceKind.Fault, "", (int)FaultKind.MembershipChange, 0, $"{add.PeerURLs[0]} is added{(add.IsLearner ? " as a learner" : "")}");
+            world.Healings.OperatorAdds(add.PeerURLs[0]);
             return (await world.Operator.AskAsync(asked, (member, call) => member.Cluster.MemberAdd(add, call).AsTask()))?.Members;
         }
 

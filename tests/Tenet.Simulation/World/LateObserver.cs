@@ -11,7 +11,16 @@ internal sealed class LateObserver(ClusterChecker checker, SimProcess process) :
 
     private IMemberObserver Observer => _observer ??= checker.ObserverOf(process.Transport.Local!.MemberId, process.Life);
 
-    public void Applying(in Entry entry) => Observer.Applying(entry);
+    public void Applying(in Entry entry)
+    {
+        process.World.Healings.Applying(entry);
+
+        // A mute founder applies only the founding entries.
+        if (process.Probe is not null)
+            Observer.Applying(entry);
+        else
+            checker.Reference.Apply(entry);
+    }
 
     public void Installing(Snapshot snapshot) => Observer.Installing(snapshot);
 }

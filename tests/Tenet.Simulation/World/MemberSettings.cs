@@ -47,7 +47,7 @@ internal sealed class MemberSettings
         DefragmentStepRecords = Draw("records a defragmentation step", 10_000, 1, 100, 0.2);
     }
 
-    public MemberOptions Options { get; }
+    public MemberOptions Options { get; private set; }
 
     public long WalSegmentBytes { get; }
 
@@ -56,6 +56,14 @@ internal sealed class MemberSettings
     public int EntriesPerCut { get; }
 
     public int DefragmentStepRecords { get; }
+
+    /// <summary>The same settings, with which the leader compares all histories this often.</summary>
+    public MemberSettings ComparingEvery(TimeSpan time)
+    {
+        var copy = (MemberSettings)MemberwiseClone();
+        copy.Options = Options with { CorruptCheckTime = time };
+        return copy;
+    }
 
     /// <summary>What is not at its default.</summary>
     public override string ToString() => _changed.Count == 0 ? "all options at their defaults" : string.Join(", ", _changed);

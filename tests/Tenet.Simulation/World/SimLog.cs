@@ -5,19 +5,22 @@ using Tenet.Server.Tasks;
 namespace Tenet.Simulation.Worlds;
 
 /// <summary>A member's log lines, in the trace if somebody reads it.</summary>
-internal sealed class SimLog(World world, string who) : ILog
+internal sealed class SimLog(SimProcess process) : ILog
 {
-    public bool IsEnabled(LogLevel level) => world.Trace.IsEchoed || (level >= LogLevel.Warn && world.Archive is not null);
+    private readonly World _world = process.World;
+
+    public bool IsEnabled(LogLevel level) => _world.Trace.IsEchoed || level >= LogLevel.Warn;
 
     public void Write(LogLevel level, string? logger, string message, ReadOnlySpan<LogField> fields)
     {
-        if (message == ArchiveLoop.BeginsAnew && world.Archive is { } archive)
+        if (message == ArchiveLoop.BeginsAnew && _world.Archive is { } archive)
             archive.LacksEntries = true;
-        if (!world.Trace.IsEchoed)
+        _world.Healings.Said(process, message);
+        if (!_world.Trace.IsEchoed)
             return;
         StringBuilder text = new(message);
         foreach (LogField field in fields)
             text.Append(' ').Append(field.Name).Append('=').Append(field.Value);
-        world.Trace.Note(world.Now, who, text.ToString());
+        _world.Trace.Note(_world.Now, process.Machine.Name, text.ToString());
     }
 }

@@ -1,7 +1,9 @@
 using Tenet.Foundation.Files.Simulation;
 using Tenet.Foundation.Randomness;
 using Tenet.Server;
+using Tenet.Server.Healing;
 using Tenet.Simulation.Checking;
+using Tenet.Simulation.Faults;
 
 namespace Tenet.Simulation.Worlds;
 
@@ -11,8 +13,6 @@ internal sealed class SimMember
     private readonly World _world;
     private readonly SeededRandom _random;
     private readonly List<(SimProcess Process, Action Action)> _held = [];
-    private int _lives;
-    private ulong _belongsTo;
 
     public SimMember(World world, int index, SeededRandom random)
     {
@@ -48,15 +48,31 @@ internal sealed class SimMember
 
     public bool IsRunning => Process is { IsOver: false, Member: not null } && !IsPaused;
 
+    /// <summary>True if its member takes clients.</summary>
+    public bool IsServing => IsRunning && Member!.Ready.IsCompleted && Member.Engine.Local.Healing is { Serves: true, IsMute: false };
+
+    /// <summary>The number of starts so far.</summary>
+    public int Lives { get; private set; }
+
+    /// <summary>What was done to its data.</summary>
+    public Injury Injury { get; private set; } = new();
+
+    /// <summary>Why its last process has ended by itself.</summary>
+    public string LastFailure { get; set; } = "";
+
+    /// <summary>True if an operator has added it, so that it is no founder.</summary>
+    public bool HasJoined { get; private set; }
+
+    public Lineage Lineage => Member?.Engine.Local.Healing.Lineage ?? Lineage.Read(Disk.Clone(), Options.MemberDirectory);
+
     /// <summary>The identifier of the member that started here last; 0 before the first start.</summary>
     public ulong MemberId { get; private set; }
 
-    /// <summary>The identifier under which the cluster lists the machine that joined it; 0 for a founder that was never replaced.</summary>
-    public ulong BelongsTo
-    {
-        get => _belongsTo != 0 ? _belongsTo : MemberId;
-        set => _belongsTo = value;
-    }
+    /// <summary>The identifier with which the machine founded or joined the cluster; 0 before that.</summary>
+    public ulong BelongsTo { get; set; }
+
+    /// <summary>True for that identifier, and for those that healing has given it since.</summary>
+    public bool Owns(ulong id) => BelongsTo != 0 && (id == BelongsTo || (Injury.WasEverStruck && Succession.After(BelongsTo).Contains(id)));
 
     /// <summary>How often a loop's thread is not given a processor for a while, 0 to 1.</summary>
     public double SlowTurns { get; set; }
@@ -81,16 +97,17 @@ internal sealed class SimMember
     {
         if (Process is { IsOver: false })
             return;
-        Process = new SimProcess(_world, this, _lives++);
+        Process = new SimProcess(_world, this, Lives++);
         Clock.Process = Process;
         Disk.Faults = Process.Disk;
-        _world.Trace.Add(_world.Now, TraceKind.Process, Name, _lives, 0, "starts");
+        _world.Trace.Add(_world.Now, TraceKind.Process, Name, Lives, 0, "starts");
         Process.Start(Options);
     }
 
     public void Opened(SimProcess process)
     {
         MemberId = process.Member!.Peers.MemberId;
+        BelongsTo = BelongsTo != 0 ? BelongsTo : MemberId;
         _world.Trace.Add(_world.Now, TraceKind.Process, Name, (long)process.Member.Status.AppliedIndex, 0, "is up");
         _world.MemberOpened(this);
     }
@@ -150,7 +167,21 @@ internal sealed class SimMember
     public void Wipe()
     {
         MemberId = 0;
-        Replace(new SimFileSystem { CapacityBytes = Disk.CapacityBytes }, goesDown: true);
+        HasJoined = true;
+        Injury = new Injury();
+        UseDisk(new SimFileSystem { CapacityBytes = Disk.CapacityBytes });
+    }
+
+    /// <summary>The machine goes down, and has another disk afterwards.</summary>
+    public void UseDisk(SimFileSystem disk) => Replace(disk, goesDown: true);
+
+    /// <summary>Somebody else uses the disk, and the faults that wait for the member's process do not strike.</summary>
+    public void WithoutFaults(Action<SimFileSystem> use)
+    {
+        IDiskFaults? faults = Disk.Faults;
+        Disk.Faults = null;
+        use(Disk);
+        Disk.Faults = faults;
     }
 
     /// <summary>

@@ -160,6 +160,9 @@ internal sealed class SimNetwork
                 return;
             }
 
+            // A member's own streams are refused by a peer that has removed it, also if it has nothing to send.
+            if (message.To != local.MemberId && from.Transport.Local!.Members.WasRemoved(local.MemberId) && _world.Plan.HasDamage)
+                local.ReportRemoved();
             process.Transport.Meet(from.Transport.Local!.MemberId, from.Machine.PeerUrl);
             string? refusal = local.Receive(message);
             _world.Trace.Add(_world.Now, refusal is null ? TraceKind.Received : TraceKind.Dropped, to.Name, (long)message.From, (int)message.Type, message);

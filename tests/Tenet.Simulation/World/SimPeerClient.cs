@@ -8,6 +8,12 @@ namespace Tenet.Simulation.Worlds;
 /// <summary>Questions of one process to others. A cut link answers nothing, ever: the caller gives up after its timeout.</summary>
 internal sealed class SimPeerClient(SimProcess process) : IPeerClient
 {
+    /// <summary>For a planted bug: changes the hashes that peers answer with.</summary>
+    public Func<PeerHash, PeerHash>? ChangeHash { get; set; }
+
+    /// <summary>For a planted bug: what a peer does that is asked to replace a member which it does not know.</summary>
+    public Action<Server.Member, LostMember>? OnUnknownMember { get; set; }
+
     public Task<PeerMembership> GetMembersAsync(string url, CancellationToken cancellation) =>
         AskAsync(url, static (local, _) => Task.FromResult(new PeerMembership(local.ClusterId, local.Members.Members)), cancellation);
 
@@ -24,7 +30,7 @@ internal sealed class SimPeerClient(SimProcess process) : IPeerClient
         AskAsync(
             url,
             (local, _) => local.ClusterId == clusterId
-                ? Task.FromResult(local.HashKv(revision))
+                ? Task.FromResult(ChangeHash is { } change ? change(local.HashKv(revision)) : local.HashKv(revision))
                 : throw new PeerRequestException($"{url} belongs to another cluster"),
             cancellation);
 
@@ -40,7 +46,32 @@ internal sealed class SimPeerClient(SimProcess process) : IPeerClient
         AskAsync(url, (local, ended) => local.PromoteAsync(id, token, ended).AsTask(), cancellation);
 
     public Task<PeerReplacement> ReplaceAsync(string url, LostMember lost, CancellationToken cancellation) =>
-        AskAsync(url, (local, ended) => local.ReplaceAsync(lost, ended).AsTask(), cancellation);
+        AskAsync(url, (local, ended) => ReplaceAtAsync(url, local, lost, ended), cancellation);
+
+    public Task<PeerStanding> GetStandingAsync(string url, HealingPeer? asker, CancellationToken cancellation) =>
+        AskAsync(url, (local, _) => Task.FromResult(local.Standing(asker)), cancellation);
+
+    public Task RequestDatabaseAsync(string url, ulong memberId, ulong index, CancellationToken cancellation) => AskAsync(
+        url,
+        (local, _) =>
+        {
+            local.SendDatabase(memberId, index);
+            return Task.FromResult(memberId);
+        },
+        cancellation);
+
+    private async Task<PeerReplacement> ReplaceAtAsync(string url, IPeerService local, LostMember lost, CancellationToken cancellation)
+    {
+        try
+        {
+            return await local.ReplaceAsync(lost, cancellation);
+        }
+        catch (RefusalException refusal) when (refusal.Error == EtcdErrors.MemberNotFound && OnUnknownMember is { } planted)
+        {
+            planted(process.World.FindByUrl(url)!.Member!, lost);
+            throw;
+        }
+    }
 
     private Task<T> AskAsync<T>(string url, Func<IPeerService, CancellationToken, Task<T>> question, CancellationToken cancellation)
     {
@@ -61,6 +92,12 @@ internal sealed class SimPeerClient(SimProcess process) : IPeerClient
     {
         if (process.World.Network.IsCut(process.Machine, target) || answer.Task.IsCompleted)
             return;
+        if (target is { IsPaused: false, Process: { IsOver: false, Member: null, Transport.Announced: T announced } })
+        {
+            Return(target, () => answer.TrySetResult(announced));
+            return;
+        }
+
         if (target.Process is not { IsOver: false, Member: not null } other || other.Transport.Local is not { } local)
         {
             Return(target, () => answer.TrySetException(new PeerRequestException($"{url}: connection refused") { IsUnsent = true }));

@@ -55,6 +55,9 @@ internal sealed class SimProcess
     /// <summary>A fault has hit its disk, so it may stop by itself.</summary>
     public bool DiskFailed { get; set; }
 
+    /// <summary>It has started with a new database or a new ID.</summary>
+    public bool HasHealed { get; set; }
+
     /// <summary>A sync has failed.</summary>
     public bool SyncFailed { get; set; }
 
@@ -150,11 +153,20 @@ internal sealed class SimProcess
             Slots = [.. member.Turns.Select(turn => new TurnSlot(this, turn, number++))];
             Machine.Opened(this);
         }
-        catch (Exception failure) when (failure is MemberStartException or IOException or CorruptionException or PowerCutException or InvariantException)
+        catch (Exception failure) when (failure is not (SimulationFailedException or Checking.CheckFailedException))
         {
             if (!IsOver)
                 Fail(failure);
         }
+    }
+
+    /// <summary>A page may be damaged after its database was verified for a follower, and before it was sent. The follower then finds it.</summary>
+    private bool HasReceivedDamage(Exception failure)
+    {
+        if (!World.Plan.HasDamage || failure is not CorruptionException damage || !damage.File.EndsWith(".snap.db", StringComparison.Ordinal))
+            return false;
+        Machine.Injury.WasEverStruck = Machine.Injury.ToDatabase = true;
+        return true;
     }
 
     /// <summary>What <c>MemberThreads</c> does when a loop fails.</summary>
@@ -163,13 +175,15 @@ internal sealed class SimProcess
         if (IsOver)
             return;
         World.Trace.Add(World.Now, TraceKind.Process, Machine.Name, 0, 0, $"stops itself: {failure.Message}");
+        Machine.LastFailure = failure.Message;
         bool excused = failure switch
         {
-            CorruptionException => false,
+            // What a power cut leaves is to be read. So damage that nobody has done is a fault of the member, also if it could heal.
+            CorruptionException => Machine.Injury.WasEverStruck || HasReceivedDamage(failure),
+            HealingRestartException => Machine.Injury.WasEverStruck || Machine.Injury.IsMiswritten,
 
-            // Nothing here damages data, and what a power cut leaves is to be read. So damage is a fault of the member, also if the others could replace it.
-            MemberStartException { HealsOnNextStart: true, InnerException: CorruptionException or MemberStartException { Damage: { IsEmpty: false } } } => false,
-            MemberStartException { HealsOnNextStart: true } => World.Plan.Faults.Contains(Faults.FaultKind.LostDisk),
+            // A member that waits to be replaced does not vote, and only one that may have forgotten something has a reason not to.
+            MemberStartException { HealsOnNextStart: true } => Machine.Injury.ToLog,
             IOException or MemberStartException { InnerException: IOException } => DiskFailed,
             MemberStartException start => World.IsExcused(Machine, start),
             MemberRemovedException => World.Plan.Faults.Contains(Faults.FaultKind.MembershipChange),

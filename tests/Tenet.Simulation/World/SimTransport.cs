@@ -18,6 +18,13 @@ internal sealed class SimTransport(SimProcess process) : IPeerTransport
 
     private SimNetwork Network => process.World.Network;
 
+    /// <summary>What the process answers while it asks to be replaced.</summary>
+    public PeerStanding? Announced { get; private set; }
+
+    public IReadOnlyList<string> RemoteUrls => [.. _remotes.Values];
+
+    public void Announce(PeerStanding standing) => Announced = standing;
+
     public void Start(IPeerService local) => Local = local;
 
     public void Update(ClusterView members)

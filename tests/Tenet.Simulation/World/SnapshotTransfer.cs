@@ -91,7 +91,7 @@ internal sealed class SnapshotTransfer(SimProcess from, SimMember to, OutgoingSn
         {
             action();
         }
-        catch (IOException failure)
+        catch (Exception failure) when (failure is IOException or Protocol.Errors.RefusalException)
         {
             _world.Trace.Add(_world.Now, TraceKind.Snapshot, to.Name, 0, 0, failure.Message);
             BreakOff();

@@ -14,9 +14,6 @@ internal sealed partial class World
     private static readonly TimeSpan LeasesMax = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan HealingMax = TimeSpan.FromSeconds(60);
 
-    /// <summary>A lost disk gets a minute to be mounted before the others replace its member.</summary>
-    private static readonly TimeSpan MountMax = TimeSpan.FromSeconds(60);
-
     /// <summary>The newest revision that any client has heard of.</summary>
     public long HighestRevision { get; private set; }
 
@@ -57,6 +54,7 @@ internal sealed partial class World
         try
         {
             Found();
+            PrepareDamage();
             Load.Begin();
             FaultMix.Begin();
             Phase("faults");
@@ -85,8 +83,13 @@ internal sealed partial class World
         FaultMix.End();
         if (Plan.Faults.Contains(FaultKind.MembershipChange))
             After(TimeSpan.FromSeconds(2), () => Clients.Within(() => _ = new Reconciliation(this).StartListedAsync()));
-        Require(HealingMax, "leader", () => Leader() is not null);
-        Settle();
+        if (!Plan.HasDamage || Plan.Faults.Contains(FaultKind.MembershipChange))
+        {
+            Require(HealingMax, "leader", () => Leader() is not null);
+            Settle();
+        }
+
+        Recover();
         RequireWrites();
         if (Plan.Faults.Contains(FaultKind.MembershipChange))
             ShrinkAndGrow();
@@ -111,7 +114,7 @@ internal sealed partial class World
     {
         if (Plan.Faults.Contains(FaultKind.MembershipChange))
             Require(HealingMax, "settled membership", Repeated(() => new Reconciliation(this).RunAsync(Leader() ?? _members[0])));
-        Require(Plan.Faults.Contains(FaultKind.LostDisk) ? MountMax + HealingMax : HealingMax, "time at which all are up", () => _members.TrueForAll(static member => !member.IsWanted || member.IsRunning));
+        Require(HealingMax, "time at which all are up", () => _members.TrueForAll(static member => !member.IsWanted || member.IsRunning));
     }
 
     /// <summary>
@@ -162,7 +165,7 @@ internal sealed partial class World
 
     /// <summary>True if the leader lists the member as a voter. A member that has just joined does not know that yet itself.</summary>
     private bool IsVoter(SimMember member) =>
-        member.IsWanted && Leader() is { Member: { } leader } && leader.Peers.Members.Find(member.BelongsTo) is not { IsLearner: true };
+        member.IsWanted && Leader() is { Member: { } leader } && !leader.Members.Any(listed => listed.IsLearner && member.Owns(listed.Id));
 
     /// <summary>A removal that was asked for before may take effect as late as now.</summary>
     private void RequireWrite(SimMember member)

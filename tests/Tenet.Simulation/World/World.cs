@@ -32,6 +32,7 @@ internal sealed partial class World
         if (plan.WithChecks)
             Checker = new ClusterChecker(() => Time, new CheckerOptions { ElectionTimeout = plan.Settings.Options.ElectionTimeout, ClockRateMax = 1 + DriftMaxPerMillion / 1e6 });
         History = Checker?.History ?? new History();
+        Healings = new HealingChecker(this);
         Trace = new Trace(EventsKept, echo);
         if (plan.WithArchive)
             Archive = new SimArchive(this, new SeededRandom(plan.Seed));
@@ -78,6 +79,8 @@ internal sealed partial class World
 
     /// <summary>Who watches it all; null in a world that is only driven.</summary>
     public ClusterChecker? Checker { get; }
+
+    public HealingChecker Healings { get; }
 
     /// <summary>What clients do and are told.</summary>
     public History History { get; }
@@ -140,12 +143,13 @@ internal sealed partial class World
         Files = process.Machine.Disk,
         Archive = Archive,
         Clock = process.Machine.Clock,
-        Log = new SimLog(this, process.Machine.Name),
+        Log = new SimLog(process),
         Random = _seeds.Fork(),
         Peers = process.Transport,
         CompleteOnPool = false,
         ResolveHost = static (host, _) => throw new SimulationFailedException($"somebody looks up {host}"),
         BackendLockTimeout = TimeSpan.Zero,
+        MountTimeout = Plan.MountTimeout,
         WalSegmentBytes = Plan.Settings.WalSegmentBytes,
         DefragmentStepRecords = Plan.Settings.DefragmentStepRecords,
         ApplyStepEntries = Plan.Settings.ApplyStepEntries,
@@ -164,21 +168,40 @@ internal sealed partial class World
     /// <summary>A member has finished its start.</summary>
     public void MemberOpened(SimMember member)
     {
-        member.Process!.Probe = new MemberProbe(member.Member!, member.Process.Life);
-        Checker?.Started(member.Process.Probe);
+        if (Plan.HasDamage)
+            Healings.Opened(member);
+        Follow(member.Process!);
+    }
+
+    /// <summary>A member that began empty has promised nothing as long as it is mute. From then on it answers for all that its ID has ever said.</summary>
+    private void Follow(SimProcess process)
+    {
+        if (process is not { IsOver: false, Probe: null, Member: { Engine.Local.Healing.IsMute: false } member })
+            return;
+        process.Probe = new MemberProbe(member, process.Life);
+        Checker?.Started(process.Probe);
     }
 
     /// <summary>A process has ended: what is on its machine's disk now is all there is.</summary>
     public void ProcessEnded(SimMember member)
     {
-        if (member.MemberId != 0)
+        if (member.MemberId != 0 && !member.Injury.WasEverStruck && !_members.Exists(static other => other.Injury.IsMiswritten))
             Checker?.CheckDisk(member.MemberId, member.Disk.Clone(), member.Options);
     }
 
-    /// <summary>Whether a start may fail like that: one that joins finds nobody to ask, one that was removed is not let in again.</summary>
-    public bool IsExcused(SimMember member, MemberStartException failure) =>
-        (Plan.Faults.Contains(FaultKind.MembershipChange) || Plan.Faults.Contains(FaultKind.LostDisk))
-        && (member.Options.InitialClusterState == InitialClusterState.Existing || failure.Message.Contains("permanently removed", StringComparison.Ordinal));
+    /// <summary>
+    /// Whether a start may fail like that: one that joins finds nobody to ask, one that was removed is not let in again, and where values differ a
+    /// member may not know who is right.
+    /// </summary>
+    public bool IsExcused(SimMember member, MemberStartException failure)
+    {
+        if (failure.Message.Contains("data inconsistency", StringComparison.Ordinal))
+            return _members.Exists(static other => other.Injury.IsMiswritten);
+        bool changes = Plan.Faults.Contains(FaultKind.MembershipChange);
+        return failure.Message == MemberRemovedException.Line
+            ? changes
+            : member.Options.InitialClusterState == InitialClusterState.Existing && (changes || member.Injury.ToLog);
+    }
 
     /// <summary>A member that clients know of.</summary>
     public SimMember PickForClient(SeededRandom random)
@@ -278,6 +301,7 @@ internal sealed partial class World
     private void RunTurn(TurnSlot slot)
     {
         SimMember member = slot.Process.Machine;
+        Follow(slot.Process);
         if (slot.Process.Planted is { } before)
             before.BeforeTurn(slot.Process.Member!, slot.Turn);
         bool worked = slot.Process.RunTurn(slot);

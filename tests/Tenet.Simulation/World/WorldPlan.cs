@@ -44,6 +44,11 @@ internal sealed record WorldPlan
     /// <summary>Whether the cluster has an archive.</summary>
     public bool WithArchive { get; init; }
 
+    /// <summary>How long an empty directory may be a disk that is mounted late. Short, so that replacements begin and end among the faults.</summary>
+    public TimeSpan MountTimeout { get; init; } = TimeSpan.FromMinutes(1);
+
+    public bool HasDamage => Faults.Contains(FaultKind.Damage);
+
     public bool WithChecks { get; init; } = true;
 
     public static WorldPlan Draw(ulong seed)
@@ -54,13 +59,13 @@ internal sealed record WorldPlan
         double intensity = 0.5 + 1.5 * random.NextDouble();
         long unit = TimeSpan.TicksPerMillisecond / 10;
         bool wide = random.Chance(0.2);
-        return new WorldPlan
+        WorldPlan plan = new()
         {
             Seed = seed,
             Members = members,
             Clients = random.Next(2, 6),
             FaultPhase = faultPhase,
-            Faults = DrawFaults(random, seed),
+            Faults = DrawFaults(random),
             Intensity = intensity,
             Network = new LinkQuality(
                 unit * random.Next(1, wide ? 200 : 20),
@@ -75,6 +80,25 @@ internal sealed record WorldPlan
             Keys = random.Next(2, 9),
             Watchers = random.Next(4),
             WithArchive = random.Chance(0.3),
+        };
+
+        // Drawn apart, so that a seed means the same in everything else.
+        return members > 1 && new SeededRandom(~seed).Chance(0.4) ? plan.WithDamage() : plan;
+    }
+
+    /// <summary>The same plan with damage to data, and with waiting times that let healings end among the faults.</summary>
+    public WorldPlan WithDamage()
+    {
+        if (HasDamage)
+            return this;
+        SeededRandom random = new(Seed ^ 0x6461_6d61_6765);
+        return this with
+        {
+            Members = Math.Max(Members, 3),
+            Faults = [.. Faults, FaultKind.Damage],
+            FaultPhase = FaultPhase + TimeSpan.FromSeconds(20),
+            MountTimeout = TimeSpan.FromSeconds(0.5 + 5 * random.NextDouble()),
+            Settings = Settings.ComparingEvery(TimeSpan.FromSeconds(random.Next(3, 15))),
         };
     }
 
@@ -102,19 +126,16 @@ internal sealed record WorldPlan
     }
 
     /// <summary>Draws a few kinds, so that most pairs occur together in some runs and few runs have very many.</summary>
-    private static List<FaultKind> DrawFaults(SeededRandom random, ulong seed)
+    private static List<FaultKind> DrawFaults(SeededRandom random)
     {
         double share = random.Next(5) switch { 0 => 0, 1 => 0.1, 2 or 3 => 0.3, _ => 0.6 };
         List<FaultKind> drawn = new();
         foreach (FaultKind kind in Enum.GetValues<FaultKind>())
         {
-            if (kind != FaultKind.LostDisk && random.Chance(share))
+            if (kind != FaultKind.Damage && random.Chance(share))
                 drawn.Add(kind);
         }
 
-        // Drawn apart, so that older seeds go on meaning the same in everything else.
-        if (!drawn.Contains(FaultKind.MembershipChange) && new SeededRandom(~seed).Chance(0.2))
-            drawn.Add(FaultKind.LostDisk);
         return drawn;
     }
 }

@@ -1,0 +1,64 @@
+using Tenet.Protocol.Etcdserverpb;
+using Tenet.Server;
+using Tenet.Server.Loops;
+using Tenet.Server.Messages;
+using Tenet.Simulation.Workload;
+using Tenet.Simulation.Worlds;
+using Tenet.State.Alarms;
+using Member = Tenet.Server.Member;
+
+namespace Tenet.Simulation.Planted;
+
+/// <summary>A member that begins empty and hears from nobody takes that for a first start, and votes at once.</summary>
+internal sealed class EmptyMemberVotes : PlantedBug
+{
+    public override void BeforeTurn(Member member, ITurn turn) => member.Engine.Local.Healing.ConfirmId();
+}
+
+/// <summary>A page that changes while its member runs is served, and gets a new checksum with the next write.</summary>
+internal sealed class PagesTrustedAfterFirstRead : PlantedBug
+{
+    public override MemberEnvironment Decorate(MemberEnvironment environment) => environment with { Files = new ChecksumFilter(environment.Files) };
+}
+
+/// <summary>A database that was copied from another member counts as a second witness.</summary>
+internal sealed class CopyIsAWitness : PlantedBug
+{
+    public override void AfterTurn(Member member, ITurn turn)
+    {
+        HealingStatus healing = member.Engine.Local.Healing;
+        if (healing.Lineage is { IsIndependent: false, ComparedAt: > 0 })
+            healing.ChangeLineage(static lineage => lineage with { CopiedAt = 0 });
+    }
+}
+
+/// <summary>A member that finds a damaged page stops without leave, and waits to be replaced.</summary>
+internal sealed class DamagedMemberStops : PlantedBug
+{
+    public override void AfterTurn(Member member, ITurn turn)
+    {
+        if (member.Engine.Local.Healing is { Damage: { } damage } healing)
+            healing.ReportLoss(new LossEvidence(damage, ulong.MaxValue));
+    }
+}
+
+/// <summary>A member that an operator has removed is added again when it asks to be replaced.</summary>
+internal sealed class RemovedMemberReturns : PlantedBug
+{
+    public override MemberEnvironment Decorate(MemberEnvironment environment)
+    {
+        ((SimPeerClient)environment.Peers.Client).OnUnknownMember = static (peer, lost) =>
+            _ = peer.Cluster.MemberAdd(new MemberAddRequest { PeerURLs = { lost.PeerUrls } }, new SimCall()).AsTask();
+        return environment;
+    }
+}
+
+/// <summary>The member that a CORRUPT alarm names gets only hashes of another compaction, which it cannot compare, and does nothing.</summary>
+internal sealed class AccusedCannotCompare : PlantedBug
+{
+    public override void BeforeTurn(Member member, ITurn turn)
+    {
+        bool isAccused = member.Engine.Data.Alarms.All.Contains(new Alarm(member.Peers.MemberId, AlarmType.Corrupt));
+        ((SimPeerClient)member.Engine.Local.Environment.Peers.Client).ChangeHash = isAccused ? static hash => hash with { CompactRevision = -2 } : null;
+    }
+}

@@ -1,0 +1,80 @@
+using Tenet.Protocol.Etcdserverpb;
+using Tenet.Simulation.Checking;
+using Tenet.Simulation.Faults;
+using Tenet.State.Members;
+
+namespace Tenet.Simulation.Worlds;
+
+/// <content>Damage to data: what must heal by itself once the faults are over, and what the operator does about the rest.</content>
+internal sealed partial class World
+{
+    private static readonly TimeSpan RecoveryMax = TimeSpan.FromSeconds(90);
+
+    /// <summary>The membership according to the member that has applied most; null if none runs.</summary>
+    public ClusterView? Listed() =>
+        _members.Where(static member => member.IsRunning).MaxBy(static member => member.Member!.Status.AppliedIndex)?.Member!.Engine.Data.Members.Current;
+
+    private void PrepareDamage()
+    {
+        if (!Plan.HasDamage)
+            return;
+        Require(FoundingMax, "first write", Repeated(() => Load.WriteThroughAsync(_members[0], Canary.Put)));
+        Healings.Begin();
+    }
+
+    private void Recover()
+    {
+        if (!Plan.HasDamage)
+            return;
+        bool IsWhole() => _members.TrueForAll(static member => !member.IsWanted || (member.IsServing && !member.Injury.IsOpen));
+        if (RunUntil(Now + RecoveryMax.Ticks, () => IsWhole() || NeedsOperator()) && NeedsOperator())
+            MendByHand();
+        if (!RunUntil(Now + RecoveryMax.Ticks, IsWhole))
+        {
+            IEnumerable<string> stuck = _members.Where(static member => member.IsWanted && (!member.IsServing || member.Injury.IsOpen))
+                .Select(static member => $"{member.Name} ({member.Member?.Engine.Local.Healing.Step.ToString() ?? member.LastFailure})");
+            throw new CheckFailedException(new Violation(CheckerNames.Healing, $"not healed {RecoveryMax.TotalSeconds:F0} s after the faults: {string.Join(", ", stuck)}"));
+        }
+
+        if (Healings.ByHand > 0)
+            Require(HealingMax, "end of the alarms", Repeated(DisarmAsync));
+    }
+
+    /// <summary>True if a member has a wrong value, and independent copies with the right one are no majority.</summary>
+    private bool NeedsOperator()
+    {
+        SimMember[] wanted = [.. _members.Where(static member => member.IsWanted)];
+        return wanted.Any(static member => member.Injury.IsMiswritten)
+            && wanted.Count(static member => !member.Injury.IsMiswritten && member.Lineage.IsIndependent) <= wanted.Length / 2;
+    }
+
+    /// <summary>The operator decides which value is right. Correcting the others stands for replacing them.</summary>
+    private void MendByHand()
+    {
+        Phase("by hand");
+        Healings.ByHand++;
+
+        // Time for the members to do something wrong.
+        RunUntil(Now + 2 * Plan.Settings.Options.CorruptCheckTime.Ticks + TimeSpan.FromSeconds(10).Ticks);
+        foreach (SimMember member in _members.Where(static member => member.IsWanted))
+        {
+            member.Kill();
+            foreach (string name in member.Disk.List(member.Options.SnapshotDirectory).Where(static name => name.EndsWith("db", StringComparison.Ordinal)))
+                FileDamage.Miswrite(member.Disk, $"{member.Options.SnapshotDirectory}/{name}", Canary.Wrong, Canary.Right);
+            FaultMix.StartLater(member);
+        }
+    }
+
+    private async Task<bool> DisarmAsync()
+    {
+        SimMember asked = PickForClient(_schedule);
+        AlarmResponse? alarms = await Operator.AskAsync(asked, static (member, call) => member.Maintenance.Alarm(new AlarmRequest(), call).AsTask());
+        foreach (AlarmMember alarm in alarms?.Alarms ?? [])
+        {
+            AlarmRequest request = new() { Action = AlarmRequest.Types.AlarmAction.Deactivate, MemberID = alarm.MemberID, Alarm = alarm.Alarm };
+            await Operator.AskAsync(asked, (member, call) => member.Maintenance.Alarm(request, call).AsTask());
+        }
+
+        return alarms is { Alarms.Count: 0 };
+    }
+}
