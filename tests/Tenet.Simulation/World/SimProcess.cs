@@ -41,7 +41,7 @@ internal sealed class SimProcess
     /// <summary>The member; null while it is starting.</summary>
     public Member? Member { get; private set; }
 
-    public IReadOnlyList<TurnSlot> Slots { get; private set; } = [];
+    public TurnSlot[] Slots { get; private set; } = [];
 
     /// <summary>How checkers look into it.</summary>
     public Checking.IMemberProbe? Probe { get; set; }
@@ -106,7 +106,7 @@ internal sealed class SimProcess
 
         if (worked)
             WakeAll();
-        else
+        else if (!IsOver)
             slot.Sleep();
         return worked;
     }

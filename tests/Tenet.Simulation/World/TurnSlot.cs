@@ -14,22 +14,22 @@ internal sealed class TurnSlot(SimProcess process, ITurn turn, int number)
     /// <summary>Whether its thread waits for the disk: its turns cost what the disk costs.</summary>
     public bool WaitsForDisk { get; } = turn.Name is "log" or "commit";
 
-    /// <summary>Something has happened in its process since it last found nothing to do.</summary>
-    public bool IsAwake { get; private set; } = true;
+    /// <summary>The timestamp until which it sleeps; 0 if something has happened in its process since it last found nothing to do.</summary>
+    public long WakeAt { get; private set; }
 
     /// <summary>Its thread is busy, or not given a processor, until then.</summary>
     public long NotBefore { get; set; }
 
     public void Wake()
     {
-        if (IsAwake)
+        if (WakeAt == 0)
             return;
-        IsAwake = true;
+        WakeAt = 0;
 
         // A real turn writes and then waits for the disk, and its effects follow the wait. So the simulation waits before the turn.
         if (WaitsForDisk)
             NotBefore = Math.Max(NotBefore, process.World.Now + process.Machine.DiskTime());
     }
 
-    public void Sleep() => IsAwake = false;
+    public void Sleep() => WakeAt = Math.Max(1, turn.WakeAt);
 }

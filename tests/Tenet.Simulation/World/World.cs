@@ -249,56 +249,58 @@ internal sealed partial class World
 
         long next = Math.Min(end, _events.NextAt);
         _runnable.Clear();
-        int continuations = Clients.Count > 0 ? 1 : 0;
         foreach (SimMember member in _members)
-            continuations += Collect(member, ref next);
-
-        int choices = _runnable.Count + continuations;
-        if (choices == 0)
-        {
+            Collect(member, ref next);
+        if (_runnable.Count + Continuations() == 0)
             Now = Math.Max(next, Now);
-            return;
-        }
 
-        int choice = _schedule.Next(choices);
-        if (choice < _runnable.Count)
-            RunTurn(_runnable[choice]);
-        else
-            RunContinuation(choice - _runnable.Count);
+        // Most turns find nothing to do. That changes nothing, so the others need not be collected again.
+        while (_runnable.Count + Continuations() is > 0 and var choices && _events.NextAt > Now)
+        {
+            int choice = _schedule.Next(choices);
+            if (choice >= _runnable.Count)
+            {
+                RunContinuation(choice - _runnable.Count);
+                return;
+            }
+
+            if (RunTurn(_runnable[choice]))
+                return;
+            _runnable.RemoveAt(choice);
+        }
+    }
+
+    /// <summary>The number of contexts that have a continuation ready to run.</summary>
+    private int Continuations()
+    {
+        int count = Clients.Count > 0 ? 1 : 0;
+        foreach (SimMember member in _members)
+            count += member is { Process: { IsOver: false, Context.Count: > 0 }, IsPaused: false } ? 1 : 0;
+        return count;
     }
 
     /// <summary>Collects the member's turns that can run now, and lowers <paramref name="next"/> to the time at which another one can.</summary>
-    /// <returns>1 if the member has a continuation ready to run, else 0.</returns>
-    private int Collect(SimMember member, ref long next)
+    private void Collect(SimMember member, ref long next)
     {
         if (member.Process is not { IsOver: false } process || member.IsPaused)
-            return 0;
+            return;
         long local = member.Clock.GetTimestamp();
-        IReadOnlyList<TurnSlot> slots = process.Slots;
-        for (int i = 0; i < slots.Count; i++)
+        long firstWakeAt = long.MaxValue;
+        foreach (TurnSlot slot in process.Slots)
         {
-            TurnSlot slot = slots[i];
-            long due = Now;
-            if (!slot.IsAwake)
-            {
-                long wakeAt = slot.Turn.WakeAt;
-                if (wakeAt == long.MaxValue)
-                    continue;
-                if (wakeAt > local)
-                    due = member.Clock.WorldTimeOf(wakeAt);
-            }
-
-            due = Math.Max(due, slot.NotBefore);
-            if (due <= Now)
-                _runnable.Add(slot);
+            if (slot.WakeAt > local && slot.NotBefore <= Now)
+                firstWakeAt = Math.Min(firstWakeAt, slot.WakeAt);
+            else if (slot.NotBefore > Now)
+                next = Math.Min(next, Math.Max(slot.NotBefore, member.Clock.WorldTimeOf(slot.WakeAt)));
             else
-                next = Math.Min(next, due);
+                _runnable.Add(slot);
         }
 
-        return process.Context.Count > 0 ? 1 : 0;
+        next = Math.Min(next, member.Clock.WorldTimeOf(firstWakeAt));
     }
 
-    private void RunTurn(TurnSlot slot)
+    /// <returns>False if nothing has changed.</returns>
+    private bool RunTurn(TurnSlot slot)
     {
         SimMember member = slot.Process.Machine;
         Follow(slot.Process);
@@ -311,7 +313,7 @@ internal sealed partial class World
         {
             // A turn that wants to run and finds nothing to do: time has to pass before it is asked again.
             slot.NotBefore = Now + TimeSpan.TicksPerMicrosecond * 10;
-            return;
+            return slot.Process.IsOver;
         }
 
         Turns++;
@@ -319,6 +321,7 @@ internal sealed partial class World
         Trace.Add(Now, TraceKind.Turn, member.Name, slot.Number, slot.Process.Disk.Digest, slot.Turn.Name);
         if (slot.Process is { IsOver: false, Probe: { } probe })
             Checker?.AfterTurn(probe);
+        return true;
     }
 
     /// <summary>What a turn costs, and at times another process or the collector has the processor.</summary>
