@@ -185,7 +185,7 @@ public sealed class ArchiveTests
 
         member.RunFor(Interval);
         Assert.Equal(61, Restored(default));
-        Assert.Single(member.Log.Lines, static line => line.Contains("a page with the checksum", StringComparison.Ordinal));
+        Assert.Single(member.Log.Lines, static line => !line.Contains(" healing ", StringComparison.Ordinal) && line.Contains("a page with the checksum", StringComparison.Ordinal));
     }
 
     [Fact]

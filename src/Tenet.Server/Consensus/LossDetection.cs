@@ -21,8 +21,11 @@ internal sealed class LossDetection(LocalMember member, RaftNode node)
     {
         // Nobody else can lead a cluster of one. The messages of removed members do not get here.
         bool leadsAlone = member.State.LeadsAlone && configuration.Voters is [var only] && only == node.Id;
-        if (leadsAlone && message is Heartbeat or AppendEntries && message.From != node.Id && message.Term != 0)
-            return new LossEvidence($"member {new MemberId(message.From)} leads a cluster with the same ID, of which this member knows nothing", node.LastIndex, IsFoundedAgain: true);
+
+        // Before its first election, the founder of a cluster of one has only the entry that adds itself. Nobody can know of it yet.
+        bool foundsAlone = node is { Term: 1, LastIndex: 1 };
+        if ((foundsAlone || (leadsAlone && message is Heartbeat or AppendEntries)) && message.From != node.Id && message.Term != 0)
+            return new LossEvidence($"member {new MemberId(message.From)} is in a cluster with the same ID, of which this member knows nothing", node.LastIndex, IsFoundedAgain: true);
 
         // A heartbeat's commit index is never beyond what its receiver has confirmed.
         if (message is not Heartbeat heartbeat || heartbeat.Term < node.Term || heartbeat.Commit <= node.LastIndex)

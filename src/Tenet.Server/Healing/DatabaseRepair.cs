@@ -209,10 +209,10 @@ internal sealed class DatabaseRepair(LocalMember member, MemberData data, Member
 
     private async Task<bool> TakeLeaveAsync()
     {
-        if (data.Members.Current.Find(member.MemberId) is not { } self || !await Leave.TakeAsync(member, requests, self))
+        if (data.Members.Current.Find(member.MemberId) is not { } self || !await LeaveRequest.TakeAsync(member, requests, self))
             return false;
         if (member.State.IsLeader)
             await requests.Leadership.LeaveAsync();
-        return Leave.IsHeld(member, self) && CanRestart;
+        return LeaveRequest.IsHeld(member, self) && CanRestart;
     }
 }

@@ -141,6 +141,7 @@ internal sealed class HealingStart(MemberOptions options, MemberEnvironment envi
         RecoveredMember member = recovery.Begin(start);
         try
         {
+            (Lineage.Unknown with { History = start.History }).Write(environment.Files, options.MemberDirectory);
             _copies.End(report);
             return member;
         }

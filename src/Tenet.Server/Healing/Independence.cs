@@ -23,9 +23,14 @@ internal sealed class Independence(LocalMember member, Witnesses witnesses) : IH
 
     public async Task RunAsync()
     {
-        if (!_rounds.IsDue || member.State.Lead == 0 || !witnesses.Others.All(witnesses.IsConnected))
+        bool hasHistory = member.Healing.Lineage.History != 0;
+        if (!_rounds.IsDue || member.State.Lead == 0 || (hasHistory && !witnesses.Others.All(witnesses.IsConnected)))
             return;
         PeerSurvey survey = await witnesses.SurveyAsync();
+
+        // A member that has joined must not look like one of another cluster until all members are sound at once.
+        if (!hasHistory && survey.Standings.FirstOrDefault(peer => peer.MemberId == member.State.Lead) is { History: not 0 } leader)
+            member.Healing.ChangeLineage(lineage => lineage with { History = leader.History });
         if (!witnesses.Others.All(other => survey.Of(other) is { IsDamaged: false }))
             return;
         if (SharedHistory([.. survey.Standings.Where(static peer => peer.Heals)]) is { } history && await CompareAsync(history))

@@ -37,7 +37,8 @@ internal sealed record LoggedNames(ulong MemberId, ulong ClusterId, IReadOnlyCol
             using WalReader reader = WalReader.Open(files, WalSegment.Of(files, options.EffectiveWalDirectory));
             while (reader.Next(out WalRecord record))
             {
-                if (record.Kind == WalRecordKind.Metadata && Metadata.Parser.ParseChecked(record.Data.Span) is { } metadata)
+                // No checksum covers the type of a record, so a later one may only look like metadata.
+                if (record.Kind == WalRecordKind.Metadata && id == 0 && Metadata.Parser.ParseChecked(record.Data.Span) is { } metadata)
                     (id, clusterId) = (metadata.NodeID, metadata.ClusterID);
                 else if (record.Kind == WalRecordKind.Entry && record.ReadEntry() is { Type: EntryType.ConfChange } entry && RaftCodec.ReadConfChange(entry.Data).Context is { IsEmpty: false } context)
                     urls.UnionWith(MemberJson.ReadContext(context, record.Path).Member.PeerUrls);

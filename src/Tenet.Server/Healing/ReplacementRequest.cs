@@ -110,7 +110,7 @@ internal sealed class ReplacementRequest(MemberOptions options, MemberEnvironmen
             {
                 TimeSpan timeout = 3 * options.RequestTimeout + (peer.DatabaseBytes >> 30) * Witnesses.HashTimeout;
                 PeerReplacement place = await _questions.AskAsync(url, timeout, (client, address, token) => client.ReplaceAsync(address, lost, token), environment.StartCancellation);
-                return Start(place.MemberId, place.ClusterId, place.Members) with { IsConfirmed = true };
+                return Start(place.MemberId, place.ClusterId, place.Members) with { IsConfirmed = true, History = peer.History };
             }
             catch (RefusalException taken) when (taken.Error.Code == StatusCode.AlreadyExists)
             {

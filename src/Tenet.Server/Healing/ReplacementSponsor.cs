@@ -84,7 +84,7 @@ internal sealed class ReplacementSponsor(LocalMember member, MemberData data, Me
         await RequireConfirmedDataAsync(old);
         ClusterView cluster = data.Members.Current;
         ulong id = Succession.After(old.Id).First(next => !cluster.WasRemoved(next) && cluster.Find(next) is null);
-        if (!await Leave.TakeAsync(member, requests, old))
+        if (!await LeaveRequest.TakeAsync(member, requests, old))
             throw NotNow("another member has leave to heal");
 
         // The comparison may have taken long, and the removal cannot be undone.

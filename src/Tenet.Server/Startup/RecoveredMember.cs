@@ -62,4 +62,7 @@ internal sealed record ClusterStart(
 {
     /// <summary>True if a linearizable answer has said that this ID never ran.</summary>
     public bool IsConfirmed { get; init; }
+
+    /// <summary>The <see cref="Lineage.History"/> of the member that gave it its ID; 0 if unknown.</summary>
+    public ulong History { get; init; }
 }

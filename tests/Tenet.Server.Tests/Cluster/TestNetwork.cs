@@ -35,6 +35,9 @@ internal sealed class TestNetwork(TimeProvider clock)
     /// <summary>Peer URLs at which questions find nobody.</summary>
     public HashSet<string> Silent { get; } = [];
 
+    /// <summary>Whether a member that asks to be replaced answers at its URL.</summary>
+    public Predicate<string> Answers { get; set; } = static _ => true;
+
     /// <summary>Calls to a frozen member are carried out, and only their answers are lost.</summary>
     public bool FrozenMemberWorks { get; set; }
 
@@ -167,7 +170,7 @@ internal sealed class TestNetwork(TimeProvider clock)
 
         public void Update(ClusterView members)
         {
-            foreach (ulong gone in _since.Keys.Where(id => members.Find(id) is null).ToArray())
+            foreach (ulong gone in _since.Keys.Where(members.WasRemoved).ToArray())
                 _since.Remove(gone);
             foreach (ClusterMember member in members.Members)
             {
@@ -212,7 +215,17 @@ internal sealed class TestNetwork(TimeProvider clock)
 
         public Task<bool> IsDowngradeEnabledAsync(string url, CancellationToken cancellation) => Task.FromResult(At(url).Members.Downgrade.Enabled);
 
-        public Task<PeerHash> GetHashKvAsync(string url, ulong clusterId, long revision, CancellationToken cancellation) => Task.FromResult(At(url).HashKv(revision));
+        public Task<PeerHash> GetHashKvAsync(string url, ulong clusterId, long revision, CancellationToken cancellation)
+        {
+            try
+            {
+                return Task.FromResult(At(url).HashKv(revision));
+            }
+            catch (Foundation.CorruptionException damage)
+            {
+                throw new PeerRequestException(damage.Message);
+            }
+        }
 
         public Task<long> RenewLeaseAsync(string url, long id, CancellationToken cancellation) =>
             CallAsync(url, member => member.RenewLeaseAsync(id, cancellation), cancellation);
@@ -227,7 +240,7 @@ internal sealed class TestNetwork(TimeProvider clock)
             network.Kind == PeerKind.Etcd ? Task.FromException<PeerReplacement>(new NotSupportedException()) : At(url).ReplaceAsync(lost, cancellation).AsTask();
 
         public Task<PeerStanding> GetStandingAsync(string url, HealingPeer? asker, CancellationToken cancellation) => Task.FromResult(
-            network._announced.GetValueOrDefault(url)
+            (network.Answers(url) ? network._announced.GetValueOrDefault(url) : null)
             ?? (network.Kind == PeerKind.Tenet ? At(url).Standing(asker) : PeerStanding.Of(new PeerMembership(At(url).ClusterId, At(url).Members.Members), network.Kind)));
 
         public Task RequestDatabaseAsync(string url, ulong memberId, ulong index, CancellationToken cancellation)

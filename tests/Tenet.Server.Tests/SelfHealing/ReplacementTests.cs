@@ -123,10 +123,11 @@ public sealed class ReplacementTests
         Waits(lost);
         cluster.RunFor(TimeSpan.FromSeconds(6));
 
-        // Nothing is committed after the removal.
-        cluster.Network.Loses = message => message is AppendEntries or Proposal && cluster.Members.Take(3).Any(member => member.Running.Peers.Members.WasRemoved(lost.Id));
+        // The member cannot be reached after the removal, so its successor is not added.
+        cluster.Network.Answers = url => url != lost.ListensAt || !cluster.Members.Take(3).Any(member => member.Running.Peers.Members.WasRemoved(lost.Id));
         Waits(lost);
-        cluster.Network.Loses = static _ => false;
+        cluster.Network.Answers = static _ => true;
+        Assert.NotNull(((Peers.IPeerService)cluster.Leader.Running.Peers).Standing(null).Awaited);
         cluster.Members[..3].ForEach(static member => member.Stop());
         cluster.Members[..3].ForEach(static member => member.Start());
         lost.Heal();

@@ -66,7 +66,7 @@ internal sealed class Damage(World world, SeededRandom random) : Fault(world, ra
                 Empty(victim, isMountedLate: Random.Chance(0.5));
                 break;
             case 10 or 11 when victim.Injury.Image is { } image && AllHaveWhatItHas(victim):
-                PutBack(victim, image);
+                PutBack(victim, image.Disk, image.Id);
                 break;
         }
 
@@ -156,7 +156,7 @@ internal sealed class Damage(World world, SeededRandom random) : Fault(world, ra
     {
         RaftNode node = machine.Member!.Engine.Node;
         if (node.Commit == node.LastIndex && machine.Member.Status.AppliedIndex == node.Commit)
-            machine.Injury.Image = machine.Disk.Clone();
+            machine.Injury.Image = (machine.Disk.Clone(), machine.MemberId);
     }
 
     /// <summary>A disk that is put back shows only to the leader that it has confirmed entries to. If that one goes, the others must have them all.</summary>
@@ -164,10 +164,10 @@ internal sealed class Damage(World world, SeededRandom random) : Fault(world, ra
         victim.IsRunning && Leader()?.Member!.Engine.Node is { } leader && victim.Member!.Engine.Node is var own && own.Term == leader.Term
         && leader.Status.Progress.All(peer => peer.Match >= own.LastIndex);
 
-    private void PutBack(SimMember victim, SimFileSystem image)
+    private void PutBack(SimMember victim, SimFileSystem image, ulong id)
     {
         Struck(victim, "its disk is put back to an earlier state");
-        World.Checker?.Forget(victim.MemberId);
+        World.Checker?.Forget(id);
         victim.Injury.Image = null;
         image.CapacityBytes = long.MaxValue;
         Exchange(victim, image);

@@ -26,8 +26,8 @@ internal sealed class Injury
     /// <summary>The real disk, while the member sees the directory under its mount point.</summary>
     public SimFileSystem? Unmounted { get; set; }
 
-    /// <summary>An earlier state of the disk, to which it can be put back.</summary>
-    public SimFileSystem? Image { get; set; }
+    /// <summary>An earlier state of the disk, to which it can be put back, and the ID that it had then.</summary>
+    public (SimFileSystem Disk, ulong Id)? Image { get; set; }
 
     /// <summary>The ID that was last seen to serve here, and since when.</summary>
     public (ulong Id, long Since) Serving { get; set; }

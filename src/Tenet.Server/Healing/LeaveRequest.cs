@@ -6,7 +6,7 @@ using Tenet.State.Members;
 namespace Tenet.Server.Healing;
 
 /// <summary>Asks the cluster for leave to heal, through the log. Of two members that ask at once, the one whose entry comes first gets it.</summary>
-internal static class Leave
+internal static class LeaveRequest
 {
     /// <returns>True if the healing member has leave now.</returns>
     public static async Task<bool> TakeAsync(LocalMember member, MemberRequests requests, ClusterMember healing)
