@@ -39,7 +39,8 @@ internal sealed class Independence(LocalMember member, Witnesses witnesses) : IH
             _rounds.Wait();
     }
 
-    /// <summary>The number that most members have, if a peer has it. Where nobody has one, the member with the lowest ID draws it.</summary>
+    /// <summary>Takes the number that most members have. Where nobody has one, the member with the lowest ID draws it.</summary>
+    /// <returns>Null until every member has a number. From then on, peers without one belong to another history.</returns>
     private ulong? SharedHistory(PeerStanding[] healers)
     {
         ulong[] known = [.. healers.Select(static peer => peer.History).Append(member.Healing.Lineage.History).Where(static history => history != 0)];
@@ -51,7 +52,9 @@ internal sealed class Independence(LocalMember member, Witnesses witnesses) : IH
         }
 
         ulong common = known.CountBy(static history => history).OrderByDescending(static count => count.Value).ThenBy(static count => count.Key).First().Key;
-        return healers.Any(peer => peer.History == common) ? common : null;
+        if (member.Healing.Lineage.History == 0)
+            member.Healing.ChangeLineage(lineage => lineage with { History = common });
+        return healers.Any(peer => peer.History == common) && healers.All(static peer => peer.History != 0) ? common : null;
     }
 
     private async Task<bool> CompareAsync(ulong history)

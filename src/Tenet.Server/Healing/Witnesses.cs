@@ -84,7 +84,7 @@ internal sealed class Witnesses(LocalMember member, MemberData data, MemberReque
         long? connectedSince = member.Environment.Peers.ConnectedSince(other.Id);
         Task<HashAnswer> answer = _hashes.AskAsync(other, hash, HashTimeout, asking.Token);
         while (!answer.IsCompleted && IsSameConnection(member.Environment.Peers.ConnectedSince(other.Id), connectedSince))
-            await Task.WhenAny(answer, Task.Delay(member.Options.ElectionTimeout, member.Clock, asking.Token));
+            await ((Task)answer).WaitAsync(member.Options.ElectionTimeout, member.Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         bool isAnswered = answer.IsCompleted;
         await member.Environment.CancelAsync(asking);
         return isAnswered ? await answer : new HashAnswer(other, null, null);

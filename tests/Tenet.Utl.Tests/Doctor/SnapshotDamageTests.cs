@@ -63,7 +63,8 @@ public sealed class SnapshotDamageTests
 
         files.DeleteDirectory(copy);
         files.WriteFile($"{SampleMember.Directory.Root}/damaged.json", report);
-        Assert.Equal((Severity.Error, "the data of this member cannot be used: /data/member/snap/db is corrupt at offset 4096"), (files.Examine().Only().Severity, files.Examine().Only().Found));
+        finding = files.Examine().Only();
+        Assert.Equal((Severity.Error, "this member heals (waiting-for-replacement): /data/member/snap/db is corrupt at offset 4096"), (finding.Severity, finding.Found));
     }
 
     [Theory]
