@@ -26,6 +26,9 @@ internal sealed class HealingChecker(World world)
 
     public int Strikes { get; set; }
 
+    /// <summary>True once a member was given a wrong value that passes its checksum.</summary>
+    public bool HasMiswritten { get; set; }
+
     public int NewDatabases { get; private set; }
 
     public int Replacements { get; private set; }

@@ -34,7 +34,7 @@ internal sealed class Damage(World world, SeededRandom random) : Fault(world, ra
         if (injured >= (ChangesMembers ? 1 : cluster.Voters.Count - 1) || Machines.Any(static machine => machine.Injury.IsMiswritten))
             return;
         if (Pick(machine => IsKnown(machine, cluster) && !machine.Injury.IsOpen) is { } victim)
-            Strike(victim, cluster, mayForget: Machines.Count(static machine => machine.Injury.ToLog) < (cluster.Voters.Count - 1) / 2);
+            Strike(victim, mayForget: Machines.Count(static machine => machine.Injury.ToLog) < (cluster.Voters.Count - 1) / 2);
     }
 
     protected override void TakeBack()
@@ -46,7 +46,7 @@ internal sealed class Damage(World world, SeededRandom random) : Fault(world, ra
     private bool IsKnown(SimMember machine, ClusterView cluster) =>
         machine.IsWanted && cluster.Find(machine.Injury.Serving.Id) is not null && World.Now - machine.Injury.Serving.Since > KnownAfter.Ticks;
 
-    private void Strike(SimMember victim, ClusterView cluster, bool mayForget)
+    private void Strike(SimMember victim, bool mayForget)
     {
         switch (Random.Next(mayForget ? 12 : 5))
         {
@@ -57,7 +57,7 @@ internal sealed class Damage(World world, SeededRandom random) : Fault(world, ra
                 FlipInSnapshot(victim);
                 break;
             case 4 or 5 when MayMiswrite():
-                Miswrite(victim);
+                Miswrite(Random.Chance(0.5) ? Leader() ?? victim : victim);
                 break;
             case 6 or 7:
                 FlipInLog(victim);
@@ -70,7 +70,7 @@ internal sealed class Damage(World world, SeededRandom random) : Fault(world, ra
                 break;
         }
 
-        if (victim.Injury.ToLog && ChangesMembers && cluster.Voters.Count > VotersMin && Random.Chance(0.5))
+        if (victim.Injury.ToLog && ChangesMembers && Random.Chance(0.5))
             Remove(victim);
     }
 
@@ -121,9 +121,13 @@ internal sealed class Damage(World world, SeededRandom random) : Fault(world, ra
 
     private void Miswrite(SimMember victim)
     {
-        victim.Injury.IsMiswritten = true;
+        victim.Injury.IsMiswritten = World.Healings.HasMiswritten = true;
         FileDamage.Miswrite(victim.Disk, victim.Options.BackendPath, Canary.Right, Canary.Wrong);
         Struck(victim, "a value changes, and its checksum with it");
+
+        // A follower that comes back after a while may get a copy of the wrong database.
+        if (victim == Leader() && Pick(machine => machine != victim && machine.IsRunning) is { } follower)
+            KeepDown(follower, BetweenSeconds(2, 8));
     }
 
     private void Empty(SimMember victim, bool isMountedLate)
@@ -139,6 +143,12 @@ internal sealed class Damage(World world, SeededRandom random) : Fault(world, ra
         }
 
         Exchange(victim, new SimFileSystem());
+
+        // After an outage of all, the empty member may be the first to start, and get no answer.
+        if (!Random.Chance(0.3))
+            return;
+        foreach (SimMember other in Machines.Where(machine => machine != victim && machine.IsRunning).ToArray())
+            KeepDown(other, BetweenSeconds(2, 6));
     }
 
     private void Mount(SimMember machine)
@@ -191,6 +201,12 @@ internal sealed class Damage(World world, SeededRandom random) : Fault(world, ra
         World.Operator.Do(asked, (member, call) => member.Cluster.MemberRemove(request, call).AsTask());
         for (int start = 1; start <= 3; start++)
             Later(TimeSpan.FromSeconds(start), TimeSpan.FromSeconds(start + 1), victim.Start);
+    }
+
+    private void KeepDown(SimMember machine, TimeSpan time)
+    {
+        machine.Kill();
+        World.After(time, () => World.FaultMix.StartLater(machine));
     }
 
     private void Restart(SimMember machine)

@@ -57,11 +57,11 @@ internal sealed class MemberSettings
 
     public int DefragmentStepRecords { get; }
 
-    /// <summary>The same settings, with which the leader compares all histories this often.</summary>
-    public MemberSettings ComparingEvery(TimeSpan time)
+    /// <summary>The same settings with other options.</summary>
+    public MemberSettings With(MemberOptions options)
     {
         var copy = (MemberSettings)MemberwiseClone();
-        copy.Options = Options with { CorruptCheckTime = time };
+        copy.Options = options;
         return copy;
     }
 

@@ -36,7 +36,8 @@ internal sealed partial class World
             throw new CheckFailedException(new Violation(CheckerNames.Healing, $"not healed {RecoveryMax.TotalSeconds:F0} s after the faults: {string.Join(", ", stuck)}"));
         }
 
-        if (Healings.ByHand > 0)
+        // Members that differed while no majority could tell who is right have raised an alarm for the whole cluster. Only a person ends that one.
+        if (Healings.HasMiswritten)
             Require(HealingMax, "end of the alarms", Repeated(DisarmAsync));
     }
 
@@ -69,7 +70,7 @@ internal sealed partial class World
     {
         SimMember asked = PickForClient(_schedule);
         AlarmResponse? alarms = await Operator.AskAsync(asked, static (member, call) => member.Maintenance.Alarm(new AlarmRequest(), call).AsTask());
-        foreach (AlarmMember alarm in alarms?.Alarms ?? [])
+        foreach (AlarmMember alarm in alarms?.Alarms.Where(alarm => alarm.MemberID == 0 || Healings.ByHand > 0) ?? [])
         {
             AlarmRequest request = new() { Action = AlarmRequest.Types.AlarmAction.Deactivate, MemberID = alarm.MemberID, Alarm = alarm.Alarm };
             await Operator.AskAsync(asked, (member, call) => member.Maintenance.Alarm(request, call).AsTask());

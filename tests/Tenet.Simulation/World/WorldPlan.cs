@@ -1,5 +1,6 @@
 using System.Globalization;
 using Tenet.Foundation.Randomness;
+using Tenet.Server;
 using Tenet.Simulation.Faults;
 
 namespace Tenet.Simulation.Worlds;
@@ -92,13 +93,18 @@ internal sealed record WorldPlan
         if (HasDamage)
             return this;
         SeededRandom random = new(Seed ^ 0x6461_6d61_6765);
+        MemberOptions options = Settings.Options with { CorruptCheckTime = TimeSpan.FromSeconds(random.Next(3, 15)) };
+
+        // With a short log, members often get copies of each other's databases.
+        if (random.Chance(0.3))
+            options = options with { SnapshotCount = 50, SnapshotCatchUpEntries = 10 };
         return this with
         {
             Members = Math.Max(Members, 3),
             Faults = [.. Faults, FaultKind.Damage],
             FaultPhase = FaultPhase + TimeSpan.FromSeconds(20),
             MountTimeout = TimeSpan.FromSeconds(0.5 + 5 * random.NextDouble()),
-            Settings = Settings.ComparingEvery(TimeSpan.FromSeconds(random.Next(3, 15))),
+            Settings = Settings.With(options),
         };
     }
 
