@@ -59,7 +59,7 @@ internal static class FlagTable
         new("backup-interval", Duration, "10s", "Time within which a write reaches the archive. If all members are lost, so are at most the writes of this time."),
         new("backup-retention", Duration, "168h0m0s", "Time for which any past state can be restored from the archive; 0 keeps everything."),
         new("read-only", Switch, "false", "Refuse all changes by clients, and let leases never end: to look at the state of a backup. This flag is Tenet's own."),
-        new("self-heal", Switch, "true", "If data of this member is damaged or lost, have the other members replace it by a new one, which gets its data from them. This flag is Tenet's own."),
+        new("self-heal", Switch, "true", "If data of this member is damaged or lost, get it again from the other members. An empty member votes only after they have said that it never ran. This flag is Tenet's own."),
         new("max-snapshots", Unsigned, "5", "Maximum number of snapshot files to keep; 0 keeps all."),
         new("max-wals", Unsigned, "5", "Maximum number of write-ahead log files to keep; files that are still needed are always kept. 0 keeps all."),
         new("quota-backend-bytes", Integer, "0", "Maximum size of the database in bytes. Beyond it, writes are refused and an alarm is raised. 0 means 2 GiB, a negative value no limit."),

@@ -55,26 +55,27 @@ public sealed class CorruptionTests
 
     [InteropFact]
     [Trait("Run", "Long")]
-    public Task The_member_whose_data_differ_is_replaced_and_the_alarm_ends() =>
+    public Task The_member_whose_data_differ_gets_a_new_database_and_the_alarm_ends() =>
         Cluster.RunAsync(ClusterSettings.SmallSnapshots with { CorruptCheckTime = Pace }, Composition.Programs(Composition.TTT), async cluster =>
         {
             ClusterMember damaged = cluster.Members[2];
             ulong before = damaged.Id;
             await Services.FillAsync(cluster.Members[1], "kept", 120);
             await cluster.ConvergedAsync();
+
+            // Only members that have once agreed with all others are witnesses.
+            await Eventually.TrueAsync("all are witnesses", () => cluster.Members.All(static member =>
+                Path.Combine(member.DataDirectory, "member", "lineage") is var path && File.Exists(path) && File.ReadAllText(path).Split(' ')[4] != "0"));
             await Cluster.StopAsync(damaged);
             FlipBit(damaged, null);
             damaged.MayFail = true;
             await damaged.RestartAsync(LookFirst(damaged.Binary, false));
-            await Eventually.TrueAsync("the member has another id", async complaint =>
-            {
-                MemberListResponse list = (await cluster.Members[0].Client.MembersAsync()).Value;
-                return list.Members.Any(member => member.Name == damaged.Name && member.ID != before) || complaint.Note(list.ToString());
-            });
+            await Eventually.TrueAsync("its database is set aside", () => Directory.GetDirectories(damaged.DataDirectory, "member.damaged-*").Length > 0);
             await Eventually.TrueAsync("there is no alarm", async complaint =>
                 await cluster.EtcdctlAsync("alarm", "list") is var alarms && alarms.Length == 0 || complaint.Note(alarms));
             await Eventually.TrueAsync("it serves", async _ => (await damaged.Client.MembersAsync()).Status == 0);
-            await Services.WorkThroughAllAsync(cluster, "replaced");
+            Assert.Equal(before, (await damaged.StatusAsync()).Header.MemberId);
+            await Services.WorkThroughAllAsync(cluster, "healed");
             await cluster.ConvergedAsync();
         });
 

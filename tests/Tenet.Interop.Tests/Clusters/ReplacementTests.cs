@@ -35,11 +35,17 @@ public sealed class ReplacementTests
             Assert.False((await added.StatusAsync()).IsLearner);
             Assert.NotNull(await Services.ReadAsync(added, "before/1", serializable: false));
 
-            // Running the command again changes nothing.
+            // The old name is unknown now, like a mistyped one.
             await using ReplaceCommand again = new(added.ClientUrl, old.Name, added);
             (code, output) = await again.EndAsync();
-            Assert.True(code == 0, output);
-            Assert.StartsWith("Nothing to do: ", output, StringComparison.Ordinal);
+            Assert.True(code == 1, output);
+            Assert.Contains("if you have replaced it, nothing is left to do", output, StringComparison.Ordinal);
+
+            // A voter's peer URLs do not make it the replacement of another one.
+            await using ReplaceCommand mistaken = new(added.ClientUrl, cluster.Members.First(member => member != added).Name, added);
+            (code, output) = await mistaken.EndAsync();
+            Assert.True(code == 1, output);
+            Assert.Equal(expected.Length, (await added.Client.MembersAsync()).Value.Members.Count);
         });
 
     [InteropTheory]

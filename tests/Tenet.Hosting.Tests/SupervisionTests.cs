@@ -1,0 +1,55 @@
+using Tenet.Client;
+using Tenet.Server;
+
+namespace Tenet.Hosting.Tests;
+
+/// <summary>Three members in this process, with real files and ports. One that is damaged heals within its <see cref="TenetMember"/>.</summary>
+public sealed class SupervisionTests : IDisposable
+{
+    private static readonly string Value = "MARK" + new string('.', 6_000);
+
+    private readonly string _scratch = Directory.CreateTempSubdirectory("tenet-supervision-").FullName;
+    private readonly InitialMember[] _founders = [.. Enumerable.Range(0, 3).Select(static i => new InitialMember($"n{i}", [$"http://127.0.0.1:{Ports.Next()}"]))];
+
+    public void Dispose() => Directory.Delete(_scratch, recursive: true);
+
+    [Fact]
+    public async Task A_member_whose_database_is_damaged_while_it_runs_heals_and_its_client_goes_on()
+    {
+        TenetMember[] members = await Task.WhenAll(_founders.Select(founder => TenetMember.StartAsync(Options(founder))));
+        try
+        {
+            TenetMember damaged = members[0];
+            ulong id = damaged.Member.Peers.MemberId;
+            await using TenetClient client = damaged.CreateClient();
+            await client.Kv.PutAsync("kept", Value);
+            string directory = Path.Combine(_scratch, "n0");
+            await Eventually.TrueAsync("the value is in the file", () => Rot(Path.Combine(directory, "member", "snap", "db")));
+
+            await Eventually.TrueAsync("it has healed", () => Directory.GetDirectories(directory, "member.damaged-*") is [var copy] && File.Exists(Path.Combine(copy, "damaged.json")));
+            Assert.Equal(Value, await client.GetAsync("kept"));
+            Assert.Equal(id, damaged.Member.Peers.MemberId);
+            Assert.False(damaged.Failure.IsCompleted);
+        }
+        finally
+        {
+            await Task.WhenAll(members.Select(static member => member.StopAsync()));
+        }
+    }
+
+    /// <summary>Changes every copy of the value. Another program does it, because .NET respects the member's lock on the file.</summary>
+    private static bool Rot(string path)
+    {
+        const string Script = """for at in $(grep -abo MARK "$0" | cut -d: -f1); do printf X | dd of="$0" bs=1 seek="$at" conv=notrunc status=none; found=1; done; [ -n "$found" ]""";
+        using var shell = System.Diagnostics.Process.Start("sh", ["-c", Script, path]);
+        shell.WaitForExit();
+        return shell.ExitCode == 0;
+    }
+
+    private TenetOptions Options(InitialMember founder) => new()
+    {
+        Member = new MemberOptions { Name = founder.Name, DataDirectory = Path.Combine(_scratch, founder.Name), InitialCluster = _founders, AdvertisePeerUrls = founder.PeerUrls },
+        ListenClientUrls = [EtcdUrl.Parse("http://127.0.0.1:0")],
+        ListenPeerUrls = [EtcdUrl.Parse(founder.PeerUrls[0])],
+    };
+}
