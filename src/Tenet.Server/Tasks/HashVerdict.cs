@@ -11,7 +11,7 @@ internal sealed record HashVerdict(int Compared, int Agreeing, IReadOnlyList<ulo
 {
     /// <summary>What an operator does when the members' data differs and no automatic step is safe.</summary>
     public const string NoMajorityAdvice = "the members' data differs, and independent copies make no majority, so you have to decide which is right: compare them with "
-        + "'tenetctl endpoint hashkv --cluster' and 'tenetctl get --consistency=s', replace each wrong member ('tenetctl member replace', with an empty data directory), "
+        + "'tenetctl endpoint hashkv --cluster' and 'tenetctl get --consistency=s', stop and replace each wrong member ('tenetctl member replace', with an empty data directory), "
         + "then run 'tenetctl alarm disarm'";
 
     /// <summary>

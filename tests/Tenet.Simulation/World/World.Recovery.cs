@@ -41,12 +41,13 @@ internal sealed partial class World
             Require(HealingMax, "end of the alarms", Repeated(DisarmAsync));
     }
 
-    /// <summary>True if a member has a wrong value, and independent copies with the right one are no majority.</summary>
+    /// <summary>True if a member has a wrong value, and independent copies with the right one are no majority of those that can start beside it.</summary>
     private bool NeedsOperator()
     {
+        static bool IsRefused(SimMember member) => member.Member is null && member.LastFailure.Contains("data inconsistency", StringComparison.Ordinal);
         SimMember[] wanted = [.. _members.Where(static member => member.IsWanted)];
         return wanted.Any(static member => member.Injury.IsMiswritten)
-            && wanted.Count(static member => !member.Injury.IsMiswritten && member.Lineage.IsIndependent) <= wanted.Length / 2;
+            && wanted.Count(static member => !member.Injury.IsMiswritten && !IsRefused(member) && member.Lineage.IsIndependent) <= wanted.Length / 2;
     }
 
     /// <summary>The operator decides which value is right. Correcting the others stands for replacing them.</summary>
