@@ -110,6 +110,38 @@ public sealed class ChecksumTests
         Assert.Throws<CorruptionException>(() => database.Describe());
     }
 
+    [Fact]
+    public void Pages_without_checksums_get_the_ones_that_a_commit_would_have_written()
+    {
+        using (BoltDatabase database = _files.Open())
+        {
+            database.Write(static transaction =>
+            {
+                BoltBucket bucket = transaction.CreateBucket("b"u8);
+                for (int i = 0; i < 300; i++)
+                    bucket.Put(BitConverter.GetBytes(i), [.. "MARK"u8, .. new byte[i * 31]]);
+            });
+        }
+
+        byte[] written = _files.ReadAll();
+        byte[] bare = [.. written];
+        for (int end = 3 * 4096; end <= bare.Length; end += 4096)
+        {
+            // Pages 2 and 3 are free by now.
+            if (end > 4 * 4096 && bare.AsSpan(end - 8).StartsWith("TnCk"u8))
+                bare.AsSpan(end - 8, 8).Clear();
+        }
+
+        Assert.NotEqual(written, bare);
+        using (Foundation.Files.IFile file = _files.Open(Databases.Path, Foundation.Files.FileOpenMode.Existing, FileAccess.ReadWrite))
+        {
+            file.Write(bare, 0);
+            MissingChecksums.Add(file);
+        }
+
+        Assert.Equal(written, _files.ReadAll());
+    }
+
     /// <summary>Everything in the file; null if it is refused as damaged.</summary>
     private static string? ReadAll(byte[] content)
     {

@@ -6,7 +6,7 @@ namespace Tenet.Utl.Doctor;
 internal static class Advice
 {
     public const string ReplaceMember =
-        "In a cluster, start the member while the others run: it heals by itself. If they are etcd, or with --self-heal=false, run 'member remove' and 'member add', and start it with an empty directory. Restore a single member from a snapshot.";
+        "In a cluster of three or more, start the member while the others run: it heals by itself. Otherwise, or if they are etcd, or with --self-heal=false, run 'member remove' and 'member add', and start it with an empty directory. Restore a single member from a snapshot.";
 
     public const string SetAside =
         "The member got its data from the others again. If this happens again, check the disk. Delete the directory when nobody needs it.";
@@ -18,6 +18,7 @@ internal static class Advice
     public const string MoveFile = "It can be moved elsewhere.";
 
     /// <summary>What the member last said that it waits for.</summary>
-    public static string Healing(DamageReport report) =>
-        (report.Next.Length > 0 ? $"It says: {report.Next}. " : "") + "Let it run while the others do. Each start examines the data again.";
+    public static string Healing(DamageReport report) => report.State == HealingState.NeedsOperator
+        ? $"It says: {report.Next}."
+        : (report.Next.Length > 0 ? $"It says: {report.Next}. " : "") + "Let it run while the others do. Each start examines the data again.";
 }

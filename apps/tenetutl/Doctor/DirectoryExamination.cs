@@ -26,6 +26,10 @@ internal sealed class DirectoryExamination(IFileSystem files, IProgressLine prog
         Findings findings = new();
         bool isInUse = IsInUse(directory, findings);
         CheckDirectories(directory, findings);
+
+        // A member that waits for its disk has no data to examine, and the advice for a missing log would be wrong.
+        if (DamageReport.Read(files, directory.Root) is { IsEmpty: true } && !WriteAheadLog.Exists(files, directory.Wal))
+            return new DoctorReport(directory, null, null, [], findings.Worst, findings.All());
         LogFacts? log = ExamineLog(directory, findings, isInUse);
         DatabaseFacts? database = null;
         IReadOnlyList<string> readiness = [];
@@ -71,7 +75,7 @@ internal sealed class DirectoryExamination(IFileSystem files, IProgressLine prog
             if (name == "proxy")
                 findings.Error("directories", Path.Combine(directory.Root, name), "a directory of an etcd 2 proxy", "Members do not start while it is there. Move it elsewhere.");
             else if (name == DamageReport.FileName && DamageReport.Read(files, directory.Root) is { } damage)
-                findings.Error("directories", Path.Combine(directory.Root, name), $"this member heals ({damage.State.Name()}): {damage.Damage}", Advice.Healing(damage));
+                findings.Error("directories", Path.Combine(directory.Root, name), Healing(damage), Advice.Healing(damage));
             else if (name.StartsWith(DamageReport.SetAsidePrefix, StringComparison.Ordinal))
                 findings.Warning("directories", Path.Combine(directory.Root, name), SetAside(Path.Combine(directory.Root, name)), Advice.SetAside);
             else if (name is not ("member" or ".touch"))
@@ -81,6 +85,9 @@ internal sealed class DirectoryExamination(IFileSystem files, IProgressLine prog
         if (!files.DirectoryExists(directory.Member))
             findings.Notice("directories", directory.Root, "there is no member in this directory", "The next start creates one.");
     }
+
+    private static string Healing(DamageReport report) =>
+        $"this member {(report.State == HealingState.NeedsOperator ? "cannot heal by itself" : "heals")} ({report.State.Name()}): {report.Damage}";
 
     private string SetAside(string copy)
     {

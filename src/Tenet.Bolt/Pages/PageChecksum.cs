@@ -20,6 +20,9 @@ internal static class PageChecksum
         BinaryPrimitives.WriteUInt32LittleEndian(end[sizeof(uint)..], checksum);
     }
 
+    /// <summary>True if a page has no checksum, but space for one.</summary>
+    public static bool IsMissing(ReadOnlySpan<byte> page) => !page[^Bytes..].ContainsAnyExcept((byte)0) && !EndsWithin(page, Bytes);
+
     /// <summary>Checks a page with its continuation pages, if it has a checksum.</summary>
     /// <exception cref="CorruptionException">The page has changed since it was written.</exception>
     public static void Verify(ReadOnlySpan<byte> page, string path, long offset)

@@ -139,6 +139,7 @@ internal sealed class PeerInbox(LocalMember member, MemberStore members, Consens
         public override void Complete()
         {
             long receivedAt = inbox.Now;
+            State.Backends.ReceivedImage.Protect(database.File);
             database.Complete();
             inbox.Measure(_startedAt, receivedAt);
             inbox.Post(message, database);

@@ -14,6 +14,10 @@ namespace Tenet.Server.Healing;
 /// </summary>
 internal sealed class DatabaseRepair(LocalMember member, MemberData data, MemberRequests requests, DatabaseFetch fetch, HealingProgress progress) : IHealingTask
 {
+    /// <summary>So soon after this member's start, a peer that does not answer may only not be connected yet.</summary>
+    private static readonly TimeSpan ConnectingTime = TimeSpan.FromSeconds(10);
+
+    private readonly long _startedAt = member.Clock.GetTimestamp();
     private readonly Witnesses _witnesses = fetch.Witnesses;
     private readonly DamagedCopies _copies = new(member.Options, member.Environment);
     private readonly ReconfigurationChecks _checks = new(member, data.Members);
@@ -128,8 +132,8 @@ internal sealed class DatabaseRepair(LocalMember member, MemberData data, Member
         if (thirds.Length == 0 || thirds.Any(third => survey.Of(third) is not null))
             return null;
         string names = string.Join(" or ", thirds.Select(static third => third.Name));
-        return new HealingStep(
-            HealingState.FetchingDatabase, $"waiting for {names}, to confirm the database of {donor.Name}. If that member is gone for good, run 'tenetctl member remove {thirds[0].HexId}'");
+        string advice = member.Clock.GetElapsedTime(_startedAt) < ConnectingTime ? "" : $". If that member is gone for good, run 'tenetctl member remove {thirds[0].HexId}'";
+        return new HealingStep(HealingState.FetchingDatabase, $"waiting for {names}, to confirm the database of {donor.Name}{advice}");
     }
 
     private async Task GoOnWithoutDonorAsync(PeerSurvey survey)

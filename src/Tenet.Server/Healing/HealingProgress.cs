@@ -90,7 +90,7 @@ internal sealed class HealingProgress
             return;
         LogLevel level = step.State switch
         {
-            HealingState.Healthy or HealingState.ConfirmingId => LogLevel.Info,
+            HealingState.Healthy => LogLevel.Info,
             HealingState.NeedsOperator => LogLevel.Error,
             _ => LogLevel.Warn,
         };

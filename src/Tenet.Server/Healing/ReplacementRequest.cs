@@ -14,7 +14,7 @@ namespace Tenet.Server.Healing;
 internal sealed class ReplacementRequest(MemberOptions options, MemberEnvironment environment)
 {
     public const string NoMajorityAdvice =
-        "the other members are no majority without it, so they cannot replace it: start one of them with --force-new-cluster, then add this one again";
+        "the other members are no majority without it, so they cannot replace it: start one of them with --force-new-cluster, add this one again, and start it with an empty data directory";
 
     /// <summary>The maximum time between two starts of a member that waits.</summary>
     private static readonly TimeSpan SeenMax = TimeSpan.FromSeconds(90);
@@ -76,8 +76,9 @@ internal sealed class ReplacementRequest(MemberOptions options, MemberEnvironmen
     private void RequireReady(DamageReport report, PeerSurvey survey, ClusterMember[] places)
     {
         bool isAwaited = places.Length > 0 && places.All(place => place.Id != report.MemberId && place.Name.Length == 0);
-        if (report.IsEmpty && !isAwaited && report.SeenAt - report.FoundAt < environment.MountTimeout)
-            throw Waits(report, HealingState.WaitingForDisk, $"if its disk is not mounted within {environment.MountTimeout.TotalSeconds:F0} seconds, the other members replace this one");
+        TimeSpan left = environment.MountTimeout - (report.SeenAt - report.FoundAt);
+        if (report.IsEmpty && !isAwaited && left > TimeSpan.Zero)
+            throw Waits(report, HealingState.WaitingForDisk, $"if its disk is not mounted within {Math.Ceiling(left.TotalSeconds):F0} seconds, the other members replace this one");
         if (survey.Answers.Count == 0)
             throw Waits(report, HealingState.WaitingForReplacement, $"no other member answers. If the whole cluster is to begin anew, delete {options.DataDirectory}");
         if (survey.Standings.All(peer => !HasMajorityWithout(peer.Members, report.MemberId)))

@@ -68,6 +68,9 @@ internal sealed class ScrubLoop(LocalMember member, Backend backend, Func<bool> 
 
     private void ReadFile()
     {
+        // The member would go on with the open file, and lose it when it stops.
+        if (!member.Environment.Files.FileExists(backend.Path))
+            throw new CorruptionException(backend.Path, 0, "the database", "that the file is missing");
         long size = backend.Size;
         DiskReading.Part(member.Environment.Files, backend.Path, _offset, Math.Min(_offset + StepBytes, size));
         _offset += StepBytes;

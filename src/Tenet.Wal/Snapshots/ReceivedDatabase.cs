@@ -34,6 +34,9 @@ public sealed class ReceivedDatabase : IDisposable
     /// <summary>The number of bytes received.</summary>
     public long Length { get; private set; }
 
+    /// <summary>The file under its temporary name, until <see cref="Complete"/>.</summary>
+    internal IFile File => _file;
+
     /// <summary>Writes the next bytes.</summary>
     /// <exception cref="IOException">The disk failed.</exception>
     public void Write(ReadOnlySpan<byte> bytes)

@@ -19,6 +19,7 @@ public sealed class DatabaseHealingTests
     [InlineData("running leader")]
     [InlineData("stopped")]
     [InlineData("deleted")]
+    [InlineData("running, deleted")]
     [InlineData("unreadable")]
     public void A_damaged_database_is_fetched_again_and_kept_aside(string how)
     {
@@ -27,7 +28,8 @@ public sealed class DatabaseHealingTests
         if (!how.StartsWith("running", StringComparison.Ordinal))
             damaged.Stop();
         Rot(damaged);
-        if (how == "deleted")
+        bool isDeleted = how.EndsWith("deleted", StringComparison.Ordinal);
+        if (isDeleted)
             damaged.Disk.DeleteFile(Database);
         if (how == "unreadable")
             damaged.Files = disk => new BrokenFiles(disk, path => path == Database && damaged.Copies.Length == 0 && !disk.FileExists("/data/member/db.confirmed"));
@@ -36,8 +38,8 @@ public sealed class DatabaseHealingTests
         RequireHeals(cluster, damaged, keepsId: true);
 
         string copy = $"/data/{Assert.Single(damaged.Copies)}";
-        Assert.Contains(how == "deleted" ? "is missing" : Database, DamageReport.Read(damaged.Disk, copy)!.Damage, StringComparison.Ordinal);
-        Assert.Equal(how != "deleted", damaged.Disk.FileExists($"{copy}/snap/db"));
+        Assert.Contains(isDeleted ? "is missing" : Database, DamageReport.Read(damaged.Disk, copy)!.Damage, StringComparison.Ordinal);
+        Assert.Equal(!isDeleted, damaged.Disk.FileExists($"{copy}/snap/db"));
         Assert.Contains("tenet_damaged_copies 1", damaged.Metrics);
         Assert.Contains("tenet_healing_state{state=\"healthy\"} 1", damaged.Metrics);
     }

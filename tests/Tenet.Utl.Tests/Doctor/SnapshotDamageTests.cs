@@ -67,6 +67,18 @@ public sealed class SnapshotDamageTests
         Assert.Equal((Severity.Error, "this member heals (waiting-for-replacement): /data/member/snap/db is corrupt at offset 4096"), (finding.Severity, finding.Found));
     }
 
+    [Fact]
+    public void A_member_that_waits_for_its_disk_gets_only_the_advice_of_its_healing()
+    {
+        SimFileSystem files = SampleMember.Stopped();
+        files.DeleteDirectory(SampleMember.Directory.Wal);
+        files.DeleteFile(SampleMember.Directory.Database);
+        files.WriteFile(
+            $"{SampleMember.Directory.Root}/damaged.json",
+            """{"damage": "no log", "state": "waiting-for-disk", "found-at": "2026-12-21T12:59:58+00:00", "member-id": "ab", "peer-urls": [], "empty": true, "set-aside-as": ""}"""u8);
+        Assert.Equal("this member heals (waiting-for-disk): no log", files.Examine().Only().Found);
+    }
+
     [Theory]
     [InlineData("tmp123")]
     [InlineData("db.tmp.7")]
