@@ -347,7 +347,7 @@ public sealed class TransportTests
     [Fact]
     public async Task Every_failure_to_send_messages_and_snapshots_is_reported()
     {
-        await using PeerNode one = await PeerNode.StartAsync(1);
+        PeerNode one = await PeerNode.StartAsync(1);
         one.Transport.Update(PeerNode.View((1, one.Url), (2, "http://127.0.0.1:1")));
         // Nobody expects a failure of this kind while a request is made.
         one.Member.AdvertisedUrls = null!;
@@ -361,6 +361,9 @@ public sealed class TransportTests
             one.Transport.Send([Append(1, 2, i, 1)]);
             await Eventually.TrueAsync("the failure is reported", () => one.Member.Unreachable.Contains(2ul));
         }
+
+        // The readers of streams dial every 100 ms. One that has met the same failure meanwhile reports it when it is stopped.
+        Assert.True(await Record.ExceptionAsync(() => one.DisposeAsync().AsTask()) is null or ArgumentNullException);
     }
 
     [Fact]

@@ -35,7 +35,7 @@ internal sealed class PurgeLoop(MemberOptions options, MemberEnvironment environ
             return worked;
         _nextAt = now + _interval;
         Purge(options.SnapshotDirectory, "snap.db", options.MaxSnapshotFiles, needsLock: false);
-        Purge(options.SnapshotDirectory, "snap", options.MaxSnapshotFiles, needsLock: false);
+        Purge(options.SnapshotDirectory, "snap", SnapshotsKept, needsLock: false);
         PurgeSegments();
         return true;
     }
@@ -67,6 +67,9 @@ internal sealed class PurgeLoop(MemberOptions options, MemberEnvironment environ
         _shortenAt = ended + Math.Max(2 * (ended - now), _shortenRest);
         return true;
     }
+
+    /// <summary>The log may not have recorded the newest file. The one before it then holds the members for a start without the database.</summary>
+    private int SnapshotsKept => options.MaxSnapshotFiles == 1 ? 2 : options.MaxSnapshotFiles;
 
     private int SegmentsKept => options.MaxWalFiles == 0 ? 0 : Math.Max(options.MaxWalFiles, archive?.SegmentsNeeded ?? 0);
 
