@@ -124,7 +124,7 @@ internal sealed class ReplacementRequest(MemberOptions options, MemberEnvironmen
             }
         }
 
-        return AddedByHand(report, survey, failures) ?? throw Refused(report, failures);
+        return AddedByHand(report, survey, failures) ?? throw Refused(report, survey, failures);
     }
 
     /// <summary>Members of etcd cannot replace this one, but an operator may have added its successor.</summary>
@@ -138,11 +138,11 @@ internal sealed class ReplacementRequest(MemberOptions options, MemberEnvironmen
         return peer is null ? null : Start(successor!.Id, peer.ClusterId, peer.Members);
     }
 
-    private MemberStartException Refused(DamageReport report, List<Exception> failures)
+    private MemberStartException Refused(DamageReport report, PeerSurvey survey, List<Exception> failures)
     {
         static bool IsUnknownId(Exception failure) => failure is RefusalException refusal && refusal.Error == EtcdErrors.MemberNotFound;
         if (failures.TrueForAll(static failure => failure is NotSupportedException))
-            return Ends(report, $"members of etcd cannot replace this one by themselves. {ByHand(options, report.MemberId)}");
+            return BesideEtcd(report, survey);
         if (failures.Find(static failure => !IsUnknownId(failure)) is { } other)
             return Waits(report, HealingState.WaitingForReplacement, $"this member waits until the others replace it: {other.Message}");
 
@@ -150,6 +150,16 @@ internal sealed class ReplacementRequest(MemberOptions options, MemberEnvironmen
         if (report.IsEmpty && report.ShortUpTo is null)
             _copies.DeleteReport();
         return new MemberStartException(MemberRemovedException.Line);
+    }
+
+    /// <summary>Only members of etcd have answered. One that has not may be able to replace this member when it is back.</summary>
+    private MemberStartException BesideEtcd(DamageReport report, PeerSurvey survey)
+    {
+        string advice = $"members of etcd cannot replace this one by themselves. {ByHand(options, report.MemberId)}";
+        ClusterMember? silent = survey.Listed.FirstOrDefault(listed => listed.Name.Length > 0 && !IsThis(listed, report) && survey.Of(listed) is null);
+        return silent is null
+            ? Ends(report, advice)
+            : Waits(report, HealingState.WaitingForReplacement, $"this member waits for {silent.Name}, which does not answer. If that is etcd too: {advice}");
     }
 
     private static ClusterStart Start(ulong id, ulong clusterId, IReadOnlyList<ClusterMember> members) =>

@@ -163,6 +163,22 @@ public sealed class RefusedReplacementTests
     }
 
     [Fact]
+    public void While_only_etcd_answers_the_member_waits_for_the_others()
+    {
+        TestCluster cluster = Filled();
+        (ClusterMemberUnderTest damaged, ClusterMemberUnderTest away) = (cluster.FollowerOf(cluster.Leader), cluster.FollowerOf(cluster.Leader, 1));
+        cluster.Network.Kind = PeerKind.Etcd;
+        cluster.Network.Silent.Add(away.ListensAt);
+        DamageLog(damaged);
+        Waits(damaged);
+        Assert.Contains($"waits for {away.Name}", Waits(damaged).Message, StringComparison.Ordinal);
+
+        cluster.Network.Kind = PeerKind.Tenet;
+        cluster.Network.Silent.Clear();
+        RequireHeals(cluster, damaged, keepsId: false);
+    }
+
+    [Fact]
     public void A_damaged_member_with_etcd_peers_does_not_rejoin_under_its_old_id()
     {
         TestCluster cluster = TestCluster.Started();
