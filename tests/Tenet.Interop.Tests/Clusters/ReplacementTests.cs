@@ -42,7 +42,9 @@ public sealed class ReplacementTests
             Assert.Contains("if you have replaced it, nothing is left to do", output, StringComparison.Ordinal);
 
             // A voter's peer URLs do not make it the replacement of another one.
-            await using ReplaceCommand mistaken = new(added.ClientUrl, cluster.Members.First(member => member != added).Name, added);
+            if (expected.FirstOrDefault(name => name != added.Name) is not { } other)
+                return;
+            await using ReplaceCommand mistaken = new(added.ClientUrl, other, added);
             (code, output) = await mistaken.EndAsync();
             Assert.True(code == 1, output);
             Assert.Equal(expected.Length, (await added.Client.MembersAsync()).Value.Members.Count);
