@@ -49,7 +49,7 @@ internal sealed class MemberEngine
         _consensusLoop = NewConsensusLoop(storage);
         LogLoop logLoop = new(recovered.Log, recovered.SnapshotFiles, _inboxes.Log, _inboxes.Consensus, Tasks.PurgeSignal, member.Clock, member.State.Times);
         ApplyLoop applyLoop = new(member, Data, Requests.Pending, Requests.Applied, _inboxes, NewApplyEvents(), recovered.SnapshotFiles, recovered.Snapshot);
-        SnapshotDispatch dispatch = new(member, Data.Members, Requests, _inboxes.Consensus);
+        SnapshotDispatch dispatch = new(member, Requests, _inboxes.Consensus);
         CommitLoop commitLoop = new(member, recovered.Snapshot.Index, Data.Backend, recovered.SnapshotFiles, dispatch.Send, _inboxes);
         StateGauges.Register(member, Data, Requests.Pending);
         AbsentParts.Register(member.Metrics.Registry);
@@ -294,9 +294,7 @@ internal sealed class MemberEngine
     /// <summary>A thread of its own, because its loops read the whole database.</summary>
     private LoopShell HealingShell()
     {
-        List<ITurn> turns = [Healing, .. Tasks.Checks];
-        if (Local.Options.SelfHeal)
-            turns.Add(new HandOverLoop(Local, Data.Members, Requests.Leadership));
+        List<ITurn> turns = [Healing, .. Tasks.Checks, new HandOverLoop(Local, Data.Members, Requests.Leadership)];
         if (Local.Healing.HasDatabase)
             turns.Add(new ScrubLoop(Local, Data.Backend, () => Data.Members.Current.Members.Count > 1));
         return new LoopShell("tenet healing", Local.Healing.Signal, turns);

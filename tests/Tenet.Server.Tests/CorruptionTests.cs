@@ -36,6 +36,21 @@ public sealed class CorruptionTests
     }
 
     [Fact]
+    public void A_member_that_has_not_begun_the_compaction_of_an_emptied_store_raises_no_alarm()
+    {
+        using TestMember member = WithLearner(options => options with { CorruptCheckTime = TimeSpan.Zero });
+        Compact(member);
+        long revision = member.Run(member.Member.Kv.DeleteRange(new DeleteRangeRequest { Key = Google.Protobuf.ByteString.CopyFromUtf8("k") }, member.Call)).Header.Revision;
+        PeerHash before = Of(member.Member.Peers.HashKv(revision));
+        _peers.HashesAt[LearnerUrl] = _ => before;
+        member.Run(member.Member.Kv.Compact(new CompactionRequest { Revision = revision, Physical = true }, member.Call));
+        member.RunFor(TimeSpan.FromMinutes(2));
+        Assert.NotEqual(before.Hash, member.Member.Peers.HashKv(revision).Hash);
+        Assert.Empty(member.Member.Status.Alarms);
+        Assert.True(member.Log.Has("successfully checked hash on whole cluster"));
+    }
+
+    [Fact]
     public void A_compaction_whose_hash_differs_raises_the_alarm_and_stops_writes()
     {
         using TestMember member = WithLearner();

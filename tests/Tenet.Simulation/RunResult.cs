@@ -16,7 +16,8 @@ internal sealed record RunResult(ulong Seed, ulong Hash, Exception? Failure, str
 /// <param name="Replacements">Healings that gave it a new one.</param>
 /// <param name="AmongFaults">Healings of either kind that ended while the faults lasted.</param>
 /// <param name="ByHand">The runs in which a person had to decide.</param>
-internal readonly record struct HealingCounts(int Runs, int Strikes, int NewDatabases, int Replacements, int AmongFaults, int ByHand)
+/// <param name="Stranded">The runs after which only a restore could help.</param>
+internal readonly record struct HealingCounts(int Runs, int Strikes, int NewDatabases, int Replacements, int AmongFaults, int ByHand, int Stranded)
 {
     /// <summary>Below this number, chance decides how many healings there are.</summary>
     private const int RunsMin = 10;
@@ -25,8 +26,10 @@ internal readonly record struct HealingCounts(int Runs, int Strikes, int NewData
     public bool AreTooFew => Runs >= RunsMin && AmongFaults < Runs;
 
     public HealingCounts Plus(HealingCounts other) => new(
-        Runs + other.Runs, Strikes + other.Strikes, NewDatabases + other.NewDatabases, Replacements + other.Replacements, AmongFaults + other.AmongFaults, ByHand + other.ByHand);
+        Runs + other.Runs, Strikes + other.Strikes, NewDatabases + other.NewDatabases, Replacements + other.Replacements, AmongFaults + other.AmongFaults,
+        ByHand + other.ByHand, Stranded + other.Stranded);
 
     public override string ToString() =>
-        $"{Runs} runs with damage, {Strikes} strikes, {NewDatabases} new databases, {Replacements} replacements, {AmongFaults} of both among the faults, {ByHand} decided by hand";
+        $"{Runs} runs with damage, {Strikes} strikes, {NewDatabases} new databases, {Replacements} replacements, {AmongFaults} of both among the faults, "
+        + $"{ByHand} decided by hand, {Stranded} in need of a restore";
 }

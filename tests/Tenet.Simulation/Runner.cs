@@ -92,7 +92,7 @@ internal static class Runner
             + $"{world.Turns} turns, {world.History.Operations.Count} calls, revision {world.HighestRevision}, in {watch.ElapsedMilliseconds} ms");
         string report = failure is null ? $"{world.Plan}" : $"{(echo is null ? world.Trace.Last() : "")}{world.Plan}\n{failure}\n{line}\n";
         HealingChecker seen = world.Healings;
-        HealingCounts healings = new(world.Plan.HasDamage ? 1 : 0, seen.Strikes, seen.NewDatabases, seen.Replacements, seen.AmongFaults, seen.ByHand);
+        HealingCounts healings = new(world.Plan.HasDamage ? 1 : 0, seen.Strikes, seen.NewDatabases, seen.Replacements, seen.AmongFaults, seen.ByHand, seen.IsStranded ? 1 : 0);
         return new RunResult(seed, world.Trace.Hash, failure, report, line, healings);
     }
 

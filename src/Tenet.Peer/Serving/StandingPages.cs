@@ -65,6 +65,7 @@ internal static class StandingPages
         IsDamaged = root.GetProperty("damaged").GetBoolean(),
         IsSending = root.GetProperty("sending").GetBoolean(),
         DatabaseBytes = root.GetProperty("databaseBytes").GetInt64(),
+        AppliedIndex = root.TryGetProperty("applied", out JsonElement applied) ? applied.GetUInt64() : null,
         History = root.GetProperty("history").GetUInt64(),
         IsIndependent = root.GetProperty("independent").GetBoolean(),
     };
@@ -90,6 +91,8 @@ internal static class StandingPages
         json.WriteBoolean("damaged", standing.IsDamaged);
         json.WriteBoolean("sending", standing.IsSending);
         json.WriteNumber("databaseBytes", standing.DatabaseBytes);
+        if (standing.AppliedIndex is { } applied)
+            json.WriteNumber("applied", applied);
         json.WriteNumber("history", standing.History);
         json.WriteBoolean("independent", standing.IsIndependent);
     });

@@ -30,6 +30,7 @@ internal sealed class DatabaseDonor(LocalMember member, MemberData data, ApplyIn
             IsDamaged = healing.Damage is not null || !healing.Serves,
             IsSending = data.Backend.SendsUnderWay > 0,
             DatabaseBytes = data.Backend.Size,
+            AppliedIndex = member.State.AppliedIndex,
             History = healing.Lineage.History,
             IsIndependent = healing.Lineage.IsIndependent,
         };

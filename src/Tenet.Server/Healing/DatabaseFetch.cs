@@ -18,13 +18,15 @@ internal sealed class DatabaseFetch(LocalMember member, Witnesses witnesses, Pee
 
     public Witnesses Witnesses => witnesses;
 
-    /// <summary>The members whose database could be asked for now. Each call begins with another one, in case one of them is wrong.</summary>
-    public IReadOnlyList<ClusterMember> Donors(PeerSurvey survey)
+    /// <summary>The member whose database to ask for; null if there is none. After each fetch it is another one, in case one of them is wrong.</summary>
+    public ClusterMember? NextDonor(PeerSurvey survey)
     {
-        ClusterMember[] donors = [.. witnesses.Others.Where(other => other.Name.Length > 0 && survey.Of(other) is { Kind: PeerKind.Tenet, IsDamaged: false })];
-        int first = _turn % Math.Max(1, donors.Length);
-        return [.. donors.Skip(first), .. donors.Take(first)];
+        ClusterMember[] donors = [.. Sound(survey).Except(Lagging(survey))];
+        return donors.Length == 0 ? null : donors[_turn % donors.Length];
     }
+
+    /// <summary>The members with a sound database that this member's log does not continue, because it begins later.</summary>
+    public IEnumerable<ClusterMember> Lagging(PeerSurvey survey) => Sound(survey).Where(other => survey.Of(other)!.AppliedIndex < member.Healing.SnapshotIndex);
 
     /// <summary>Asks a member for its database and waits until it has arrived.</summary>
     /// <returns>Null if it does not come.</returns>
@@ -68,6 +70,9 @@ internal sealed class DatabaseFetch(LocalMember member, Witnesses witnesses, Pee
             member.Log.Warn("failed to delete a received database", new LogField("path", offer.Path), new LogField("error", failure.Message));
         }
     }
+
+    private IEnumerable<ClusterMember> Sound(PeerSurvey survey) =>
+        witnesses.Others.Where(other => other.Name.Length > 0 && survey.Of(other) is { Kind: PeerKind.Tenet, IsDamaged: false });
 
     private async Task<object> RequestAsync(IPeerClient client, string url, CancellationToken cancellation)
     {

@@ -21,6 +21,7 @@ internal sealed class DatabaseRepair(LocalMember member, MemberData data, Member
     private readonly Witnesses _witnesses = fetch.Witnesses;
     private readonly DamagedCopies _copies = new(member.Options, member.Environment);
     private readonly ReconfigurationChecks _checks = new(member, data.Members);
+    private readonly DonorLag _lag = new(member, fetch.Witnesses);
     private readonly Backoff _transfers = new(member.Clock, member.Options.ElectionTimeout, TimeSpan.FromMinutes(5));
 
     /// <summary>The index of the confirmed database on disk; null if there is none.</summary>
@@ -101,7 +102,7 @@ internal sealed class DatabaseRepair(LocalMember member, MemberData data, Member
 
     private async Task<OfferedDatabase?> FetchAsync(PeerSurvey survey)
     {
-        if (fetch.Donors(survey) is not [var donor, ..])
+        if (fetch.NextDonor(survey) is not { } donor)
         {
             await GoOnWithoutDonorAsync(survey);
             return null;
@@ -138,6 +139,12 @@ internal sealed class DatabaseRepair(LocalMember member, MemberData data, Member
 
     private async Task GoOnWithoutDonorAsync(PeerSurvey survey)
     {
+        if (_lag.StepFor([.. fetch.Lagging(survey)], survey) is { } step)
+        {
+            progress.Enter(step.State, step.Next);
+            return;
+        }
+
         if (!_witnesses.Others.All(other => survey.Of(other) is not null))
         {
             progress.Enter(HealingState.FetchingDatabase, "waiting for a member that can send its database");

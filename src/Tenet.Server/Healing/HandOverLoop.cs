@@ -1,4 +1,5 @@
 using Tenet.Foundation;
+using Tenet.Raft;
 using Tenet.Server.Loops;
 using Tenet.Server.Messages;
 using Tenet.Server.Requests;
@@ -7,18 +8,20 @@ using Tenet.State.Members;
 namespace Tenet.Server.Healing;
 
 /// <summary>
-/// Gives away the leadership of a member that does not serve. Such a member may have to win an election, because it has the longest log, but it can
-/// neither renew a lease nor send a database.
+/// Gives away the leadership of a member with a damaged database, if it does not serve or if a follower needs that database. Such a member may have to
+/// win an election, because it has the longest log.
 /// </summary>
 internal sealed class HandOverLoop(LocalMember member, MemberStore members, Leadership leadership) : ITurn
 {
+    /// <summary>Two damaged members may pass the leadership back and forth in vain, and every change of the leader fails some writes.</summary>
+    private readonly Backoff _toDamaged = new(member.Clock, 4 * member.Options.ElectionTimeout, TimeSpan.FromMinutes(5));
     private long _nextAt = member.Clock.GetTimestamp();
     private Task _moving = Task.CompletedTask;
     private int _turn;
 
     public string Name => "hand-over";
 
-    public long WakeAt => member.Healing.Serves ? long.MaxValue : _nextAt;
+    public long WakeAt => member.Healing.Serves && !member.Healing.OwesDatabase ? long.MaxValue : _nextAt;
 
     public bool RunTurn()
     {
@@ -26,15 +29,44 @@ internal sealed class HandOverLoop(LocalMember member, MemberStore members, Lead
         if (now < WakeAt)
             return false;
         _nextAt = now + member.Clock.TimestampsOf(member.Options.ElectionTimeout / 2);
-        if (member.State.IsLeader && _moving.IsCompleted && Successors() is { Length: > 0 } successors)
-            _moving = leadership.MoveAsync(new MemberId(successors[_turn++ % successors.Length].Id), member.StoppingToken).AsTask();
+        if (!member.State.IsLeader)
+            member.Healing.OwesDatabase = false;
+        else if (_moving.IsCompleted)
+            _moving = MoveAsync();
         return true;
     }
 
-    /// <summary>The connected voters that do not heal themselves.</summary>
-    private ClusterMember[] Successors() =>
+    private async Task MoveAsync()
+    {
+        ClusterMember[] successors = Successors(await leadership.RaftStatusAsync(member.StoppingToken));
+        bool isOwed = member.Healing.OwesDatabase;
+        if (successors.Any(IsSound))
+        {
+            successors = [.. successors.Where(IsSound)];
+        }
+        else if (successors.Length > 0 && isOwed && _toDamaged.IsDue)
+        {
+            // Another damaged member's log may reach back far enough for the follower.
+            _toDamaged.Wait();
+        }
+        else
+        {
+            return;
+        }
+
+        member.Healing.OwesDatabase = false;
+        await leadership.MoveAsync(new MemberId(successors[_turn++ % successors.Length].Id), member.StoppingToken);
+    }
+
+    /// <summary>
+    /// The connected voters that take this leader's log. A transfer to one that needs the database would never end, and Raft drops all proposals while a
+    /// transfer lasts.
+    /// </summary>
+    private ClusterMember[] Successors(RaftStatus raft) =>
     [
-        .. members.Current.Members.Where(other => other.Id != member.MemberId && !other.IsLearner
-            && member.Environment.Peers.ConnectedSince(other.Id) is not null && member.Healing.Peers.All.All(peer => peer.Name != other.Name)),
+        .. members.Current.Members.Where(other => other.Id != member.MemberId && !other.IsLearner && member.Environment.Peers.ConnectedSince(other.Id) is not null
+            && raft.Progress.Any(peer => peer.Id == other.Id && peer.State == ProgressState.Replicate)),
     ];
+
+    private bool IsSound(ClusterMember other) => member.Healing.Peers.All.All(peer => peer.Name != other.Name);
 }

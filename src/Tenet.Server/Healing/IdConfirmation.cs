@@ -25,7 +25,7 @@ internal sealed class IdConfirmation(LocalMember member, MemberStore members, He
 
     public async Task RunAsync()
     {
-        // A peer that has just connected is asked at once, so that founding takes no longer than without this check.
+        // A peer that has just connected is asked at once, so that this check does not slow down a founding.
         int connected = members.Current.Members.Count(other => member.Environment.Peers.ConnectedSince(other.Id) is not null);
         if (connected > _connected)
             _rounds.Reset();

@@ -1,12 +1,18 @@
 using Tenet.Server.Apply;
 using Tenet.Server.Messages;
 using Tenet.Server.Peers;
+using Tenet.State.Members;
 
 namespace Tenet.Server.Healing;
 
 /// <summary>Ends the use of an ID that has lost entries or was removed. It leaves a report if the next start may ask for a new one.</summary>
 internal sealed class Retirement(LocalMember member, MemberData data, HealingProgress progress) : IHealingTask
 {
+    /// <summary>How long a removed member asks for a member list before it stops without one.</summary>
+    private static readonly TimeSpan AskingMax = TimeSpan.FromMinutes(1);
+
+    private long? _firstAskedAt;
+
     public bool IsNeeded => member.Healing.Loss is not null || member.Healing.IsRemoved;
 
     public HealingState? FirstState => null;
@@ -22,10 +28,21 @@ internal sealed class Retirement(LocalMember member, MemberData data, HealingPro
             throw Lost(loss);
         DamageReport report = progress.Report(Succession.WasReplaced) with { ShortUpTo = ulong.MaxValue, IsEmpty = IsBlank };
         SurveyQuestion question = new(report.PeerUrls.Union(PeerSurvey.ConfiguredUrls(member.Options)), member.ClusterId, HealingState.Healthy, member.Options.BootstrapTimeout);
+        _firstAskedAt ??= member.Clock.GetTimestamp();
         PeerSurvey survey = await PeerSurvey.TakeAsync(member.Options, member.Environment, question, member.StoppingToken);
-        if (!Succession.HasReplaced(survey, member.MemberId) && !HasPlaceAtOwnUrls(survey))
+        if (Succession.HasReplaced(survey, member.MemberId) || HasPlaceAtOwnUrls(survey))
+            throw Restart(report);
+        if (IsRemovedForGood(survey) || member.Clock.GetElapsedTime(_firstAskedAt.Value) > AskingMax)
             throw new MemberRemovedException();
-        throw Restart(report);
+    }
+
+    /// <summary>The peer that has said "removed" may be gone by now, and only a list from after the removal shows whether there is a successor.</summary>
+    private bool IsRemovedForGood(PeerSurvey survey)
+    {
+        ClusterView own = data.Members.Current;
+        bool hasLaterList = survey.Standings.Any(peer => peer.Members.Count > 0 && peer.Members.All(listed => listed.Id != member.MemberId));
+        bool hasAllLists = own.Members.Count > 0 && own.Members.All(other => other.Id == member.MemberId || survey.Of(other) is { Members.Count: > 0 });
+        return own.WasRemoved(member.MemberId) || hasLaterList || hasAllLists;
     }
 
     /// <summary>An operator has added a member at this one's URLs, and this one has no data that could be meant instead.</summary>

@@ -25,6 +25,7 @@ internal sealed class HealingStatus
     private volatile bool _serves = true;
     private volatile bool _isRemoved;
     private volatile bool _awaitsDatabase;
+    private volatile bool _owesDatabase;
     private long _unsavedBytes;
     private ulong _snapshotIndex;
     private bool _isClosed;
@@ -59,6 +60,9 @@ internal sealed class HealingStatus
     /// <summary>True while a database is on its way. No Raft snapshot is written then, because the database must not be older than the last one.</summary>
     public bool AwaitsDatabase { get => _awaitsDatabase; set => _awaitsDatabase = value; }
 
+    /// <summary>True if a follower needs this leader's database, which is damaged. Every failed attempt to send it sets this again.</summary>
+    public bool OwesDatabase { get => _owesDatabase; set => _owesDatabase = value; }
+
     /// <summary>The index of the last Raft snapshot on disk. Written by the apply loop.</summary>
     public ulong SnapshotIndex { get => Volatile.Read(ref _snapshotIndex); set => Volatile.Write(ref _snapshotIndex, value); }
 
@@ -71,8 +75,8 @@ internal sealed class HealingStatus
     /// </summary>
     public bool KeepsLog => _damage is not null && !IsLogFull;
 
-    /// <summary>True if no Raft snapshot may be written.</summary>
-    public bool HoldsSnapshots => !HasDatabase || AwaitsDatabase || KeepsLog;
+    /// <summary>True if no Raft snapshot may be written. With one, a member that has not confirmed its ID would not look empty at its next start.</summary>
+    public bool HoldsSnapshots => !HasDatabase || AwaitsDatabase || KeepsLog || _isUnconfirmed;
 
     /// <summary>True if the log has grown as far as it may without a database. The member still votes.</summary>
     public bool RefusesEntries => !HasDatabase && !AwaitsDatabase && IsLogFull;

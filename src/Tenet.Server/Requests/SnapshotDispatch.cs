@@ -6,7 +6,6 @@ using Tenet.Raft;
 using Tenet.Server.Messages;
 using Tenet.Server.Peers;
 using Tenet.State.Backends;
-using Tenet.State.Members;
 
 namespace Tenet.Server.Requests;
 
@@ -14,7 +13,7 @@ namespace Tenet.Server.Requests;
 /// Sends the database to followers that are too far behind. It is verified first: a follower that received a damaged one would lose its own data for it. If it
 /// is damaged, another member has to lead, which then sends its database.
 /// </summary>
-internal sealed class SnapshotDispatch(LocalMember member, MemberStore members, MemberRequests requests, ConsensusInbox consensus)
+internal sealed class SnapshotDispatch(LocalMember member, MemberRequests requests, ConsensusInbox consensus)
 {
     /// <summary>Takes the image and sends it with the message, or reports to Raft that it was not delivered.</summary>
     public void Send(InstallSnapshot message, BackendImage image) => _ = VerifyAndSendAsync(message, image);
@@ -23,8 +22,8 @@ internal sealed class SnapshotDispatch(LocalMember member, MemberStore members, 
     {
         if (member.Healing.Damage is { } known)
         {
-            Drop(message, image);
-            await LeaveAsync(known);
+            image.Dispose();
+            await RefuseAsync(message, known);
             return;
         }
 
@@ -32,13 +31,17 @@ internal sealed class SnapshotDispatch(LocalMember member, MemberStore members, 
         {
             await requests.LongReads.RunAsync(LongReads.Everything, () => Verify(image), member.StoppingToken);
         }
+        catch (CorruptionException damage)
+        {
+            image.Dispose();
+            member.Healing.ReportDamage(damage.Message);
+            await RefuseAsync(message, damage.Message);
+            return;
+        }
         catch (Exception failure) when (failure is IOException or RefusalException or OperationCanceledException)
         {
-            Drop(message, image);
-            if (failure is not CorruptionException)
-                return;
-            member.Healing.ReportDamage(failure.Message);
-            await LeaveAsync(failure.Message);
+            image.Dispose();
+            ReportUndelivered(message);
             return;
         }
 
@@ -58,19 +61,18 @@ internal sealed class SnapshotDispatch(LocalMember member, MemberStore members, 
         return true;
     }
 
-    private void Drop(InstallSnapshot message, BackendImage image)
-    {
-        image.Dispose();
-        consensus.Reports.TryPost(new PeerReport.SnapshotEnded(new(message.To), Delivered: false));
-    }
+    private void ReportUndelivered(InstallSnapshot message) => consensus.Reports.TryPost(new PeerReport.SnapshotEnded(new(message.To), Delivered: false));
 
-    /// <summary>Gives up leadership but keeps running, because the lagging follower may be needed for the quorum.</summary>
-    private async Task LeaveAsync(string damage)
+    /// <summary>The member gives up its leadership but keeps running, because the lagging follower may be needed for the quorum.</summary>
+    private async Task RefuseAsync(InstallSnapshot message, string damage)
     {
-        member.Log.Error("the database is damaged, so it is not sent to a follower", new LogField("damage", damage));
+        member.Log.Error("the database is damaged, so it is not sent to a follower", new LogField("to", new MemberId(message.To)), new LogField("damage", damage));
+        member.Healing.OwesDatabase = true;
+        member.Healing.Wake();
 
-        // Of two voters, the other one is behind and cannot lead.
-        if (member.State.IsLeader && members.Current.Voters.Count > 2)
-            await requests.Leadership.LeaveAsync();
+        // Raft asks again at the next heartbeat after the report.
+        await Task.Delay(member.Options.ElectionTimeout, member.Clock, member.StoppingToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        ReportUndelivered(message);
     }
 }

@@ -15,8 +15,14 @@ internal sealed class PeerHashes(LocalMember member, MemberStore members)
     public async Task<IReadOnlyList<HashAnswer>> AskAsync(HashKvResult own, CancellationToken cancellation) => await Task.WhenAll(
         members.Current.Members.Where(other => other.Id != member.MemberId).Select(other => AskAsync(other, own, member.Options.RequestTimeout, cancellation)));
 
-    /// <summary>Asks one member for a hash that can be compared with this one.</summary>
+    /// <summary>Asks one member for a hash that can be compared with this one. The same history gives an equal hash.</summary>
     public async Task<HashAnswer> AskAsync(ClusterMember other, HashKvResult own, TimeSpan timeout, CancellationToken cancellation)
+    {
+        HashAnswer answer = await AskForSameRevisionsAsync(other, own, timeout, cancellation);
+        return answer.Hash is { } hash && hash.Hash == own.Equivalent ? answer with { Hash = hash with { Hash = own.Hash } } : answer;
+    }
+
+    private async Task<HashAnswer> AskForSameRevisionsAsync(ClusterMember other, HashKvResult own, TimeSpan timeout, CancellationToken cancellation)
     {
         HashAnswer answer = await AskAsync(other, own.Revision, timeout, cancellation);
 

@@ -23,4 +23,7 @@ internal sealed class CompactionJob(long revision, long previousRevision, bool k
 
     /// <summary>The hash of the records passed so far.</summary>
     public HistoryHash Hash { get; set; } = HistoryHash.Empty;
+
+    /// <summary>The hash that a request before this compaction gets, if no key is live at its revision (<see cref="HashKvResult.Equivalent"/>).</summary>
+    public HistoryHash? RequestedHash { get; set; }
 }

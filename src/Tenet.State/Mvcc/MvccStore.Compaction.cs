@@ -108,13 +108,15 @@ public sealed partial class MvccStore
         if (job.NextKey != null)
         {
             PruneIndex(job, limit);
+            if (job.NextKey == null && !KeepsAny(_index, job.Revision))
+                job.RequestedHash = HistoryHash.Empty;
             return true;
         }
 
         if (!DeleteRecords(job, limit))
             return true;
         if (job.KeepsHash)
-            _hashes.Add(HashKvResult.Of(job.Hash.Value, job.PreviousRevision, job.Revision));
+            _hashes.Add(HashKvResult.Of(job.Hash.Value, job.PreviousRevision, job.Revision) with { Equivalent = job.RequestedHash?.Value });
         lock (_compactionGate)
         {
             _compactions.Dequeue();
@@ -181,6 +183,7 @@ public sealed partial class MvccStore
 
             bool kept = IsKept(ReadUserKey(cursor.Value, revision), revision, job.Revision, out bool isReferred);
             hash = hash.Add(cursor.Key, cursor.Value, revision, tombstone, job.PreviousRevision, isDropped: job.AnyKept && !kept);
+            job.RequestedHash = job.RequestedHash?.Add(cursor.Key, cursor.Value, revision, tombstone, job.PreviousRevision, isDropped: false);
             if (!isReferred)
                 gone.Add(new StoredRevision(revision, tombstone));
             job.NextRecord = revision with { Sub = revision.Sub + 1 };

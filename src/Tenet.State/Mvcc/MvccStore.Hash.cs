@@ -39,7 +39,7 @@ public sealed partial class MvccStore
 
         try
         {
-            return HashKvResult.Of(HashHistory(index, read, compact, revision), compact, revision);
+            return HashHistory(index, read, compact, revision);
         }
         finally
         {
@@ -48,12 +48,14 @@ public sealed partial class MvccStore
         }
     }
 
-    private uint HashHistory(KeyIndex index, BackendRead read, long compact, long revision)
+    private HashKvResult HashHistory(KeyIndex index, BackendRead read, long compact, long revision)
     {
         // In the compacted range, the records that are still live at the revision are hashed. If there is none, etcd hashes all records left there,
         // which are those that the finished compaction keeps: a running compaction must not affect the hash.
-        long keptAt = compact >= 0 && KeepsAny(index, revision) ? revision : compact;
+        bool keepsAny = compact >= 0 && KeepsAny(index, revision);
+        long keptAt = keepsAny ? revision : compact;
         HistoryHash hash = HistoryHash.Empty;
+        HistoryHash? ofCompaction = compact > 0 && !keepsAny ? HistoryHash.Empty : null;
         BackendCursor cursor = read.Scan(Bucket.Key, []);
         while (cursor.MoveNext())
         {
@@ -62,9 +64,10 @@ public sealed partial class MvccStore
                 break;
             bool isDropped = at.Main <= compact && !CountsAsKept(index, ReadUserKey(cursor.Value, at), at, keptAt);
             hash = hash.Add(cursor.Key, cursor.Value, at, tombstone, compact, isDropped);
+            ofCompaction = ofCompaction?.Add(cursor.Key, cursor.Value, at, tombstone, compact, isDropped: true);
         }
 
-        return hash.Value;
+        return HashKvResult.Of(hash.Value, compact, revision) with { Equivalent = ofCompaction?.Value };
     }
 
     private bool CountsAsKept(KeyIndex index, ReadOnlySpan<byte> key, Revision revision, long at)

@@ -74,6 +74,24 @@ public sealed class DatabaseHealingTests
     }
 
     [Fact]
+    public void A_limit_of_one_snapshot_file_keeps_the_one_that_the_log_has_recorded()
+    {
+        TestCluster cluster = Filled(configure: static options => options with { SnapshotCount = 10, MaxSnapshotFiles = 1 });
+        ClusterMemberUnderTest damaged = cluster.FollowerOf(cluster.Leader);
+        damaged.Stop();
+
+        // A power cut between writing a snapshot file and recording it in the log leaves such a file.
+        string recorded = damaged.Disk.List("/data/member/snap").Last(static name => name.EndsWith(".snap", StringComparison.Ordinal));
+        Write(damaged.Disk, "/data/member/snap/0000000000000002-0000000000000fff.snap", Read(damaged.Disk, $"/data/member/snap/{recorded}"));
+        damaged.Start();
+        cluster.RunFor(TimeSpan.FromSeconds(1));
+        damaged.Stop();
+        Assert.Contains(recorded, damaged.Disk.List("/data/member/snap"));
+        Rot(damaged);
+        RequireHeals(cluster, damaged, keepsId: true);
+    }
+
+    [Fact]
     public void A_member_without_a_database_wins_the_election_that_needs_its_log_and_hands_over()
     {
         TestCluster cluster = Filled();
@@ -249,6 +267,48 @@ public sealed class DatabaseHealingTests
         Assert.Equal("MARK-a", ValueAt(cluster, behind));
         Assert.False(leader.State.IsLeader);
         Assert.Contains(leader.Log.Lines, static line => line.Contains("the database is damaged, so it is not sent to a follower", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_sound_member_that_lags_heals_two_damaged_ones_if_one_of_their_logs_reaches_back_to_it(bool reaches)
+    {
+        TestCluster cluster = Filled(configure: static options => options with { SnapshotCount = 10, SnapshotCatchUpEntries = 5 });
+        (ClusterMemberUnderTest first, ClusterMemberUnderTest second, ClusterMemberUnderTest behind) = (cluster.Leader, cluster.FollowerOf(cluster.Leader), cluster.FollowerOf(cluster.Leader, 1));
+        second.Stop();
+        second.Options = second.Options with { SnapshotCount = reaches ? 10_000UL : 10 };
+        second.Start();
+        cluster.Settle();
+        behind.Stop();
+        cluster.Put(first, "acknowledged", "yes");
+        cluster.PutMany(first, 100);
+        cluster.Settle();
+        second.Stop();
+        _ = Record.Exception(() => cluster.Put(first, "longest", "log"));
+        first.Stop();
+        foreach (ClusterMemberUnderTest damaged in new[] { first, second })
+        {
+            Rot(damaged);
+            damaged.Start();
+        }
+
+        behind.Start();
+        if (reaches)
+        {
+            second.Heal();
+            RequireHeals(cluster, first, keepsId: true);
+            Assert.Equal("yes", cluster.Get(behind, "acknowledged"));
+            return;
+        }
+
+        cluster.RunFor(TimeSpan.FromSeconds(40));
+        foreach (ClusterMemberUnderTest damaged in new[] { first, second })
+        {
+            Assert.Equal(HealingState.NeedsOperator, damaged.Healing.Step.State);
+            Assert.Contains($"start {behind.Name} with --force-new-cluster, which loses those writes", damaged.Healing.Step.Next, StringComparison.Ordinal);
+            Assert.Empty(damaged.Copies);
+        }
     }
 
     [Fact]

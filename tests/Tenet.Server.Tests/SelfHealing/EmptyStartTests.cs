@@ -26,8 +26,10 @@ public sealed class EmptyStartTests
         Assert.All(cluster.Members, static member => Assert.Empty(member.Copies));
     }
 
-    [Fact]
-    public void An_empty_founder_does_not_help_a_member_that_lags_to_lead()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_empty_founder_does_not_help_a_member_that_lags_to_lead(bool restartsWithSnapshotDue)
     {
         TestCluster cluster = Filled();
         (ClusterMemberUnderTest leader, ClusterMemberUnderTest lost, ClusterMemberUnderTest behind) = (cluster.Leader, cluster.FollowerOf(cluster.Leader), cluster.FollowerOf(cluster.Leader, 1));
@@ -35,6 +37,14 @@ public sealed class EmptyStartTests
         cluster.Put(leader, "acknowledged", "yes");
         leader.CutPower(leader.Disk.Clone());
         LoseDisk(lost, InitialClusterState.New);
+        if (restartsWithSnapshotDue)
+        {
+            lost.Options = lost.Options with { SnapshotCount = 1 };
+            lost.Start();
+            cluster.RunFor(TimeSpan.FromSeconds(1));
+            lost.Stop();
+        }
+
         lost.Start();
         behind.Start();
         for (int i = 0; i < 30; i++)

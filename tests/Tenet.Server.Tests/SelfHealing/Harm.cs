@@ -80,7 +80,7 @@ internal static class Harm
         file.Sync();
     }
 
-    /// <summary>A start that fails for now.</summary>
+    /// <summary>A start that fails, and has to be repeated.</summary>
     public static MemberStartException Waits(ClusterMemberUnderTest member)
     {
         MemberStartException waits = Assert.Throws<MemberStartException>(member.Start);

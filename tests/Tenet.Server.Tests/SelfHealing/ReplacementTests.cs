@@ -172,8 +172,10 @@ public sealed class ReplacementTests
         }
     }
 
-    [Fact]
-    public void A_disk_that_is_mounted_after_its_member_was_replaced_heals_too()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(20)]
+    public void A_disk_that_is_mounted_after_its_member_was_replaced_heals_too(int secondsWithoutAnswers)
     {
         TestCluster cluster = Filled();
         ClusterMemberUnderTest late = cluster.FollowerOf(cluster.Leader);
@@ -183,6 +185,10 @@ public sealed class ReplacementTests
         late.CutPower(disk);
         late.Start();
         late.Running.Peers.ReportRemoved();
+        cluster.Network.Silent.UnionWith(cluster.Members.Select(static member => member.ListensAt));
+        cluster.RunFor(TimeSpan.FromSeconds(secondsWithoutAnswers));
+        Assert.Null(late.Failure);
+        cluster.Network.Silent.Clear();
         RequireHeals(cluster, late, keepsId: false);
         Assert.Single(late.Copies);
     }

@@ -95,13 +95,14 @@ internal sealed class ClusterChecker
     }
 
     /// <summary>Checks what clients were told so far: their history, the watchers, the leases.</summary>
-    public void CheckHistory()
+    /// <param name="canExpire">False if the cluster cannot write, so that no lease has to have ended.</param>
+    public void CheckHistory(bool canExpire = true)
     {
         Require(LinearizabilityChecker.Check(History.Operations, Reference.Keys));
         long[] compactions = [.. Reference.Compactions.Select(static compaction => compaction.Revision)];
         foreach (WatchRecord watch in History.Watches)
             Require(WatchChecker.Check(watch, Reference.Keys, compactions));
-        Require(new LeaseChecker(Reference, History.Operations, _options).Check(_now(), _raft.LastElection));
+        Require(new LeaseChecker(Reference, History.Operations, _options).Check(_now(), canExpire ? _raft.LastElection : _now()));
     }
 
     private bool Remember(CheckFailedException failure)

@@ -1,4 +1,5 @@
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Server;
 using Tenet.Simulation.Checking;
 using Tenet.Simulation.Faults;
 using Tenet.State.Members;
@@ -22,15 +23,19 @@ internal sealed partial class World
         Healings.Begin();
     }
 
-    private void Recover()
+    /// <returns>False if only a restore could help, as the documentation says.</returns>
+    private bool Recover()
     {
         if (!Plan.HasDamage)
-            return;
+            return true;
         bool IsWhole() => _members.TrueForAll(static member => !member.IsWanted || (member.IsServing && !member.Injury.IsOpen));
         if (RunUntil(Now + RecoveryMax.Ticks, () => IsWhole() || NeedsOperator()) && NeedsOperator())
             MendByHand();
         if (!RunUntil(Now + RecoveryMax.Ticks, IsWhole))
         {
+            Healings.IsStranded = IsStranded();
+            if (Healings.IsStranded)
+                return false;
             IEnumerable<string> stuck = _members.Where(static member => member.IsWanted && (!member.IsServing || member.Injury.IsOpen))
                 .Select(static member => $"{member.Name} ({member.Member?.Engine.Local.Healing.Step.ToString() ?? member.LastFailure})");
             throw new CheckFailedException(new Violation(CheckerNames.Healing, $"not healed {RecoveryMax.TotalSeconds:F0} s after the faults: {string.Join(", ", stuck)}"));
@@ -39,6 +44,16 @@ internal sealed partial class World
         // Members that differed while no majority could tell who is right have raised an alarm for the whole cluster. Only a person ends that one.
         if (Healings.HasMiswritten)
             Require(HealingMax, "end of the alarms", Repeated(DisarmAsync));
+        return true;
+    }
+
+    /// <summary>True if the log of every sound member ends before that of every damaged one begins, and the damaged ones say so.</summary>
+    private bool IsStranded()
+    {
+        MemberEngine[] running = [.. _members.Where(static member => member.IsWanted && member.IsRunning).Select(static member => member.Member!.Engine)];
+        MemberEngine[] damaged = [.. running.Where(static engine => engine.Local.Healing.Damage is not null)];
+        return damaged.Length > 0 && damaged.Length < running.Length && Array.TrueForAll(damaged, engine => engine.Local.Healing.Step.State == HealingState.NeedsOperator
+            && running.Except(damaged).All(sound => sound.Node.LastIndex < engine.Local.Healing.SnapshotIndex));
     }
 
     /// <summary>True if a member has a wrong value, and independent copies with the right one are no majority of those that can start beside it.</summary>

@@ -89,7 +89,13 @@ internal sealed partial class World
             Settle();
         }
 
-        Recover();
+        if (!Recover())
+        {
+            Phase("stranded");
+            Checker?.CheckHistory(canExpire: false);
+            return;
+        }
+
         RequireWrites();
         if (Plan.Faults.Contains(FaultKind.MembershipChange))
             ShrinkAndGrow();

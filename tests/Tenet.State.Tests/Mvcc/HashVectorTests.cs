@@ -31,6 +31,30 @@ public class HashVectorTests
     }
 
     [Fact]
+    public void A_compaction_and_a_request_before_it_recognize_each_others_hash()
+    {
+        using StoreFixture store = new();
+        Random random = new(1);
+        int different = 0;
+        for (int round = 0; round < 300; round++)
+        {
+            long first = store.Put("a", $"{round}");
+            for (int i = random.Next(5); i > 0; i--)
+                _ = random.Next(3) == 0 ? store.Put($"{(char)('a' + random.Next(2))}", "v") : store.Delete($"{(char)('a' + random.Next(2))}");
+            long revision = random.NextInt64(first, store.Store.CurrentRevision + 1);
+            HashKvResult requested = store.HashKv(revision);
+            store.Compact(revision, batch: 1 + random.Next(3));
+            HashKvResult cached = store.HashKv(revision);
+            if (requested == cached)
+                continue;
+            different++;
+            Assert.Equal((requested.Hash, cached.Hash), (cached.Equivalent, requested.Equivalent));
+        }
+
+        Assert.InRange(different, 10, 200);
+    }
+
+    [Fact]
     public void Records_that_wait_for_their_commit_take_part()
     {
         using StoreFixture store = Example();

@@ -32,6 +32,9 @@ internal sealed record PeerStanding
 
     public long DatabaseBytes { get; init; }
 
+    /// <summary>The index that it has applied; null if it does not say.</summary>
+    public ulong? AppliedIndex { get; init; }
+
     /// <summary>See <see cref="Lineage.History"/>.</summary>
     public ulong History { get; init; }
 
