@@ -42,6 +42,38 @@ public sealed class HealingTests
     [Trait("Run", "Long")]
     public Task A_member_whose_disk_was_lost_comes_back_with_an_empty_directory() => Task.WhenAll(LoseDiskAsync("existing"), LoseDiskAsync("new"));
 
+    [InteropFact]
+    [Trait("Run", "Long")]
+    public Task A_flipped_bit_in_a_database_that_etcd_has_sent_is_noticed() =>
+        Cluster.RunAsync(ClusterSettings.SmallSnapshots, [Binaries.NewEtcd, Binaries.NewEtcd, Binaries.Subject], async cluster =>
+        {
+            ClusterMember member = cluster.Members[2];
+            await Cluster.StopAsync(member);
+            await cluster.LeaderAsync();
+            Assert.Equal(0, (await cluster.Members[0].Client.PutAsync("marked", $"MARK{new string('.', 20_000)}")).Status);
+            await Services.FillAsync(cluster.Members[0], "later", 400);
+            await member.RestartAsync();
+            await cluster.ConvergedAsync();
+            Assert.Contains("applied snapshot", member.Log, StringComparison.Ordinal);
+            await Cluster.StopAsync(member);
+
+            Rot(member.DataDirectory);
+            member.MayFail = true;
+            member.Launch(cluster.InitialCluster, "existing");
+            await Eventually.TrueAsync("it reports the damage", () => member.Program.Log.Contains("expected a page with the checksum", StringComparison.Ordinal));
+        });
+
+    /// <summary>Flips a bit in each value of a stopped member's database that begins with MARK.</summary>
+    internal static void Rot(string dataDirectory)
+    {
+        string path = Path.Combine(dataDirectory, "member", "snap", "db");
+        byte[] content = File.ReadAllBytes(path);
+        Assert.True(content.AsSpan().IndexOf("MARK"u8) >= 0, "the database has no marked value");
+        for (int at; (at = content.AsSpan().IndexOf("MARK"u8)) >= 0;)
+            content[at] ^= 1;
+        File.WriteAllBytes(path, content);
+    }
+
     private static Task LoseDiskAsync(string clusterState) => Cluster.RunAsync(ClusterSettings.SmallSnapshots, ThreeTenets, async cluster =>
     {
         await using ClusterLoad load = ClusterLoad.Start(cluster, 52);
