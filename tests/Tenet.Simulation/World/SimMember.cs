@@ -107,7 +107,10 @@ internal sealed class SimMember
     public void Opened(SimProcess process)
     {
         MemberId = process.Member!.Peers.MemberId;
-        BelongsTo = BelongsTo != 0 ? BelongsTo : MemberId;
+
+        // A damaged member takes an ID that the operator has added at its URL by itself.
+        if (BelongsTo == 0 || (process.HasHealed && !Owns(MemberId)))
+            BelongsTo = MemberId;
         _world.Trace.Add(_world.Now, TraceKind.Process, Name, (long)process.Member.Status.AppliedIndex, 0, "is up");
         _world.MemberOpened(this);
     }
