@@ -16,7 +16,7 @@ public sealed record HashKvResult(uint Hash, long CompactRevision, long Revision
     public bool Equals(HashKvResult? other) => other is not null && (Hash, CompactRevision, Revision) == (other.Hash, other.CompactRevision, other.Revision);
 
     /// <inheritdoc/>
-    public override int GetHashCode() => HashCode.Combine(Hash, CompactRevision, Revision);
+    public override int GetHashCode() => unchecked((int)Hash);
 
     /// <summary>Creates a result in the form that is sent to others, who compare hashes only if the compact revisions are equal.</summary>
     /// <param name="hash">The hash.</param>
