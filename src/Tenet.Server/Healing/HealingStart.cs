@@ -83,7 +83,8 @@ internal sealed class HealingStart(MemberOptions options, MemberEnvironment envi
             }
         }
 
-        if (!ReplacementRequest.HasMajorityWithout(report.Members, report.MemberId))
+        // The list in this member's database may be outdated.
+        if (!ReplacementRequest.HasMajorityWithout(report.Members, report.MemberId) && !ReplacementRequest.HasMajorityWithout(await SurveyAsync(report), report.MemberId))
             throw GiveUp(failure, ReplacementRequest.NoMajorityAdvice);
 
         // A replacement cannot be undone, so it needs the same finding at two starts.
@@ -179,14 +180,15 @@ internal sealed class HealingStart(MemberOptions options, MemberEnvironment envi
         };
     }
 
-    /// <summary>The members in the database; none if it cannot be read.</summary>
+    /// <summary>The members in the database, with one that a replacement is about to add; none if it cannot be read.</summary>
     private IReadOnlyList<ClusterMember> StoredMembers()
     {
         try
         {
             DiskReading.All(environment.Files, options.BackendPath);
             using Backend backend = Backend.Open(environment.Files, options.BackendPath, new BackendOptions { ReadOnly = true, LockTimeout = TimeSpan.Zero });
-            return new MemberStore(backend).Current.Members;
+            MemberStore store = new(backend);
+            return store.Awaited is { } awaited ? [.. store.Current.Members, awaited] : store.Current.Members;
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException or TimeoutException)
         {

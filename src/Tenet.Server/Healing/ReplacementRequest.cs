@@ -30,6 +30,10 @@ internal sealed class ReplacementRequest(MemberOptions options, MemberEnvironmen
     public static bool HasMajorityWithout(IReadOnlyList<ClusterMember> members, ulong id) =>
         !members.Any(member => member.Id == id && !member.IsLearner) || members.Count(static member => !member.IsLearner) > 2;
 
+    /// <summary>True if some peer knows of enough voters, counting one that an unfinished replacement will add.</summary>
+    public static bool HasMajorityWithout(PeerSurvey survey, ulong id) =>
+        survey.Standings.Any(peer => peer.Members.Count > 0 && HasMajorityWithout(peer.Awaited is { } awaited ? [.. peer.Members, awaited] : peer.Members, id));
+
     /// <summary>The commands that replace a member by hand.</summary>
     public static string ByHand(MemberOptions options, ulong id) =>
         $"Run 'etcdctl member remove {(id != 0 ? new MemberId(id).ToString() : "<id>")}' and 'etcdctl member add {options.Name} --peer-urls={string.Join(',', options.AdvertisePeerUrls)}', "
@@ -81,8 +85,8 @@ internal sealed class ReplacementRequest(MemberOptions options, MemberEnvironmen
             throw Waits(report, HealingState.WaitingForDisk, $"if its disk is not mounted within {Math.Ceiling(left.TotalSeconds):F0} seconds, the other members replace this one");
         if (survey.Answers.Count == 0)
             throw Waits(report, HealingState.WaitingForReplacement, $"no other member answers. If the whole cluster is to begin anew, delete {options.DataDirectory}");
-        if (survey.Standings.All(peer => !HasMajorityWithout(peer.Members, report.MemberId)))
-            throw Ends(report, NoMajorityAdvice);
+        if (!HasMajorityWithout(survey, report.MemberId))
+            throw WithoutMajority(report, survey);
         if (OtherHistory.IsIn(survey, Lineage.Read(environment.Files, options.MemberDirectory)))
             throw Waits(report, HealingState.NeedsOperator, OtherHistory.Advice(options));
         if (_copies.LimitAdvice() is { } limit)
@@ -90,6 +94,12 @@ internal sealed class ReplacementRequest(MemberOptions options, MemberEnvironmen
         if (_copies.SpaceAdvice(Math.Max(survey.Standings.Max(static peer => peer.DatabaseBytes), OwnDatabaseBytes(survey)), logSegments: 2) is { } space)
             throw Waits(report, HealingState.NeedsOperator, space);
     }
+
+    /// <summary>The peers that have answered may lag, and not know yet of a voter that is silent.</summary>
+    private MemberStartException WithoutMajority(DamageReport report, PeerSurvey survey) =>
+        report.PeerUrls.Except(survey.Answers.Select(static answer => answer.Url)).FirstOrDefault() is { } silent
+            ? Waits(report, HealingState.WaitingForReplacement, $"this member waits for {silent}, which does not answer. If that is no member: {NoMajorityAdvice}")
+            : Ends(report, NoMajorityAdvice);
 
     /// <summary>The size of the damaged database, as an estimate if no peer says how large its own is.</summary>
     private long OwnDatabaseBytes(PeerSurvey survey)

@@ -193,6 +193,41 @@ public sealed class ReplacementTests
         Assert.Single(late.Copies);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_list_from_before_the_third_voter_does_not_end_a_healing(bool isOwn)
+    {
+        TestCluster cluster = Filled(2);
+        (ClusterMemberUnderTest first, ClusterMemberUnderTest second) = (cluster.Leader, cluster.FollowerOf(cluster.Leader));
+        SimFileSystem outdated = second.Disk.Clone();
+        (ClusterMemberUnderTest third, State.Members.ClusterMember description) = cluster.Newcomer(isLearner: false);
+        cluster.Change(first, ConfChangeType.AddNode, description);
+        third.Heal();
+        cluster.Settle();
+        ClusterMemberUnderTest damaged = isOwn ? second : first;
+        DamageLog(damaged);
+        if (isOwn)
+        {
+            Write(damaged.Disk, Database, Read(outdated, Database));
+        }
+        else
+        {
+            third.Stop();
+            SimFileSystem current = second.Disk.Clone();
+            second.CutPower(outdated);
+            second.Start();
+            cluster.RunFor(TimeSpan.FromSeconds(1));
+            Waits(damaged);
+            Assert.Contains($"waits for {third.ListensAt}", Waits(damaged).Message, StringComparison.Ordinal);
+            second.CutPower(current);
+            second.Start();
+            third.Start();
+        }
+
+        RequireHeals(cluster, damaged, keepsId: false);
+    }
+
     [Fact]
     public void A_member_that_was_added_in_its_place_is_adopted_at_once()
     {
