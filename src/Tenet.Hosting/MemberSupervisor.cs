@@ -21,6 +21,9 @@ internal sealed class MemberSupervisor(TenetOptions options, ILog log) : IAsyncD
     private readonly TaskCompletionSource<string> _failure = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _stopping = new();
     private readonly Lock _lock = new();
+
+    /// <summary>The options of a restart. To force a new cluster again would split the one that has grown from this member since.</summary>
+    private readonly TenetOptions _restart = options with { Member = options.Member with { ForceNewCluster = false } };
     private volatile MemberRun? _current;
     private volatile bool _isRestarting;
     private Task _supervising = Task.CompletedTask;
@@ -39,7 +42,7 @@ internal sealed class MemberSupervisor(TenetOptions options, ILog log) : IAsyncD
     /// <summary>Returns when the member serves for the first time.</summary>
     public async Task StartAsync(CancellationToken cancellation)
     {
-        _current = await StartUntilServingAsync(cancellation);
+        _current = await StartUntilServingAsync(options, cancellation);
         _supervising = SuperviseAsync();
     }
 
@@ -99,18 +102,18 @@ internal sealed class MemberSupervisor(TenetOptions options, ILog log) : IAsyncD
             if (Stopwatch.GetElapsedTime(servedAt) > Settled)
                 _pause = TimeSpan.Zero;
             await PauseAsync(why, _stopping.Token);
-            _current = await StartUntilServingAsync(_stopping.Token);
+            _current = await StartUntilServingAsync(_restart, _stopping.Token);
             _isRestarting = false;
         }
     }
 
-    private async Task<MemberRun> StartUntilServingAsync(CancellationToken cancellation)
+    private async Task<MemberRun> StartUntilServingAsync(TenetOptions first, CancellationToken cancellation)
     {
-        while (true)
+        for (TenetOptions next = first; ; next = _restart)
         {
             try
             {
-                return await MemberRun.StartAsync(options, log, cancellation);
+                return await MemberRun.StartAsync(next, log, cancellation);
             }
             catch (MemberStartException waits) when (waits.HealsOnNextStart)
             {

@@ -37,6 +37,35 @@ public sealed class SupervisionTests : IDisposable
         }
     }
 
+    [Fact]
+    public async Task A_member_that_was_started_with_force_new_cluster_does_not_force_again_when_it_heals()
+    {
+        TenetOptions alone = Options(_founders[0], members: 1);
+        await (await TenetMember.StartAsync(alone)).StopAsync();
+        List<TenetMember> members = [await TenetMember.StartAsync(alone with { Member = alone.Member with { ForceNewCluster = true, StrictReconfigCheck = false } })];
+        try
+        {
+            await using TenetClient client = members[0].CreateClient();
+            for (int i = 1; i < 3; i++)
+            {
+                await client.Cluster.AddAsync(_founders[i].PeerUrls);
+                TenetOptions joining = Options(_founders[i], members: i + 1);
+                members.Add(await TenetMember.StartAsync(joining with { Member = joining.Member with { InitialClusterState = InitialClusterState.Existing } }));
+            }
+
+            await client.Kv.PutAsync("kept", Value);
+            string directory = Path.Combine(_scratch, "n0");
+            await Eventually.TrueAsync("the value is in the file", () => Rot(Path.Combine(directory, "member", "snap", "db")));
+            await Eventually.TrueAsync("it has healed", () => Directory.GetDirectories(directory, "member.damaged-*") is [var copy] && File.Exists(Path.Combine(copy, "damaged.json")));
+            Assert.Equal(Value, await client.GetAsync("kept"));
+            Assert.Equal(3, members[0].Member.Peers.Members.Voters.Count);
+        }
+        finally
+        {
+            await Task.WhenAll(members.Select(static member => member.StopAsync()));
+        }
+    }
+
     /// <summary>Changes every copy of the value. Another program does it, because .NET respects the member's lock on the file.</summary>
     private static bool Rot(string path)
     {
@@ -46,9 +75,9 @@ public sealed class SupervisionTests : IDisposable
         return shell.ExitCode == 0;
     }
 
-    private TenetOptions Options(InitialMember founder) => new()
+    private TenetOptions Options(InitialMember founder, int members = 3) => new()
     {
-        Member = new MemberOptions { Name = founder.Name, DataDirectory = Path.Combine(_scratch, founder.Name), InitialCluster = _founders, AdvertisePeerUrls = founder.PeerUrls },
+        Member = new MemberOptions { Name = founder.Name, DataDirectory = Path.Combine(_scratch, founder.Name), InitialCluster = _founders[..members], AdvertisePeerUrls = founder.PeerUrls },
         ListenClientUrls = [EtcdUrl.Parse("http://127.0.0.1:0")],
         ListenPeerUrls = [EtcdUrl.Parse(founder.PeerUrls[0])],
     };

@@ -17,6 +17,11 @@ internal static class Advice
 
     public const string MoveFile = "It can be moved elsewhere.";
 
+    /// <summary>A member that needs an operator may hold the last copy of some writes, so it must not get the usual advice to empty its directory.</summary>
+    public static Finding InViewOf(DamageReport? healing, Finding finding) => healing?.State == HealingState.NeedsOperator
+        ? finding with { Advice = finding.Advice.Replace(ReplaceMember, $"Follow the advice for {DamageReport.FileName}.", StringComparison.Ordinal) }
+        : finding;
+
     /// <summary>What the member last said that it waits for.</summary>
     public static string Healing(DamageReport report) => report.State == HealingState.NeedsOperator
         ? $"It says: {report.Next}."

@@ -28,7 +28,8 @@ internal sealed class DirectoryExamination(IFileSystem files, IProgressLine prog
         CheckDirectories(directory, findings);
 
         // A member that waits for its disk has no data to examine, and the advice for a missing log would be wrong.
-        if (DamageReport.Read(files, directory.Root) is { IsEmpty: true } && !WriteAheadLog.Exists(files, directory.Wal))
+        DamageReport? healing = DamageReport.Read(files, directory.Root);
+        if (healing is { IsEmpty: true } && !WriteAheadLog.Exists(files, directory.Wal))
             return new DoctorReport(directory, null, null, [], findings.Worst, findings.All());
         LogFacts? log = ExamineLog(directory, findings, isInUse);
         DatabaseFacts? database = null;
@@ -49,7 +50,7 @@ internal sealed class DirectoryExamination(IFileSystem files, IProgressLine prog
 
         if (database is not null)
             AdviseOnSize(directory, database, findings);
-        return new DoctorReport(directory, log, database, readiness, findings.Worst, findings.All());
+        return new DoctorReport(directory, log, database, readiness, findings.Worst, [.. findings.All().Select(finding => Advice.InViewOf(healing, finding))]);
     }
 
     /// <summary>

@@ -29,7 +29,8 @@ internal sealed class DonorLag(LocalMember member, Witnesses witnesses)
             return new HealingStep(HealingState.FetchingDatabase, $"waiting for {newest.Name} to catch up: its database is older than this member's log");
         return new HealingStep(
             HealingState.NeedsOperator,
-            $"{newest.Name} has the newest sound database, but only damaged ones have its next writes (after index {applied}). "
-            + $"Stop the cluster and {DamageReport.AdviceFor(member.Environment)}. Without a backup, start {newest.Name} with --force-new-cluster, which loses those writes");
+            $"the sound database of {newest.Name} lacks at least {member.Healing.SnapshotIndex - applied} entries that only damaged databases have. "
+            + $"Stop all members, and keep a copy of their data directories. If the cluster has a backup, {DamageReport.AdviceFor(member.Environment)}. "
+            + $"Otherwise start {newest.Name} once with --force-new-cluster, which loses the later writes, and add the others again with empty directories");
     }
 }

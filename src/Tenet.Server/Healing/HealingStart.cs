@@ -28,6 +28,11 @@ internal sealed class HealingStart(MemberOptions options, MemberEnvironment envi
         {
             return options.SelfHeal && !options.ForceNewCluster ? await ExamineAsync(assemble) : assemble(await recovery.RunAsync());
         }
+        catch (CorruptionException) when (options.SelfHeal && options.ForceNewCluster)
+        {
+            environment.Log.Error("a damaged member does not heal with --force-new-cluster; if the other members run, start it without that flag");
+            throw;
+        }
         catch (Exception failure) when (failure is (IOException and not CorruptionException) or UnauthorizedAccessException)
         {
             throw new MemberStartException(failure.Message, failure);
@@ -92,7 +97,9 @@ internal sealed class HealingStart(MemberOptions options, MemberEnvironment envi
             return await ReplaceAsync(earlier);
         (report with { KeepsLog = false }).Write(environment.Files, options.DataDirectory);
         environment.Log.Error(
-            "the data of this member cannot be used; at its next start it asks the other members to replace it",
+            report.IsEmpty
+                ? "this member has run before, but its data directory is empty; it waits for its disk, and then asks the other members to replace it"
+                : "the data of this member cannot be used; at its next start it asks the other members to replace it",
             new LogField("local-member-id", new MemberId(report.MemberId)),
             new LogField("damage", report.Damage),
             new LogField("report", _copies.ReportPath));

@@ -66,7 +66,8 @@ internal sealed class SnapshotDispatch(LocalMember member, MemberRequests reques
     /// <summary>The member gives up its leadership but keeps running, because the lagging follower may be needed for the quorum.</summary>
     private async Task RefuseAsync(InstallSnapshot message, string damage)
     {
-        member.Log.Error("the database is damaged, so it is not sent to a follower", new LogField("to", new MemberId(message.To)), new LogField("damage", damage));
+        if (!member.Healing.OwesDatabase)
+            member.Log.Error("the database is damaged, so it is not sent to a follower", new LogField("to", new MemberId(message.To)), new LogField("damage", damage));
         member.Healing.OwesDatabase = true;
         member.Healing.Wake();
 

@@ -306,7 +306,7 @@ public sealed class DatabaseHealingTests
         foreach (ClusterMemberUnderTest damaged in new[] { first, second })
         {
             Assert.Equal(HealingState.NeedsOperator, damaged.Healing.Step.State);
-            Assert.Contains($"start {behind.Name} with --force-new-cluster, which loses those writes", damaged.Healing.Step.Next, StringComparison.Ordinal);
+            Assert.Contains($"start {behind.Name} once with --force-new-cluster, which loses the later writes", damaged.Healing.Step.Next, StringComparison.Ordinal);
             Assert.Empty(damaged.Copies);
         }
     }

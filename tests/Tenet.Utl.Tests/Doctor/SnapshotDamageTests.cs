@@ -68,6 +68,18 @@ public sealed class SnapshotDamageTests
     }
 
     [Fact]
+    public void A_member_that_needs_an_operator_is_not_told_to_empty_its_directory()
+    {
+        SimFileSystem files = SampleMember.Stopped();
+        files.WriteFile(SampleMember.Directory.Database, new byte[20_000]);
+        Assert.Contains(files.Examine().Findings, static finding => finding.Advice.Contains("empty directory", StringComparison.Ordinal));
+        files.WriteFile(
+            $"{SampleMember.Directory.Root}/damaged.json",
+            """{"damage": "a page", "state": "needs-operator", "found-at": "2026-12-21T12:59:58+00:00", "member-id": "ab", "peer-urls": [], "empty": false, "set-aside-as": ""}"""u8);
+        Assert.DoesNotContain(files.Examine().Findings, static finding => finding.Advice.Contains("empty directory", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void A_member_that_waits_for_its_disk_gets_only_the_advice_of_its_healing()
     {
         SimFileSystem files = SampleMember.Stopped();
