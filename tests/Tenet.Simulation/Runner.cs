@@ -101,7 +101,7 @@ internal static class Runner
     {
         var watch = Stopwatch.StartNew();
         Lock output = new();
-        ulong next = first;
+        using IEnumerator<ulong> seeds = DamageFirst(first, last).GetEnumerator();
         SortedSet<ulong> failed = new();
         ulong done = 0;
         long told = 0;
@@ -114,9 +114,9 @@ internal static class Runner
                 ulong seed;
                 lock (output)
                 {
-                    if (next > last)
+                    if (!seeds.MoveNext())
                         return;
-                    seed = next++;
+                    seed = seeds.Current;
                 }
 
                 RunResult result = run(seed);
@@ -144,6 +144,13 @@ internal static class Runner
         Console.WriteLine($"seeds {first} to {last}: {failed.Count} failed in {watch.Elapsed.TotalSeconds:F0} s{(failed.Count > 0 ? $": {string.Join(' ', failed)}" : "")}");
         Console.WriteLine($"{healings}{(healings.AreTooFew ? ": too few" : "")}");
         return failed.Count == 0 && !healings.AreTooFew;
+    }
+
+    /// <summary>The seeds with damage to data come first, because a long run should show its failures early, and most are among them.</summary>
+    private static IEnumerable<ulong> DamageFirst(ulong first, ulong last)
+    {
+        IEnumerable<ulong> all = Enumerable.Sequence(first, last, 1UL);
+        return all.Where(static seed => WorldPlan.Draw(seed).HasDamage).Concat(all.Where(static seed => !WorldPlan.Draw(seed).HasDamage));
     }
 
     private static bool TryNumber(string text, out ulong number) => ulong.TryParse(text, CultureInfo.InvariantCulture, out number);

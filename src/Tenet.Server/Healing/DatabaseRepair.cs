@@ -212,9 +212,11 @@ internal sealed class DatabaseRepair(LocalMember member, MemberData data, Member
             return;
         }
 
+        // A member that takes no more entries commits nothing, so its restart costs no write. The member that has leave may be waiting for it.
+        bool needsLeave = member.Healing.HasDatabase || !member.Healing.IsLogFull;
         member.Healing.AwaitsDatabase = true;
         progress.Enter(HealingState.WaitingForLeave, "one member heals at a time");
-        if (await TakeLeaveAsync())
+        if (!needsLeave || await TakeLeaveAsync())
             throw new HealingRestartException("it has a new database");
     }
 

@@ -81,7 +81,8 @@ internal sealed class HealingStatus
     /// <summary>True if the log has grown as far as it may without a database. The member still votes.</summary>
     public bool RefusesEntries => !HasDatabase && !AwaitsDatabase && IsLogFull;
 
-    private bool IsLogFull => UnsavedBytes > UnsavedFactor * _options.SnapshotCatchUpBytes;
+    /// <summary>True if the entries since the last Raft snapshot are more than a member with a damaged database keeps.</summary>
+    public bool IsLogFull => UnsavedBytes > UnsavedFactor * _options.SnapshotCatchUpBytes;
 
     /// <summary>What is wrong with the database; null if nothing is known.</summary>
     public string? Damage => _damage;

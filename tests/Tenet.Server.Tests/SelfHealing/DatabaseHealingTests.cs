@@ -133,6 +133,31 @@ public sealed class DatabaseHealingTests
         RequireHeals(cluster, damaged, keepsId: true);
     }
 
+    [Fact]
+    public void A_member_whose_log_is_full_does_not_wait_for_one_that_keeps_its_leave()
+    {
+        TestCluster cluster = Filled(configure: static options => options with { SnapshotCatchUpBytes = 50_000 });
+        (ClusterMemberUnderTest leader, ClusterMemberUnderTest damaged) = (cluster.Leader, cluster.FollowerOf(cluster.Leader));
+        void RenewLeave() => cluster.Run(leader.Running.Engine.Requests.Proposals.SubmitAsync(Messages.Leaves.RequestFor(7)));
+        RenewLeave();
+        cluster.Settle();
+        damaged.Stop();
+        Rot(damaged);
+        damaged.Start();
+        cluster.RunFor(TimeSpan.FromSeconds(5));
+        Assert.Equal(HealingState.WaitingForLeave, damaged.Healing.Step.State);
+
+        // Without a quorum, the leader would have no newer snapshot to send.
+        cluster.Network.HoldsSnapshots = true;
+        RenewLeave();
+        for (int i = 0; i < 30; i++)
+            cluster.Put(leader, "large", new string('v', 10_000));
+        cluster.RunFor(TimeSpan.FromSeconds(5));
+        Assert.True(damaged.Failure is HealingRestartException, damaged.IsRunning ? $"{damaged.Healing.Step} with {damaged.Healing.UnsavedBytes} bytes of log" : null);
+        cluster.Network.HoldsSnapshots = false;
+        RequireHeals(cluster, damaged, keepsId: true);
+    }
+
     [Theory]
     [InlineData(3)]
     [InlineData(5)]
