@@ -128,7 +128,9 @@ internal sealed class ReplacementSponsor(LocalMember member, MemberData data, Me
     /// <summary>Any removal ends the permit of an unfinished replacement. That one goes first, as long as its member still asks.</summary>
     private void RequireNoOtherReplacement()
     {
-        if (data.Members.Awaited is not null && member.Healing.Peers.All.Any(peer => data.Members.Current.Members.All(listed => listed.Name != peer.Name)))
+        HealingPeers peers = member.Healing.Peers;
+        bool mayStillAsk = !peers.IsComplete || peers.All.Any(peer => data.Members.Current.Members.All(listed => listed.Name != peer.Name));
+        if (data.Members.Awaited is not null && mayStillAsk)
             throw NotNow("the replacement of another member is not finished");
     }
 

@@ -13,6 +13,10 @@ internal sealed class HealingPeers(TimeProvider clock)
 
     private readonly Lock _lock = new();
     private readonly List<(HealingPeer Peer, long At)> _heard = [];
+    private readonly long _startedAt = clock.GetTimestamp();
+
+    /// <summary>False so soon after this member's start that a peer which heals may not have said so yet.</summary>
+    public bool IsComplete => clock.GetElapsedTime(_startedAt) >= Remembered;
 
     /// <summary>The peers, by name.</summary>
     public IReadOnlyList<HealingPeer> All

@@ -136,6 +136,28 @@ public sealed class ReplacementTests
     }
 
     [Fact]
+    public void Members_that_have_restarted_do_not_let_a_second_replacement_end_an_interrupted_one()
+    {
+        TestCluster cluster = Filled(5);
+        (ClusterMemberUnderTest first, ClusterMemberUnderTest second) = (cluster.FollowerOf(cluster.Leader), cluster.FollowerOf(cluster.Leader, 1));
+        List<ClusterMemberUnderTest> others = [.. cluster.Members.Except([first, second])];
+        DamageLog(first);
+        Waits(first);
+        cluster.Network.Answers = url => url != first.ListensAt || !others.Any(member => member.Running.Peers.Members.WasRemoved(first.Id));
+        Waits(first);
+        cluster.Network.Answers = static _ => true;
+        cluster.Settle();
+        DamageLog(second);
+        Waits(second);
+        others.ForEach(static member => member.Stop());
+        others.ForEach(static member => member.Start());
+        cluster.RunFor(TimeSpan.FromSeconds(16));
+        Assert.Contains("the replacement of another member is not finished", Waits(second).Message, StringComparison.Ordinal);
+        first.Heal();
+        RequireHeals(cluster, second, keepsId: false);
+    }
+
+    [Fact]
     public void Two_lost_members_of_five_are_replaced_one_at_a_time()
     {
         TestCluster cluster = Filled(5);
