@@ -22,6 +22,16 @@ internal sealed class Reconciliation(World world)
         return list is not null && Follow(list.Members);
     }
 
+    /// <summary>Like <see cref="RunAsync"/>, once the faults are over. While a damaged member is away, the list needs every voter that was added late.</summary>
+    public async Task<bool> SettleAsync(SimMember asked)
+    {
+        if (await RunAsync(asked))
+            return true;
+        if (world.Members.Any(static machine => machine.IsWanted && machine.Injury.IsOpen) && world.Leader() is null)
+            await StartListedAsync();
+        return false;
+    }
+
     /// <summary>
     /// Starts whoever is listed by the member that has applied most: a cluster whose newest voter was never started has no majority, and so
     /// nobody who could tell its list with certainty.
@@ -73,8 +83,8 @@ internal sealed class Reconciliation(World world)
     {
         if (machine.Owns(listed.ID))
         {
-            // A member that is being replaced is not listed for a moment, and was shut down.
-            if (!machine.IsWanted && machine.Injury.WasEverStruck)
+            // It was shut down because it was not listed for a moment: while it was replaced, or in an answer that came late.
+            if (!machine.IsWanted && world.Plan.HasDamage)
                 world.FaultMix.StartLater(machine);
             machine.IsWanted = true;
             if (machine.MemberId == 0 || (machine.Injury.ToLog && machine.Options.InitialClusterState == InitialClusterState.Existing))

@@ -176,8 +176,14 @@ internal sealed class SimProcess
             return;
         World.Trace.Add(World.Now, TraceKind.Process, Machine.Name, 0, 0, $"stops itself: {failure.Message}");
         Machine.LastFailure = failure.Message;
+
+        // A member that was removed before it did anything would take the place that was added at its URL since. Here the operator starts that one.
+        bool isRemoved = failure is MemberRemovedException
+            || (failure is HealingRestartException && Member?.Engine.Local.Healing.IsRemoved == true && !Machine.Injury.WasEverStruck);
         bool excused = failure switch
         {
+            _ when isRemoved => World.Plan.Faults.Contains(Faults.FaultKind.MembershipChange),
+
             // What a power cut leaves is to be read. So damage that nobody has done is a fault of the member, also if it could heal.
             CorruptionException => Machine.Injury.WasEverStruck || HasReceivedDamage(failure),
             HealingRestartException => Machine.Injury.WasEverStruck || Machine.Injury.IsMiswritten,
@@ -186,7 +192,6 @@ internal sealed class SimProcess
             MemberStartException { HealsOnNextStart: true } => Machine.Injury.ToLog,
             IOException or MemberStartException { InnerException: IOException } => DiskFailed,
             MemberStartException start => World.IsExcused(Machine, start),
-            MemberRemovedException => World.Plan.Faults.Contains(Faults.FaultKind.MembershipChange),
             _ => false,
         };
         if (Member is { } member)
@@ -201,7 +206,7 @@ internal sealed class SimProcess
             }
         }
 
-        if (failure is MemberRemovedException)
+        if (isRemoved)
             Machine.IsWanted = false;
         End();
         if (!excused)

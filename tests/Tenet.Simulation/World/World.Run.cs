@@ -119,7 +119,7 @@ internal sealed partial class World
     private void Settle()
     {
         if (Plan.Faults.Contains(FaultKind.MembershipChange))
-            Require(HealingMax, "settled membership", Repeated(() => new Reconciliation(this).RunAsync(Leader() ?? _members[0])));
+            Require(HealingMax, "settled membership", Repeated(() => new Reconciliation(this).SettleAsync(Leader() ?? _members[0])));
         Require(HealingMax, "time at which all are up", () => _members.TrueForAll(static member => !member.IsWanted || member.IsRunning));
     }
 
