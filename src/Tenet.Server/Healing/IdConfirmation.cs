@@ -62,8 +62,8 @@ internal sealed class IdConfirmation(LocalMember member, MemberStore members, He
             return;
         }
 
-        // A list without this ID is from before it was added or after it was removed, and says nothing.
-        PeerStanding[] knowing = [.. survey.Standings.Where(standing => standing.Members.Any(listed => listed.Id == member.MemberId))];
+        // Only a list with this ID says who the voters are.
+        PeerStanding[] knowing = [.. survey.Standings.Where(Lists)];
         string[] missing = [.. knowing.Select(standing => Missing(survey, standing.Members)).OfType<string>()];
         if (knowing.Length > 0 && missing.Length == 0)
             member.Healing.ConfirmId();
@@ -78,7 +78,7 @@ internal sealed class IdConfirmation(LocalMember member, MemberStore members, He
         int quorum = voters / 2 + 1;
         ClusterMember[] others = [.. listed.Where(each => !each.IsLearner && each.Id != member.MemberId)];
         bool clusterHasRun = survey.Listed.Any(HasRun);
-        ClusterMember[] silent = [.. others.Where(other => !Confirms(survey.Of(other), clusterHasRun))];
+        ClusterMember[] silent = [.. others.Where(other => !Confirms(survey.Of(other), survey, clusterHasRun))];
 
         // Whatever this ID helped to commit is also on a quorum less one of the others, so this many include one that knows of it. Where nobody has
         // run yet, a majority founds the cluster, as in etcd.
@@ -87,8 +87,14 @@ internal sealed class IdConfirmation(LocalMember member, MemberStore members, He
     }
 
     /// <summary>In a cluster that has run, a peer that knows nothing of that may have lost its own memory.</summary>
-    private bool Confirms(PeerStanding? peer, bool clusterHasRun) =>
-        peer is not null && peer.Members.Any(listed => listed.Id == member.MemberId) && (!clusterHasRun || peer.Members.Any(HasRun));
+    private bool Confirms(PeerStanding? peer, PeerSurvey survey, bool clusterHasRun) =>
+        peer is not null && (Lists(peer) || IsFromBeforeAdding(peer, survey)) && (!clusterHasRun || peer.Members.Any(HasRun));
+
+    /// <summary>A list without this ID may also be from after its removal. It is not if a peer that has applied more still lists the ID.</summary>
+    private bool IsFromBeforeAdding(PeerStanding peer, PeerSurvey survey) =>
+        peer.Members.Any(HasRun) && survey.Standings.Any(later => Lists(later) && later.AppliedIndex > peer.AppliedIndex);
+
+    private bool Lists(PeerStanding peer) => peer.Members.Any(listed => listed.Id == member.MemberId);
 
     private static bool HasRun(ClusterMember listed) => listed.ClientUrls.Count > 0;
 

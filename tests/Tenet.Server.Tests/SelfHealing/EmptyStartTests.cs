@@ -57,6 +57,21 @@ public sealed class EmptyStartTests
         Assert.Empty(leader.Copies);
     }
 
+    [Fact]
+    public void A_peer_that_has_not_applied_the_adding_of_a_member_confirms_that_it_never_ran()
+    {
+        TestCluster cluster = Filled();
+        (ClusterMemberUnderTest leader, ClusterMemberUnderTest gone, ClusterMemberUnderTest behind) = (cluster.Leader, cluster.FollowerOf(cluster.Leader), cluster.FollowerOf(cluster.Leader, 1));
+        behind.Stop();
+        (ClusterMemberUnderTest added, State.Members.ClusterMember description) = cluster.Newcomer(isLearner: false);
+        cluster.Change(leader, ConfChangeType.AddNode, description);
+        gone.Stop();
+        cluster.RunUntil(() => !leader.State.IsLeader, "the leader has lost its quorum");
+        behind.Start();
+        added.Heal();
+        cluster.Put(added, "three of four", "go on");
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
