@@ -31,6 +31,9 @@ public abstract class CallContext
     /// </summary>
     public virtual bool OnlySendsAnswer => false;
 
+    /// <summary>What the call is charged to; null for a call that came through no transport. It may be used after the handler has completed.</summary>
+    internal virtual Accounting.CallAccount? Account => null;
+
     /// <summary>
     /// Gets the first value of a request header (lower-case name); null if it is missing. For a <c>-bin</c> header it is the encoded text.
     /// </summary>

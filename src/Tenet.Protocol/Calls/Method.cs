@@ -39,6 +39,19 @@ public sealed record UnaryMethod<TRequest, TResponse>(
     where TRequest : class
     where TResponse : class
 {
+    private readonly Func<TRequest, CallContext, ValueTask<Answer<TResponse>>>? _cursorHandler;
+    private readonly Delegate? _standsFor;
+
+    /// <summary>
+    /// Answers as <see cref="Handler"/> does, but gives a large response as a cursor. It is null in a copy with another <see cref="Handler"/>, which
+    /// must not be bypassed.
+    /// </summary>
+    internal Func<TRequest, CallContext, ValueTask<Answer<TResponse>>>? CursorHandler
+    {
+        get => ReferenceEquals(_standsFor, Handler) ? _cursorHandler : null;
+        init => (_cursorHandler, _standsFor) = (value, Handler);
+    }
+
     /// <inheritdoc/>
     public override T Accept<T>(IMethodVisitor<T> visitor) => visitor.VisitUnary(this);
 

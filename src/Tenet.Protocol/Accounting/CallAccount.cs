@@ -1,0 +1,205 @@
+using System.Diagnostics;
+using Tenet.Protocol.Errors;
+
+namespace Tenet.Protocol.Accounting;
+
+/// <summary>
+/// What one call holds and has used. Any thread. <see cref="End"/> gives back all memory, and later charges are ignored, so nothing can leak on a
+/// path of failure. A call that is answered at once holds nothing and takes no lock here.
+/// </summary>
+internal sealed class CallAccount(ConnectionAccount connection, ICallOwner owner, CallerAccount caller, long startedAt)
+{
+    private long _held;
+    private long _forRequest;
+    private long _received;
+    private long _sent;
+    private long _work;
+    private long _stalledSince;
+    private EtcdError? _shed;
+    private bool _isLinked;
+    private bool _hasEnded;
+
+    /// <summary>What was booked while the call was open; null if nothing was.</summary>
+    private Booked? _booked;
+
+    public ConnectionAccount Connection => connection;
+
+    public CallerAccount Caller { get; private set; } = caller;
+
+    public MemoryBudget Budget => connection.Ledger.Budget;
+
+    /// <summary>A timestamp of <see cref="Stopwatch"/>.</summary>
+    public long StartedAt => startedAt;
+
+    /// <summary>The path of a known method; null for a page, and for the connection itself.</summary>
+    public string? Method { get; set; }
+
+    /// <summary>True if the call may last for any time, so that it never counts as slow.</summary>
+    public bool IsEndless { get; set; }
+
+    /// <summary>The first key of the request; null if it has none.</summary>
+    public Google.Protobuf.ByteString? Key { get; set; }
+
+    public IWatchUsage? Watches { get; set; }
+
+    /// <summary>The error that the call ends with.</summary>
+    public EtcdError? Failure { get; set; }
+
+    /// <summary>Why the member has ended the call; null if it has not.</summary>
+    public EtcdError? ShedReason => Volatile.Read(ref _shed);
+
+    public long Held => Volatile.Read(ref _held);
+
+    public long Sent => Volatile.Read(ref _sent);
+
+    /// <summary>The neighbours among the connection's calls.</summary>
+    public CallAccount? Previous { get; set; }
+
+    public CallAccount? Next { get; set; }
+
+    // One reader and one writer at a time change these, so they need no atomic operation.
+    public void AddReceived(long bytes) => _received += bytes;
+
+    public void AddSent(long bytes) => _sent += bytes;
+
+    /// <summary>Adds time on a thread, in ticks of <see cref="Stopwatch"/>.</summary>
+    public void AddWork(long ticks) => Interlocked.Add(ref _work, ticks);
+
+    /// <summary>Records that the member waits for the caller from now on: to read its answer, or to send the rest of its request.</summary>
+    public void Stall() => Volatile.Write(ref _stalledSince, Stopwatch.GetTimestamp());
+
+    public void Resume() => Volatile.Write(ref _stalledSince, 0);
+
+    /// <summary>True if the member has waited for the caller for this long. A socket that is not read stalls all its calls.</summary>
+    public bool IsStalledFor(TimeSpan time) => HasWaited(time) || connection.Own.HasWaited(time);
+
+    /// <summary>Charges the call to a user from now on.</summary>
+    public void Identify(string user, string? token)
+    {
+        CallerAccount account = connection.UserOf(user, token);
+        if (account == Caller)
+            return;
+        lock (connection.Sync)
+        {
+            Caller.Add(-_held);
+            account.Add(_held);
+            Caller = account;
+        }
+    }
+
+    /// <summary>Charges memory that is small or exists already (positive), or gives memory back (negative). It never waits.</summary>
+    public void Charge(long bytes)
+    {
+        if (bytes != 0)
+            Change(bytes, forRequest: 0);
+    }
+
+    /// <summary>Charges memory that only saves time, if the member has plenty. Give it back with <see cref="Charge"/>.</summary>
+    public bool TryChargeSpare(long bytes)
+    {
+        if (!Budget.HasSpare(Caller, bytes))
+            return false;
+        Charge(bytes);
+        return true;
+    }
+
+    /// <summary>Waits for the caller's turn if memory is short, and charges it. Give it back with <see cref="Charge"/>.</summary>
+    /// <param name="bytes">At most <see cref="MemoryBudget.ReservationMax"/>, or the call may wait until it has the budget for itself.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    public ValueTask ReserveAsync(long bytes, CancellationToken cancellation) => Budget.ReserveAsync(this, bytes, forRequest: false, cancellation);
+
+    /// <summary>Reserves memory for a large request before it is received. Give it back with <see cref="ReleaseRequest"/>.</summary>
+    public ValueTask ReserveRequestAsync(long bytes, CancellationToken cancellation) => Budget.ReserveAsync(this, bytes, forRequest: true, cancellation);
+
+    public void ReleaseRequest()
+    {
+        long bytes = Volatile.Read(ref _forRequest);
+        if (bytes > 0)
+            Change(-bytes, -bytes);
+    }
+
+    /// <summary>Charges a reservation that the budget has granted.</summary>
+    public void Grant(long bytes, bool forRequest) => Change(bytes, forRequest ? bytes : 0);
+
+    /// <summary>Ends the call from outside. Only the first reason counts.</summary>
+    public void Shed(EtcdError reason)
+    {
+        if (Interlocked.CompareExchange(ref _shed, reason, null) is null)
+            owner.Cut(this, reason);
+    }
+
+    /// <summary>Gets what the call has used since this was last asked.</summary>
+    public Tally TakeUnbooked()
+    {
+        lock (connection.Sync)
+        {
+            if (_hasEnded)
+                return default;
+            Tally tally = Unbooked();
+            _booked ??= new Booked();
+            _booked.Tally.Add(tally);
+            return tally;
+        }
+    }
+
+    /// <summary>Gives back all memory and books the call. The transport calls this once, when the last byte has left or the caller has gone.</summary>
+    public void End()
+    {
+        // A call that was never linked is not known to other threads.
+        if (_isLinked)
+            Unlink();
+        _hasEnded = true;
+        if (Method is null)
+            return;
+        Tally tally = Unbooked();
+        tally.Failed = (ShedReason ?? Failure) is { } error && !(IsEndless && error.Code == StatusCode.Cancelled) ? 1 : 0;
+        tally.Shed = ShedReason is null ? 0 : 1;
+        connection.Ledger.Ended(this, tally);
+    }
+
+    private void Unlink()
+    {
+        long held, forRequest;
+        lock (connection.Sync)
+        {
+            (held, forRequest, _held, _forRequest) = (_held, _forRequest, 0, 0);
+            (_hasEnded, _isLinked) = (true, false);
+            connection.UnlinkNeedsLock(this);
+            connection.AddNeedsLock(-held);
+            Caller.Add(-held);
+        }
+
+        Budget.Add(-held, -forRequest);
+    }
+
+    private Tally Unbooked()
+    {
+        Tally booked = _booked?.Tally ?? default;
+        return new Tally { Calls = 1 - booked.Calls, Received = _received - booked.Received, Sent = _sent - booked.Sent, Work = _work - booked.Work };
+    }
+
+    private bool HasWaited(TimeSpan time) => Volatile.Read(ref _stalledSince) is not 0 and var since && Stopwatch.GetElapsedTime(since) >= time;
+
+    private void Change(long bytes, long forRequest)
+    {
+        lock (connection.Sync)
+        {
+            if (_hasEnded)
+                return;
+            if (!_isLinked)
+                connection.LinkNeedsLock(this);
+            _isLinked = true;
+            Volatile.Write(ref _held, _held + bytes);
+            _forRequest += forRequest;
+            connection.AddNeedsLock(bytes);
+            Caller.Add(bytes);
+        }
+
+        Budget.Add(bytes, forRequest);
+    }
+
+    private sealed class Booked
+    {
+        public Tally Tally;
+    }
+}

@@ -1,0 +1,214 @@
+using System.Diagnostics;
+
+namespace Tenet.Protocol.Accounting;
+
+/// <summary>
+/// The memory that all clients of a member may hold together. It does nothing while there is enough. When it is short, reservations wait, and the
+/// caller that holds least goes first; <see cref="Shedding"/> takes memory back from the caller that holds most.
+/// </summary>
+/// <remarks>
+/// Charges are atomic additions. All waiting and shedding is decided in <see cref="Review"/>, on the thread pool, so a charge may be made under any
+/// lock. <c>_lock</c> guards the waiters, and is taken before <see cref="ConnectionAccount.Sync"/>.
+/// </remarks>
+internal sealed class MemoryBudget : IThreadPoolWorkItem
+{
+    /// <summary>The spare memory that one caller may use, and that all may use.</summary>
+    private const long SpareOfCallerMax = 32 << 20;
+
+    private const long SpareMax = 128 << 20;
+
+    /// <summary>A connection that holds less is never refused a call.</summary>
+    private const long ConnectionAllowance = 128 << 10;
+
+    private static readonly TimeSpan ReviewInterval = TimeSpan.FromMilliseconds(100);
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<ConnectionAccount, LinkedList<Waiter>> _waiters = [];
+    private readonly UsageLedger _ledger;
+    private readonly Shedding _shedding;
+    private long _capacity;
+    private long _held;
+    private long _forRequests;
+    private long _lastGrantAt;
+    private int _waiting;
+    private int _reviewIsDue;
+    private int _isWatched;
+
+    public MemoryBudget(UsageLedger ledger, long capacity)
+    {
+        _ledger = ledger;
+        _capacity = capacity;
+        _shedding = new Shedding(ledger, this);
+    }
+
+    /// <summary>Above this, memory is short.</summary>
+    public long Capacity
+    {
+        get => Volatile.Read(ref _capacity);
+        set => Volatile.Write(ref _capacity, value);
+    }
+
+    /// <summary>The space above <see cref="Capacity"/> is for small calls and modest callers. Above this, the member is in danger.</summary>
+    public long Ceiling => Capacity + Capacity / 4;
+
+    /// <summary>The largest reservation that does not need the budget for itself.</summary>
+    public long ReservationMax => Capacity / 2;
+
+    public long Held => Volatile.Read(ref _held);
+
+    /// <summary>The number of calls that wait for memory.</summary>
+    public int Waiting => Volatile.Read(ref _waiting);
+
+    /// <summary>False if a new call is refused: the member is in danger, and this caller and connection hold much. It acts sooner than shedding can.</summary>
+    public bool Admits(CallAccount call)
+    {
+        long held = Held;
+        return held <= Ceiling || call.Connection.Held < ConnectionAllowance || call.Caller.Held < held / (2 * Math.Max(1, _ledger.ConnectedCallers));
+    }
+
+    public bool HasSpare(CallerAccount caller, long bytes) =>
+        Held + bytes <= Capacity / 2 && caller.Held + bytes <= Math.Min(Capacity / 4, Math.Max(SpareOfCallerMax, Math.Min(SpareMax, Capacity / 64)));
+
+    public void Add(long bytes, long forRequest)
+    {
+        long held = Interlocked.Add(ref _held, bytes);
+        if (forRequest != 0)
+            Interlocked.Add(ref _forRequests, forRequest);
+        bool needsReview = bytes < 0 ? Waiting > 0 : held > Capacity && (held > Ceiling || Volatile.Read(ref _isWatched) == 0);
+        if (needsReview)
+            ReviewSoon();
+    }
+
+    public ValueTask ReserveAsync(CallAccount call, long bytes, bool forRequest, CancellationToken cancellation)
+    {
+        lock (_lock)
+        {
+            if (_waiting > 0 || Held + bytes > Capacity)
+                return new ValueTask(WaitNeedsLock(new Waiter(call, bytes, forRequest), cancellation));
+            call.Grant(bytes, forRequest);
+            return default;
+        }
+    }
+
+    void IThreadPoolWorkItem.Execute()
+    {
+        Volatile.Write(ref _reviewIsDue, 0);
+        Review();
+    }
+
+    private async Task WaitNeedsLock(Waiter waiter, CancellationToken cancellation)
+    {
+        if (!_waiters.TryGetValue(waiter.Call.Connection, out LinkedList<Waiter>? queue))
+            _waiters[waiter.Call.Connection] = queue = new LinkedList<Waiter>();
+        LinkedListNode<Waiter> place = queue.AddLast(waiter);
+        if (_waiting++ == 0)
+            _lastGrantAt = Stopwatch.GetTimestamp();
+        ReviewSoon();
+        try
+        {
+            await waiter.Task.WaitAsync(cancellation).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            // If it was granted meanwhile, the end of the call gives the memory back.
+            lock (_lock)
+                RemoveNeedsLock(place);
+            throw;
+        }
+    }
+
+    private void RemoveNeedsLock(LinkedListNode<Waiter> place)
+    {
+        if (place.List is not { } queue)
+            return;
+        queue.Remove(place);
+        _waiting--;
+        if (queue.Count == 0)
+            _waiters.Remove(place.Value.Call.Connection);
+    }
+
+    private void ReviewSoon()
+    {
+        if (Volatile.Read(ref _reviewIsDue) == 0 && Interlocked.Exchange(ref _reviewIsDue, 1) == 0)
+            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+    }
+
+    private void Review()
+    {
+        long wanted = GrantInTurn(out TimeSpan withoutGrant);
+        if (wanted == 0 && Held <= Capacity)
+            return;
+        _shedding.Run(wanted, withoutGrant);
+        if (Interlocked.Exchange(ref _isWatched, 1) == 0)
+            _ = ReviewLaterAsync();
+    }
+
+    /// <summary>Callers become stalled by doing nothing, so a shortage needs a timer.</summary>
+    private async Task ReviewLaterAsync()
+    {
+        await Task.Delay(ReviewInterval).ConfigureAwait(false);
+        Volatile.Write(ref _isWatched, 0);
+        Review();
+    }
+
+    /// <returns>The bytes that the next waiter wants; 0 if none is left.</returns>
+    private long GrantInTurn(out TimeSpan withoutGrant)
+    {
+        lock (_lock)
+        {
+            LinkedListNode<Waiter>? next;
+            while ((next = NextNeedsLock()) is not null && Fits(next.Value))
+            {
+                RemoveNeedsLock(next);
+                next.Value.Call.Grant(next.Value.Bytes, next.Value.ForRequest);
+                next.Value.TrySetResult();
+                _lastGrantAt = Stopwatch.GetTimestamp();
+            }
+
+            withoutGrant = next is null ? TimeSpan.Zero : Stopwatch.GetElapsedTime(_lastGrantAt);
+            return next?.Value.Bytes ?? 0;
+        }
+    }
+
+    /// <summary>The first waiter of the caller that holds least. Its connections take turns in the same way, because many clients can share an address.</summary>
+    private LinkedListNode<Waiter>? NextNeedsLock()
+    {
+        LinkedListNode<Waiter>? next = null;
+        (long, long) least = default;
+        foreach (LinkedList<Waiter> queue in _waiters.Values)
+        {
+            Waiter first = queue.First!.Value;
+            (long, long) held = (first.Call.Caller.Held, first.Call.Connection.Held + first.Bytes);
+            if (next is null || held.CompareTo(least) < 0)
+                (next, least) = (queue.First, held);
+        }
+
+        return next;
+    }
+
+    private bool Fits(Waiter waiter)
+    {
+        long after = Held + waiter.Bytes;
+        if (after <= Capacity)
+            return true;
+        if (after <= Ceiling && waiter.Call.Caller.Held + waiter.Bytes <= Capacity / 16)
+            return true;
+
+        // The first bytes of many requests can fill the budget. Only completing some of them frees it, so requests always have a part of their own.
+        long forRequests = Volatile.Read(ref _forRequests);
+        if (waiter.ForRequest)
+            return forRequests == 0 || forRequests + waiter.Bytes <= Capacity / 8;
+
+        // More than the whole budget would never fit.
+        return waiter.Bytes > ReservationMax && Held <= ReservationMax;
+    }
+
+    private sealed class Waiter(CallAccount call, long bytes, bool forRequest) : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
+    {
+        public CallAccount Call => call;
+
+        public long Bytes => bytes;
+
+        public bool ForRequest => forRequest;
+    }
+}

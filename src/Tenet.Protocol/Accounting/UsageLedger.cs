@@ -1,0 +1,146 @@
+using System.Diagnostics;
+using System.Net;
+using Tenet.Foundation.Logging;
+using Tenet.Protocol.Tenetpb;
+
+namespace Tenet.Protocol.Accounting;
+
+/// <summary>Who uses a server: its callers and connections, their totals, and the memory budget that they share. It is local to the server.</summary>
+internal sealed class UsageLedger
+{
+    /// <summary>The memory of an idle connection: buffers, and with TLS the session.</summary>
+    private const long ConnectionBytes = 8 << 10;
+
+    private const long TlsConnectionBytes = 40 << 10;
+
+    private const int NameLengthMax = 256;
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<string, CallerAccount> _callers = new(StringComparer.Ordinal);
+    private readonly HashSet<ConnectionAccount> _connections = [];
+    private readonly UsageTotals _totals = new();
+    private readonly RecentCalls _recent = new();
+    private readonly long _startedAt = Stopwatch.GetTimestamp();
+    private readonly long _slowTicks;
+    private volatile int _connectedCallers;
+
+    /// <param name="capacity">The memory that clients may hold together.</param>
+    /// <param name="slow">A unary call that takes longer is remembered.</param>
+    /// <param name="log">Is told of shedding.</param>
+    public UsageLedger(long capacity, TimeSpan slow, ILog log)
+    {
+        _slowTicks = (long)(slow.TotalSeconds * Stopwatch.Frequency);
+        Log = log;
+        Budget = new MemoryBudget(this, capacity);
+    }
+
+    public MemoryBudget Budget { get; }
+
+    public ILog Log { get; }
+
+    public int ConnectedCallers => _connectedCallers;
+
+    /// <summary>Opens the account of a connection.</summary>
+    /// <param name="remote">Its address; one that is not an IP address counts as <c>local</c>.</param>
+    /// <param name="commonName">The name in its verified certificate; null or empty if there is none.</param>
+    /// <param name="isTls">True if it uses TLS.</param>
+    /// <param name="close">Closes it at once. Any thread.</param>
+    public ConnectionAccount Connect(EndPoint? remote, string? commonName, bool isTls, Action close)
+    {
+        IPAddress? host = (remote as IPEndPoint)?.Address;
+        string address = CallerAccount.OfAddress((host is { IsIPv4MappedToIPv6: true } ? host.MapToIPv4() : host)?.ToString() ?? "local");
+        CallerAccount caller = Join(string.IsNullOrEmpty(commonName) ? address : CallerAccount.OfCertificate(commonName));
+        ConnectionAccount connection = new(this, caller, address, host is null ? "@" : remote!.ToString()!, close);
+        lock (_lock)
+            _connections.Add(connection);
+        connection.Own.Charge(isTls ? TlsConnectionBytes : ConnectionBytes);
+        return connection;
+    }
+
+    /// <summary>Gets a caller's account for one more connection.</summary>
+    public CallerAccount Join(string name)
+    {
+        name = name[..Math.Min(name.Length, NameLengthMax)];
+        lock (_lock)
+        {
+            if (!_callers.TryGetValue(name, out CallerAccount? caller))
+                _callers[name] = caller = new CallerAccount(name);
+            caller.Connections++;
+            _connectedCallers = _callers.Count;
+            return caller;
+        }
+    }
+
+    /// <summary>Undoes <see cref="Join"/>. The caller's totals stay.</summary>
+    public void Leave(CallerAccount caller)
+    {
+        lock (_lock)
+        {
+            if (--caller.Connections == 0)
+                _callers.Remove(caller.Name);
+            _connectedCallers = _callers.Count;
+        }
+    }
+
+    public void Remove(ConnectionAccount connection, CallerAccount[] callers)
+    {
+        lock (_lock)
+            _connections.Remove(connection);
+        foreach (CallerAccount caller in callers)
+            Leave(caller);
+    }
+
+    public void Ended(CallAccount call, in Tally tally)
+    {
+        _totals.Book(call, tally);
+        long ticks = Stopwatch.GetTimestamp() - call.StartedAt;
+        if (tally.Failed > 0 || (ticks > _slowTicks && !call.IsEndless))
+            _recent.Add(call, ticks, call.ShedReason ?? call.Failure);
+    }
+
+    /// <summary>All calls that hold memory, with the connections' own accounts.</summary>
+    public List<CallAccount> OpenCalls()
+    {
+        List<CallAccount> calls = [];
+        foreach (ConnectionAccount connection in Connections())
+            connection.CollectCalls(calls);
+        return calls;
+    }
+
+    /// <summary>Closes the connections of a caller, and returns their number.</summary>
+    public int Disconnect(string caller, ConnectionAccount? except)
+    {
+        ConnectionAccount[] found = [.. Connections().Where(connection => connection != except && connection.Serves(caller))];
+        foreach (ConnectionAccount connection in found)
+            connection.Disconnect();
+        return found.Length;
+    }
+
+    /// <summary>Reports the totals and what is open now. It visits every call and watcher.</summary>
+    public TopResponse Report()
+    {
+        List<CallAccount> calls = OpenCalls();
+        foreach (CallAccount call in calls.Where(static call => call.Method is not null))
+            _totals.Book(call, call.TakeUnbooked());
+        UsageReport report = new();
+        _totals.AddTo(report);
+        calls.ForEach(report.AddOpen);
+        lock (_lock)
+        {
+            foreach (CallerAccount caller in _callers.Values)
+                report.AddConnections(caller);
+        }
+
+        TopResponse response = report.ToResponse();
+        response.UptimeNanos = UsageReport.Nanoseconds(Stopwatch.GetTimestamp() - _startedAt);
+        (response.MemoryBudgetBytes, response.MemoryHeldBytes, response.WaitingForMemory) = (Budget.Capacity, Budget.Held, Budget.Waiting);
+        response.Recent.AddRange(_recent.NewestFirst());
+        return response;
+    }
+
+    private ConnectionAccount[] Connections()
+    {
+        lock (_lock)
+            return [.. _connections];
+    }
+}
