@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Options;
+using Tenet.Protocol.Accounting;
 using Tenet.Rpc.Calls;
 using Tenet.Rpc.Gateway;
 using Tenet.Rpc.Http;
@@ -77,7 +78,7 @@ public sealed class GrpcServer : IAsyncDisposable
         try
         {
             CallServices services = Services(options, stopping.Token);
-            Http2Callers callers = new(options);
+            Http2Callers callers = new(options, services.Usage);
             Lazy<JsonGateway> gateway = new(() => new(services));
             foreach (RpcListener listener in options.Listeners)
                 ports.Add(await SharedPort.BindAsync(listener, sockets, new PageTable(listener, listener.Gateway ? gateway : null), services, callers));
@@ -146,7 +147,8 @@ public sealed class GrpcServer : IAsyncDisposable
         RpcMetrics metrics = new(options.Metrics, options.ExtensiveMetrics);
         CallHandlers handlers = new(options.Methods, metrics);
         options.Metrics.BeforeReading(handlers.MakeAll);
-        return new CallServices(handlers, new CallLimits(options.ReceiveBytesMax, options.SendBytesMax), metrics, options.Log, stopping);
+        UsageLedger usage = options.Usage ?? new UsageLedger(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 3, TimeSpan.FromSeconds(1), options.Log);
+        return new CallServices(handlers, new CallLimits(options.ReceiveBytesMax, options.SendBytesMax), metrics, usage, options.Log, stopping);
     }
 
     private static Socket Listen(EndPoint endPoint, SocketReuse reuse)

@@ -34,7 +34,7 @@ public sealed class Member : IAsyncDisposable
         _engine = engine;
         (LocalMember local, MemberData data, MemberRequests requests, MemberTasks tasks) = (engine.Local, engine.Data, engine.Requests, engine.Tasks);
         Kv = new KvService(local, data, requests, tasks.Compaction);
-        Watch = new WatchService(local, data.Watches, requests.Access);
+        Watch = new WatchService(local, data.Watches, requests);
         Lease = new LeaseService(local, data.Lessor, requests);
         Cluster = new ClusterService(local, data, requests);
         Auth = new AuthService(local, requests);
@@ -42,7 +42,8 @@ public sealed class Member : IAsyncDisposable
         Lock = new LockService(BeginRecipe);
         Election = new ElectionService(BeginRecipe);
         Peers = new PeerService(local, data, requests, engine.PeerInbox, Lease, Cluster, engine.Healing.Donor);
-        Gate = new CallGate(local, data.Members, tasks.LeaderWatch);
+        Gate = new CallGate(local, data.Members, tasks.LeaderWatch, requests.Stepped);
+        Usage = new UsageService(local, requests);
         _threads = withThreads ? new MemberThreads(engine) : null;
     }
 
@@ -123,6 +124,8 @@ public sealed class Member : IAsyncDisposable
 
     internal CallGate Gate { get; }
 
+    internal UsageService Usage { get; }
+
     internal MemberEngine Engine => _engine;
 
     /// <summary>
@@ -174,7 +177,7 @@ public sealed class Member : IAsyncDisposable
         if (serializable)
             return null;
         if (!_engine.Local.Healing.Serves)
-            return CallGate.Damaged.Message;
+            return SteppedReads.Damaged.Message;
 
         // A read by itself waits without a limit until its index is applied, as in etcd.
         using Deadline deadline = new(_engine.Local.Clock, _engine.Local.Options.RequestTimeout, cancellation, _engine.Local.StoppingToken);

@@ -20,9 +20,6 @@ namespace Tenet.Server;
 /// <summary>Assembles a member's loops and state, and shuts them down. Has no thread of its own.</summary>
 internal sealed class MemberEngine
 {
-    /// <summary>The limit of entry bytes in flight to one follower. They stay in memory while its disk or the network is slow.</summary>
-    private const ulong InflightBytesMax = 64 << 20;
-
     private readonly TaskCompletionSource<string> _failure = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _stopping;
     private readonly Inboxes _inboxes = new();
@@ -36,6 +33,7 @@ internal sealed class MemberEngine
         Local = member;
         _stopping = stopping;
         _log = recovered.Log;
+        _inboxes.Consensus.MessageBytesMax = member.Memory.InboxBytes;
         Remotes = recovered.Remotes;
         IsRestart = recovered.Founders.Count == 0 && recovered.Remotes.Count == 0;
 
@@ -52,6 +50,7 @@ internal sealed class MemberEngine
         SnapshotDispatch dispatch = new(member, Requests, _inboxes.Consensus);
         CommitLoop commitLoop = new(member, recovered.Snapshot.Index, Data.Backend, recovered.SnapshotFiles, dispatch.Send, _inboxes);
         StateGauges.Register(member, Data, Requests.Pending);
+        UsageMetrics.Register(member, Data, Requests);
         AbsentParts.Register(member.Metrics.Registry);
         Healing = new HealingLoop(member, Data, Requests, PeerInbox, _inboxes.Apply);
 
@@ -121,6 +120,7 @@ internal sealed class MemberEngine
     /// <exception cref="MemberStartException">The member cannot start.</exception>
     public static Task<MemberEngine> OpenAsync(MemberOptions options, MemberEnvironment environment)
     {
+        options = options with { SnapshotCatchUpBytes = Math.Min(options.SnapshotCatchUpBytes, MemoryPlan.Of(options).CatchUpBytes) };
         MemberMetrics metrics = new(environment.Metrics);
         TokenIssuer tokens = TokenOptions.Open(options, environment);
         HealingStart start = new(options, environment, new MemberRecovery(options, environment, new WalMeter(metrics)));
@@ -275,7 +275,7 @@ internal sealed class MemberEngine
             Id = member.MemberId,
             ElectionTicks = member.Options.ElectionTicks,
             PreVote = member.Options.PreVote,
-            InflightBytesMax = InflightBytesMax,
+            InflightBytesMax = (ulong)member.Memory.InflightBytes,
         };
         RaftNode node = new(options, storage, member.Environment.Random.Fork(), new RaftLines(member.Log));
         if (founders.Count > 0)

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Protocol.Tenetpb;
 using Tenet.Protocol.V3electionpb;
 using Tenet.Protocol.V3lockpb;
 using Tenet.State.Mvcc;
@@ -18,15 +19,19 @@ public static class ServiceMethods
         return
         [
             new UnaryMethod<RangeRequest, RangeResult>(
-                "/etcdserverpb.KV/Range", ProtobufCodec<RangeRequest>.Instance, RangeResultCodec.Instance, gate.Unary<RangeRequest, RangeResult>(member.Kv.Range)) { IsQuick = true },
+                "/etcdserverpb.KV/Range", ProtobufCodec<RangeRequest>.Instance, RangeResultCodec.Instance, gate.Unary<RangeRequest, RangeResult>(member.Kv.Range))
+            {
+                IsQuick = true,
+                CursorHandler = gate.WithCursor<RangeRequest, RangeResult>(member.Kv.AnswerAsync),
+            },
             new ServerStreamMethod<RangeRequest, RangeResult>(
                 "/etcdserverpb.KV/RangeStream",
                 ProtobufCodec<RangeRequest>.Instance,
                 RangeChunkCodec.Instance,
                 (request, responses, context) => gate.Stream(context, false, call => member.Kv.RangeStream(request, responses, call))),
-            Unary<PutRequest, PutResponse>(gate, "KV/Put", member.Kv.Put) with { IsQuick = true },
-            Unary<DeleteRangeRequest, DeleteRangeResponse>(gate, "KV/DeleteRange", member.Kv.DeleteRange) with { IsQuick = true },
-            Unary<TxnRequest, TxnResponse>(gate, "KV/Txn", member.Kv.Txn) with { IsQuick = true },
+            Keys<PutRequest, PutResponse>(gate, "KV/Put", member.Kv.Put, member.Kv.AnswerAsync),
+            Keys<DeleteRangeRequest, DeleteRangeResponse>(gate, "KV/DeleteRange", member.Kv.DeleteRange, member.Kv.AnswerAsync),
+            Keys<TxnRequest, TxnResponse>(gate, "KV/Txn", member.Kv.Txn, member.Kv.AnswerAsync),
             Unary<CompactionRequest, CompactionResponse>(gate, "KV/Compact", member.Kv.Compact),
             new DuplexMethod<WatchRequest, WatchReply>(
                 "/etcdserverpb.Watch/Watch",
@@ -54,6 +59,8 @@ public static class ServiceMethods
             Unary<DefragmentRequest, DefragmentResponse>(gate, "Maintenance/Defragment", member.Maintenance.Defragment),
             Unary<HashRequest, HashResponse>(gate, "Maintenance/Hash", member.Maintenance.Hash),
             Unary<HashKVRequest, HashKVResponse>(gate, "Maintenance/HashKV", member.Maintenance.HashKv),
+            UnaryAt<TopRequest, TopResponse>(gate, "tenetpb.Usage/Top", member.Usage.Top),
+            UnaryAt<DisconnectRequest, DisconnectResponse>(gate, "tenetpb.Usage/Disconnect", member.Usage.Disconnect),
             .. AuthMethods(gate, member.Auth),
             new ServerStreamMethod<SnapshotRequest, SnapshotResponse>(
                 "/etcdserverpb.Maintenance/Snapshot",
@@ -102,6 +109,12 @@ public static class ServiceMethods
         where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class, IMessage<TResponse>, new() =>
         UnaryAt(gate, "etcdserverpb." + name, handler);
+
+    private static UnaryMethod<TRequest, TResponse> Keys<TRequest, TResponse>(
+        CallGate gate, string name, Func<TRequest, CallContext, ValueTask<TResponse>> handler, Func<TRequest, CallContext, ValueTask<Answer<TResponse>>> withCursor)
+        where TRequest : class, IMessage<TRequest>, new()
+        where TResponse : class, IMessage<TResponse>, new() =>
+        Unary(gate, name, handler) with { IsQuick = true, CursorHandler = gate.WithCursor(withCursor) };
 
     private static UnaryMethod<TRequest, TResponse> UnaryAt<TRequest, TResponse>(
         CallGate gate, string path, Func<TRequest, CallContext, ValueTask<TResponse>> handler)

@@ -107,6 +107,10 @@ public sealed class MetricRegistry
         }
     }
 
+    /// <summary>Registers counters or gauges with one label, whose series come and go.</summary>
+    internal void Computed(string name, string help, MetricKind kind, string label, Func<IEnumerable<(string Label, double Value)>> read) =>
+        Add(name, new ComputedFamily(name, help, kind, label, read));
+
     private void Prepare()
     {
         if (Volatile.Read(ref _beforeReading) is null)
@@ -123,15 +127,15 @@ public sealed class MetricRegistry
         where T : Metric =>
         Add(name, new MetricFamily<T>(name, help, kind, [], () => metric)).AddUnlabelled(metric);
 
-    private MetricFamily<T> Add<T>(string name, MetricFamily<T> family)
-        where T : Metric
+    private T Add<T>(string name, T family)
+        where T : IMetricFamily
     {
         lock (_lock)
         {
             bool added = _families.TryAdd(name, family);
             Invariant.That(added, $"metric {name} is registered twice");
             if (_meter is not null)
-                ((IMetricFamily)family).Publish(_meter, Prepare);
+                family.Publish(_meter, Prepare);
         }
 
         return family;

@@ -50,6 +50,13 @@ internal sealed class CallAccount(ConnectionAccount connection, ICallOwner owner
 
     public long Held => Volatile.Read(ref _held);
 
+    public long Received => Volatile.Read(ref _received);
+
+    /// <summary>True if memory is reserved for its request.</summary>
+    public bool HasRequestMemory => Volatile.Read(ref _forRequest) > 0;
+
+    public long Work => Volatile.Read(ref _work);
+
     public long Sent => Volatile.Read(ref _sent);
 
     /// <summary>The neighbours among the connection's calls.</summary>
@@ -67,6 +74,13 @@ internal sealed class CallAccount(ConnectionAccount connection, ICallOwner owner
 
     /// <summary>Records that the member waits for the caller from now on: to read its answer, or to send the rest of its request.</summary>
     public void Stall() => Volatile.Write(ref _stalledSince, Stopwatch.GetTimestamp());
+
+    /// <summary>Same as <see cref="Stall"/>, unless the member waits already.</summary>
+    public void StallOnce()
+    {
+        if (Volatile.Read(ref _stalledSince) == 0)
+            Stall();
+    }
 
     public void Resume() => Volatile.Write(ref _stalledSince, 0);
 

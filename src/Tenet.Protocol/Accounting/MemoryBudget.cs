@@ -12,11 +12,6 @@ namespace Tenet.Protocol.Accounting;
 /// </remarks>
 internal sealed class MemoryBudget : IThreadPoolWorkItem
 {
-    /// <summary>The spare memory that one caller may use, and that all may use.</summary>
-    private const long SpareOfCallerMax = 32 << 20;
-
-    private const long SpareMax = 128 << 20;
-
     /// <summary>A connection that holds less is never refused a call.</summary>
     private const long ConnectionAllowance = 128 << 10;
 
@@ -56,6 +51,8 @@ internal sealed class MemoryBudget : IThreadPoolWorkItem
 
     public long Held => Volatile.Read(ref _held);
 
+    public bool IsShort => Held > Capacity;
+
     /// <summary>The number of calls that wait for memory.</summary>
     public int Waiting => Volatile.Read(ref _waiting);
 
@@ -66,8 +63,7 @@ internal sealed class MemoryBudget : IThreadPoolWorkItem
         return held <= Ceiling || call.Connection.Held < ConnectionAllowance || call.Caller.Held < held / (2 * Math.Max(1, _ledger.ConnectedCallers));
     }
 
-    public bool HasSpare(CallerAccount caller, long bytes) =>
-        Held + bytes <= Capacity / 2 && caller.Held + bytes <= Math.Min(Capacity / 4, Math.Max(SpareOfCallerMax, Math.Min(SpareMax, Capacity / 64)));
+    public bool HasSpare(CallerAccount caller, long bytes) => Held + bytes <= Capacity / 2 && caller.Held + bytes <= Capacity / 4;
 
     public void Add(long bytes, long forRequest)
     {

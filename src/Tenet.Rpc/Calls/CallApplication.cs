@@ -1,3 +1,4 @@
+using Tenet.Protocol.Errors;
 using Tenet.Rpc.Http;
 using Tenet.Rpc.Http2;
 
@@ -10,9 +11,18 @@ internal sealed class CallApplication(CallServices services, PageTable? pages) :
 {
     public void Begin(Http2Stream stream)
     {
-        if (pages is not null && !pages.LeavesToGrpc(stream.Head.Find("content-type")))
-            PageExchange.Begin(stream, pages, services.Log);
+        if (IsPage(stream))
+            PageExchange.Begin(stream, pages!, services.Log);
         else
             ((GrpcCall)(stream.State ??= new GrpcCall(stream, services))).Begin();
     }
+
+    public ResponseField[]? FieldsOf(Http2Stream stream, EtcdError reason)
+    {
+        if (IsPage(stream))
+            return null;
+        return stream.HasHeaders ? GrpcCall.StatusOf(reason) : [ResponseField.CallContentType, .. GrpcCall.StatusOf(reason)];
+    }
+
+    private bool IsPage(Http2Stream stream) => pages is not null && !pages.LeavesToGrpc(stream.Head.Find("content-type"));
 }

@@ -8,6 +8,9 @@ internal abstract class CallHandler(MethodMetrics metrics)
     /// <summary>The method's counters.</summary>
     public MethodMetrics Metrics { get; } = metrics;
 
+    /// <summary>The path of the method.</summary>
+    public string Path { get; private set; } = "";
+
     /// <summary>Whether a stopping server cancels the call at once.</summary>
     public abstract bool Endless { get; }
 
@@ -18,7 +21,12 @@ internal abstract class CallHandler(MethodMetrics metrics)
     public abstract ValueTask RunAsync(GrpcCall call);
 
     /// <summary>Creates the handler for a row of the method table.</summary>
-    public static CallHandler Of(Method method, RpcMetrics metrics) => method.Accept(new Maker(metrics));
+    public static CallHandler Of(Method method, RpcMetrics metrics)
+    {
+        CallHandler handler = method.Accept(new Maker(metrics));
+        handler.Path = method.Path;
+        return handler;
+    }
 
     private sealed class Maker(RpcMetrics metrics) : IMethodVisitor<CallHandler>
     {

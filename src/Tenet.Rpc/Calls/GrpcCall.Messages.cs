@@ -14,17 +14,23 @@ internal sealed partial class GrpcCall
     /// <summary>Messages up to this size are encoded at once; larger ones piece by piece.</summary>
     private const int SpanBytesMax = 16 * 1024 - MessageFrame.HeaderBytes;
 
-    /// <summary>From this size on, the available memory is checked before a message is encoded.</summary>
-    private const int LargeBytes = 32 * 1024 * 1024;
+    /// <summary>The memory of a request for each of its bytes: the parsed message, its entry in the log, and its record.</summary>
+    private const int RequestCopies = 3;
+
+    /// <summary>A smaller request counts as a part of its stream.</summary>
+    private const int ChargedRequestBytes = 512;
 
     /// <summary>Held-back messages are sent when they reach this number of bytes, even if another message follows.</summary>
-    private const int HeldBackBytesMax = 64 * 1024;
+    private const int HeldBackBytesMax = 16 * 1024;
 
     /// <summary>The buffer in which short messages are encoded before they are copied to the connection's output buffer.</summary>
     [ThreadStatic]
     private static byte[]? t_message;
 
     private PooledPieces? _heldBack;
+
+    /// <summary>True while only a part of a message has been sent.</summary>
+    private bool _isInMessage;
 
     /// <summary>Why reading failed, after <see cref="ReadOutcome.Refused"/>.</summary>
     public EtcdError? ReadRefusal { get; private set; }
@@ -81,6 +87,8 @@ internal sealed partial class GrpcCall
     public async ValueTask<(ReadOutcome Outcome, T? Message)> ReadAsync<T>(IMessageCodec<T> codec, bool unary, CancellationToken cancellation)
         where T : class
     {
+        // The handler is done with the message before.
+        Account.ReleaseRequest();
         while (true)
         {
             ReadOutcome outcome = Take(codec, unary, out T? message, out long seen, out long wanted);
@@ -88,8 +96,18 @@ internal sealed partial class GrpcCall
                 throw new OperationCanceledException("the caller is gone");
             if (outcome != ReadOutcome.NeedsMore)
                 return (outcome, message);
-            await _stream.MoreAsync(seen, wanted, cancellation);
+            if (seen == 0)
+                await _stream.MoreAsync(seen, cancellation);
+            else
+                await WaitForRestAsync(seen, wanted, cancellation);
         }
+    }
+
+    /// <summary>Charges the request of a unary call that has to wait for its answer.</summary>
+    public void KeepRequest()
+    {
+        if (Account is { Received: > ChargedRequestBytes, HasRequestMemory: false } account)
+            account.Charge(RequestCopies * account.Received);
     }
 
     /// <summary>Sends the complete response of a unary call.</summary>
@@ -135,8 +153,8 @@ internal sealed partial class GrpcCall
         if (_heldBack is not { } held)
             return;
         _heldBack = null;
-        _services.Metrics.SentBytes.Add(held.Length);
-        _stream.Connection.Send(_stream, TakeAnswer(), held, last: null);
+        CountSent(held.Length);
+        _stream.Connection.Responses.Send(_stream, TakeAnswer(), held, last: null);
     }
 
     /// <summary>The size of a message, if it may be sent.</summary>
@@ -144,37 +162,53 @@ internal sealed partial class GrpcCall
     public int CheckSize<T>(T message, IMessageCodec<T> codec)
     {
         int size = codec.SizeOf(message);
-        if (size > _services.Limits.SendBytesMax)
-            throw new CallRefusedException(Refusals.ResponseTooLarge(size, _services.Limits.SendBytesMax));
-        return size < LargeBytes || HasMemoryFor(size) ? size : throw new CallRefusedException(Refusals.NoMemory);
+        CheckLength(size);
+        return size <= Account.Budget.Capacity ? size : throw new CallRefusedException(Refusals.NoMemory);
     }
 
-    /// <summary>Checks for free memory before the first byte is written. Later the call could only be aborted, and its caller would not learn why.</summary>
-    private static bool HasMemoryFor(int size)
+    /// <exception cref="CallRefusedException">A message of this length is too large.</exception>
+    public void CheckLength(long length)
     {
-        long most = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes - size;
-        if (GC.GetTotalMemory(forceFullCollection: false) < most)
-            return true;
-        // Some of the used memory may be garbage. This collection is rare: it happens only for a response that hardly fits.
-        GC.Collect();
-        return GC.GetTotalMemory(forceFullCollection: false) < most;
+        if (length > _services.Limits.SendBytesMax)
+            throw new CallRefusedException(Refusals.ResponseTooLarge(length, _services.Limits.SendBytesMax));
+    }
+
+    /// <summary>Waits for more of a message. The caller may send more than its window only after the memory for all of it is reserved.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    private async ValueTask WaitForRestAsync(long seen, long wanted, CancellationToken cancellation)
+    {
+        if (_stream.MissingWindow(wanted) is > 0 and long missing)
+        {
+            await Account.ReserveRequestAsync(RequestCopies * wanted, cancellation.CanBeCanceled ? cancellation : Cancellation);
+            _stream.Admit((int)missing);
+        }
+
+        Account.Stall();
+        await _stream.MoreAsync(seen, cancellation);
+        Account.Resume();
+    }
+
+    private void CountSent(long bytes)
+    {
+        _services.Metrics.SentBytes.Add(bytes);
+        Account.AddSent(bytes);
     }
 
     private void Send<T>(T message, IMessageCodec<T> codec, int size, ResponseField[]? last)
     {
-        _services.Metrics.SentBytes.Add(size);
+        CountSent(size);
         if (size > SpanBytesMax || _head.IsGzip)
         {
             PooledPieces buffer = new();
             Put(message, codec, size, buffer);
-            _stream.Connection.Send(_stream, TakeAnswer(), buffer, last);
+            _stream.Connection.Responses.Send(_stream, TakeAnswer(), buffer, last);
             return;
         }
 
         Span<byte> bytes = (t_message ??= new byte[MessageFrame.HeaderBytes + SpanBytesMax]).AsSpan(0, MessageFrame.HeaderBytes + size);
         MessageFrame.WriteHeader(bytes, compressed: false, size);
         codec.Write(message, bytes[MessageFrame.HeaderBytes..]);
-        _stream.Connection.Send(_stream, TakeAnswer(), bytes, last);
+        _stream.Connection.Responses.Send(_stream, TakeAnswer(), bytes, last);
     }
 
     private void Put<T>(T message, IMessageCodec<T> codec, int size, PooledPieces buffer)
@@ -184,14 +218,12 @@ internal sealed partial class GrpcCall
             byte[] plain = new byte[size];
             codec.Write(message, plain);
             byte[] packed = Gzip.Compress(plain);
-            MessageFrame.WriteHeader(buffer.GetSpan(MessageFrame.HeaderBytes), compressed: true, packed.Length);
-            buffer.Advance(MessageFrame.HeaderBytes);
+            PutPrefix(buffer, compressed: true, packed.Length);
             buffer.Write(packed);
             return;
         }
 
-        MessageFrame.WriteHeader(buffer.GetSpan(MessageFrame.HeaderBytes), compressed: false, size);
-        buffer.Advance(MessageFrame.HeaderBytes);
+        PutPrefix(buffer, compressed: false, size);
         codec.Write(message, buffer);
     }
 
@@ -214,6 +246,7 @@ internal sealed partial class GrpcCall
             }
 
             _services.Metrics.ReceivedBytes.Add(payload.Length);
+            Account.AddReceived(payload.Length);
             message = codec.Read(payload);
             return ReadOutcome.Message;
         }
@@ -237,6 +270,7 @@ internal sealed partial class GrpcCall
     {
         _heldBack?.Clear();
         _heldBack = null;
+        _isInMessage = false;
         ReadRefusal = null;
     }
 }

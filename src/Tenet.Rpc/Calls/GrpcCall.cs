@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using Tenet.Foundation.Logging;
+using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Framing;
@@ -11,11 +12,13 @@ using Tenet.Transport.Tls;
 namespace Tenet.Rpc.Calls;
 
 /// <summary>
-/// One call on one HTTP/2 stream, from its headers to its trailers. It is reused for one call after another, together with the stream object, so that
-/// nothing is allocated for a call that needs neither token nor deadline.
+/// One call on one HTTP/2 stream, from its headers to its trailers. It is reused for one call after another, together with the stream object.
 /// </summary>
 internal sealed partial class GrpcCall : CallContext, IThreadPoolWorkItem
 {
+    /// <summary>Stands for any path that is not in the method table, where calls are counted.</summary>
+    private const string UnknownMethod = "(unknown)";
+
     private static readonly ResponseField[] s_succeeded = [ResponseField.StatusOk, ResponseField.NoMessage];
 
     private readonly CallServices _services;
@@ -45,11 +48,13 @@ internal sealed partial class GrpcCall : CallContext, IThreadPoolWorkItem
 
     public override bool OnlySendsAnswer => true;
 
-    public override string Peer => _stream.Connection.Peer;
+    public override string Peer => _stream.Connection.Account.Peer;
 
     public override string? CommonName => _stream.Connection.Features.Get<TlsSession>()?.CommonName;
 
     public override CancellationToken Cancellation => _hasToken ? _token : MakeToken();
+
+    internal override CallAccount Account => _stream.Account;
 
     /// <summary>
     /// Fires when the call's deadline passes, if it has one. Otherwise a read needs no token, because it ends by itself when the caller disconnects.
@@ -68,19 +73,29 @@ internal sealed partial class GrpcCall : CallContext, IThreadPoolWorkItem
     public void Begin()
     {
         _head = CallHead.Of(_stream.Head, _services);
-        if (_head.Timeout is not null)
-            _begun = Stopwatch.GetTimestamp();
-        if (_head.Handler is { } handler && (!handler.IsQuick || _stream.Connection.IsLate))
+        _begun = Stopwatch.GetTimestamp();
+        Account.Method = _head.Handler?.Path ?? UnknownMethod;
+        Account.IsEndless = _head.Handler is StreamHandler or { Endless: true };
+        if (!Account.Budget.Admits(Account))
+        {
+            Account.Shed(Shedding.Reason);
+            End();
+        }
+        else if (_head.Handler is { } handler && (!handler.IsQuick || _stream.Connection.Requests.IsLate(_begun)))
         {
             _stream.KeepData();
-            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
-            return;
+            _stream.Connection.Backlog.Add(this);
         }
-
-        Run();
+        else
+        {
+            Run(_begun);
+        }
     }
 
-    void IThreadPoolWorkItem.Execute() => Run();
+    void IThreadPoolWorkItem.Execute() => Run(Stopwatch.GetTimestamp());
+
+    /// <summary>The trailers for an error.</summary>
+    public static ResponseField[] StatusOf(EtcdError error) => [new("grpc-status", StatusNumbers[(int)error.Code]), new("grpc-message", StatusText.Encode(error.Message))];
 
     /// <summary>Cancels a stream whose next request could not be read, so that the writing part of the handler does not wait forever.</summary>
     public Task EndUnreadableAsync() => _hasToken ? _stream.Cancellation.CancelAsync() : Task.CompletedTask;
@@ -89,21 +104,31 @@ internal sealed partial class GrpcCall : CallContext, IThreadPoolWorkItem
     public void Fail(EtcdError error)
     {
         _failure = error;
-        ResponseField[] status = [new("grpc-status", StatusNumbers[(int)error.Code]), new("grpc-message", StatusText.Encode(error.Message))];
+        if (_isInMessage)
+        {
+            // The rest of the message will not come, so what waits of it is useless.
+            _stream.Cut(Account, error);
+            return;
+        }
+
+        Account.Failure = error;
+        ResponseField[] status = StatusOf(error);
         if (_started)
-            _stream.Connection.Send(_stream, fields: null, [], status);
+            _stream.Connection.Responses.Send(_stream, fields: null, [], status);
         else if (_head.HttpStatus == 200)
-            _stream.Connection.SendFields(_stream, [.. _head.Answer, .. status], isOk: true, isLast: true);
+            _stream.Connection.Responses.SendFields(_stream, [.. _head.Answer, .. status], isOk: true, isLast: true);
         else
-            _stream.Connection.SendFields(_stream, [ResponseField.HttpStatus(_head.HttpStatus), .. _head.Answer, .. status], isOk: false, isLast: true);
+            _stream.Connection.Responses.SendFields(_stream, [ResponseField.HttpStatus(_head.HttpStatus), .. _head.Answer, .. status], isOk: false, isLast: true);
     }
 
     /// <summary>Ends the call with OK.</summary>
-    public void Succeed() => _stream.Connection.Send(_stream, TakeAnswer(), [], s_succeeded);
+    public void Succeed() => _stream.Connection.Responses.Send(_stream, TakeAnswer(), [], s_succeeded);
 
     /// <summary>Turns what a handler threw into a status.</summary>
     public EtcdError Judge(Exception failure)
     {
+        if (Account.ShedReason is { } shed && failure is RefusalException or OperationCanceledException or IOException)
+            return shed;
         switch (failure)
         {
             case CallRefusedException refused:
@@ -133,7 +158,7 @@ internal sealed partial class GrpcCall : CallContext, IThreadPoolWorkItem
         overdue: _head.Timeout is not null);
 
     [SuppressMessage("Reliability", "CA2012", Justification = "Its result is taken once, when it has completed: an async method here would cost each call an object.")]
-    private void Run()
+    private void Run(long startedAt)
     {
         if (_head.Handler is not { } handler)
         {
@@ -152,6 +177,8 @@ internal sealed partial class GrpcCall : CallContext, IThreadPoolWorkItem
         }
 
         ValueTask running = CallSpans.AreHeard ? RunTracedAsync(handler) : handler.RunAsync(this);
+        // The handler may have added a part of this time itself.
+        Account.AddWork(Math.Max(0, Stopwatch.GetTimestamp() - startedAt - Account.Work));
         _running = running.GetAwaiter();
         if (_running.IsCompleted)
             EndAfterWait();

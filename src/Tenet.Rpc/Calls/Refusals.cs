@@ -39,7 +39,7 @@ internal static class Refusals
     public static EtcdError TooLargeDecompressed(int bytesMax) =>
         new(StatusCode.ResourceExhausted, $"grpc: received message after decompression larger than max {bytesMax}");
 
-    public static EtcdError ResponseTooLarge(int length, int bytesMax) =>
+    public static EtcdError ResponseTooLarge(long length, int bytesMax) =>
         new(StatusCode.ResourceExhausted, $"grpc: trying to send message larger than max ({length} vs. {bytesMax})");
 
     /// <summary>There is not enough memory for the answer. The member continues, and the client can ask for less at once.</summary>

@@ -3,7 +3,7 @@ using Tenet.Protocol.Calls;
 namespace Tenet.Rpc.Calls;
 
 /// <summary>The responses of a stream.</summary>
-internal sealed class ResponseWriter<T>(GrpcCall call, IMessageCodec<T> codec, MethodMetrics metrics) : IResponseWriter<T>
+internal sealed class ResponseWriter<T>(GrpcCall call, IMessageCodec<T> codec, MethodMetrics metrics) : IResponseWriter<T>, ICursorWriter
 {
     private int _uncounted;
 
@@ -19,5 +19,12 @@ internal sealed class ResponseWriter<T>(GrpcCall call, IMessageCodec<T> codec, M
         }
 
         return sending;
+    }
+
+    public ValueTask WriteAsync(AnswerCursor cursor, CancellationToken cancellation)
+    {
+        metrics.Sent.Add(_uncounted + 1);
+        _uncounted = 0;
+        return call.SendAsync(cursor, cancellation);
     }
 }

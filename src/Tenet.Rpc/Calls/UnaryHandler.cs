@@ -9,6 +9,8 @@ internal sealed class UnaryHandler<TRequest, TResponse>(UnaryMethod<TRequest, TR
     where TRequest : class
     where TResponse : class
 {
+    private readonly Func<TRequest, CallContext, ValueTask<Answer<TResponse>>>? _cursorHandler = method.CursorHandler;
+
     public override bool Endless => method.Endless;
 
     public override bool IsQuick => method.IsQuick;
@@ -45,32 +47,38 @@ internal sealed class UnaryHandler<TRequest, TResponse>(UnaryMethod<TRequest, TR
         Metrics.Received.Increment();
         try
         {
-            ValueTask<TResponse> answering = method.Handler(request!, call);
-            if (answering.IsFaulted)
-            {
-                // A refusal that is known already is not rethrown. That is many times cheaper, and floods of requests are refused on this path.
-                Fail(call, answering.AsTask().Exception!.InnerException!, started);
-                return ValueTask.CompletedTask;
-            }
-
-            if (!answering.IsCompletedSuccessfully)
-                return AwaitAnswerAsync(call, answering, started);
-            Respond(call, answering.Result, started);
+            return _cursorHandler is null
+                ? Finish(call, method.Handler(request!, call), static response => new Answer<TResponse>(response), started)
+                : Finish(call, _cursorHandler(request!, call), static answer => answer, started);
         }
         catch (Exception failure)
         {
             Fail(call, failure, started);
+            return ValueTask.CompletedTask;
+        }
+    }
+
+    private ValueTask Finish<T>(GrpcCall call, ValueTask<T> answering, Func<T, Answer<TResponse>> answerOf, long started)
+    {
+        if (answering.IsFaulted)
+        {
+            // A refusal that is known already is not rethrown. That is many times cheaper, and floods of requests are refused on this path.
+            Fail(call, answering.AsTask().Exception!.InnerException!, started);
+            return ValueTask.CompletedTask;
         }
 
-        return ValueTask.CompletedTask;
+        if (answering.IsCompletedSuccessfully)
+            return Respond(call, answerOf(answering.Result), started);
+        call.KeepRequest();
+        return AwaitAnswerAsync(call, answering, answerOf, started);
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
-    private async ValueTask AwaitAnswerAsync(GrpcCall call, ValueTask<TResponse> answering, long started)
+    private async ValueTask AwaitAnswerAsync<T>(GrpcCall call, ValueTask<T> answering, Func<T, Answer<TResponse>> answerOf, long started)
     {
         try
         {
-            Respond(call, await answering, started);
+            await Respond(call, answerOf(await answering), started);
         }
         catch (Exception failure)
         {
@@ -78,13 +86,33 @@ internal sealed class UnaryHandler<TRequest, TResponse>(UnaryMethod<TRequest, TR
         }
     }
 
-    private void Respond(GrpcCall call, TResponse response, long started)
+    private async ValueTask SendAsync(GrpcCall call, AnswerCursor cursor, long started)
     {
-        int size = call.CheckSize(response, method.ResponseCodec);
+        try
+        {
+            await call.SendAsync(cursor, call.Cancellation);
+        }
+        catch (Exception failure)
+        {
+            Fail(call, failure, started);
+            return;
+        }
+
+        Metrics.Handled(StatusCode.Ok, started);
+        Metrics.Sent.Increment();
+        call.Succeed();
+    }
+
+    private ValueTask Respond(GrpcCall call, Answer<TResponse> answer, long started)
+    {
+        if (answer.Cursor is { } cursor)
+            return SendAsync(call, cursor, started);
+        int size = call.CheckSize(answer.Message!, method.ResponseCodec);
         // Counted before it is sent, so that the client finds it in the metrics.
         Metrics.Handled(StatusCode.Ok, started);
         Metrics.Sent.Increment();
-        call.Respond(response, method.ResponseCodec, size);
+        call.Respond(answer.Message!, method.ResponseCodec, size);
+        return ValueTask.CompletedTask;
     }
 
     private void Fail(GrpcCall call, Exception failure, long started)

@@ -9,13 +9,13 @@ internal sealed class DuplexGatewayMethod<TRequest, TResponse>(
     MethodDescriptor descriptor, DuplexMethod<TRequest, TResponse> method, MethodMetrics metrics) : StreamGatewayMethod<TResponse>(descriptor, metrics)
     where TRequest : class
 {
-    public override async Task RunAsync(GatewayExchange exchange)
+    protected override async Task RunAsync(GatewayExchange exchange)
     {
         using GatewayCall call = exchange.Open(Path, endless: true);
         if (await IsOverAsync(exchange, call))
             return;
         GatewayRequestReader<TRequest> requests = new(exchange.Body, method.RequestCodec, RequestShape, Metrics, call);
-        await AnswerAsync(exchange, call, method.ResponseCodec, async output =>
+        await StreamAsync(exchange, call, method.ResponseCodec, async output =>
         {
             await method.Handler(requests, output, call);
             // A refused request ends the call with that refusal, even if the handler treated it as a normal end by the caller.

@@ -9,13 +9,16 @@ using Tenet.Rpc.Gateway.Json;
 namespace Tenet.Rpc.Gateway;
 
 /// <summary>The body of a request: JSON messages one after another, read as they arrive.</summary>
-internal sealed class GatewayBody(PipeReader reader, CallServices services)
+internal sealed class GatewayBody(PipeReader reader, CallServices services, GatewayAccount account)
 {
     /// <summary>
     /// The maximum bytes of JSON for one byte of a message: a byte is 4/3 characters of base64, and an escaped character has six bytes, which makes
     /// 8. A longer body cannot contain a message within the size limit.
     /// </summary>
     private const int JsonBytesPerByte = 8;
+
+    /// <summary>A longer message is read only after memory is reserved for the longest.</summary>
+    private const int UnreservedBytes = 64 * 1024;
 
     private readonly JsonScanner _scanner = new();
 
@@ -27,10 +30,11 @@ internal sealed class GatewayBody(PipeReader reader, CallServices services)
         where T : class
     {
         _scanner.Reset();
+        account.Call.ReleaseRequest();
         long scanned = 0;
         while (true)
         {
-            ReadResult read = await reader.ReadAsync(cancellation);
+            ReadResult read = await (scanned == 0 ? reader.ReadAsync(cancellation) : ReadRestAsync(scanned, cancellation));
             ReadOnlySequence<byte> buffer = read.Buffer;
             // After a refusal, all received data is discarded.
             SequencePosition used = buffer.End;
@@ -57,6 +61,29 @@ internal sealed class GatewayBody(PipeReader reader, CallServices services)
             {
                 reader.AdvanceTo(used, seen);
             }
+        }
+    }
+
+    private async ValueTask<ReadResult> ReadRestAsync(long scanned, CancellationToken cancellation)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation, account.Cut);
+        try
+        {
+            // Ordinary JSON is a third longer than its message. Longer text is charged as it comes.
+            long reserved = 4L * services.Limits.ReceiveBytesMax;
+            if (scanned > UnreservedBytes && !account.Call.HasRequestMemory)
+                await account.Call.ReserveRequestAsync(reserved, ended.Token);
+            long extra = scanned > UnreservedBytes ? Math.Max(0, scanned - reserved / 2) : scanned;
+            account.Call.Charge(extra);
+            account.Call.Stall();
+            ReadResult read = await reader.ReadAsync(ended.Token);
+            account.Call.Resume();
+            account.Call.Charge(-extra);
+            return read;
+        }
+        catch (OperationCanceledException) when (account.Call.ShedReason is { } reason)
+        {
+            throw reason.ToException();
         }
     }
 
@@ -94,6 +121,7 @@ internal sealed class GatewayBody(PipeReader reader, CallServices services)
             if (wire.Length > services.Limits.ReceiveBytesMax)
                 throw Refusals.MessageTooLarge((uint)wire.Length, services.Limits.ReceiveBytesMax).ToException();
             services.Metrics.ReceivedBytes.Add(wire.Length);
+            account.Call.AddReceived(wire.Length);
             return codec.Read(new ReadOnlySequence<byte>(wire.Written));
         }
         catch (JsonRefusedException refused)

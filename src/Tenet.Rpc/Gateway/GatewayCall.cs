@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Rpc.Calls;
@@ -15,17 +16,19 @@ internal sealed class GatewayCall : CallContext, IDisposable
     private readonly bool _endless;
     private volatile EtcdError? _unreadable;
 
-    public GatewayCall(string method, string peer, GatewayMetadata metadata, bool endless, CancellationToken aborted, CancellationToken stopping)
+    public GatewayCall(string method, string peer, GatewayMetadata metadata, GatewayAccount account, bool endless, CancellationToken aborted, CancellationToken stopping)
     {
         Method = method;
         Peer = peer;
+        Account = account.Call;
+        Account.IsEndless |= endless;
         _metadata = metadata;
         _endless = endless;
         _aborted = aborted;
         _stopping = stopping;
         _ended = endless
-            ? CancellationTokenSource.CreateLinkedTokenSource(aborted, stopping)
-            : CancellationTokenSource.CreateLinkedTokenSource(aborted);
+            ? CancellationTokenSource.CreateLinkedTokenSource(aborted, account.Cut, stopping)
+            : CancellationTokenSource.CreateLinkedTokenSource(aborted, account.Cut);
         Cancellation = _ended.Token;
         if (metadata.Timeout is not { } timeout || timeout == Timeout.InfiniteTimeSpan)
             return;
@@ -43,11 +46,17 @@ internal sealed class GatewayCall : CallContext, IDisposable
 
     public override CancellationToken Cancellation { get; }
 
+    internal override CallAccount Account { get; }
+
     /// <summary>The call's tracing span, if there is a listener. It ends with the call.</summary>
     public Activity? Span { get; set; }
 
     /// <summary>The error that the call ended with; null if there is none.</summary>
-    public EtcdError? Failure { get; set; }
+    public EtcdError? Failure
+    {
+        get => Account.Failure;
+        set => Account.Failure = value;
+    }
 
     /// <summary>True if the caller has set a timeout.</summary>
     public bool HasDeadline => _metadata.Timeout is { } timeout && timeout != Timeout.InfiniteTimeSpan;

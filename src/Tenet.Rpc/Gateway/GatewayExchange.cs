@@ -12,12 +12,13 @@ internal sealed record GatewayExchange(
     GatewayReply Reply,
     IPEndPoint? Caller,
     CallServices Services,
+    GatewayAccount Account,
     CancellationToken Aborted)
 {
     /// <summary>Creates the call for this request.</summary>
     public GatewayCall Open(string method, bool endless)
     {
-        GatewayCall call = new(method, Caller?.ToString() ?? "@", Metadata, endless, Aborted, Services.Stopping);
+        GatewayCall call = new(method, Caller?.ToString() ?? "@", Metadata, Account, endless, Aborted, Services.Stopping);
         if (CallSpans.AreHeard)
             call.Span = CallSpans.Begin(call);
         return call;
@@ -33,8 +34,12 @@ internal sealed record GatewayExchange(
 
     private EtcdError WhatOf(Exception failure, GatewayCall call)
     {
+        if (Account.Call.ShedReason is { } shed && failure is RefusalException or OperationCanceledException or IOException)
+            return shed;
         switch (failure)
         {
+            case CallRefusedException refused:
+                return refused.Error;
             case RefusalException or OperationCanceledException or IOException when call.Cancellation.IsCancellationRequested:
                 return call.WhyCanceled();
             case RefusalException refusal:

@@ -1,4 +1,5 @@
 using Google.Protobuf.Reflection;
+using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Rpc.Calls;
@@ -9,6 +10,14 @@ namespace Tenet.Rpc.Gateway;
 /// <summary>Answers the calls of one method in JSON. There is one subclass for each call type, and one for methods that are not in the method table.</summary>
 internal abstract class GatewayMethod(MethodDescriptor descriptor)
 {
+    private const int PieceBytes = 64 * 1024;
+
+    /// <summary>Some clients expect each line of a stream in one chunk, so lines up to this size are sent whole.</summary>
+    private const int WholeLineBytes = 4 * 1024 * 1024;
+
+    /// <summary>The memory of JSON for each byte of its message: the text, and its copy in the connection's buffer.</summary>
+    private const int JsonCopies = 3;
+
     /// <summary>The method's path in the table.</summary>
     public string Path { get; } = $"/{descriptor.Service.FullName}/{descriptor.Name}";
 
@@ -20,11 +29,18 @@ internal abstract class GatewayMethod(MethodDescriptor descriptor)
     public bool IsDuplex { get; } = descriptor.IsClientStreaming;
 
     /// <summary>Answers one request. Throws only when the caller is gone.</summary>
-    public abstract Task RunAsync(GatewayExchange exchange);
+    public Task AnswerAsync(GatewayExchange exchange)
+    {
+        exchange.Account.Call.Method = Path;
+        return RunAsync(exchange);
+    }
 
     /// <summary>Creates the gateway handler of a method. <paramref name="row"/> is null if the method is not in the method table.</summary>
     public static GatewayMethod Of(MethodDescriptor descriptor, Method? row, CallHandler? handler) =>
         row is null ? new MissingGatewayMethod(descriptor) : row.Accept(new Maker(descriptor, handler!.Metrics));
+
+    /// <inheritdoc cref="AnswerAsync"/>
+    protected abstract Task RunAsync(GatewayExchange exchange);
 
     /// <summary>Reads the only request message, and sends a refusal if it is invalid. An empty body is an empty message.</summary>
     /// <returns>The message, or null after a refusal.</returns>
@@ -41,6 +57,7 @@ internal abstract class GatewayMethod(MethodDescriptor descriptor)
             refusal = refused.Error;
         }
 
+        exchange.Account.Call.Failure = refusal;
         await exchange.Reply.RefuseAsync(refusal);
         return null;
     }
@@ -58,11 +75,48 @@ internal abstract class GatewayMethod(MethodDescriptor descriptor)
     /// <summary>Writes a message as JSON.</summary>
     protected void Write<T>(GatewayExchange exchange, JsonOutput output, T message, IMessageCodec<T> codec, bool html)
     {
-        exchange.Services.Metrics.SentBytes.Add(codec.SizeOf(message));
+        CountSent(exchange, codec.SizeOf(message));
         using JsonMessageWriter writer = new(output);
         writer.Begin(ResponseShape, html);
         codec.Write(message, writer);
         writer.End();
+    }
+
+    /// <summary>
+    /// Writes a large message as JSON. What is too long to hold is sent in parts meanwhile, as fast as the caller reads; <paramref name="output"/> then
+    /// gets the last part.
+    /// </summary>
+    /// <param name="exchange">The request.</param>
+    /// <param name="output">Has the text before the message.</param>
+    /// <param name="cursor">The message. It is disposed.</param>
+    /// <param name="isLine">True for a line of a stream.</param>
+    /// <param name="cancellation">Fires when the call ends.</param>
+    protected async ValueTask WriteAsync(GatewayExchange exchange, JsonOutput output, AnswerCursor cursor, bool isLine, CancellationToken cancellation)
+    {
+        using AnswerCursor owned = cursor;
+        if (cursor.Length > exchange.Services.Limits.SendBytesMax)
+            throw new CallRefusedException(Refusals.ResponseTooLarge(cursor.Length, exchange.Services.Limits.SendBytesMax));
+        CallAccount account = exchange.Account.Call;
+        bool isWhole = cursor.Length <= (isLine ? WholeLineBytes : PieceBytes);
+        long reserved = JsonCopies * (isWhole ? cursor.Length : PieceBytes + cursor.OvershootMax);
+        await account.ReserveAsync(reserved, cancellation);
+        using JsonMessageWriter writer = new(output);
+        writer.Begin(ResponseShape, html: isLine);
+        while (await cursor.WriteNextAsync(writer, PieceBytes, cancellation))
+        {
+            if (!isWhole && output.Length >= PieceBytes)
+                await exchange.Account.WhileSendingAsync(0, exchange.Reply.SendPartAsync(output, cancellation));
+        }
+
+        writer.End();
+        CountSent(exchange, cursor.Length);
+        account.Charge(-reserved);
+    }
+
+    private static void CountSent(GatewayExchange exchange, long bytes)
+    {
+        exchange.Services.Metrics.SentBytes.Add(bytes);
+        exchange.Account.Call.AddSent(bytes);
     }
 
     private sealed class Maker(MethodDescriptor descriptor, MethodMetrics metrics) : IMethodVisitor<GatewayMethod>

@@ -11,6 +11,12 @@ internal abstract class GatewayReply
     /// <summary>True if something has been sent already, so that the status can no longer be set.</summary>
     public bool HasStarted { get; protected set; }
 
+    /// <summary>True if only a part of a message has been sent. A failure must then abort the request.</summary>
+    public bool IsInMessage { get; protected set; }
+
+    /// <summary>Sends a part of a large message. Its last part goes to <see cref="AnswerAsync"/> or <see cref="SendLineAsync"/>.</summary>
+    public abstract ValueTask SendPartAsync(JsonOutput part, CancellationToken cancellation);
+
     /// <summary>Sends the only response of a call. <paramref name="body"/> is empty afterwards.</summary>
     public abstract ValueTask AnswerAsync(JsonOutput body);
 

@@ -7,7 +7,7 @@ using Tenet.Rpc.Gateway.Json;
 
 namespace Tenet.Rpc.Gateway;
 
-/// <summary>The response to an HTTP request. Single responses have a Content-Length; streams are chunked and sent line by line.</summary>
+/// <summary>The response to an HTTP request. Small responses have a Content-Length; large ones and streams are chunked.</summary>
 internal sealed class HttpReply(IFeatureCollection features) : GatewayReply
 {
     private const string Json = "application/json";
@@ -20,8 +20,22 @@ internal sealed class HttpReply(IFeatureCollection features) : GatewayReply
 
     private PipeWriter Writer => _body.Writer;
 
+    public override async ValueTask SendPartAsync(JsonOutput part, CancellationToken cancellation)
+    {
+        try
+        {
+            await SendLineAsync(part, moreFollows: false, cancellation);
+        }
+        finally
+        {
+            IsInMessage = HasStarted;
+        }
+    }
+
     public override ValueTask AnswerAsync(JsonOutput body)
     {
+        if (IsInMessage)
+            return SendLineAsync(body, moreFollows: false, CancellationToken.None);
         _response.Headers[MetadataContentType] = CallContentType.Plain;
         return SendAsync(200, body);
     }
@@ -37,6 +51,7 @@ internal sealed class HttpReply(IFeatureCollection features) : GatewayReply
 
         // Each line is its own chunk, even if more follows: some clients expect one message per chunk, as etcd always sends them.
         line.MoveTo(Writer);
+        IsInMessage = false;
         // The wait may be cancelled, but not the flush: a partly sent line must arrive complete.
         _flushing = Writer.FlushAsync(CancellationToken.None).AsTask();
         await _flushing.WaitAsync(cancellation);

@@ -36,9 +36,10 @@ internal sealed class JsonGateway
     {
         // The HTTP server leaves escaped slashes in a path undecoded.
         path = path.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase);
+        using GatewayAccount account = new(features);
         if (WebSocketGateway.IsAskedFor(features))
         {
-            await WebSocketGateway.AnswerAsync(features, _services, exchange => RunAsync(path, exchange));
+            await WebSocketGateway.AnswerAsync(features, _services, account, exchange => RunAsync(path, exchange));
             return;
         }
 
@@ -70,7 +71,7 @@ internal sealed class JsonGateway
             return;
         }
 
-        await found.RunAsync(new GatewayExchange(metadata, new GatewayBody(body, _services), reply, caller, _services, aborted));
+        await found.AnswerAsync(new GatewayExchange(metadata, new GatewayBody(body, _services, account), reply, caller, _services, account, aborted));
     }
 
     public static IPEndPoint? CallerOf(IFeatureCollection features) =>
@@ -89,7 +90,7 @@ internal sealed class JsonGateway
     }
 
     private Task RunAsync(string path, GatewayExchange exchange) =>
-        Find(path) is { } method ? method.RunAsync(exchange) : exchange.Reply.RefuseAsync(NotFound).AsTask();
+        Find(path) is { } method ? method.AnswerAsync(exchange) : exchange.Reply.RefuseAsync(NotFound).AsTask();
 
     /// <summary>
     /// Applies X-HTTP-Method-Override, with which a form can ask for a method that browsers cannot send. The body then counts as form fields, so

@@ -9,7 +9,7 @@ internal sealed class MissingGatewayMethod(MethodDescriptor descriptor) : Gatewa
 {
     private readonly bool _streams = descriptor.IsServerStreaming;
 
-    public override async Task RunAsync(GatewayExchange exchange)
+    protected override async Task RunAsync(GatewayExchange exchange)
     {
         EtcdError error = Refusals.UnknownPath(Path, exchange.Services.Handlers.Services.Contains);
         await (_streams ? exchange.Reply.EndStreamAsync(error) : exchange.Reply.RefuseAsync(error));

@@ -10,7 +10,7 @@ internal sealed class ServerStreamGatewayMethod<TRequest, TResponse>(
     where TRequest : class
     where TResponse : class
 {
-    public override async Task RunAsync(GatewayExchange exchange)
+    protected override async Task RunAsync(GatewayExchange exchange)
     {
         TRequest? request = await ReadOnlyRequestAsync(exchange, method.RequestCodec);
         if (request is null)
@@ -18,7 +18,7 @@ internal sealed class ServerStreamGatewayMethod<TRequest, TResponse>(
         using GatewayCall call = exchange.Open(Path, method.Endless);
         if (await IsOverAsync(exchange, call))
             return;
-        await AnswerAsync(exchange, call, method.ResponseCodec, output =>
+        await StreamAsync(exchange, call, method.ResponseCodec, output =>
         {
             Metrics.Received.Increment();
             return method.Handler(request, output, call);

@@ -11,10 +11,11 @@ internal abstract class StreamGatewayMethod<TResponse>(MethodDescriptor descript
 {
     protected MethodMetrics Metrics { get; } = metrics;
 
-    protected async Task AnswerAsync(
+    protected async Task StreamAsync(
         GatewayExchange exchange, GatewayCall call, IMessageCodec<TResponse> codec, Func<IResponseWriter<TResponse>, Task> handler)
     {
         long started = Metrics.Start();
+        exchange.Account.Call.IsEndless = true;
         EtcdError? error = null;
         try
         {
@@ -26,11 +27,13 @@ internal abstract class StreamGatewayMethod<TResponse>(MethodDescriptor descript
         }
 
         Metrics.Handled(error?.Code ?? StatusCode.Ok, started);
-        if (!exchange.Aborted.IsCancellationRequested)
+        if (exchange.Reply.IsInMessage)
+            exchange.Account.Abort();
+        else if (!exchange.Aborted.IsCancellationRequested)
             await exchange.Reply.EndStreamAsync(error);
     }
 
-    private sealed class Writer(StreamGatewayMethod<TResponse> method, GatewayExchange exchange, IMessageCodec<TResponse> codec) : IResponseWriter<TResponse>
+    private sealed class Writer(StreamGatewayMethod<TResponse> method, GatewayExchange exchange, IMessageCodec<TResponse> codec) : IResponseWriter<TResponse>, ICursorWriter
     {
         public async ValueTask WriteAsync(TResponse message, CancellationToken cancellation, bool moreFollows = false)
         {
@@ -39,7 +42,17 @@ internal abstract class StreamGatewayMethod<TResponse>(MethodDescriptor descript
             line.Write("{\"result\":"u8);
             method.Write(exchange, line, message, codec, html: true);
             line.Write("}\n"u8);
-            await exchange.Reply.SendLineAsync(line, moreFollows, cancellation);
+            await exchange.Account.WhileSendingAsync(line.Length, exchange.Reply.SendLineAsync(line, moreFollows, cancellation));
+        }
+
+        public async ValueTask WriteAsync(AnswerCursor cursor, CancellationToken cancellation)
+        {
+            method.Metrics.Sent.Increment();
+            using JsonOutput line = new();
+            line.Write("{\"result\":"u8);
+            await method.WriteAsync(exchange, line, cursor, isLine: true, cancellation);
+            line.Write("}\n"u8);
+            await exchange.Account.WhileSendingAsync(line.Length, exchange.Reply.SendLineAsync(line, moreFollows: false, cancellation));
         }
     }
 }

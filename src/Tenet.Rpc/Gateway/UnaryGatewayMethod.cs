@@ -12,7 +12,7 @@ internal sealed class UnaryGatewayMethod<TRequest, TResponse>(
     where TRequest : class
     where TResponse : class
 {
-    public override async Task RunAsync(GatewayExchange exchange)
+    protected override async Task RunAsync(GatewayExchange exchange)
     {
         TRequest? request = await ReadOnlyRequestAsync(exchange, method.RequestCodec);
         if (request is null)
@@ -26,7 +26,11 @@ internal sealed class UnaryGatewayMethod<TRequest, TResponse>(
         using JsonOutput body = new();
         try
         {
-            Write(exchange, body, await CallAsync(request, call), method.ResponseCodec, html: false);
+            Answer<TResponse> answer = await CallAsync(request, call);
+            if (answer.Cursor is { } cursor)
+                await WriteAsync(exchange, body, cursor, isLine: false, call.Cancellation);
+            else
+                Write(exchange, body, answer.Message!, method.ResponseCodec, html: false);
         }
         catch (Exception failure)
         {
@@ -34,19 +38,33 @@ internal sealed class UnaryGatewayMethod<TRequest, TResponse>(
             metrics.Handled(error.Code, started);
             // Release the buffer first: the call may have failed for lack of memory.
             body.Dispose();
-            await exchange.Reply.RefuseAsync(error);
+            if (exchange.Reply.IsInMessage)
+                exchange.Account.Abort();
+            else
+                await exchange.Reply.RefuseAsync(error);
             return;
         }
 
         metrics.Handled(StatusCode.Ok, started);
         metrics.Sent.Increment();
-        await exchange.Reply.AnswerAsync(body);
+        await exchange.Account.WhileSendingAsync(body.Length, exchange.Reply.AnswerAsync(body));
     }
 
-    private async ValueTask<TResponse> CallAsync(TRequest request, GatewayCall call)
+    private async ValueTask<Answer<TResponse>> CallAsync(TRequest request, GatewayCall call)
     {
-        ValueTask<TResponse> answering = method.Handler(request, call);
-        // After its deadline the caller gets an answer, even if the handler does not stop.
-        return call.HasDeadline ? await answering.AsTask().WaitAsync(call.Cancellation) : await answering;
+        Task<Answer<TResponse>> answering = AnswerAsync(request, call);
+        try
+        {
+            // After its deadline the caller gets an answer, even if the handler does not stop.
+            return await (call.HasDeadline ? answering.WaitAsync(call.Cancellation) : answering);
+        }
+        catch (OperationCanceledException)
+        {
+            _ = answering.ContinueWith(static late => late.Result.Cursor?.Dispose(), CancellationToken.None, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
+            throw;
+        }
     }
+
+    private async Task<Answer<TResponse>> AnswerAsync(TRequest request, GatewayCall call) =>
+        method.CursorHandler is { } handler ? await handler(request, call) : new Answer<TResponse>(await method.Handler(request, call));
 }

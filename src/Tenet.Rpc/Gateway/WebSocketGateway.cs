@@ -28,7 +28,7 @@ internal static class WebSocketGateway
         return HasToken(headers.Connection, "upgrade") && HasToken(headers.Upgrade, "websocket");
     }
 
-    public static async Task AnswerAsync(IFeatureCollection features, CallServices services, Func<GatewayExchange, Task> run)
+    public static async Task AnswerAsync(IFeatureCollection features, CallServices services, GatewayAccount account, Func<GatewayExchange, Task> run)
     {
         IHttpRequestFeature request = features.GetRequiredFeature<IHttpRequestFeature>();
         IHttpResponseFeature response = features.GetRequiredFeature<IHttpResponseFeature>();
@@ -60,7 +60,7 @@ internal static class WebSocketGateway
         await using Stream stream = await upgrade.UpgradeAsync();
         using var socket = WebSocket.CreateFromStream(stream, isServer: true, protocol, Timeout.InfiniteTimeSpan);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(aborted, services.Stopping);
-        await TalkAsync(socket, metadata, JsonGateway.CallerOf(features), services, run, ended);
+        await TalkAsync(socket, metadata, JsonGateway.CallerOf(features), services, account, run, ended);
     }
 
     private static async Task TalkAsync(
@@ -68,6 +68,7 @@ internal static class WebSocketGateway
         GatewayMetadata metadata,
         System.Net.IPEndPoint? caller,
         CallServices services,
+        GatewayAccount account,
         Func<GatewayExchange, Task> run,
         CancellationTokenSource ended)
     {
@@ -76,7 +77,7 @@ internal static class WebSocketGateway
         try
         {
             WebSocketReply reply = new(socket);
-            await run(new GatewayExchange(metadata, new GatewayBody(body.Reader, services), reply, caller, services, ended.Token));
+            await run(new GatewayExchange(metadata, new GatewayBody(body.Reader, services, account), reply, caller, services, account, ended.Token));
             await reply.CloseAsync();
         }
         catch (Exception gone) when (gone is WebSocketException or IOException or OperationCanceledException)

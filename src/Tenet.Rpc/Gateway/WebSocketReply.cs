@@ -11,18 +11,9 @@ internal sealed class WebSocketReply(WebSocket socket) : GatewayReply
 
     public override ValueTask AnswerAsync(JsonOutput body) => SendLineAsync(body, moreFollows: false, CancellationToken.None);
 
-    public override async ValueTask SendLineAsync(JsonOutput line, bool moreFollows, CancellationToken cancellation)
-    {
-        cancellation.ThrowIfCancellationRequested();
-        HasStarted = true;
-        await _sending;
-        ReadOnlyMemory<byte> text = line.ToArray();
-        if (text.Span is [.., (byte)'\n'])
-            text = text[..^1];
-        // The wait may be cancelled, but not the send: a partly sent message must arrive complete.
-        _sending = socket.SendAsync(text, WebSocketMessageType.Text, endOfMessage: true, CancellationToken.None).AsTask();
-        await _sending.WaitAsync(cancellation);
-    }
+    public override ValueTask SendPartAsync(JsonOutput part, CancellationToken cancellation) => SendAsync(part, isLast: false, cancellation);
+
+    public override ValueTask SendLineAsync(JsonOutput line, bool moreFollows, CancellationToken cancellation) => SendAsync(line, isLast: true, cancellation);
 
     /// <summary>Sends the close frame after the last message.</summary>
     public async Task CloseAsync()
@@ -36,4 +27,20 @@ internal sealed class WebSocketReply(WebSocket socket) : GatewayReply
     protected override ValueTask BeginStreamAsync(StatusCode code, bool hasLines) => ValueTask.CompletedTask;
 
     protected override Task DrainAsync() => _sending;
+
+    private async ValueTask SendAsync(JsonOutput output, bool isLast, CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        HasStarted = true;
+        await _sending;
+        ReadOnlyMemory<byte> text = output.ToArray();
+        // Empties it for the next part.
+        output.Dispose();
+        if (isLast && text.Span is [.., (byte)'\n'])
+            text = text[..^1];
+        IsInMessage = !isLast;
+        // The wait may be cancelled, but not the send: a partly sent frame must arrive complete.
+        _sending = socket.SendAsync(text, WebSocketMessageType.Text, endOfMessage: isLast, CancellationToken.None).AsTask();
+        await _sending.WaitAsync(cancellation);
+    }
 }

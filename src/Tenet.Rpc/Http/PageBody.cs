@@ -24,7 +24,7 @@ internal sealed class PageBody(Http2Stream stream, Func<CancellationToken, Task>
                 throw new IOException("the caller is gone");
             if (count > 0 || isAll || buffer.Length == 0)
                 return count;
-            await stream.MoreAsync(seen: 0, wanted: 0, cancellationToken);
+            await stream.MoreAsync(seen: 0, cancellationToken);
         }
     }
 
@@ -35,7 +35,7 @@ internal sealed class PageBody(Http2Stream stream, Func<CancellationToken, Task>
             return;
         if (stream.IsGone)
             throw new IOException("the caller is gone");
-        stream.Connection.Send(stream, fields: null, buffer.Span, last: null);
+        stream.Connection.Responses.Send(stream, fields: null, buffer.Span, last: null);
         await stream.WaitToWriteAsync().AsTask().WaitAsync(cancellationToken);
     }
 

@@ -47,7 +47,7 @@ internal sealed class PageExchange : IHttpResponseBodyFeature, IRequestBodyPipeF
         _ = Task.Run(() => new PageExchange(stream).AnswerAsync(pages, log));
     }
 
-    public void Abort() => _stream.Connection.ResetStream(_stream.Id, Http2Error.Internal);
+    public void Abort() => _stream.Connection.Responses.Reset(_stream.Id, Http2Error.Internal);
 
     public void DisableBuffering()
     {
@@ -66,7 +66,7 @@ internal sealed class PageExchange : IHttpResponseBodyFeature, IRequestBodyPipeF
                 fields.Add(new ResponseField(name.ToLowerInvariant(), value ?? ""));
         }
 
-        _stream.Connection.SendFields(_stream, [.. fields], isOk: false, isLast: false);
+        _stream.Connection.Responses.SendFields(_stream, [.. fields], isOk: false, isLast: false);
         return Task.CompletedTask;
     }
 
@@ -74,7 +74,7 @@ internal sealed class PageExchange : IHttpResponseBodyFeature, IRequestBodyPipeF
     {
         await Writer.FlushAsync();
         await StartAsync();
-        _stream.Connection.Send(_stream, fields: null, [], last: []);
+        _stream.Connection.Responses.Send(_stream, fields: null, [], last: []);
     }
 
     public Task SendFileAsync(string path, long offset, long? count, CancellationToken cancellationToken = default) => throw new NotSupportedException("pages are no files");

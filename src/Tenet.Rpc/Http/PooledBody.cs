@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.IO.Compression;
-using Tenet.Foundation;
 
 namespace Tenet.Rpc.Http;
 
@@ -55,7 +54,7 @@ public sealed class PooledBody : IBufferWriter<byte>, IDisposable
     public PooledBody Compress()
     {
         PooledBody compressed = new();
-        using (GZipStream gzip = new(new BodyStream(compressed), CompressionLevel.Fastest))
+        using (GZipStream gzip = new(new BufferWriterStream(compressed), CompressionLevel.Fastest))
         {
             foreach (ReadOnlyMemory<byte> piece in Pieces())
                 gzip.Write(piece.Span);
@@ -74,14 +73,5 @@ public sealed class PooledBody : IBufferWriter<byte>, IDisposable
         if (_piece.Length > 0)
             ArrayPool<byte>.Shared.Return(_piece);
         (_piece, _used, Length) = ([], 0, 0);
-    }
-
-    private sealed class BodyStream(PooledBody body) : SequentialStream
-    {
-        public override bool CanWrite => true;
-
-        public override void Write(ReadOnlySpan<byte> buffer) => body.Write(buffer);
-
-        public override void Write(byte[] buffer, int offset, int count) => body.Write(buffer.AsSpan(offset, count));
     }
 }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics;
 using System.Threading.Tasks.Sources;
 
 namespace Tenet.Rpc.Http2;
@@ -15,29 +16,15 @@ internal sealed partial class Http2Stream : IValueTaskSource
     private readonly PooledPieces _data = new();
     private int _window;
     private int _credit;
+    private long _dataCharged;
     private bool _isAwaited;
+    private bool _isPrepaid;
 
     /// <summary>True if all data of the request has arrived.</summary>
     public bool HasAllData { get; private set; }
 
-    /// <summary>True if the request has been started.</summary>
-    public bool HasBegun { get; set; }
-
     /// <summary>True if the reader may continue on the thread that receives the data. It must not take long then.</summary>
     public bool ContinuesAtOnce { get; set; }
-
-    /// <summary>The extra window, in bytes, that the request is waiting for.</summary>
-    public int Asked { get; set; }
-
-    /// <summary>The extra window, in bytes, that it has been granted.</summary>
-    public int Promised { get; set; }
-
-    /// <summary>Hands the request to the application. Only for the thread that reads the connection.</summary>
-    public void Begin(IHttp2Application application)
-    {
-        application.Begin(this);
-        _lent = default;
-    }
 
     /// <summary>
     /// Copies the data out of the receive buffer, which is reused when <see cref="Begin"/> returns. Code that reads the data later must call this
@@ -75,9 +62,9 @@ internal sealed partial class Http2Stream : IValueTaskSource
     }
 
     /// <summary>Wakes the reader that waits for data.</summary>
-    public void Wake()
+    public void Wake(bool mayRunHere)
     {
-        _more.RunContinuationsAsynchronously = !ContinuesAtOnce || connection.IsLate;
+        _more.RunContinuationsAsynchronously = !mayRunHere || !ContinuesAtOnce || connection.Requests.IsLate(Stopwatch.GetTimestamp());
         _more.SetResult(true);
     }
 
@@ -105,27 +92,41 @@ internal sealed partial class Http2Stream : IValueTaskSource
                 return;
             _data.Use(count);
             _credit += count;
-            connection.Buffered(-count);
-            if (Promised > 0)
-                connection.Fulfil(this);
+            _isPrepaid = false;
+            ChargeData();
             if (_credit > WindowBytes / 2 && !HasAllData && !IsGone)
                 Widen(_credit);
         }
     }
 
+    /// <summary>The number of bytes of a message of this size that the caller may not send yet. Only the reader can change that.</summary>
+    public long MissingWindow(long wanted)
+    {
+        lock (sync)
+            return wanted - _data.Length - _window;
+    }
+
+    /// <summary>Lets the caller send a message that is larger than the stream's window. Its memory is reserved, so its data is not charged again.</summary>
+    public void Admit(int missingWindow)
+    {
+        lock (sync)
+        {
+            _isPrepaid = true;
+            ChargeData();
+            if (!IsGone)
+                Widen(missingWindow);
+        }
+    }
+
     /// <summary>Completes when more data has arrived than the reader has seen, or when no more will arrive.</summary>
     /// <param name="seen">How much was seen.</param>
-    /// <param name="wanted">How much is needed at once, if that is known.</param>
     /// <param name="cancellation">Ends the wait.</param>
-    public ValueTask MoreAsync(long seen, long wanted, CancellationToken cancellation)
+    public ValueTask MoreAsync(long seen, CancellationToken cancellation)
     {
         lock (sync)
         {
             if (IsGone || HasAllData || _data.Length > seen)
                 return ValueTask.CompletedTask;
-            long missing = wanted - _data.Length - _window;
-            if (missing > 0 && Asked == 0)
-                connection.Ask(this, (int)missing);
             _more.Reset();
             _isAwaited = true;
         }
@@ -167,22 +168,31 @@ internal sealed partial class Http2Stream : IValueTaskSource
     }
 
     /// <summary>Lets the caller send more. Holds the lock.</summary>
-    public void Widen(int more)
+    private void Widen(int more)
     {
         _window += more;
         _credit = Math.Max(0, _credit - more);
-        connection.WidenForCaller(Id, more);
+        connection.Output.PutWindowUpdate(Id, more);
+        connection.Writer.Schedule();
     }
 
     private void Append(ReadOnlySpan<byte> data)
     {
-        connection.Buffered(data.Length);
         _data.Write(data);
+        ChargeData();
     }
 
     private void DropData()
     {
-        connection.Buffered((int)-_data.Length);
         _data.Clear();
+        _dataCharged = 0;
+    }
+
+    /// <summary>The first piece counts as a part of the stream.</summary>
+    private void ChargeData()
+    {
+        long bytes = _isPrepaid ? 0 : Math.Max(0, _data.Capacity - PooledPieces.PieceBytesMin);
+        Account.Charge(bytes - _dataCharged);
+        _dataCharged = bytes;
     }
 }

@@ -1,18 +1,24 @@
 using System.Diagnostics.CodeAnalysis;
+using Tenet.Protocol.Accounting;
+using Tenet.Protocol.Errors;
 
 namespace Tenet.Rpc.Http2;
 
 /// <summary>
-/// One request and its answer. The object serves one request after another, so that a request costs no memory of its own. The connection's lock guards it.
+/// One request and its answer. The object serves one request after another: it is free again when the stream is gone and its handler has released
+/// it. The connection's lock guards it.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The source of a token holds nothing that the collector could not take; others may still fire it.")]
-internal sealed partial class Http2Stream(Http2Connection connection, Lock sync)
+internal sealed partial class Http2Stream(Http2Connection connection, Lock sync) : ICallOwner
 {
-    /// <summary>The number of bytes of an answer that may wait to be sent before its writer has to wait.</summary>
-    private const int WaitingBytesMax = 64 * 1024;
+    /// <summary>The memory of a request that is not answered at once, without its data; and of one whose data is still coming.</summary>
+    private const int UnaryBytes = 2 * 1024;
+
+    private const int StreamingBytes = 6 * 1024;
+
+    private static readonly EtcdError s_abandoned = new(StatusCode.Cancelled, "context canceled");
 
     private CancellationTokenSource? _cancellation;
-    private TaskCompletionSource? _writer;
     private bool _isCanceled;
     private bool _isReleased;
 
@@ -22,26 +28,20 @@ internal sealed partial class Http2Stream(Http2Connection connection, Lock sync)
 
     public RequestHead Head { get; private set; } = null!;
 
+    /// <summary>What the request is charged to. It ends when the object is free again.</summary>
+    public CallAccount Account { get; private set; } = null!;
+
     /// <summary>The application's state, which is kept from one request to the next.</summary>
     public object? State { get; set; }
+
+    /// <summary>True if the request has been started.</summary>
+    public bool HasBegun { get; private set; }
 
     /// <summary>True if the caller has gone or the answer is complete.</summary>
     public bool IsGone { get; private set; }
 
-    /// <summary>Whether the caller has given the request up, or its connection is lost.</summary>
+    /// <summary>Whether the request was given up: by its caller, with its connection, or by <see cref="Cut"/>.</summary>
     public bool IsAbandoned { get; private set; }
-
-    /// <summary>The number of bytes that the caller still accepts on this stream.</summary>
-    public long SendWindow { get; set; }
-
-    /// <summary>The data that waits to be sent.</summary>
-    public PooledPieces? Waiting { get; set; }
-
-    /// <summary>The trailers, which are sent after all waiting data.</summary>
-    public ResponseField[]? Last { get; set; }
-
-    /// <summary>True if the stream is in the queue of streams that have data to send.</summary>
-    public bool IsReady { get; set; }
 
     /// <summary>Fires when the caller has abandoned the request. The handler's side may also cancel it for its own reasons.</summary>
     public CancellationTokenSource Cancellation
@@ -63,57 +63,74 @@ internal sealed partial class Http2Stream(Http2Connection connection, Lock sync)
         }
     }
 
-    /// <summary>A request begins.</summary>
-    public void Open(int id, RequestHead head, int sendWindow, bool hasAllData)
+    /// <summary>A request begins. Holds the lock.</summary>
+    public void Open(int id, RequestHead head, int sendWindow, bool hasAllData, long now)
     {
         Id = id;
         Head = head;
+        Account = connection.Account.Open(this, head.Token, now);
         SendWindow = sendWindow;
         HasAllData = hasAllData;
-        HasBegun = false;
         _window = WindowBytes;
         _credit = 0;
-        (IsGone, IsAbandoned, _isReleased, _isCanceled) = (false, false, false, false);
+        (HasBegun, HasHeaders, IsGone, IsAbandoned, _isReleased, _isCanceled, _isPrepaid) = (false, false, false, false, false, false, false);
     }
 
-    /// <summary>The caller has gone: drops what waits to be sent, and wakes readers and writers.</summary>
+    /// <summary>Hands the request to the application. Only for the thread that reads the connection, which alone opens the object again.</summary>
+    public void Begin(IHttp2Application application)
+    {
+        HasBegun = true;
+        int bytes = (HasAllData ? UnaryBytes : StreamingBytes) + Head.Bytes;
+        if (IsAbandoned)
+            Release();
+        else
+            application.Begin(this);
+        _lent = default;
+        if (IsGone && _isReleased)
+            return;
+        // Under the lock, because another thread may be ending the account.
+        lock (sync)
+            Account.Charge(bytes);
+    }
+
+    /// <summary>The caller has gone: drops what waits to be sent, and wakes readers and writers on the thread pool.</summary>
     public void Abandon()
     {
-        CancellationTokenSource? cancellation;
-        TaskCompletionSource? writer;
-        bool isAwaited;
         lock (sync)
         {
             if (IsGone)
                 return;
             IsAbandoned = true;
-            cancellation = _cancellation;
-            _isCanceled = cancellation is not null;
-            (writer, _writer) = (_writer, null);
-            isAwaited = TakeWaiter();
+            // An answer that was complete but not sent has not reached its caller either.
+            Account.Failure ??= s_abandoned;
+            _isCanceled = _cancellation is not null;
+            // Cancellation callbacks must not hold up the connection.
+            if (_cancellation is not null)
+                ThreadPool.UnsafeQueueUserWorkItem(static source => source.Cancel(), _cancellation, preferLocal: false);
+            if (TakeWaiter())
+                Wake(mayRunHere: false);
             End();
         }
+    }
 
-        // Cancellation callbacks must not hold up the connection.
-        if (cancellation is not null)
-            ThreadPool.UnsafeQueueUserWorkItem(static source => source.Cancel(), cancellation, preferLocal: false);
-        writer?.TrySetResult();
-        if (isAwaited)
-            Wake();
+    /// <summary>Ends the request at once with a status, even in the middle of a message.</summary>
+    public void Cut(CallAccount call, EtcdError reason)
+    {
+        lock (sync)
+        {
+            if (call != Account || IsGone)
+                return;
+            call.Failure = reason;
+            connection.Responses.Cut(this, connection.Requests.Application.FieldsOf(this, reason));
+            Abandon();
+        }
     }
 
     /// <summary>Nothing is sent on this stream any more. Holds the lock.</summary>
     public void End()
     {
         IsGone = true;
-        if (Waiting is { } waiting)
-        {
-            connection.AnswersWait(-waiting.Length);
-            waiting.Clear();
-            Waiting = null;
-        }
-
-        Last = null;
+        DropAnswer();
         Recycle();
     }
 
@@ -123,33 +140,11 @@ internal sealed partial class Http2Stream(Http2Connection connection, Lock sync)
         lock (sync)
         {
             _isReleased = true;
-            connection.Released();
+            connection.Streams.Released();
+            connection.Writer.CheckRelieved();
             Recycle();
         }
     }
-
-    /// <summary>Completes when more of the answer can be sent, or when the caller has gone.</summary>
-    public ValueTask WaitToWriteAsync()
-    {
-        lock (sync)
-        {
-            if (IsGone || !IsFull)
-                return ValueTask.CompletedTask;
-            _writer = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            return new ValueTask(_writer.Task);
-        }
-    }
-
-    /// <summary>Wakes a waiting writer if enough data has been sent. Holds the lock.</summary>
-    public void SignalWriter()
-    {
-        if (_writer is null || IsFull)
-            return;
-        _writer.TrySetResult();
-        _writer = null;
-    }
-
-    private bool IsFull => Waiting is { Length: > WaitingBytesMax };
 
     /// <summary>Makes the object available for the next request when it is not used any more.</summary>
     private void Recycle()
@@ -157,9 +152,11 @@ internal sealed partial class Http2Stream(Http2Connection connection, Lock sync)
         if (!IsGone || !_isReleased)
             return;
         DropData();
+        Account.End();
+        Account.Key = null;
         Head = null!;
         if (_isCanceled || _cancellation?.TryReset() == false)
             _cancellation = null;
-        connection.Recycle(this);
+        connection.Streams.Recycle(this);
     }
 }

@@ -1,3 +1,5 @@
+using Tenet.Protocol.Errors;
+
 namespace Tenet.Rpc.Http2;
 
 /// <summary>Answers requests.</summary>
@@ -8,4 +10,7 @@ internal interface IHttp2Application
     /// another thread. The application must call <see cref="Http2Stream.Release"/> at the end, now or later.
     /// </summary>
     void Begin(Http2Stream stream);
+
+    /// <summary>Gets the last header block for a request that the server cuts off; null if its protocol has none. Holds the connection's lock.</summary>
+    ResponseField[]? FieldsOf(Http2Stream stream, EtcdError reason);
 }

@@ -6,7 +6,7 @@ namespace Tenet.Rpc.Http2;
 /// <summary>A byte queue of any length, in pooled pieces. One thread may append while another reads a sequence that it got earlier.</summary>
 internal sealed class PooledPieces : IRentedArrayWriter
 {
-    private const int PieceBytesMin = 4 * 1024;
+    public const int PieceBytesMin = 4 * 1024;
 
     /// <summary>Below the size at which the runtime puts arrays on the large object heap.</summary>
     private const int PieceBytesMax = 64 * 1024;
@@ -19,6 +19,9 @@ internal sealed class PooledPieces : IRentedArrayWriter
 
     /// <summary>How many bytes there are.</summary>
     public long Length { get; private set; }
+
+    /// <summary>The memory of all pieces.</summary>
+    public long Capacity { get; private set; }
 
     /// <summary>Adds bytes.</summary>
     public void Write(ReadOnlySpan<byte> bytes)
@@ -74,6 +77,7 @@ internal sealed class PooledPieces : IRentedArrayWriter
             count -= here;
             Piece used = _first;
             (_first, _start) = ((Piece)used.Next!, 0);
+            Capacity -= used.Array.Length;
             used.Return();
         }
     }
@@ -93,6 +97,17 @@ internal sealed class PooledPieces : IRentedArrayWriter
         other.Clear();
     }
 
+    /// <summary>Moves a short rest into a piece of its own size. Nobody may hold a sequence.</summary>
+    public void Trim()
+    {
+        if (Length > PieceBytesMax || Capacity <= 4 * Length + 512)
+            return;
+        int length = (int)Length;
+        byte[] rest = ArrayPool<byte>.Shared.Rent(length);
+        Take(rest.AsSpan(0, length));
+        AddRented(rest, length);
+    }
+
     /// <summary>Drops everything.</summary>
     public void Clear()
     {
@@ -104,7 +119,7 @@ internal sealed class PooledPieces : IRentedArrayWriter
             _spare = used;
         }
 
-        (_first, _last, _start, _end, Length) = (null, null, 0, 0, 0);
+        (_first, _last, _start, _end, Length, Capacity) = (null, null, 0, 0, 0, 0);
     }
 
     /// <summary>Gets free memory after the last byte.</summary>
@@ -127,6 +142,7 @@ internal sealed class PooledPieces : IRentedArrayWriter
         Piece next = _spare ?? new Piece();
         _spare = null;
         next.Begin(array, _last, _end);
+        Capacity += array.Length;
         _first ??= next;
         (_last, _end) = (next, 0);
     }

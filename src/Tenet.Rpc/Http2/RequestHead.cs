@@ -5,6 +5,9 @@ namespace Tenet.Rpc.Http2;
 /// <summary>The header block of a request. The object is reused if a caller repeats a block, so the application caches its parsed form here.</summary>
 internal sealed class RequestHead
 {
+    /// <summary>The memory of a field without its text.</summary>
+    private const int FieldBytes = 16;
+
     /// <summary>The characters that are forbidden in a value: control characters other than tab.</summary>
     private static readonly SearchValues<char> s_forbidden = SearchValues.Create([.. Enumerable.Range(0, 32).Where(static code => code != '\t').Select(static code => (char)code), '\x7f']);
 
@@ -25,7 +28,10 @@ internal sealed class RequestHead
             // HTTP/1's connection headers are forbidden in HTTP/2 (RFC 9113, 8.2.2); grpc-go checks for this one.
             IsMalformed |= !pseudo && (!IsName(field.Name) || field.Name == "connection");
             IsMalformed |= field.Value.AsSpan().ContainsAny(s_forbidden);
+            Bytes += FieldBytes + (field.Name.Length + field.Value.Length) * sizeof(char);
         }
+
+        Token = Find("token") ?? Find("authorization");
     }
 
     /// <summary>The fields, in the order in which they came.</summary>
@@ -33,6 +39,12 @@ internal sealed class RequestHead
 
     /// <summary>Whether it breaks HTTP/2's rules for names, values and their order.</summary>
     public bool IsMalformed { get; private set; }
+
+    /// <summary>About the memory that it uses.</summary>
+    public int Bytes { get; }
+
+    /// <summary>The caller's credentials, not verified; null if it has sent none.</summary>
+    public string? Token { get; }
 
     public string? Method { get; private set; }
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Microsoft.AspNetCore.Connections;
+using Tenet.Protocol.Accounting;
 using Tenet.Rpc.Http2;
 using Tenet.Transport.Listening;
 using Tenet.Transport.Tls;
@@ -8,7 +9,8 @@ namespace Tenet.Rpc.Listening;
 
 /// <summary>The open HTTP/2 connections of a server.</summary>
 /// <param name="options">The options of the server.</param>
-internal sealed class Http2Callers(GrpcServerOptions options) : IAsyncDisposable
+/// <param name="usage">What the connections are charged to.</param>
+internal sealed class Http2Callers(GrpcServerOptions options, UsageLedger usage) : IAsyncDisposable
 {
     /// <summary>The number of keep-alive checks within the ping interval or the ping timeout, whichever is shorter.</summary>
     private const int LooksPerTime = 4;
@@ -40,7 +42,9 @@ internal sealed class Http2Callers(GrpcServerOptions options) : IAsyncDisposable
     public async Task ServeAsync(ConnectionContext context, bool mindsPings, IHttp2Application application)
     {
         PingPolicy? pings = mindsPings ? new PingPolicy(options.KeepAliveMinTime) : null;
-        Http2Connection connection = new(
+        Http2Connection? connection = null;
+        ConnectionAccount account = usage.Connect(context, () => connection?.Abort());
+        connection = new(
             context.Stream(), context.Abort, context.Features, context.RemoteEndPoint, new Http2Options(options.ConcurrentStreamsMax, pings, _pingAfter, _pingTimeout), application);
         Add(connection);
         try
@@ -51,6 +55,7 @@ internal sealed class Http2Callers(GrpcServerOptions options) : IAsyncDisposable
         }
         finally
         {
+            account.Closed();
             Remove(connection);
             await context.DisposeAsync();
         }
@@ -69,7 +74,7 @@ internal sealed class Http2Callers(GrpcServerOptions options) : IAsyncDisposable
         }
 
         foreach (Http2Connection connection in open)
-            connection.Leave();
+            connection.Shutdown.Begin();
     }
 
     /// <summary>Completes when all connections have closed after <see cref="Leave"/>.</summary>
@@ -100,7 +105,7 @@ internal sealed class Http2Callers(GrpcServerOptions options) : IAsyncDisposable
         }
 
         if (leaving)
-            connection.Leave();
+            connection.Shutdown.Begin();
     }
 
     private void Remove(Http2Connection connection)

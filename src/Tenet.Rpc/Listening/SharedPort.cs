@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Threading.Channels;
 using Microsoft.AspNetCore.Connections;
+using Tenet.Protocol.Accounting;
 using Tenet.Rpc.Calls;
 using Tenet.Rpc.Http;
 using Tenet.Transport.Listening;
@@ -22,6 +23,7 @@ internal sealed class SharedPort
     private readonly PageTable _pages;
     private readonly bool _grpc;
     private readonly Http2Callers _callers;
+    private readonly UsageLedger _usage;
     private readonly CallApplication _calls;
     private readonly CallApplication _callsAndPages;
     private readonly Channel<ConnectionContext> _http1 = Channel.CreateUnbounded<ConnectionContext>();
@@ -30,6 +32,7 @@ internal sealed class SharedPort
     {
         _grpc = options.Grpc;
         _callers = callers;
+        _usage = services.Usage;
         _calls = new CallApplication(services, pages: null);
         _callsAndPages = new CallApplication(services, pages);
         _pages = pages;
@@ -77,6 +80,8 @@ internal sealed class SharedPort
         if (verdict != FirstBytesVerdict.Http1 || !paged)
             return false;
         connection.Features.Set(_pages);
+        ConnectionAccount account = _usage.Connect(connection, connection.Abort);
+        connection.ConnectionClosed.UnsafeRegister(static account => ((ConnectionAccount)account!).Closed(), account);
         connection.ConnectionClosed = AnswerTime.After(connection.ConnectionClosed);
         return _http1.Writer.TryWrite(connection);
     }

@@ -29,6 +29,7 @@ public sealed class ReflectionService
         Add(RangeRequest.Descriptor.File);
         Add(LockRequest.Descriptor.File);
         Add(CampaignRequest.Descriptor.File);
+        Add(Protocol.Tenetpb.TopRequest.Descriptor.File);
         Add(HealthCheckRequest.Descriptor.File);
         Add(ServerReflectionRequest.Descriptor.File);
     }

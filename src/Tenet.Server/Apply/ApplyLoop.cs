@@ -40,6 +40,7 @@ internal sealed partial class ApplyLoop : ITurn
     private readonly AppliedIndexWaits _waits;
     private readonly AppliedMarks? _marks;
     private readonly MvccStore _store;
+    private readonly StateMemory _memory;
     private readonly ApplyInbox _inbox;
     private readonly ConsensusInbox _consensus;
     private readonly Mailbox<CommitJob> _commits;
@@ -85,6 +86,7 @@ internal sealed partial class ApplyLoop : ITurn
         _applier = data.Applier;
         _marks = data.Marks;
         _store = data.Store;
+        _memory = data.Memory;
         _members = data.Members;
         _pending = pending;
         _waits = waits;
@@ -115,6 +117,7 @@ internal sealed partial class ApplyLoop : ITurn
             _work.Enqueue(work);
         worked |= DoWork();
         worked |= TakeSnapshotDemands();
+        _memory.Update();
 
         // Compaction writes to the batch too.
         if (_batchOpenedAt == long.MaxValue && _backend.PendingOperations > 0)
@@ -257,7 +260,7 @@ internal sealed partial class ApplyLoop : ITurn
             request = null;
         bool isNew = _applier.IsNew(entry.Index);
         AuthView usersBefore = _events.Users;
-        ApplyOutcome outcome = _applier.Apply(IdOf(entry), request, waiter is not null, Now);
+        ApplyOutcome outcome = _applier.ApplyWithoutReading(IdOf(entry), request, waiter is not null, Now);
         Publish(entry);
         long endedAt = _environment.Clock.GetTimestamp();
         if (request is not null && isNew)
@@ -273,6 +276,7 @@ internal sealed partial class ApplyLoop : ITurn
 
         waiter.ApplyStartedAt = startedAt;
         waiter.AppliedAt = endedAt;
+        waiter.Account?.AddWork(endedAt - startedAt);
         if (waiter.Span is { } span)
             WriteSpans(waiter, span.Context, entry.Index);
         if ((outcome.Effects & ApplyEffects.NoSpaceAlarmDue) != 0)

@@ -63,6 +63,8 @@ internal sealed class MemberData
             CompleteOnPool = environment.CompleteOnPool,
         });
         Store.Observer = Watches;
+        Memory = new StateMemory(member, Store, Lessor);
+        Memory.Update();
     }
 
     public Backend Backend { get; }
@@ -82,6 +84,8 @@ internal sealed class MemberData
     public WatchHub Watches { get; }
 
     public Quota Quota { get; }
+
+    public StateMemory Memory { get; }
 
     public StorageVersions StorageVersion { get; }
 

@@ -91,7 +91,7 @@ internal sealed class ConsensusLoop : ITurn
         _lossDetection = new LossDetection(member, node);
         _heals = options.SelfHeal;
         _confState = storage.InitialState.ConfState;
-        _tail = new LogTail(options.SnapshotCatchUpEntries, options.SnapshotCatchUpBytes);
+        _tail = new LogTail(options.SnapshotCatchUpEntries, options.SnapshotCatchUpBytes, member.Memory.LogBytes);
         if (storage.Count > 0 && storage.Entries(storage.FirstIndex, storage.LastIndex + 1, ulong.MaxValue, out Entry[] recovered) == LogRead.Found)
             _tail.Appended(recovered);
         state.Term = node.Term;
@@ -120,6 +120,8 @@ internal sealed class ConsensusLoop : ITurn
         bool worked = StepPersisted(now);
         worked |= Tick(now);
         worked |= StepApplied(now);
+        if (worked)
+            _state.IsLogCrowded = _tail.IsCrowded(_state.AppliedIndex);
         // Read before the messages and stepped after them: the transport posts all messages of a member before it reports that the member has ended.
         List<PeerReport> reports = _inbox.Reports.TakeAll();
         worked |= StepMessages(now);
@@ -377,6 +379,12 @@ internal sealed class ConsensusLoop : ITurn
             {
                 case AppendEntries { Entries.Count: > 0 } when _healing.RefusesEntries:
                     // To the leader this is a follower that lags.
+                    break;
+                case AppendEntries { Entries.Count: > 0 } when _state.IsLogCrowded && _state.AppliedIndex < _node.Commit:
+                    // Only while there is something to apply, which makes space. Entries that are not committed may need further ones.
+                    break;
+                case Proposal when _state.IsLogCrowded && ConsensusInbox.BytesOf(message) > Admission.SmallEntryBytes:
+                    // Its caller gets a timeout, as for any lost message.
                     break;
                 case Proposal proposal:
                     _proposals.Step(proposal, now);

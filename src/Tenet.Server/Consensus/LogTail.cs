@@ -3,7 +3,10 @@ using Tenet.Raft;
 namespace Tenet.Server.Consensus;
 
 /// <summary>Counts the entries and bytes of the log in memory, to limit what is kept for slow followers.</summary>
-internal sealed class LogTail(ulong entriesMax, long bytesMax)
+/// <param name="entriesMax">The applied entries that are kept.</param>
+/// <param name="bytesMax">Their maximum size.</param>
+/// <param name="memoryBytes">The size above which the log endangers the member.</param>
+internal sealed class LogTail(ulong entriesMax, long bytesMax, long memoryBytes = long.MaxValue)
 {
     /// <summary>More is kept while a follower is being sent a snapshot. Otherwise it would need the next snapshot at once, again and again.</summary>
     private const int BytesFactor = 8;
@@ -26,7 +29,7 @@ internal sealed class LogTail(ulong entriesMax, long bytesMax)
     public ulong CompactionIndex(ulong applied, ulong neededAfter = ulong.MaxValue)
     {
         ulong index = Math.Min(applied > entriesMax ? applied - entriesMax : 0, neededAfter);
-        long most = neededAfter < applied ? bytesMax * BytesFactor : bytesMax;
+        long most = neededAfter < applied ? Math.Min(bytesMax * BytesFactor, memoryBytes) : bytesMax;
         long left = _bytes;
         foreach ((ulong last, long bytes) in _batches)
         {
@@ -38,6 +41,9 @@ internal sealed class LogTail(ulong entriesMax, long bytesMax)
 
         return index;
     }
+
+    /// <summary>True if the entries that are not applied yet take too much memory.</summary>
+    public bool IsCrowded(ulong applied) => _bytes > memoryBytes && _batches.Where(batch => batch.Last > applied).Sum(static batch => batch.Bytes) > memoryBytes;
 
     public void Compacted(ulong index)
     {

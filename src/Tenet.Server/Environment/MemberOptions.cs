@@ -151,6 +151,12 @@ public sealed record MemberOptions
     /// <summary>Largest serialised request, in bytes.</summary>
     public int MaxRequestBytes { get; init; } = 1_572_864;
 
+    /// <summary>
+    /// The memory that the member may use, in bytes, without the mapped database. 0 takes the container's limit, else the machine's memory. It sizes the
+    /// member's buffers and what clients may hold; it does not limit the rest of the process.
+    /// </summary>
+    public long MemoryLimit { get; init; }
+
     /// <summary>Most learners in the cluster.</summary>
     public int MaxLearners { get; init; } = 1;
 

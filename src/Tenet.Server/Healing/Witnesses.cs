@@ -44,7 +44,7 @@ internal sealed class Witnesses(LocalMember member, MemberData data, MemberReque
     public async Task<HashKvResult> OwnHashAsync() => await RunLongAsync(() => data.Store.HashKv(0).OrThrow());
 
     /// <summary>Runs work that reads a whole database, away from the thread pool.</summary>
-    public ValueTask<T> RunLongAsync<T>(Func<T> work) => requests.LongReads.RunAsync(LongReads.Everything, work, member.StoppingToken);
+    public ValueTask<T> RunLongAsync<T>(Func<T> work) => requests.WholeReads.RunAsync(work, account: null, member.StoppingToken);
 
     /// <summary>Asks every member that answers for its hash of the same revisions.</summary>
     public async Task<Testimony> HearAsync(HashKvResult hash)

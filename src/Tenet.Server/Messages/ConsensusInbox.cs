@@ -14,10 +14,10 @@ internal sealed class ConsensusInbox(WakeSignal signal)
     /// <summary>Peer messages beyond this many are dropped; Raft repeats what matters.</summary>
     public const int MessagesMax = 16 * 1024;
 
-    /// <summary>Peer messages are dropped while those that wait carry more bytes of entries than this.</summary>
-    public const long MessageBytesMax = 256L << 20;
-
     private long _messageBytes;
+
+    /// <summary>Peer messages are dropped while those that wait carry more bytes of entries than this.</summary>
+    public long MessageBytesMax { get; set; } = 256L << 20;
 
     /// <summary>Requests to replicate.</summary>
     public Mailbox<PendingRequest> Proposals { get; } = new(signal, ProposalsMax);
@@ -65,7 +65,8 @@ internal sealed class ConsensusInbox(WakeSignal signal)
         return messages;
     }
 
-    private static long BytesOf(Message message)
+    /// <summary>The size of the entries in a message.</summary>
+    public static long BytesOf(Message message)
     {
         IReadOnlyList<Entry>? entries = message switch
         {

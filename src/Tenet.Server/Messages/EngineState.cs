@@ -14,6 +14,7 @@ internal sealed class EngineState
     private long _leaderSince = long.MinValue;
     private volatile bool _isLeader;
     private volatile bool _leadsAlone;
+    private volatile bool _isLogCrowded;
     private volatile bool _stopping;
 
     /// <summary>For the spans of requests.</summary>
@@ -74,6 +75,13 @@ internal sealed class EngineState
     {
         get => _leadsAlone;
         set => _leadsAlone = value;
+    }
+
+    /// <summary>True while the entries that wait to be applied take more memory than they may. Large ones are refused then.</summary>
+    public bool IsLogCrowded
+    {
+        get => _isLogCrowded;
+        set => _isLogCrowded = value;
     }
 
     /// <summary>New requests are refused.</summary>

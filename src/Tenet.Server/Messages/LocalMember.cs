@@ -1,6 +1,7 @@
 using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Text;
+using Tenet.Protocol.Accounting;
 using Tenet.Server.Telemetry;
 
 namespace Tenet.Server.Messages;
@@ -44,6 +45,11 @@ internal sealed class LocalMember(
 
     /// <summary>What is wrong with the member's data, and what the loops may do meanwhile.</summary>
     public HealingStatus Healing { get; } = new(options, environment);
+
+    public MemoryPlan Memory { get; } = MemoryPlan.Of(options);
+
+    /// <summary>Who uses the member, and the memory that clients hold.</summary>
+    public UsageLedger Usage { get; } = new(MemoryPlan.Of(options).BudgetBeside(0), options.WarningUnaryRequestDuration, environment.Log);
 
     /// <summary>The member's monotonic time.</summary>
     public TimeSpan Now => Clock.GetElapsedTime(0);

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Threading.Tasks.Sources;
+using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
@@ -22,6 +23,7 @@ internal sealed class PendingRequest : IValueTaskSource<ApplyOutcome>, IThreadPo
         Request = request;
         Data = data;
         Context = context;
+        Account = context?.Account;
         StartedAt = startedAt;
         _result.RunContinuationsAsynchronously = completeOnPool;
     }
@@ -44,6 +46,8 @@ internal sealed class PendingRequest : IValueTaskSource<ApplyOutcome>, IThreadPo
     public ulong? LeaderTerm { get; init; }
 
     public CallContext? Context { get; }
+
+    public CallAccount? Account { get; }
 
     /// <summary>The span that the request belongs to; null if it is not traced.</summary>
     public Activity? Span { get; init; }

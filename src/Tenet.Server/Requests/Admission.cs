@@ -3,6 +3,7 @@ using Tenet.Foundation.Logging;
 using Tenet.Foundation.Text;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Server.Apply;
 using Tenet.Server.Messages;
 using Tenet.State.Apply;
 using Tenet.State.Auth;
@@ -22,10 +23,13 @@ namespace Tenet.Server.Requests;
 /// The checks of the call itself (is there a leader, is this member a learner) have run before. Membership changes have their own checks,
 /// <see cref="ReconfigurationChecks"/>. After all this, <see cref="Proposals"/> refuses only if the member stops or its queue is full.
 /// </summary>
-internal sealed class Admission(LocalMember member, Quota quota, Proposals proposals)
+internal sealed class Admission(LocalMember member, Quota quota, StateMemory memory, Proposals proposals)
 {
     /// <summary>Entries that may be committed and not yet applied before new requests are refused.</summary>
     public const ulong ApplyLagMax = 5_000;
+
+    /// <summary>A request up to this size is taken even while the log is crowded.</summary>
+    public const int SmallEntryBytes = 4 * 1024;
 
     private static readonly EtcdError IsReadOnly = new(StatusCode.FailedPrecondition, "tenet: this member is read-only");
 
@@ -33,14 +37,17 @@ internal sealed class Admission(LocalMember member, Quota quota, Proposals propo
 
     /// <summary>Checks the quota and the arguments of a put.</summary>
     public ValueTask<EtcdError?> CheckAsync(PutRequest request) =>
-        quota.Allows(KvValidation.QuotaCost(request)) ? new(KvValidation.Check(request)) : RefuseForSpaceAsync();
+        quota.Allows(KvValidation.QuotaCost(request)) ? new(KvValidation.Check(request) ?? CheckMemory()) : RefuseForSpaceAsync();
 
     /// <summary>Checks the quota and the arguments of a transaction.</summary>
-    public ValueTask<EtcdError?> CheckAsync(TxnRequest request) =>
-        quota.Allows(KvValidation.QuotaCost(request)) ? new(KvValidation.Check(request, member.Options.MaxTransactionOperations)) : RefuseForSpaceAsync();
+    public ValueTask<EtcdError?> CheckAsync(TxnRequest request)
+    {
+        long cost = KvValidation.QuotaCost(request);
+        return quota.Allows(cost) ? new(KvValidation.Check(request, member.Options.MaxTransactionOperations) ?? (cost > 0 ? CheckMemory() : null)) : RefuseForSpaceAsync();
+    }
 
     /// <summary>Checks the quota for a new lease.</summary>
-    public ValueTask<EtcdError?> CheckAsync(LeaseGrantRequest request) => quota.Allows(Quota.LeaseCost) ? default : RefuseForSpaceAsync();
+    public ValueTask<EtcdError?> CheckAsync(LeaseGrantRequest request) => quota.Allows(Quota.LeaseCost) ? new(CheckMemory()) : RefuseForSpaceAsync();
 
     /// <summary>Refuses changes on a read-only member. Logins and queries of users and alarms pass: they go through the log, but change nothing.</summary>
     public static EtcdError? CheckReadOnly(MemberOptions options, InternalRaftRequest? request) =>
@@ -91,7 +98,8 @@ internal sealed class Admission(LocalMember member, Quota quota, Proposals propo
     public static EtcdError? CheckLoad(LocalMember member, InternalRaftRequest request)
     {
         ulong lagMax = member.Options.PriorityRequests && request.LeaseRevoke is not null ? 2 * ApplyLagMax : ApplyLagMax;
-        return member.State.CommittedIndex > member.State.AppliedIndex + lagMax ? EtcdErrors.TooManyRequests : null;
+        bool isBehind = member.State.CommittedIndex > member.State.AppliedIndex + lagMax;
+        return isBehind || (member.State.IsLogCrowded && request.CalculateSize() > SmallEntryBytes) ? EtcdErrors.TooManyRequests : null;
     }
 
     /// <summary>Serializes a request; null if it is too large. This is the only copy of keys and values between the transport and the log.</summary>
@@ -119,6 +127,9 @@ internal sealed class Admission(LocalMember member, Quota quota, Proposals propo
         if (result.Error is { } error)
             member.Log.Warn("failed to raise alarm", new LogField("error", error.Message));
     }
+
+    /// <summary>Refuses what makes the index grow. Deletions and compactions go on, because they are the way out.</summary>
+    private EtcdError? CheckMemory() => memory.IsFull ? StateMemory.Full : null;
 
     private async ValueTask<EtcdError?> RefuseForSpaceAsync()
     {

@@ -43,8 +43,8 @@ internal sealed class Authorization(
         if (!IsOn)
             return default;
         return (context.RequestHeader("token") ?? context.RequestHeader("authorization")) is { } token
-            ? IdentifyAsync(token, context.Cancellation)
-            : new(ByCertificate(context));
+            ? IdentifyByTokenAsync(token, context)
+            : new(Charge(ByCertificate(context), token: null, context));
     }
 
     /// <summary>The identity of a token's user.</summary>
@@ -119,6 +119,15 @@ internal sealed class Authorization(
         if (who.Revision != 0 && who.Revision != store.Current.Revision)
             throw EtcdErrors.AuthOldRevision.ToException();
     }
+
+    private static AuthIdentity Charge(AuthIdentity who, string? token, CallContext context)
+    {
+        if (who.User is { Length: > 0 } user)
+            context.Account?.Identify(user, token);
+        return who;
+    }
+
+    private async ValueTask<AuthIdentity> IdentifyByTokenAsync(string token, CallContext context) => Charge(await IdentifyAsync(token, context.Cancellation), token, context);
 
     private AuthIdentity ByCertificate(CallContext context)
     {

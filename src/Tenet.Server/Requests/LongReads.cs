@@ -1,80 +1,103 @@
+using System.Diagnostics;
+using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
-using Tenet.Protocol.Errors;
 
 namespace Tenet.Server.Requests;
 
 /// <summary>
-/// Runs long reads on a few threads of their own. On the thread pool they would delay other calls and the answers to writes. Their results
-/// are encoded and compressed there too. The order depends on the time of arrival and the size, so that short reads do not wait for long
-/// ones.
+/// Runs reads on a few threads of their own. On the thread pool they would delay other calls and the answers to writes. Callers take turns, and so do
+/// the connections of one caller. Each waiting read belongs to an open call, so the memory budget bounds the queue.
 /// </summary>
+/// <param name="name">The name of the threads.</param>
 /// <param name="threadsMax">Reads carried out at once; 0 leaves them to their callers' threads.</param>
-/// <param name="clock">Tells when a read arrived.</param>
-internal sealed class LongReads(int threadsMax, TimeProvider clock)
+internal sealed class LongReads(string name, int threadsMax)
 {
-    /// <summary>The number of keys from which on a read is long. A shorter one takes about as long as waking another thread.</summary>
-    public const long KeysMin = 2_000;
+    /// <summary>Stands for caller and connection of the member's own reads.</summary>
+    private static readonly object Member = new();
 
-    /// <summary>The nominal size, in keys, of a read of the whole history. Such a read yields to shorter ones until it has waited for seconds.</summary>
-    public const long Everything = 1_000_000;
+    /// <summary>A thread ends after this time without work.</summary>
+    private static readonly TimeSpan IdleMax = TimeSpan.FromSeconds(2);
 
-    /// <summary>The number of reads that may wait. Further ones are refused.</summary>
-    private const int WaitingMax = 16_384;
+    [ThreadStatic]
+    private static LongReads? t_owner;
 
-    /// <summary>The weight of one key in the queue order: about the time needed to sort it.</summary>
-    private static readonly long TicksPerKey = TimeSpan.FromMicroseconds(5).Ticks;
-
-    private readonly Lock _lock = new();
-    private readonly PriorityQueue<Job, long> _waiting = new();
+    // An object, because idle threads wait on it.
+    private readonly object _lock = new();
+    private readonly RoundRobin<RoundRobin<Queue<Job>>> _callers = new();
+    private int _waiting;
     private int _threads;
+    private int _idle;
 
     /// <summary>One thread for each processor. The system's scheduler then gives long reads no more than a fair share.</summary>
     public static int DefaultThreads => Environment.ProcessorCount;
 
-    /// <summary>Carries out a read: at once if it is short, else when it is its turn.</summary>
-    /// <param name="keys">About how many keys it visits.</param>
+    /// <summary>The number of reads that wait for a thread.</summary>
+    public int Waiting => Volatile.Read(ref _waiting);
+
+    /// <summary>Carries out a read when it is its turn.</summary>
     /// <param name="read">The read.</param>
+    /// <param name="account">The call that it belongs to; null for the member itself.</param>
     /// <param name="cancellation">Fires when the caller no longer waits. A read that has begun is finished.</param>
     /// <param name="onlySends">True if the caller may continue on the same thread (<see cref="CallContext.OnlySendsAnswer"/>), not on the pool.</param>
-    /// <exception cref="RefusalException">Too many wait.</exception>
-    public ValueTask<T> RunAsync<T>(long keys, Func<T> read, CancellationToken cancellation, bool onlySends = false) =>
-        threadsMax == 0 || keys < KeysMin ? new(read()) : RunInTurnAsync(keys, read, onlySends, cancellation);
+    public ValueTask<T> RunAsync<T>(Func<T> read, CallAccount? account, CancellationToken cancellation, bool onlySends = false) =>
+        threadsMax == 0 ? new(read()) : RunInTurnAsync(new Job<T>(read, account, onlySends), account, cancellation);
 
-    private async ValueTask<T> RunInTurnAsync<T>(long keys, Func<T> read, bool onlySends, CancellationToken cancellation)
+    private async ValueTask<T> RunInTurnAsync<T>(Job<T> job, CallAccount? account, CancellationToken cancellation)
     {
-        Job<T> job = new(read, onlySends);
-        lock (_lock)
-        {
-            if (_waiting.Count >= WaitingMax)
-                throw EtcdErrors.TooManyRequests.ToException();
-            _waiting.Enqueue(job, clock.GetElapsedTime(0).Ticks + (keys * TicksPerKey));
-            if (_threads < threadsMax)
-            {
-                _threads++;
-                new Thread(Work) { IsBackground = true, Name = "tenet long reads" }.Start();
-            }
-        }
-
+        cancellation.ThrowIfCancellationRequested();
+        Add(job, account);
         using CancellationTokenRegistration givingUp = cancellation.UnsafeRegister(static (job, token) => ((Job)job!).Cancel(token), job);
         return await job.Result;
     }
 
-    /// <summary>Runs jobs until the queue is empty.</summary>
+    private void Add(Job job, CallAccount? account)
+    {
+        lock (_lock)
+        {
+            _callers.Of(account?.Caller ?? Member).Of(account?.Connection ?? Member).Enqueue(job);
+            _waiting++;
+            // The next step of a read that continues on one of these threads is taken by that thread, unless others wait.
+            if (_waiting == 1 && t_owner == this)
+                return;
+            if (_idle > 0)
+                Monitor.Pulse(_lock);
+            if (_waiting <= _idle || _threads == threadsMax)
+                return;
+            _threads++;
+            new Thread(Work) { IsBackground = true, Name = name }.UnsafeStart();
+        }
+    }
+
     private void Work()
     {
-        while (true)
+        t_owner = this;
+        while (Take() is { } job)
+            job.Run();
+    }
+
+    /// <summary>Waits for the next job; null if the thread is to end.</summary>
+    private Job? Take()
+    {
+        lock (_lock)
         {
-            Job? job;
-            lock (_lock)
+            RoundRobin<Queue<Job>>? connections;
+            while (!_callers.TryPeek(out connections))
             {
-                if (!_waiting.TryDequeue(out job, out _))
-                {
-                    _threads--;
-                    return;
-                }
+                _idle++;
+                bool isWoken = Monitor.Wait(_lock, IdleMax);
+                _idle--;
+                if (isWoken || !_callers.IsEmpty)
+                    continue;
+                _threads--;
+                return null;
             }
 
-            job.Run();
+            connections.TryPeek(out Queue<Job>? jobs);
+            Job job = jobs!.Dequeue();
+            connections.EndTurn(isEmpty: jobs.Count == 0);
+            _callers.EndTurn(connections.IsEmpty);
+            _waiting--;
+            return job;
         }
     }
 
@@ -89,7 +112,7 @@ internal sealed class LongReads(int threadsMax, TimeProvider clock)
         protected bool Begin() => Interlocked.Exchange(ref _begun, 1) == 0;
     }
 
-    private sealed class Job<T>(Func<T> read, bool onlySends) : Job
+    private sealed class Job<T>(Func<T> read, CallAccount? account, bool onlySends) : Job
     {
         private readonly TaskCompletionSource<T> _result = new(onlySends ? TaskCreationOptions.None : TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -99,10 +122,12 @@ internal sealed class LongReads(int threadsMax, TimeProvider clock)
         {
             if (!Begin())
                 return;
+            long startedAt = Stopwatch.GetTimestamp();
             T found;
             try
             {
                 found = read();
+                account?.AddWork(Stopwatch.GetTimestamp() - startedAt);
             }
             catch (Exception failure)
             {

@@ -25,9 +25,12 @@ internal sealed class MemberRequests
         Pending = new PendingRequests();
         Applied = new AppliedIndexWaits(member);
         Proposals = new Proposals(member, Ids, data.Auth, Pending, inboxes.Consensus);
-        Admission = new Admission(member, data.Quota, Proposals);
+        Admission = new Admission(member, data.Quota, data.Memory, Proposals);
         Reads = new LinearizableReads(member, Ids, inboxes.Consensus);
-        LongReads = new LongReads(member.Environment.CompleteOnPool ? LongReads.DefaultThreads : 0, member.Clock);
+        int threads = member.Environment.CompleteOnPool ? LongReads.DefaultThreads : 0;
+        LongReads = new LongReads("tenet long reads", threads);
+        WholeReads = new LongReads("tenet hashes", (threads + 1) / 2);
+        Stepped = new SteppedReads(member, data.Members, data.Memory, LongReads);
         Access = new Authorization(member, data.Auth, data.Lessor, tokens, Reads, Applied);
         Commits = new BackendCommits(member.Environment, inboxes.Apply);
         Leadership = new Leadership(member, data.Members, inboxes.Consensus);
@@ -48,7 +51,13 @@ internal sealed class MemberRequests
 
     public LinearizableReads Reads { get; }
 
+    /// <summary>The threads for the steps of clients' reads.</summary>
     public LongReads LongReads { get; }
+
+    /// <summary>The threads for reads of the whole database, which do not pause. They are apart, so that no step waits for one.</summary>
+    public LongReads WholeReads { get; }
+
+    public SteppedReads Stepped { get; }
 
     public Authorization Access { get; }
 

@@ -29,7 +29,7 @@ internal sealed class SnapshotDispatch(LocalMember member, MemberRequests reques
 
         try
         {
-            await requests.LongReads.RunAsync(LongReads.Everything, () => Verify(image), member.StoppingToken);
+            await requests.WholeReads.RunAsync(() => Verify(image), account: null, member.StoppingToken);
         }
         catch (CorruptionException damage)
         {

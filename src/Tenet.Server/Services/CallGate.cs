@@ -4,14 +4,16 @@ using Tenet.Foundation;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Messages;
+using Tenet.Server.Requests;
 using Tenet.Server.Tasks;
 using Tenet.State.Members;
 
 namespace Tenet.Server.Services;
 
 /// <summary>Runs the checks that every call passes before it reaches its service: checks 2 to 5 of docs/spec/api.md, 2.1, in that order.</summary>
-internal sealed class CallGate(LocalMember member, MemberStore cluster, LeaderWatch leaderWatch)
+internal sealed class CallGate(LocalMember member, MemberStore cluster, LeaderWatch leaderWatch, SteppedReads reads)
 {
     private const string ApiVersionHeader = "client-api-version";
     private const string LeaderHeader = "hasleader";
@@ -21,33 +23,15 @@ internal sealed class CallGate(LocalMember member, MemberStore cluster, LeaderWa
     private readonly ConcurrentDictionary<string, bool> _versions = new(StringComparer.Ordinal);
     private volatile Standing? _standing;
 
-    /// <summary>The refusal for a call that needs damaged data. Clients try another member after this code.</summary>
-    public static EtcdError Damaged { get; } = new(StatusCode.Unavailable, "etcdserver: the database of this member is damaged; use another member");
-
     /// <summary>A unary handler behind the checks.</summary>
     public Func<TRequest, CallContext, ValueTask<TResponse>> Unary<TRequest, TResponse>(Func<TRequest, CallContext, ValueTask<TResponse>> handler)
         where TRequest : class, IMessage
-        where TResponse : class =>
-        async (request, context) =>
-        {
-            Enter(context, "unary", request is StatusRequest or RangeRequest { Serializable: true });
-            RequireLeader(context);
-            long startedAt = member.Clock.GetTimestamp();
-            TResponse response;
-            try
-            {
-                response = await handler(request, context);
-            }
-            catch (CorruptionException damage) when (Report(damage))
-            {
-                throw Damaged.ToException();
-            }
+        where TResponse : class => Unary(handler, static response => new Answer<object>(response));
 
-            TimeSpan took = member.Clock.GetElapsedTime(startedAt);
-            if (took > member.Options.WarningUnaryRequestDuration)
-                RequestStatistics.Log(member, context, took, request, response);
-            return response;
-        };
+    /// <summary>A unary handler whose response may be a cursor, behind the checks.</summary>
+    public Func<TRequest, CallContext, ValueTask<Answer<TResponse>>> WithCursor<TRequest, TResponse>(Func<TRequest, CallContext, ValueTask<Answer<TResponse>>> handler)
+        where TRequest : class, IMessage
+        where TResponse : class => Unary(handler, static answer => new Answer<object>(answer.Message, answer.Cursor));
 
     /// <summary>A streaming handler behind the checks.</summary>
     public async Task Stream(CallContext context, bool allowedForLearner, Func<CallContext, Task> handler)
@@ -70,12 +54,35 @@ internal sealed class CallGate(LocalMember member, MemberStore cluster, LeaderWa
         }
     }
 
-    /// <summary>Tells the healing of damage that a call has found.</summary>
-    /// <returns>True if another member can answer. Otherwise the client gets the damage itself.</returns>
-    private bool Report(CorruptionException damage)
+    private Func<TRequest, CallContext, ValueTask<TResult>> Unary<TRequest, TResult>(
+        Func<TRequest, CallContext, ValueTask<TResult>> handler, Func<TResult, Answer<object>> answerOf)
+        where TRequest : class, IMessage =>
+        async (request, context) =>
+        {
+            context.Account?.Key = RequestStatistics.KeyOf(request);
+            Enter(context, "unary", request is StatusRequest or RangeRequest { Serializable: true } or TopRequest or DisconnectRequest);
+            RequireLeader(context);
+            long startedAt = member.Clock.GetTimestamp();
+            TResult result;
+            try
+            {
+                result = await handler(request, context);
+            }
+            catch (Exception failure) when (Observe(failure, request, context, startedAt))
+            {
+                throw SteppedReads.Damaged.ToException();
+            }
+
+            RequestStatistics.LogIfNotable(member, context, startedAt, request, answerOf(result), failure: null);
+            return result;
+        };
+
+    /// <summary>Logs a failure if the call was slow, and reports damage.</summary>
+    /// <returns>True if the caller is to be sent to another member.</returns>
+    private bool Observe(Exception failure, IMessage request, CallContext context, long startedAt)
     {
-        member.Healing.ReportDamage(damage.Message);
-        return member.Options.SelfHeal && cluster.Current.Members.Count > 1;
+        RequestStatistics.LogIfNotable(member, context, startedAt, request, default, failure);
+        return failure is CorruptionException damage && reads.Report(damage);
     }
 
     private async Task StreamAsync(Task handling)
@@ -84,9 +91,9 @@ internal sealed class CallGate(LocalMember member, MemberStore cluster, LeaderWa
         {
             await handling;
         }
-        catch (CorruptionException damage) when (Report(damage))
+        catch (CorruptionException damage) when (reads.Report(damage))
         {
-            throw Damaged.ToException();
+            throw SteppedReads.Damaged.ToException();
         }
     }
 
@@ -95,7 +102,7 @@ internal sealed class CallGate(LocalMember member, MemberStore cluster, LeaderWa
         if (member.State.Stopping)
             throw EtcdErrors.Stopped.ToException();
         if (!member.Healing.Serves)
-            throw Damaged.ToException();
+            throw SteppedReads.Damaged.ToException();
         ClusterView members = cluster.Current;
         if (members.ClusterVersion is null)
             throw EtcdErrors.NotCapable.ToException();

@@ -1,3 +1,4 @@
+using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
 
 namespace Tenet.Server.Services;
@@ -12,6 +13,8 @@ internal sealed class ConditionalCallContext(CallContext call, CancellationToken
     public override string? CommonName => call.CommonName;
 
     public override CancellationToken Cancellation => cancellation;
+
+    internal override CallAccount? Account { get; } = call.Account;
 
     public override string? RequestHeader(string name) => call.RequestHeader(name);
 }

@@ -1,6 +1,7 @@
-using System.Diagnostics;
+using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Tenet.Foundation.Logging;
+using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
@@ -10,16 +11,21 @@ using Tenet.Server.Requests;
 using Tenet.Server.Tasks;
 using Tenet.Server.Telemetry;
 using Tenet.State.Apply;
-using Tenet.State.Auth;
 using Tenet.State.Mvcc;
 
 namespace Tenet.Server.Services;
 
 /// <summary>etcdserverpb.KV (docs/spec/api.md, 2.2). Refusals leave as <see cref="RefusalException"/>.</summary>
-public sealed class KvService
+/// <remarks>The public methods give whole responses. Transports call <c>AnswerAsync</c>, which gives a large one as a cursor.</remarks>
+public sealed partial class KvService
 {
-    private const string Agreement = "agreement among raft nodes before linearized reading";
     private const string ProcessedByRaft = "process raft request";
+
+    /// <summary>A write that needs less memory to apply is covered by the limit of the backend's batch.</summary>
+    private const long LargeWriteBytes = 1 << 20;
+
+    internal static readonly EtcdError TooLargeToApply = new(
+        StatusCode.ResourceExhausted, "etcdserver: the request changes more keys at once than fit into the memory of this member: delete or write them in parts");
 
     private readonly LocalMember _member;
     private readonly MemberData _data;
@@ -34,119 +40,14 @@ public sealed class KvService
         _compaction = compaction;
     }
 
-    /// <summary>Reads keys at one revision. The caller must dispose the result; writing it through its codec does that.</summary>
-    public async ValueTask<RangeResult> Range(RangeRequest request, CallContext context)
-    {
-        Admission.Check(request).ThrowIfRefused();
-        RequestTrace trace = new(_member.Clock);
-        bool success = false;
-        try
-        {
-            if (!request.Serializable)
-            {
-                using Activity? agreeing = RequestSpans.Begin("read index");
-                await _requests.Reads.WaitAsync(context.Cancellation);
-            }
-
-            trace.Step(Agreement);
-            RangeResult result;
-            using (RequestSpans.Begin("range"))
-                result = _requests.Access.IsOn ? await ReadAllowedAsync(request, context) : await ReadAsync(request, context);
-            trace.Step("range keys from in-memory index tree");
-            success = true;
-            if (trace.IsSlow)
-                LogSlowRange(in trace, request, result);
-            return result;
-        }
-        finally
-        {
-            _member.Metrics.ObserveRequest("Range", success, trace.Elapsed);
-        }
-    }
-
-    /// <summary>Reads keys at one revision, in pieces of bounded size.</summary>
-    public async Task RangeStream(RangeRequest request, IResponseWriter<RangeResult> responses, CallContext context)
-    {
-        Admission.CheckStream(request).ThrowIfRefused();
-        if (!request.Serializable)
-            await _requests.Reads.WaitAsync(context.Cancellation);
-
-        AuthIdentity who = await AllowAsync(request, context);
-        RangeChunks chunks = _data.Executor.OpenChunks(request, _member.Options.MaxRequestBytes);
-        while (!chunks.IsFinished)
-        {
-            RangeResult chunk = chunks.Next().OrThrow();
-            if (chunks.IsFinished)
-                chunk.Header = _requests.Headers.Fill(chunk.Header ?? new ResponseHeader { Revision = chunk.Revision });
-            await responses.WriteAsync(chunk, context.Cancellation);
-        }
-
-        _requests.Access.RequireUnchanged(who);
-    }
-
     /// <summary>Writes one key.</summary>
-    public async ValueTask<PutResponse> Put(PutRequest request, CallContext context)
-    {
-        (await _requests.Admission.CheckAsync(request)).ThrowIfRefused();
-        PendingRequest pending = await _requests.SubmitAsync(new InternalRaftRequest { Put = request }, context);
-        PutResponse response = Unwrap<PutResponse>("Put", pending, await pending.Task);
-        response.Header = _requests.Headers.Fill(response.Header);
-        TimeSpan took = _member.Clock.GetElapsedTime(pending.StartedAt);
-        _member.Metrics.ObserveRequest("Put", true, took);
-        if (RequestTrace.IsLong(took))
-        {
-            Traced(pending, "store kv pair into bolt db").Log(
-                _member.Log,
-                "put",
-                new LogField("key", request.Key.ToStringUtf8()),
-                new LogField("req_size", request.CalculateSize()),
-                new LogField("response_revision", response.Header.Revision));
-        }
-
-        return response;
-    }
+    public async ValueTask<PutResponse> Put(PutRequest request, CallContext context) => (await PutAsync(request, context, cursors: null)).Message!;
 
     /// <summary>Deletes keys.</summary>
-    public async ValueTask<DeleteRangeResponse> DeleteRange(DeleteRangeRequest request, CallContext context)
-    {
-        Admission.Check(request).ThrowIfRefused();
-        PendingRequest pending = await _requests.SubmitAsync(new InternalRaftRequest { DeleteRange = request }, context);
-        DeleteRangeResponse response = Unwrap<DeleteRangeResponse>("DeleteRange", pending, await pending.Task);
-        response.Header = _requests.Headers.Fill(response.Header);
-        RequestTrace trace = Traced(pending, "delete keys from bolt db");
-        _member.Metrics.ObserveRequest("DeleteRange", true, trace.Elapsed);
-        if (trace.IsSlow)
-        {
-            trace.Log(
-                _member.Log,
-                "delete_range",
-                new LogField("key", request.Key.ToStringUtf8()),
-                new LogField("range_end", request.RangeEnd.ToStringUtf8()),
-                new LogField("deleted", response.Deleted),
-                new LogField("response_revision", response.Header.Revision));
-        }
-
-        return response;
-    }
+    public async ValueTask<DeleteRangeResponse> DeleteRange(DeleteRangeRequest request, CallContext context) => (await DeleteAsync(request, context, cursors: null)).Message!;
 
     /// <summary>Compares, then does one list of operations or the other, all at one revision.</summary>
-    public async ValueTask<TxnResponse> Txn(TxnRequest request, CallContext context)
-    {
-        (await _requests.Admission.CheckAsync(request)).ThrowIfRefused();
-        if (KvValidation.IsReadOnly(request))
-            return await ReadOnlyTxn(request, context);
-        if (KvValidation.AsksForRevision(request))
-            await RequireRevisionsAsync(request, context);
-
-        PendingRequest pending = await _requests.SubmitAsync(new InternalRaftRequest { Txn = request }, context);
-        TxnResponse response = Unwrap<TxnResponse>("Txn", pending, await pending.Task);
-        response.Header = _requests.Headers.Fill(response.Header);
-        RequestTrace trace = Traced(pending, "apply the chosen operations");
-        _member.Metrics.ObserveRequest("Txn", true, trace.Elapsed);
-        if (trace.IsSlow)
-            LogSlowTransaction(in trace, readOnly: false, response);
-        return response;
-    }
+    public async ValueTask<TxnResponse> Txn(TxnRequest request, CallContext context) => (await TxnAsync(request, context, cursors: null)).Message!;
 
     /// <summary>Drops history below a revision; with <c>physical</c>, completes after it is gone from the disk.</summary>
     public async ValueTask<CompactionResponse> Compact(CompactionRequest request, CallContext context)
@@ -170,51 +71,98 @@ public sealed class KvService
         return response;
     }
 
-    /// <exception cref="RefusalException">The caller may not read that.</exception>
-    private async ValueTask<AuthIdentity> AllowAsync(RangeRequest request, CallContext context)
-    {
-        AuthIdentity who = await _requests.Access.IdentifyAsync(context);
-        return _requests.Access.For(who).Check(request) is { } refusal ? throw _requests.Access.Refuse(who, request.Key.Span, refusal) : who;
-    }
+    internal ValueTask<Answer<PutResponse>> AnswerAsync(PutRequest request, CallContext context) => PutAsync(request, context, context.Account);
 
-    private async ValueTask<RangeResult> ReadAllowedAsync(RangeRequest request, CallContext context)
+    internal ValueTask<Answer<DeleteRangeResponse>> AnswerAsync(DeleteRangeRequest request, CallContext context) => DeleteAsync(request, context, context.Account);
+
+    internal ValueTask<Answer<TxnResponse>> AnswerAsync(TxnRequest request, CallContext context) => TxnAsync(request, context, context.Account);
+
+    // In these methods, "cursors" is the call's account if its transport takes a cursor, and null otherwise.
+    private async ValueTask<Answer<PutResponse>> PutAsync(PutRequest request, CallContext context, CallAccount? cursors)
     {
-        AuthIdentity who = await AllowAsync(request, context);
-        RangeResult result = await ReadAsync(request, context);
-        try
+        (await _requests.Admission.CheckAsync(request)).ThrowIfRefused();
+        PendingRequest pending = await _requests.SubmitAsync(new InternalRaftRequest { Put = request }, context);
+        ApplyOutcome outcome = await pending.Task;
+        PutResponse response = Unwrap<PutResponse>("Put", pending, outcome);
+        response.Header = _requests.Headers.Fill(response.Header);
+        TimeSpan took = _member.Clock.GetElapsedTime(pending.StartedAt);
+        _member.Metrics.ObserveRequest("Put", true, took);
+        if (RequestTrace.IsLong(took))
         {
-            _requests.Access.RequireUnchanged(who);
-            return result;
+            Traced(pending, "store kv pair into bolt db").Log(
+                _member.Log,
+                "put",
+                new LogField("key", request.Key.ToStringUtf8()),
+                new LogField("req_size", request.CalculateSize()),
+                new LogField("response_revision", response.Header.Revision));
         }
-        catch
+
+        return outcome.Pending is { } rest ? await CompleteAsync(response, rest, context, cursors) : new(response);
+    }
+
+    private async ValueTask<Answer<DeleteRangeResponse>> DeleteAsync(DeleteRangeRequest request, CallContext context, CallAccount? cursors)
+    {
+        Admission.Check(request).ThrowIfRefused();
+        (PendingRequest pending, ApplyOutcome outcome) = await ReplicateAsync(new InternalRaftRequest { DeleteRange = request }, _data.Memory.ToApply(request), context);
+        DeleteRangeResponse response = Unwrap<DeleteRangeResponse>("DeleteRange", pending, outcome);
+        response.Header = _requests.Headers.Fill(response.Header);
+        RequestTrace trace = Traced(pending, "delete keys from bolt db");
+        _member.Metrics.ObserveRequest("DeleteRange", true, trace.Elapsed);
+        if (trace.IsSlow)
         {
-            result.Dispose();
-            throw;
+            trace.Log(
+                _member.Log,
+                "delete_range",
+                new LogField("key", request.Key.ToStringUtf8()),
+                new LogField("range_end", request.RangeEnd.ToStringUtf8()),
+                new LogField("deleted", response.Deleted),
+                new LogField("response_revision", response.Header.Revision));
         }
+
+        return outcome.Pending is { } rest ? await CompleteAsync(response, rest, context, cursors) : new(response);
     }
 
-    private ValueTask<RangeResult> ReadAsync(RangeRequest request, CallContext context)
+    private async ValueTask<Answer<TxnResponse>> TxnAsync(TxnRequest request, CallContext context, CallAccount? cursors)
     {
-        long keys = _data.Store.KeysToVisit(request);
-        return keys < LongReads.KeysMin ? new(Read(request)) : ReadLongAsync(keys, request, context);
+        (await _requests.Admission.CheckAsync(request)).ThrowIfRefused();
+        if (KvValidation.IsReadOnly(request))
+            return await ReadOnlyTxnAsync(request, context, cursors);
+        if (KvValidation.AsksForRevision(request))
+            await RequireRevisionsAsync(request, context);
+
+        (PendingRequest pending, ApplyOutcome outcome) = await ReplicateAsync(new InternalRaftRequest { Txn = request }, _data.Memory.ToApply(request), context);
+        TxnResponse response = Unwrap<TxnResponse>("Txn", pending, outcome);
+        response.Header = _requests.Headers.Fill(response.Header);
+        RequestTrace trace = Traced(pending, "apply the chosen operations");
+        _member.Metrics.ObserveRequest("Txn", true, trace.Elapsed);
+        if (trace.IsSlow)
+            LogSlowTransaction(in trace, readOnly: false, response);
+        return outcome.Pending is { } rest ? await CompleteAsync(response, rest, context, cursors) : new(response);
     }
 
-    private ValueTask<RangeResult> ReadLongAsync(long keys, RangeRequest request, CallContext context) =>
-        _requests.LongReads.RunAsync(keys, () => Read(request), context.Cancellation, context.OnlySendsAnswer);
-
-    private ValueTask<Outcome<TxnResponse>> ReadAsync(TxnRequest request, CallContext context) =>
-        _requests.LongReads.RunAsync(_data.Store.KeysToVisit(request), () => _data.Executor.Execute(request), context.Cancellation, context.OnlySendsAnswer);
-
-    private RangeResult Read(RangeRequest request)
+    /// <summary>Replicates a write that needs much more memory to apply than its own size. Once it is in the log, no member can refuse it.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<(PendingRequest Pending, ApplyOutcome Outcome)> ReplicateAsync(InternalRaftRequest request, long applyBytes, CallContext context)
     {
-        long startedAt = _member.Clock.GetTimestamp();
-        Outcome<RangeResult> outcome = _data.Executor.Range(request);
-        _member.Metrics.Ranges.Increment();
-        _member.Metrics.RangeDuration.With(outcome.IsRefused ? "false" : "true").Observe(_member.Clock.GetElapsedTime(startedAt).TotalSeconds);
-        if (outcome.IsRefused)
-            throw outcome.Error.ToException();
-        outcome.Response.Header = _requests.Headers.Fill(new ResponseHeader { Revision = outcome.Response.Revision });
-        return outcome.Response;
+        long reserved = applyBytes < LargeWriteBytes ? 0 : await ReserveAsync(request, applyBytes, context);
+        PendingRequest pending = await _requests.SubmitAsync(request, context);
+        ApplyOutcome outcome = await pending.Task;
+        pending.Account?.Charge(-reserved);
+        return (pending, outcome);
+    }
+
+    private async ValueTask<long> ReserveAsync(InternalRaftRequest request, long bytes, CallContext context)
+    {
+        // First, because the refusal tells something about keys that the caller may not know.
+        if (_requests.Access.IsOn)
+            await _requests.Access.AdmitAsync(request, context);
+        if (bytes > _data.Memory.Free)
+            throw TooLargeToApply.ToException();
+        if (context.Account is not { } account)
+            return 0;
+        long reserved = Math.Min(bytes, account.Budget.ReservationMax);
+        await account.ReserveAsync(reserved, context.Cancellation);
+        return reserved;
     }
 
     /// <summary>
@@ -227,37 +175,10 @@ public sealed class KvService
         await _requests.Reads.WaitAsync(context.Cancellation);
         if (_requests.Access.IsOn && _requests.Access.For(await _requests.Access.IdentifyAsync(context)).Check(request) is not null)
             return;
-        if (await _requests.LongReads.RunAsync(_data.Store.KeysToVisit(request), () => _data.Executor.CheckRevisions(request), context.Cancellation) is { } refusal)
-            throw refusal.ToException();
-    }
-
-    private async ValueTask<TxnResponse> ReadOnlyTxn(TxnRequest request, CallContext context)
-    {
-        RequestTrace trace = new(_member.Clock);
-        bool success = false;
-        try
-        {
-            if (!KvValidation.IsSerializable(request))
-                await _requests.Reads.WaitAsync(context.Cancellation);
-            trace.Step(Agreement);
-            AuthIdentity who = await _requests.Access.IdentifyAsync(context);
-            if (_requests.Access.For(who).Check(request) is { } denied)
-                throw _requests.Access.Refuse(who, AuthLines.FirstKey(request).Span, denied);
-            Outcome<TxnResponse> outcome = await ReadAsync(request, context);
-            _requests.Access.RequireUnchanged(who);
-            if (outcome.IsRefused)
-                throw outcome.Error.ToException();
-            trace.Step("range keys from in-memory index tree");
-            outcome.Response.Header = _requests.Headers.Fill(outcome.Response.Header);
-            success = true;
-            if (trace.IsSlow)
-                LogSlowTransaction(in trace, readOnly: true, outcome.Response);
-            return outcome.Response;
-        }
-        finally
-        {
-            _member.Metrics.ObserveRequest("ReadonlyTxn", success, trace.Elapsed);
-        }
+        using TxnExecution execution = _data.Executor.BeginRead(request);
+        execution.Reader = context.Account;
+        await _requests.Stepped.RunAsync(execution.Decide(), context);
+        execution.CheckRevisions().ThrowIfRefused();
     }
 
     private T Unwrap<T>(string kind, PendingRequest pending, ApplyOutcome result)
@@ -265,6 +186,7 @@ public sealed class KvService
     {
         if (result.Error is not { } refusal)
             return (T)result.Response!;
+        result.Pending?.Dispose();
         _member.Metrics.ObserveRequest(kind, false, _member.Clock.GetElapsedTime(pending.StartedAt));
         throw refusal.ToException();
     }
@@ -276,14 +198,6 @@ public sealed class KvService
         trace.Step(applyStep, pending.AppliedAt);
         return trace;
     }
-
-    private void LogSlowRange(in RequestTrace trace, RangeRequest request, RangeResult result) => trace.Log(
-        _member.Log,
-        "range",
-        new LogField("range_begin", request.Key.ToStringUtf8()),
-        new LogField("range_end", request.RangeEnd.ToStringUtf8()),
-        new LogField("response_count", result.KvCount),
-        new LogField("response_revision", result.Revision));
 
     private void LogSlowTransaction(in RequestTrace trace, bool readOnly, TxnResponse response) => trace.Log(
         _member.Log,

@@ -13,6 +13,11 @@ namespace Tenet.Server.Services;
 /// <summary>etcdserverpb.Lease (docs/spec/api.md, 2.4). Only the leader tracks expiry, so it handles renewals and time-to-live queries.</summary>
 public sealed class LeaseService
 {
+    /// <summary>About the memory of a lease, and of a key, in a response.</summary>
+    private const int LeaseBytes = 80;
+
+    private const int KeyBytes = 256;
+
     private readonly LocalMember _member;
     private readonly Lessor _lessor;
     private readonly MemberRequests _requests;
@@ -72,6 +77,9 @@ public sealed class LeaseService
     {
         await _requests.Access.RequireUserAsync(context);
         AuthIdentity who = request.Keys ? await AllowKeysAsync([request.ID], context) : default;
+        // What follows copies the keys, and continues on a long-read thread if they are many.
+        if (request.Keys)
+            await _requests.Stepped.BuildAsync(_lessor.KeyCountOf(request.ID), KeyBytes, static () => true, context);
         LeaderCall<LeaseTimeToLiveResponse> call = new(_member, _requests.Leadership)
         {
             Here = token => TryLookUpHereAsync(request, token),
@@ -87,7 +95,7 @@ public sealed class LeaseService
     /// <summary>All leases, soonest expiry first.</summary>
     public async ValueTask<LeaseLeasesResponse> LeaseLeases(LeaseLeasesRequest request, CallContext context)
     {
-        IReadOnlyList<long> leases = _lessor.Ids();
+        IReadOnlyList<long> leases = await _requests.Stepped.BuildAsync(_lessor.Count, LeaseBytes, _lessor.Ids, context);
         AuthIdentity who = await AllowKeysAsync(leases, context);
         LeaseLeasesResponse response = new() { Header = _requests.Headers.New() };
         foreach (long id in leases)

@@ -189,7 +189,7 @@ public sealed class MaintenanceService
         long startedAt = _member.Clock.GetTimestamp();
         await _requests.WaitAsync(_requests.Commits.CommitAsync(), context);
         ResponseHeader header = _requests.Headers.New();
-        uint hash = await _requests.LongReads.RunAsync(LongReads.Everything, _data.Backend.Hash, context.Cancellation);
+        uint hash = await _requests.WholeReads.RunAsync(_data.Backend.Hash, context.Account, context.Cancellation);
         HashResponse response = new() { Header = header, Hash = hash };
         _member.Metrics.HashDuration.Observe(_member.Clock.GetElapsedTime(startedAt).TotalSeconds);
         return response;
@@ -200,7 +200,7 @@ public sealed class MaintenanceService
     {
         await _requests.Access.RequireRootAsync(context);
         long startedAt = _member.Clock.GetTimestamp();
-        Outcome<HashKvResult> outcome = await _requests.LongReads.RunAsync(LongReads.Everything, () => _data.Store.HashKv(request.Revision), context.Cancellation);
+        Outcome<HashKvResult> outcome = await _requests.WholeReads.RunAsync(() => _data.Store.HashKv(request.Revision), context.Account, context.Cancellation);
         if (outcome.IsRefused)
             throw outcome.Error.ToException();
         _member.Metrics.HashKvDuration.Observe(_member.Clock.GetElapsedTime(startedAt).TotalSeconds);
@@ -221,6 +221,7 @@ public sealed class MaintenanceService
         string version = _data.StorageVersion.Stored;
         await _requests.WaitAsync(_requests.Commits.CommitAsync(), context);
         using BackendImage image = _data.Backend.OpenImage();
+        using SnapshotGuard? guard = context.Account is { } account ? new SnapshotGuard(_member, _data.Backend, account) : null;
         using FileDigest hash = new();
         string size = ByteCounts.Format(image.Length);
         _member.Log.Info(

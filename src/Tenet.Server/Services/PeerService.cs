@@ -100,7 +100,7 @@ public sealed class PeerService : IPeerService
 
     /// <inheritdoc/>
     public ValueTask<PeerHash> HashKvAsync(long revision, CancellationToken cancellation) =>
-        _requests.LongReads.RunAsync(LongReads.Everything, () => HashKv(revision), cancellation);
+        _requests.WholeReads.RunAsync(() => HashKv(revision), account: null, cancellation);
 
     /// <inheritdoc/>
     public async ValueTask<long> RenewLeaseAsync(long id, CancellationToken cancellation)

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Tenet.Foundation;
+using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
@@ -16,12 +17,14 @@ public sealed class WatchService
     private readonly LocalMember _member;
     private readonly WatchHub _watches;
     private readonly Authorization _access;
+    private readonly SteppedReads _reads;
 
-    internal WatchService(LocalMember member, WatchHub watches, Authorization access)
+    internal WatchService(LocalMember member, WatchHub watches, MemberRequests requests)
     {
         _member = member;
         _watches = watches;
-        _access = access;
+        _access = requests.Access;
+        _reads = requests.Stepped;
     }
 
     /// <summary>
@@ -31,6 +34,8 @@ public sealed class WatchService
     public async Task Watch(IRequestReader<WatchRequest> requests, IResponseWriter<WatchReply> responses, CallContext context)
     {
         using WatchStream stream = _watches.OpenStream(_member.Now);
+        stream.Account = context.Account;
+        context.Account?.Watches = stream;
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.Cancellation, _member.StoppingToken);
 
         // Disposing the stream is what ends both waits.
@@ -38,7 +43,7 @@ public sealed class WatchService
         Task reading = ReadRequests(stream, requests, context, ended.Token);
         try
         {
-            await WriteResponses(stream, responses, ended.Token);
+            await WriteResponses(stream, responses, new ConditionalCallContext(context, ended.Token));
         }
         finally
         {
@@ -55,6 +60,8 @@ public sealed class WatchService
         {
             while (await requests.ReadAsync(ended) is { } request)
             {
+                if (request.CreateRequest is { } created)
+                    NoteKey(context.Account, created.Key);
                 if (_access.IsOn && request.CreateRequest is { StartRevision: >= 0 } create && await RefusalAsync(create, context) is { } refusal)
                     stream.Refuse($"rpc error: code = {refusal.Code} desc = {refusal.Message}");
                 else
@@ -107,8 +114,52 @@ public sealed class WatchService
         }
     }
 
-    private async Task WriteResponses(WatchStream stream, IResponseWriter<WatchReply> responses, CancellationToken ended)
+    /// <summary>The bytes of a stream count for the prefix of its first watcher.</summary>
+    private static void NoteKey(CallAccount? account, Google.Protobuf.ByteString key) => account?.Key ??= key;
+
+    /// <summary>Sends a large response piece by piece.</summary>
+    /// <returns>The number of events.</returns>
+    private async ValueTask<long> WriteLargeAsync(EventMessages messages, ICursorWriter responses, CallContext context)
     {
+        using (messages)
+        {
+            long events = 0;
+            do
+            {
+                await _reads.RunAsync(messages.Measure(context.Account!), context);
+                if (messages.EventCount > 0)
+                    await responses.WriteAsync(_reads.CursorOf(messages, context.Account!, owns: false), context.Cancellation);
+                events += messages.EventCount;
+            }
+            while (messages.MoveNext());
+            return events;
+        }
+    }
+
+    /// <summary>Sends a response to a writer that needs it in memory.</summary>
+    /// <returns>The number of events.</returns>
+    private async ValueTask<long> WriteWholeAsync(WatchStream stream, WatchReply reply, IResponseWriter<WatchReply> responses, bool moreFollows, CallContext context)
+    {
+        using IDisposable? view = reply.Stored?.View;
+        long reserved = Math.Min((reply.Stored?.Count ?? 0) * 4L * WatchStream.EventOverheadBytes, context.Account?.Budget.ReservationMax ?? 0);
+        if (reserved > 0)
+            await context.Account!.ReserveAsync(reserved, context.Cancellation);
+        WatchReply? rest = stream.Load(reply);
+        long events = rest.Value.EventCount;
+        while (rest is { } whole && (reply.IsAnswer || events > 0))
+        {
+            (WatchReply piece, rest) = stream.Split(whole);
+            await responses.WriteAsync(piece, context.Cancellation, moreFollows || rest is not null);
+        }
+
+        context.Account?.Charge(-reserved);
+        return events;
+    }
+
+    private async Task WriteResponses(WatchStream stream, IResponseWriter<WatchReply> responses, CallContext context)
+    {
+        ICursorWriter? cursors = context.Account is null ? null : responses as ICursorWriter;
+        CancellationToken ended = context.Cancellation;
         try
         {
             while (await stream.WaitAsync())
@@ -116,14 +167,22 @@ public sealed class WatchService
                 long events = 0;
                 long startedAt = Stopwatch.GetTimestamp();
                 bool isControl = false;
-                bool found = stream.TryTake(out WatchReply next);
-                while (found)
+                while (stream.TryDequeue(out WatchReply reply, out bool moreFollows))
                 {
-                    WatchReply reply = next;
-                    found = stream.TryTake(out next);
-                    events += reply.EventCount;
                     isControl |= reply.Created || reply.Canceled;
-                    await responses.WriteAsync(reply, ended, moreFollows: found);
+                    if (cursors is null)
+                    {
+                        events += await WriteWholeAsync(stream, reply, responses, moreFollows, context);
+                    }
+                    else if (stream.Open(reply) is { } large)
+                    {
+                        events += await WriteLargeAsync(large, cursors, context);
+                    }
+                    else
+                    {
+                        events += reply.EventCount;
+                        await responses.WriteAsync(reply, ended, moreFollows);
+                    }
                 }
 
                 _member.Metrics.WatchEvents.Add(events);

@@ -278,6 +278,7 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
             Backend backend = Backend.Open(environment.Files, options.BackendPath, new BackendOptions
             {
                 BatchLimit = options.BackendBatchLimit,
+                BatchBytes = MemoryPlan.Of(options).BatchBytes,
                 UnsafeNoFsync = options.UnsafeNoFsync,
                 LockMemory = options.MemoryLock,
                 LockTimeout = environment.BackendLockTimeout,

@@ -18,12 +18,18 @@ internal sealed class CompactionLoop(LocalMember member, MvccStore store, Backen
     /// <summary>Time between two checks whether the file is still being defragmented.</summary>
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>A compaction waits this long for an answer whose caller does not read, and this long for any answer.</summary>
+    private static readonly TimeSpan StalledViewTime = TimeSpan.FromSeconds(2);
+
+    private static readonly TimeSpan ViewTime = TimeSpan.FromMinutes(1);
+
     private readonly Lock _lock = new();
     private readonly List<(long Revision, TaskCompletionSource Waiter)> _waiters = [];
     private readonly long _rest = member.Clock.TimestampsOf(member.Options.CompactionSleepInterval);
     private readonly long _retryInterval = member.Clock.TimestampsOf(RetryInterval);
     private long _nextAt = long.MinValue;
     private long _startedAt = long.MinValue;
+    private long _blockedAt = long.MinValue;
     private TimeSpan _pruning;
     private long _recordsBefore;
 
@@ -64,6 +70,7 @@ internal sealed class CompactionLoop(LocalMember member, MvccStore store, Backen
             member.Log.Info("compact tree index", new LogField("revision", store.CompactRevision));
         }
 
+        RevokeViews(now);
         bool prunes = store.IsPruningIndex;
         bool more = store.RunCompactionBatch(member.Options.CompactionBatchLimit);
         if (prunes)
@@ -75,6 +82,32 @@ internal sealed class CompactionLoop(LocalMember member, MvccStore store, Backen
         if (!more)
             Finish(ended);
         return true;
+    }
+
+    /// <summary>Cuts off the answers that have kept the compaction waiting for too long. Their history would otherwise fill the file.</summary>
+    private void RevokeViews(long now)
+    {
+        List<PinnedView> views = store.ViewsInTheWay();
+        if (views.Count == 0 || _blockedAt == long.MinValue)
+        {
+            _blockedAt = views.Count == 0 ? long.MinValue : now;
+            return;
+        }
+
+        TimeSpan waited = member.Clock.GetElapsedTime(_blockedAt, now);
+        views.RemoveAll(view => waited < ViewTime && !(waited >= StalledViewTime && view.Reader?.IsStalledFor(StalledViewTime) == true));
+        if (views.Count == 0)
+            return;
+        member.Log.Warn(
+            "cut off answers that were read too slowly, because a compaction waits for them",
+            new LogField("answers", views.Count),
+            new LogField("first-caller", views[0].Reader?.Caller.Name ?? ""),
+            new LogField("waited", waited));
+        foreach (PinnedView view in views)
+        {
+            view.Dispose();
+            view.Reader?.Shed(PinnedView.Lost);
+        }
     }
 
     /// <summary>Records one observation for each compaction: the total time of its index steps, without the pauses between them.</summary>

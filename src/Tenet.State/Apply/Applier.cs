@@ -79,6 +79,16 @@ public sealed class Applier
     /// <exception cref="UnsupportedEntryException">This version cannot apply the request; the member must stop.</exception>
     public ApplyOutcome Apply(EntryId entry, InternalRaftRequest? request, bool hasWaiter, TimeSpan now)
     {
+        ApplyOutcome outcome = ApplyWithoutReading(entry, request, hasWaiter, now);
+        using PendingAnswer? pending = outcome.Pending;
+        pending?.Keep().Finish();
+        pending?.Fill();
+        return outcome with { Pending = null };
+    }
+
+    /// <summary>Applies a normal entry, and leaves the large reads of its response to the waiter (<see cref="ApplyOutcome.Pending"/>).</summary>
+    internal ApplyOutcome ApplyWithoutReading(EntryId entry, InternalRaftRequest? request, bool hasWaiter, TimeSpan now)
+    {
         bool isNew = IsNew(entry.Index);
         ApplyOutcome outcome = default;
         if (request is not null)
@@ -296,12 +306,13 @@ public sealed class Applier
 
     private ApplyOutcome Dispatch(ulong index, InternalRaftRequest request, bool hasWaiter, TimeSpan now)
     {
+        WantedReads reads = hasWaiter ? WantedReads.All : WantedReads.None;
         if (request.Put is { } put)
-            return Result(_kv.Execute(put));
+            return Result(_kv.Execute(put, reads, out PendingAnswer? pending), pending);
         if (request.Txn is { } txn)
-            return Result(_kv.Execute(txn, skipRanges: !hasWaiter));
+            return Result(_kv.Execute(txn, reads, out PendingAnswer? pending), pending);
         if (request.DeleteRange is { } delete)
-            return Result(_kv.Execute(delete));
+            return Result(_kv.Execute(delete, reads, out PendingAnswer? pending), pending);
         if (request.Range is { } range)
             return hasWaiter ? Read(range) : default;
         if (request.Compaction is { } compaction)
@@ -319,8 +330,8 @@ public sealed class Applier
         return _authRequests.Apply(index, request, hasWaiter) ?? throw new UnsupportedEntryException(index, "it carries no request that this version knows");
     }
 
-    private static ApplyOutcome Result<T>(Outcome<T> outcome)
-        where T : class, IMessage => new(outcome.Response, outcome.Error);
+    private static ApplyOutcome Result<T>(Outcome<T> outcome, PendingAnswer? pending = null)
+        where T : class, IMessage => new(outcome.Response, outcome.Error) { Pending = pending };
 
     private ApplyOutcome Read(RangeRequest request)
     {

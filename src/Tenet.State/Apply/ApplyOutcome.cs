@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Tenet.Protocol.Errors;
+using Tenet.State.Mvcc;
 
 namespace Tenet.State.Apply;
 
@@ -35,4 +36,8 @@ public enum ApplyEffects
 /// <param name="Response">The response. Its header, if there is one, contains only the revision.</param>
 /// <param name="Error">The error. A write that exceeds the quota has both: it was executed, and the client gets the error.</param>
 /// <param name="Effects">The required actions.</param>
-public readonly record struct ApplyOutcome(IMessage? Response = null, EtcdError? Error = null, ApplyEffects Effects = ApplyEffects.None);
+public readonly record struct ApplyOutcome(IMessage? Response = null, EtcdError? Error = null, ApplyEffects Effects = ApplyEffects.None)
+{
+    /// <summary>The records that <see cref="Response"/> still lacks; null if it is complete. Whoever gets the outcome disposes it.</summary>
+    internal PendingAnswer? Pending { get; init; }
+}

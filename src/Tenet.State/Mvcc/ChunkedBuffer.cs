@@ -6,12 +6,12 @@ namespace Tenet.State.Mvcc;
 /// <summary>
 /// A buffer of pooled chunks whose size grows, so that a single value needs little memory and a large range needs no huge array.
 /// </summary>
-internal sealed class ChunkedBuffer : IDisposable
+internal sealed class ChunkedBuffer : IBufferWriter<byte>, IDisposable
 {
     private const int FirstChunk = 512;
 
     /// <summary>Below the threshold of the large object heap.</summary>
-    private const int ChunkMax = 64 * 1024;
+    public const int ChunkMax = 64 * 1024;
 
     /// <summary>Smaller chunks are copied, because handing over their array would cost more.</summary>
     private const int HandedOverMin = 4 * 1024;
@@ -23,9 +23,17 @@ internal sealed class ChunkedBuffer : IDisposable
 
     public long Length { get; private set; }
 
-    /// <summary>Gets contiguous space for the next bytes, which the caller writes.</summary>
-    public Span<byte> Reserve(int size)
+    public Span<byte> GetSpan(int sizeHint = 0) => GetMemory(sizeHint).Span;
+
+    public void Advance(int count)
     {
+        _used += count;
+        Length += count;
+    }
+
+    public Memory<byte> GetMemory(int sizeHint = 0)
+    {
+        int size = Math.Max(1, sizeHint);
         if (_chunk.Length - _used < size)
         {
             int next = Math.Clamp(_chunk.Length * 2, FirstChunk, ChunkMax);
@@ -42,10 +50,7 @@ internal sealed class ChunkedBuffer : IDisposable
             (_chunk, _used) = (ArrayPool<byte>.Shared.Rent(Math.Max(size, next)), 0);
         }
 
-        Span<byte> taken = _chunk.AsSpan(_used, size);
-        _used += size;
-        Length += size;
-        return taken;
+        return _chunk.AsMemory(_used);
     }
 
     /// <summary>The number of chunks. The space of one call is always in a single chunk.</summary>
@@ -56,13 +61,27 @@ internal sealed class ChunkedBuffer : IDisposable
     /// <summary>Writes all data and empties the buffer. A writer that can keep whole chunks gets them without a copy.</summary>
     public void MoveTo(IBufferWriter<byte> output)
     {
-        for (int i = 0; i < _full.Count; i++)
-            Move(_full[i], _fullLengths[i], output);
-        _full.Clear();
-        _fullLengths.Clear();
-        if (_chunk.Length > 0)
-            Move(_chunk, _used, output);
-        (_chunk, _used, Length) = ([], 0, 0);
+        while (Length > 0)
+            MoveFirst(output);
+    }
+
+    /// <summary>Moves the first chunk, and returns its length.</summary>
+    public int MoveFirst(IBufferWriter<byte> output)
+    {
+        (byte[] chunk, int length) = _full.Count > 0 ? (_full[0], _fullLengths[0]) : (_chunk, _used);
+        if (_full.Count > 0)
+        {
+            _full.RemoveAt(0);
+            _fullLengths.RemoveAt(0);
+        }
+        else
+        {
+            (_chunk, _used) = ([], 0);
+        }
+
+        Length -= length;
+        Move(chunk, length, output);
+        return length;
     }
 
     public void Dispose()
@@ -70,6 +89,7 @@ internal sealed class ChunkedBuffer : IDisposable
         foreach (byte[] chunk in _full)
             ArrayPool<byte>.Shared.Return(chunk);
         _full.Clear();
+        _fullLengths.Clear();
         if (_chunk.Length > 0)
             ArrayPool<byte>.Shared.Return(_chunk);
         (_chunk, _used, Length) = ([], 0, 0);

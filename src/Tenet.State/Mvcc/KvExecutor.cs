@@ -1,6 +1,8 @@
+using Google.Protobuf;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
-using Tenet.Protocol.Mvccpb;
+using Tenet.State.Backends;
+using Tenet.State.Mvcc.Index;
 
 namespace Tenet.State.Mvcc;
 
@@ -12,51 +14,44 @@ public sealed class KvExecutor
 {
     private readonly MvccStore _store;
     private readonly ILeaseAttachments _leases;
-    private readonly RangeReader _ranges;
 
     /// <summary>Creates an executor for a store and its leases.</summary>
     public KvExecutor(MvccStore store, ILeaseAttachments leases)
     {
         _store = store;
         _leases = leases;
-        _ranges = new RangeReader(store);
+        Ranges = new RangeReader(store);
     }
+
+    internal RangeReader Ranges { get; }
 
     /// <summary>Reads keys. Any thread. The result has a header with the revision. Dispose it.</summary>
-    public Outcome<RangeResult> Range(RangeRequest request) => _ranges.Read(request, default);
+    public Outcome<RangeResult> Range(RangeRequest request) => Ranges.Read(request);
 
     /// <summary>Reads keys in chunks. Any thread.</summary>
-    public RangeChunks OpenChunks(RangeRequest request, long maxRequestBytes) => new(_ranges, request, maxRequestBytes);
+    public RangeChunks OpenChunks(RangeRequest request, long maxRequestBytes) => new(Ranges, request, maxRequestBytes);
 
     /// <summary>Executes a put. Apply thread.</summary>
-    public Outcome<PutResponse> Execute(PutRequest request)
-    {
-        if (CheckPut(request, 0) is { } error)
-            return error;
-        using MvccWrite write = _store.BeginWrite();
-        return Put(write, request);
-    }
+    public Outcome<PutResponse> Execute(PutRequest request) => Complete(Execute(request, WantedReads.All, out PendingAnswer? pending), pending);
 
     /// <summary>Executes a deletion. Apply thread.</summary>
-    public Outcome<DeleteRangeResponse> Execute(DeleteRangeRequest request)
-    {
-        using MvccWrite write = _store.BeginWrite();
-        return DeleteRange(write, request);
-    }
+    public Outcome<DeleteRangeResponse> Execute(DeleteRangeRequest request) => Complete(Execute(request, WantedReads.All, out PendingAnswer? pending), pending);
 
     /// <summary>Executes a transaction. Apply thread; any thread if <see cref="KvValidation.IsReadOnly"/> is true for it.</summary>
     /// <param name="request">The transaction.</param>
     /// <param name="skipRanges">True to leave out the results of reads, if no client waits for them.</param>
-    public Outcome<TxnResponse> Execute(TxnRequest request, bool skipRanges = false)
-    {
-        TxnExecution execution = new(this, _ranges, skipRanges);
-        return KvValidation.IsReadOnly(request) ? execution.Read(_store, request) : execution.Write(_store, request);
-    }
+    public Outcome<TxnResponse> Execute(TxnRequest request, bool skipRanges = false) =>
+        Complete(Execute(request, skipRanges ? WantedReads.Previous : WantedReads.All, out PendingAnswer? pending), pending);
 
     /// <summary>
     /// Checks whether a transaction would be refused now because of the revision of one of its reads; null if not. Any thread.
     /// </summary>
-    public EtcdError? CheckRevisions(TxnRequest request) => new TxnExecution(this, _ranges, skipRanges: true).CheckRevisions(_store, request);
+    public EtcdError? CheckRevisions(TxnRequest request)
+    {
+        using TxnExecution execution = BeginRead(request);
+        execution.Decide().Finish();
+        return execution.CheckRevisions();
+    }
 
     /// <summary>Accepts a compaction, which <see cref="MvccStore.RunCompactionBatch"/> then carries out. Apply thread.</summary>
     public Outcome<CompactionResponse> Execute(CompactionRequest request)
@@ -66,43 +61,92 @@ public sealed class KvExecutor
         return new CompactionResponse { Header = new ResponseHeader { Revision = _store.CurrentRevision } };
     }
 
+    /// <summary>Reads what a response lacks, on this thread.</summary>
+    internal static Outcome<T> Complete<T>(Outcome<T> outcome, PendingAnswer? pending)
+        where T : class, IMessage
+    {
+        using (pending)
+        {
+            if (pending?.ReadAll() is { } error)
+                return error;
+            pending?.Fill();
+            return outcome;
+        }
+    }
+
+    /// <summary>Executes a put. Apply thread.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="reads">Which reads are wanted.</param>
+    /// <param name="pending">What the response still lacks; null if it is complete. The caller disposes it.</param>
+    internal Outcome<PutResponse> Execute(PutRequest request, WantedReads reads, out PendingAnswer? pending)
+    {
+        pending = null;
+        if (CheckPut(request) is { } error)
+            return error;
+        AnswerDraft draft = new(_store, view: null, reads);
+        using MvccWrite write = _store.BeginWrite();
+        PutResponse response = Put(write, request, ref draft);
+        pending = draft.Finish(response);
+        return response;
+    }
+
+    /// <summary>Executes a deletion. Apply thread.</summary>
+    /// <inheritdoc cref="Execute(PutRequest, WantedReads, out PendingAnswer?)"/>
+    internal Outcome<DeleteRangeResponse> Execute(DeleteRangeRequest request, WantedReads reads, out PendingAnswer? pending)
+    {
+        AnswerDraft draft = new(_store, view: null, reads);
+        using MvccWrite write = _store.BeginWrite();
+        DeleteRangeResponse response = DeleteRange(write, request, ref draft);
+        pending = draft.Finish(response);
+        return response;
+    }
+
+    /// <summary>Executes a transaction. Apply thread; any thread if it only reads.</summary>
+    /// <inheritdoc cref="Execute(PutRequest, WantedReads, out PendingAnswer?)"/>
+    internal Outcome<TxnResponse> Execute(TxnRequest request, WantedReads reads, out PendingAnswer? pending)
+    {
+        using TxnExecution execution = KvValidation.IsReadOnly(request) ? BeginRead(request) : new TxnExecution(this, _store, request, view: null);
+        execution.Decide().Finish();
+        return execution.Execute(reads, out pending);
+    }
+
+    /// <summary>Pins the present state, to read a transaction on it in steps. Any thread.</summary>
+    internal TxnExecution BeginRead(TxnRequest request) => new(this, _store, request, _store.Pin(TxnExecution.LowestRevision(request)));
+
     /// <summary>Checks a put against the current state.</summary>
-    internal EtcdError? CheckPut(PutRequest request, long currentRevision)
+    internal EtcdError? CheckPut(PutRequest request)
     {
         if (request.Lease != 0 && !_leases.Exists(request.Lease))
             return EtcdErrors.LeaseNotFound;
-        if ((request.IgnoreValue || request.IgnoreLease) && !_ranges.Exists(request.Key.Span, currentRevision))
+        if ((request.IgnoreValue || request.IgnoreLease) && !_store.TryFind(view: null, request.Key.Span, MvccStore.EndOf(_store.CurrentRevision), out _))
             return EtcdErrors.KeyNotFound;
         return null;
     }
 
     /// <summary>Executes a put that <see cref="CheckPut"/> has accepted.</summary>
-    internal PutResponse Put(MvccWrite write, PutRequest request)
+    internal PutResponse Put(MvccWrite write, PutRequest request, ref AnswerDraft draft)
     {
         PutResponse response = new() { Header = new ResponseHeader() };
-        ReadOnlySpan<byte> value = request.Value.Span;
-        long lease = request.Lease;
-        if (request.IgnoreValue || request.IgnoreLease || request.PrevKv)
+        if (request.PrevKv)
+            draft.AddPrevious(response, request.Key, write.Position);
+        if (!(request.IgnoreValue || request.IgnoreLease) || !_store.TryFind(view: null, request.Key.Span, write.Position, out KeyVersion version))
         {
-            KeyValue? previous = _ranges.Find(request.Key.Span, write.Revision);
-            if (request.IgnoreValue && previous != null)
-                value = previous.Value.Span;
-            if (request.IgnoreLease && previous != null)
-                lease = previous.Lease;
-            if (request.PrevKv)
-                response.PrevKv = previous;
+            response.Header.Revision = write.Put(request.Key.Span, request.Value.Span, request.Lease);
+            return response;
         }
 
-        response.Header.Revision = write.Put(request.Key.Span, value, lease);
+        using BackendRead read = _store.OpenRead(view: null);
+        KeyValueRecord.TryRead(_store.LoadRecord(read, version.Modified), out KeyValueFields previous);
+        response.Header.Revision = write.Put(request.Key.Span, request.IgnoreValue ? previous.Value : request.Value.Span, request.IgnoreLease ? previous.Lease : request.Lease);
         return response;
     }
 
     /// <summary>Executes a deletion.</summary>
-    internal DeleteRangeResponse DeleteRange(MvccWrite write, DeleteRangeRequest request)
+    internal static DeleteRangeResponse DeleteRange(MvccWrite write, DeleteRangeRequest request, ref AnswerDraft draft)
     {
         DeleteRangeResponse response = new() { Header = new ResponseHeader() };
         if (request.PrevKv)
-            response.PrevKvs.AddRange(_ranges.FindAll(request.Key.Span, request.RangeEnd.Span, write.Revision));
+            draft.AddPrevious(response, request, write.Position);
         response.Deleted = write.DeleteRange(request.Key.Span, request.RangeEnd.Span);
         response.Header.Revision = write.Revision;
         return response;

@@ -96,6 +96,15 @@ public sealed partial class MvccStore
             return HasCompactionWork ? null : _backend.BeginDefragmentation();
     }
 
+    /// <summary>The views that the next compaction waits for. Disposing one revokes it. Any thread.</summary>
+    internal List<PinnedView> ViewsInTheWay()
+    {
+        CompactionJob? job;
+        lock (_compactionGate)
+            _compactions.TryPeek(out job);
+        return job is null ? [] : _pins.ViewsBefore(job.Revision);
+    }
+
     private bool RunBatchNeedsRun(int limit)
     {
         CompactionJob? job;

@@ -32,6 +32,17 @@ public sealed partial class MvccStore
     /// <summary>Estimates the same for a read-only transaction: the larger of its two branches.</summary>
     public long KeysToVisit(TxnRequest request) => Math.Max(KeysToVisit(request.Success), KeysToVisit(request.Failure));
 
+    /// <summary>The average length of the keys in the index.</summary>
+    internal long AverageKeyLength => Volatile.Read(ref _index).AverageKeyLength;
+
+    /// <summary>The size of a key's current record; 0 if there is none. Any thread.</summary>
+    internal int SizeOfRecord(ReadOnlySpan<byte> key)
+    {
+        FindNow(key, revision: 0, out FoundKey found);
+        using Backends.BackendRead? read = found.Read;
+        return read is null ? 0 : LoadRecord(read, found.Version.Modified).Length;
+    }
+
     private long KeysToVisit(RepeatedField<RequestOp> operations)
     {
         long keys = 0;

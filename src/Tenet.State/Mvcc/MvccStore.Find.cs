@@ -1,77 +1,159 @@
 using Tenet.Protocol.Errors;
+using Tenet.State.Backends;
 using Tenet.State.Mvcc.Index;
 
 namespace Tenet.State.Mvcc;
 
-/// <content>Queries of the key index.</content>
+/// <content>
+/// Queries of the key index. None does more than a slice of work. A query with a <see cref="PinnedView"/> runs on any thread; one without runs on the
+/// apply thread, where no compaction can be accepted meanwhile.
+/// </content>
 public sealed partial class MvccStore
 {
-    /// <summary>Finds keys of a range at a revision. Any thread.</summary>
-    internal EtcdError? Find(in RangeQuery query, RangeFindings findings)
+    /// <summary>A slice also ends when it has collected this many bytes of keys.</summary>
+    private const int SliceKeyBytes = 64 * 1024;
+
+    /// <summary>The position after all changes of a revision.</summary>
+    internal static Revision EndOf(long revision) => new(revision + 1, 0);
+
+    /// <summary>Pins a revision, or the nearest one that can be read; 0 or less for the current one.</summary>
+    internal PinnedView Pin(long revision) => Pin(revision, default, counts: false, out _);
+
+    /// <summary>Pins a revision, and counts the keys of a range at it if that needs no walk; otherwise <paramref name="count"/> is −1.</summary>
+    internal PinnedView Pin(long revision, KeyRange range, bool counts, out long count)
     {
-        Walk walk = new() { Index = _index, Start = query.Range.Start };
         _indexLock.EnterReadLock();
         try
         {
-            if (Begin(query, findings, ref walk) is { } error)
-                return error;
-            if (walk.IsDone)
-                return null;
-            TakeSlice(query, findings, ref walk);
-            if (!walk.IsDone)
-                _pins.Add(walk.At);
+            long pinned = revision <= 0 ? _currentRevision : Math.Max(_compactRevision, Math.Min(revision, _currentRevision));
+            PinnedView view = new(_pins) { Revision = pinned, CurrentRevision = _currentRevision, CompactRevision = _compactRevision };
+            _pins.Add(view);
+            count = counts ? CountNeedsLock(range, EndOf(pinned)) : -1;
+            return view;
         }
         finally
         {
             _indexLock.ExitReadLock();
         }
-
-        if (!walk.IsDone)
-            TakeRemainingSlices(query, findings, ref walk);
-        return null;
     }
 
-    private EtcdError? Begin(in RangeQuery query, RangeFindings findings, ref Walk walk)
+    /// <summary>Counts the keys of a range if that needs no walk; −1 otherwise.</summary>
+    /// <param name="range">The range.</param>
+    /// <param name="before">The end of a revision; on the apply thread also the present position of the open write.</param>
+    internal long CountQuickly(KeyRange range, Revision before)
     {
-        long current = query.View?.CurrentRevision ?? (query.CurrentRevision != 0 ? query.CurrentRevision : _currentRevision);
-        walk.Index = query.View?.Index ?? _index;
-        walk.At = query.Revision <= 0 ? current : query.Revision;
-        if (walk.At > current)
-            return EtcdErrors.FutureRevision;
-        if (walk.At < (query.View?.CompactRevision ?? _compactRevision))
-            return EtcdErrors.Compacted;
-        findings.CurrentRevision = current;
-        if (query.CountAll || query.CountOnly)
-            findings.Total = CountNow(walk.Index, query.Range, walk.At);
-        walk.Counts = findings.Total < 0 && (query.CountAll || query.CountOnly);
-        walk.IsDone = query.CountOnly && !walk.Counts;
-        if (!query.CountOnly)
+        _indexLock.EnterReadLock();
+        try
         {
-            findings.Read = query.View?.Read ?? _backend.OpenRead();
-            findings.SharesRead = query.View != null;
+            return CountNeedsLock(range, before);
         }
-
-        if (walk.Counts)
-            findings.Total = 0;
-        if (!walk.IsDone && query.Range.IsSingle)
+        finally
         {
-            if (walk.Index.TryGet(query.Range.Start, walk.At, out KeyVersion version))
-                Visit(query, findings, ref walk, version, query.Range.Start);
-            walk.IsDone = true;
+            _indexLock.ExitReadLock();
         }
-
-        walk.IsDone |= query.Range.IsEmpty;
-        return null;
     }
 
-    // Counts without visiting keys if the index's own counts are valid for the revision; −1 otherwise.
-    private long CountNow(KeyIndex index, KeyRange range, long at)
+    /// <summary>Opens the records of a view for one step.</summary>
+    /// <exception cref="RefusalException">The view is revoked.</exception>
+    internal BackendRead OpenRead(PinnedView? view)
     {
-        if (index.LatestRevision <= at)
-            return index.CountLive(range);
-        if (at != _currentRevision || index != _index)
+        // Opened before the check: a view that is valid afterwards had all its records at this moment.
+        BackendRead read = _backend.OpenRead();
+        try
+        {
+            view?.ThrowIfRevoked();
+            return read;
+        }
+        catch
+        {
+            read.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Finds one key.</summary>
+    /// <exception cref="RefusalException">The view is revoked.</exception>
+    internal bool TryFind(PinnedView? view, ReadOnlySpan<byte> key, Revision before, out KeyVersion version)
+    {
+        _indexLock.EnterReadLock();
+        try
+        {
+            view?.ThrowIfRevoked();
+            return _index.TryGetBefore(key, before, out version);
+        }
+        finally
+        {
+            _indexLock.ExitReadLock();
+        }
+    }
+
+    /// <summary>Finds one key at a revision (0 or less: the current one) and opens its record in the same step, so it needs no pin. Any thread.</summary>
+    internal EtcdError? FindNow(ReadOnlySpan<byte> key, long revision, out FoundKey found)
+    {
+        found = default;
+        _indexLock.EnterReadLock();
+        try
+        {
+            long at = revision <= 0 ? _currentRevision : revision;
+            if (at > _currentRevision)
+                return EtcdErrors.FutureRevision;
+            if (at < _compactRevision)
+                return EtcdErrors.Compacted;
+            bool exists = _index.TryGet(key, at, out KeyVersion version);
+            found = new FoundKey(_currentRevision, version, exists ? _backend.OpenRead() : null);
+            return null;
+        }
+        finally
+        {
+            _indexLock.ExitReadLock();
+        }
+    }
+
+    /// <summary>Visits the first keys of a range with more than one key.</summary>
+    /// <exception cref="RefusalException">The view is revoked.</exception>
+    internal RangeFindings FindSlice(PinnedView? view, in RangeQuery query)
+    {
+        RangeFindings findings = new();
+        _indexLock.EnterReadLock();
+        try
+        {
+            view?.ThrowIfRevoked();
+            if (!query.Range.IsEmpty)
+                Walk(_index.Scan(query.Range), query, findings);
+            return findings;
+        }
+        finally
+        {
+            _indexLock.ExitReadLock();
+        }
+    }
+
+    private static void Walk(IndexCursor cursor, in RangeQuery query, RangeFindings findings)
+    {
+        for (; cursor.MoveNext(); findings.Visited++)
+        {
+            if (findings.Visited == SliceKeys || findings.KeyBytes >= SliceKeyBytes || (query.Limit > 0 && findings.Count == query.Limit))
+            {
+                findings.Next = cursor.Key.ToArray();
+                return;
+            }
+
+            if (!cursor.Entry.TryGetBefore(query.Before, out KeyVersion version))
+                continue;
+            findings.Existing++;
+            if (!query.CountOnly && query.Filter.Accepts(version))
+                findings.Add(version, cursor.Key, query.WithDetails, query.WithKeys);
+        }
+    }
+
+    // The index counts the keys of its newest state. Readers of the current revision take the open write's changes off.
+    private long CountNeedsLock(KeyRange range, Revision before)
+    {
+        if (before.Sub > 0 || _index.LatestRevision < before.Main)
+            return _index.CountLive(range);
+        if (before != EndOf(_currentRevision) || _unpublished.Count == UnpublishedMax)
             return -1;
-        long count = index.CountLive(range);
+        long count = _index.CountLive(range);
         foreach ((ReadOnlyMemory<byte> key, int change) in _unpublished)
         {
             if (range.Contains(key.Span))
@@ -80,66 +162,10 @@ public sealed partial class MvccStore
 
         return count;
     }
-
-    private void TakeRemainingSlices(in RangeQuery query, RangeFindings findings, ref Walk walk)
-    {
-        try
-        {
-            while (!walk.IsDone)
-            {
-                _indexLock.EnterReadLock();
-                try
-                {
-                    TakeSlice(query, findings, ref walk);
-                }
-                finally
-                {
-                    _indexLock.ExitReadLock();
-                }
-            }
-        }
-        finally
-        {
-            _pins.Remove(walk.At);
-        }
-    }
-
-    private static void TakeSlice(in RangeQuery query, RangeFindings findings, ref Walk walk)
-    {
-        IndexCursor cursor = walk.Index.Scan(query.Range.From(walk.Start));
-        for (int visited = 0; cursor.MoveNext(); visited++)
-        {
-            if (visited == SliceKeys)
-            {
-                walk.Start = cursor.Key.ToArray();
-                return;
-            }
-
-            if (!cursor.Entry.TryGet(walk.At, out KeyVersion version))
-                continue;
-            Visit(query, findings, ref walk, version, cursor.Key);
-            if (walk.IsDone)
-                return;
-        }
-
-        walk.IsDone = true;
-    }
-
-    private static void Visit(in RangeQuery query, RangeFindings findings, ref Walk walk, in KeyVersion version, ReadOnlySpan<byte> key)
-    {
-        if (walk.Counts)
-            findings.Total++;
-        if (!query.CountOnly && (query.Limit == 0 || findings.Count < query.Limit) && query.Accepts(version))
-            findings.Add(version, key, query.WithDetails, query.WithKeys);
-        walk.IsDone = !walk.Counts && query.Limit > 0 && findings.Count >= query.Limit;
-    }
-
-    private ref struct Walk
-    {
-        public KeyIndex Index;
-        public ReadOnlySpan<byte> Start;
-        public long At;
-        public bool Counts;
-        public bool IsDone;
-    }
 }
+
+/// <summary>The result of <see cref="MvccStore.FindNow"/>.</summary>
+/// <param name="CurrentRevision">The revision of the store.</param>
+/// <param name="Version">The key, if it exists.</param>
+/// <param name="Read">Has its record, and must be disposed; null if the key does not exist.</param>
+internal readonly record struct FoundKey(long CurrentRevision, KeyVersion Version, BackendRead? Read);

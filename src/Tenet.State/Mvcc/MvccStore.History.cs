@@ -1,17 +1,26 @@
 using Tenet.Protocol.Errors;
 using Tenet.State.Backends;
+using Tenet.State.Mvcc.Index;
 
 namespace Tenet.State.Mvcc;
 
 /// <content>History by revision, for watchers that catch up.</content>
 public sealed partial class MvccStore
 {
+    private const long LargeRevisionBytes = 8 << 20;
+
     /// <summary>
     /// Reads the events of complete revisions from <paramref name="fromRevision"/> (at least 1) on, and stops after about <paramref
     /// name="maxBytes"/> of records. Any thread.
     /// </summary>
     /// <returns>An error if the revision is before the compact revision. A future revision gives an empty page.</returns>
-    public Outcome<HistoryPage> ReadHistory(long fromRevision, long maxBytes)
+    public Outcome<HistoryPage> ReadHistory(long fromRevision, long maxBytes) => ReadHistory(fromRevision, maxBytes, takesLarge: true);
+
+    /// <summary>
+    /// As the other overload. Unless <paramref name="takesLarge"/> is set, a page ends before a revision that is too large to hold. If that is the first
+    /// one, the page stands for it, without events (<see cref="HistoryPage.IsLarge"/>).
+    /// </summary>
+    internal Outcome<HistoryPage> ReadHistory(long fromRevision, long maxBytes, bool takesLarge)
     {
         using ReadView view = OpenView();
         if (fromRevision < view.CompactRevision)
@@ -19,22 +28,65 @@ public sealed partial class MvccStore
         List<MvccEvent> events = [];
         if (fromRevision > view.CurrentRevision)
             return new HistoryPage(events, fromRevision);
-        var start = new byte[Revision.KeyLength];
-        new Revision(fromRevision, 0).Write(start);
-        BackendCursor cursor = view.Read.Scan(Bucket.Key, start);
+        BackendCursor cursor = ScanFrom(view.Read, new Revision(fromRevision, 0));
         long bytes = 0;
+        int firstOfRevision = 0;
+        long bytesBeforeRevision = 0;
         while (cursor.MoveNext())
         {
             (Revision revision, bool tombstone) = ReadStoredRevision(cursor.Key);
             if (revision.Main > view.CurrentRevision)
                 break;
-            if (bytes >= maxBytes && revision.Main != events[^1].Revision.Main)
-                return new HistoryPage(events, revision.Main);
+            if (events.Count > 0 && revision.Main != events[^1].Revision.Main)
+            {
+                if (bytes >= maxBytes)
+                    return new HistoryPage(events, revision.Main);
+                (firstOfRevision, bytesBeforeRevision) = (events.Count, bytes);
+            }
+
+            if (!takesLarge && (events.Count - firstOfRevision == MvccWrite.PartEvents || bytes - bytesBeforeRevision > LargeRevisionBytes))
+                return firstOfRevision > 0 ? new HistoryPage(events[..firstOfRevision], revision.Main) : new HistoryPage([], revision.Main + 1) { IsLarge = true };
             events.Add(ReadEvent(revision, tombstone, cursor.Value));
             bytes += cursor.Value.Length;
         }
 
         return new HistoryPage(events, view.CurrentRevision + 1);
+    }
+
+    /// <summary>Reads the events of a key range in one slice of the history.</summary>
+    /// <param name="view">Keeps the history readable.</param>
+    /// <param name="range">The keys whose events are wanted.</param>
+    /// <param name="from">The first position; afterwards the first one of the next slice.</param>
+    /// <param name="last">The last position.</param>
+    /// <param name="bytesMax">The slice ends after about this many bytes of records, wanted or not.</param>
+    /// <param name="events">Receives the events.</param>
+    /// <returns>False if no slice follows.</returns>
+    /// <exception cref="RefusalException">The view is revoked.</exception>
+    internal bool ReadEvents(PinnedView view, KeyRange range, ref Revision from, Revision last, long bytesMax, List<MvccEvent> events)
+    {
+        using BackendRead read = OpenRead(view);
+        BackendCursor cursor = ScanFrom(read, from);
+        long bytes = 0;
+        for (int visited = 0; cursor.MoveNext(); visited++)
+        {
+            (from, bool tombstone) = ReadStoredRevision(cursor.Key);
+            if (from > last)
+                return false;
+            if (visited == SliceKeys || bytes >= bytesMax)
+                return true;
+            bytes += cursor.Value.Length;
+            if (range.Contains(ReadUserKey(cursor.Value, from)))
+                events.Add(ReadEvent(from, tombstone, cursor.Value));
+        }
+
+        return false;
+    }
+
+    private static BackendCursor ScanFrom(BackendRead read, Revision from)
+    {
+        var start = new byte[Revision.KeyLength];
+        from.Write(start);
+        return read.Scan(Bucket.Key, start);
     }
 
     private MvccEvent ReadEvent(Revision revision, bool tombstone, ReadOnlySpan<byte> stored)

@@ -6,8 +6,8 @@ namespace Tenet.State.Mvcc;
 public sealed partial class MvccStore
 {
     /// <summary>
-    /// Replaces backend and index by a received database. Both are replaced in one step for readers, and a running read continues with the
-    /// old ones. Apply thread, between entries.
+    /// Replaces backend and index by a received database. Both are replaced in one step for readers. A pinned view continues on the new
+    /// ones, which have the same history, unless its revision is compacted there. Apply thread, between entries.
     /// </summary>
     /// <param name="receivedPath">The received database in the directory of the backend's file. It must not be open.</param>
     /// <param name="restore">The index that was built from it.</param>
@@ -38,9 +38,11 @@ public sealed partial class MvccStore
     // sees all records.
     private void Take(HistoryRestore restore)
     {
-        _index = restore.Index;
+        Volatile.Write(ref _index, restore.Index);
         Volatile.Write(ref _currentRevision, restore.CurrentRevision);
         Volatile.Write(ref _compactRevision, Math.Max(restore.FinishedCompaction, restore.ScheduledCompaction));
+        foreach (PinnedView view in _pins.ViewsBefore(_compactRevision))
+            view.Dispose();
         _hashes.Clear();
         lock (_compactionGate)
         {

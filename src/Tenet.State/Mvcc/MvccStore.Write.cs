@@ -16,7 +16,7 @@ public sealed partial class MvccStore
             // Readers do not see the revision yet, so the record may be written after the index is updated.
             before = _index.Put(key, revision);
             if (before == default)
-                _unpublished.Add((key.ToArray(), 1));
+                NoteUnpublished(key, 1);
         }
         finally
         {
@@ -57,7 +57,7 @@ public sealed partial class MvccStore
         {
             if (!_index.Delete(key, revision))
                 return null;
-            _unpublished.Add((key.ToArray(), -1));
+            NoteUnpublished(key, -1);
         }
         finally
         {
@@ -72,7 +72,10 @@ public sealed partial class MvccStore
         return deletion;
     }
 
-    internal void Publish(long revision, List<MvccEvent> events)
+    /// <summary>Makes a write visible.</summary>
+    /// <param name="revision">Its revision.</param>
+    /// <param name="events">Its events; null if the observer has got them in parts.</param>
+    internal void Publish(long revision, List<MvccEvent>? events)
     {
         _indexLock.EnterWriteLock();
         try
@@ -85,6 +88,15 @@ public sealed partial class MvccStore
             _indexLock.ExitWriteLock();
         }
 
-        Observer?.Written(revision, events);
+        if (events is null)
+            (Observer as ILargeWriteObserver)?.WrittenInParts(revision);
+        else
+            Observer?.Written(revision, events);
+    }
+
+    private void NoteUnpublished(ReadOnlySpan<byte> key, int change)
+    {
+        if (_unpublished.Count < UnpublishedMax)
+            _unpublished.Add((key.ToArray(), change));
     }
 }

@@ -10,13 +10,15 @@ namespace Tenet.State.Mvcc;
 /// <remarks>
 /// <c>_indexLock</c> protects the key index, the revisions and the unpublished changes of a write transaction. It is held for a limited
 /// number of keys at a time and never during I/O; the backend's <c>_gate</c> may be taken under it. A read that needs the index in several
-/// steps pins its revision, so that no compaction prunes what it still has to visit. It also keeps the index it started with, in case a
-/// leader's snapshot replaces it (<see cref="Replace"/>).
+/// steps pins its revision, so that no compaction prunes what it still has to visit.
 /// </remarks>
 public sealed partial class MvccStore : IDisposable
 {
     // The maximum number of keys visited under the lock without a pause: some ten microseconds.
-    private const int SliceKeys = 512;
+    internal const int SliceKeys = 512;
+
+    // Of a larger write, readers do not know all changes, and count by walking.
+    private const int UnpublishedMax = 512;
 
     private readonly Backend _backend;
     private readonly ILeaseAttachments _leases;
@@ -64,6 +66,9 @@ public sealed partial class MvccStore : IDisposable
         }
     }
 
+    /// <summary>About the memory of the key index. Any thread.</summary>
+    internal long IndexBytes => Volatile.Read(ref _index).Bytes;
+
     /// <summary>
     /// Rebuilds the index from the backend, and attaches keys to leases, which must be loaded before (docs/spec/storage.md, 6.4).
     /// </summary>
@@ -91,11 +96,11 @@ public sealed partial class MvccStore : IDisposable
     public bool TryGetAt(ReadOnlySpan<byte> key, long revision, out ReadOnlyMemory<byte> keyValue)
     {
         keyValue = default;
-        using RangeFindings findings = new();
-        RangeQuery query = new() { Range = KeyRange.Of(key, []), Revision = revision };
-        if (Find(query, findings) != null || findings.Count == 0)
+        FindNow(key, revision, out FoundKey found);
+        using BackendRead? read = found.Read;
+        if (read is null)
             return false;
-        keyValue = LoadRecord(findings.Read!, findings.RevisionAt(0)).ToArray();
+        keyValue = LoadRecord(read, found.Version.Modified).ToArray();
         return true;
     }
 
@@ -106,7 +111,7 @@ public sealed partial class MvccStore : IDisposable
         _indexLock.Dispose();
     }
 
-    /// <summary>Opens a view for several reads of the same state.</summary>
+    /// <summary>Opens a view for a read of the member itself. It keeps its index and its file, also if a leader's snapshot replaces them.</summary>
     internal ReadView OpenView()
     {
         _indexLock.EnterReadLock();
@@ -137,6 +142,9 @@ public sealed partial class MvccStore : IDisposable
             throw Missing(revision);
         return record;
     }
+
+    /// <summary>The key in a record.</summary>
+    internal ReadOnlySpan<byte> KeyOf(ReadOnlySpan<byte> record, Revision revision) => ReadUserKey(record, revision);
 
     private CorruptionException Missing(Revision revision) => new(_backend.Path, 0, $"a record of revision {revision.Main}_{revision.Sub}", "none");
 }

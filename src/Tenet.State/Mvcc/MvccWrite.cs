@@ -9,23 +9,29 @@ namespace Tenet.State.Mvcc;
 /// </summary>
 public sealed class MvccWrite : IDisposable
 {
+    /// <summary>A write with more changes passes them to its observer in parts.</summary>
+    internal const int PartEvents = 4096;
+
     private readonly MvccStore _store;
     private readonly List<MvccEvent> _events = [];
     private long _start;
+    private long _changes;
     private bool _isOpen;
 
     internal MvccWrite(MvccStore store) => _store = store;
 
     /// <summary>The revision that reads in this transaction see: the current one, plus one after the first change.</summary>
-    public long Revision => _events.Count == 0 ? _start : _start + 1;
+    public long Revision => _changes == 0 ? _start : _start + 1;
+
+    /// <summary>The position of its next change. A read before it sees the changes so far.</summary>
+    internal Revision Position => new(_start + 1, _changes);
 
     /// <summary>Puts a key and attaches it to the lease (0: to none), which must exist.</summary>
     /// <returns>The transaction's revision.</returns>
     public long Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease)
     {
-        Revision revision = new(_start + 1, _events.Count);
-        _events.Add(_store.WritePut(revision, key, value, lease));
-        return revision.Main;
+        Add(_store.WritePut(Position, key, value, lease));
+        return Revision;
     }
 
     /// <summary>Deletes the keys of a range in order. An empty end means a single key, a single zero byte means no upper limit.</summary>
@@ -35,12 +41,16 @@ public sealed class MvccWrite : IDisposable
         KeyRange range = KeyRange.Of(key, rangeEnd);
         if (range.IsSingle)
             return Delete(key) ? 1 : 0;
-        using RangeFindings findings = new();
-        Protocol.Errors.EtcdError? error = _store.Find(new RangeQuery { Range = range, WithKeys = true, CurrentRevision = Revision }, findings);
-        Invariant.That(error == null, $"reading the present failed: {error}");
-        for (int i = 0; i < findings.Count; i++)
-            Delete(findings.KeyAt(i));
-        return findings.Count;
+        long before = _changes;
+        while (true)
+        {
+            using RangeFindings findings = _store.FindSlice(view: null, new RangeQuery { Range = range, WithKeys = true, Before = Position });
+            for (int i = 0; i < findings.Count; i++)
+                Delete(findings.KeyAt(i));
+            if (findings.Next is not { } next)
+                return _changes - before;
+            range = range.From(next);
+        }
     }
 
     /// <summary>Makes the changes visible and passes them to the observer.</summary>
@@ -49,9 +59,12 @@ public sealed class MvccWrite : IDisposable
         if (!_isOpen)
             return;
         _isOpen = false;
-        if (_events.Count == 0)
+        if (_changes == 0)
             return;
-        _store.Publish(_start + 1, _events);
+        bool isInParts = _changes > _events.Count;
+        if (isInParts)
+            PassPart();
+        _store.Publish(_start + 1, isInParts ? null : _events);
         _events.Clear();
     }
 
@@ -62,14 +75,28 @@ public sealed class MvccWrite : IDisposable
         Invariant.That(!_isOpen, $"a write transaction is still open");
         _isOpen = true;
         _start = currentRevision;
+        _changes = 0;
     }
 
     private bool Delete(ReadOnlySpan<byte> key)
     {
-        Revision revision = new(_start + 1, _events.Count);
-        if (_store.WriteDelete(revision, key) is not { } deletion)
+        if (_store.WriteDelete(Position, key) is not { } deletion)
             return false;
-        _events.Add(deletion);
+        Add(deletion);
         return true;
+    }
+
+    private void Add(MvccEvent change)
+    {
+        if (_events.Count == PartEvents && _store.Observer is null or ILargeWriteObserver)
+            PassPart();
+        _events.Add(change);
+        _changes++;
+    }
+
+    private void PassPart()
+    {
+        (_store.Observer as ILargeWriteObserver)?.WritingPart(_events);
+        _events.Clear();
     }
 }

@@ -9,6 +9,9 @@ public sealed class RangeChunks
 {
     private const long FirstLimit = 10;
 
+    /// <summary>The limit of keys adapts to the sizes of earlier chunks. If larger values follow, a chunk ends at this multiple of the largest request.</summary>
+    private const int RequestsPerChunkMax = 4;
+
     private readonly RangeReader _ranges;
     private readonly RangeRequest _request;
     private readonly long _maxRequestBytes;
@@ -35,7 +38,7 @@ public sealed class RangeChunks
     public Outcome<RangeResult> Next()
     {
         Invariant.That(!IsFinished, $"a streamed range has no chunk after the last");
-        Outcome<RangeResult> outcome = _ranges.Read(_request, default, withTotal: false);
+        Outcome<RangeResult> outcome = _ranges.Read(_request, withTotal: false, bytesMax: RequestsPerChunkMax * _maxRequestBytes);
         if (outcome.IsRefused)
         {
             IsFinished = true;
@@ -58,9 +61,10 @@ public sealed class RangeChunks
 
         int size = chunk.EncodedLength;
         chunk.Header = null;
+        chunk.Count = 0;
         _sent += chunk.KvCount;
         if (chunk.More)
-            _request.Key = ByteString.CopyFrom(KeyAfter(chunk));
+            _request.Key = ByteString.CopyFrom(RangeScan.After(chunk.LastKey()));
         if (!chunk.More || _sent == _limit)
             return Finish(chunk);
         chunk.More = false;
@@ -76,7 +80,7 @@ public sealed class RangeChunks
         if (!last.More)
             return last;
         _request.CountOnly = true;
-        Outcome<RangeResult> rest = _ranges.Read(_request, default);
+        Outcome<RangeResult> rest = _ranges.Read(_request);
         if (rest.IsRefused)
         {
             last.Dispose();
@@ -93,11 +97,5 @@ public sealed class RangeChunks
         if (size < _maxRequestBytes / 2)
             return limit > long.MaxValue / 2 ? limit : limit * 2;
         return size > _maxRequestBytes * 2 ? Math.Max(1, limit / 2) : limit;
-    }
-
-    private static byte[] KeyAfter(RangeResult chunk)
-    {
-        byte[] last = chunk.LastKey().ToArray();
-        return [.. last, 0];
     }
 }

@@ -1,10 +1,9 @@
 using System.Buffers;
-using Tenet.State.Backends;
 using Tenet.State.Mvcc.Index;
 
 namespace Tenet.State.Mvcc;
 
-/// <summary>The result of a query in the index, in pooled arrays, with the view of the backend that has the records.</summary>
+/// <summary>The keys that one slice of the index has given, in pooled arrays.</summary>
 internal sealed class RangeFindings : IDisposable
 {
     private PackedRevision[] _revisions = [];
@@ -12,26 +11,27 @@ internal sealed class RangeFindings : IDisposable
     private byte[] _keys = [];
     private int _keysEnd;
 
-    /// <summary>The revision of the store at the time of the query.</summary>
-    public long CurrentRevision { get; set; }
-
     /// <summary>The number of keys found.</summary>
     public int Count { get; private set; }
 
-    /// <summary>The number of keys in the range regardless of limit and filters; -1 if it was not requested.</summary>
-    public long Total { get; set; } = -1;
+    /// <summary>The number of keys visited, and of those that exist.</summary>
+    public int Visited { get; set; }
 
-    /// <summary>The view that has the records; null for a count.</summary>
-    public BackendRead? Read { get; set; }
+    public int Existing { get; set; }
 
-    /// <summary>True if the view belongs to the query and must not be disposed with this object.</summary>
-    public bool SharesRead { get; set; }
+    /// <summary>The key at which the next slice starts; null at the end of the range.</summary>
+    public byte[]? Next { get; set; }
+
+    /// <summary>The size of the collected keys.</summary>
+    public int KeyBytes => _keysEnd;
 
     public Revision RevisionAt(int index) => _revisions[index].Unpack();
 
-    public ref readonly Details DetailsAt(int index) => ref _details[index];
-
     public ReadOnlySpan<byte> KeyAt(int index) => _keys.AsSpan(_details[index].KeyOffset, _details[index].KeyLength);
+
+    /// <summary>The fields that the index knows. The key is there only if keys were collected.</summary>
+    public KeyValueFields FieldsAt(int index) =>
+        new() { Key = KeyAt(index), CreateRevision = _details[index].CreateRevision, ModRevision = _revisions[index].Main, Version = _details[index].Version };
 
     public void Add(in KeyVersion version, ReadOnlySpan<byte> key, bool withDetails, bool withKey)
     {
@@ -59,8 +59,6 @@ internal sealed class RangeFindings : IDisposable
 
     public void Dispose()
     {
-        if (!SharesRead)
-            Read?.Dispose();
         Return(ref _revisions);
         Return(ref _details);
         Return(ref _keys);
@@ -81,5 +79,5 @@ internal sealed class RangeFindings : IDisposable
         array = [];
     }
 
-    internal readonly record struct Details(long CreateRevision, long Version, int KeyOffset, int KeyLength);
+    private readonly record struct Details(long CreateRevision, long Version, int KeyOffset, int KeyLength);
 }

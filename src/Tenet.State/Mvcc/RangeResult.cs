@@ -1,9 +1,7 @@
 using System.Buffers;
 using Google.Protobuf;
-using Tenet.Foundation;
 using Tenet.Foundation.Binary;
 using Tenet.Protocol.Etcdserverpb;
-using Tenet.Protocol.Mvccpb;
 
 namespace Tenet.State.Mvcc;
 
@@ -13,17 +11,15 @@ namespace Tenet.State.Mvcc;
 /// </summary>
 public sealed class RangeResult : IDisposable
 {
+    internal const byte KvTag = 0x12;
     private const byte HeaderTag = 0x0a;
-    private const byte KvTag = 0x12;
     private const byte MoreTag = 0x18;
     private const byte CountTag = 0x20;
 
-    private readonly ChunkedBuffer _kvs = new();
-    private int _lastLength;
+    private readonly ChunkedBuffer _kvs;
 
-    internal RangeResult()
-    {
-    }
+    /// <param name="kvs">The records, as a <see cref="RecordSink"/> writes them. The result owns the buffer.</param>
+    internal RangeResult(ChunkedBuffer kvs) => _kvs = kvs;
 
     /// <summary>The revision of the store when it was read.</summary>
     public long Revision { get; internal set; }
@@ -35,7 +31,7 @@ public sealed class RangeResult : IDisposable
     public bool More { get; internal set; }
 
     /// <summary>The number of keys and values in the result.</summary>
-    public int KvCount { get; private set; }
+    public int KvCount { get; internal set; }
 
     /// <summary>The response header, which the server fills in; null for none.</summary>
     public ResponseHeader? Header { get; set; }
@@ -115,18 +111,7 @@ public sealed class RangeResult : IDisposable
     {
         RangeResponse response = new() { Header = Header, More = More, Count = Count };
         response.Kvs.Capacity = KvCount;
-        for (int i = 0; i < _kvs.Pieces; i++)
-        {
-            ReadOnlySpan<byte> piece = _kvs.Piece(i);
-            for (int at = 0; at < piece.Length;)
-            {
-                bool readable = Varint.TryRead(piece, ref at, out ulong tag) & Varint.TryRead(piece, ref at, out ulong length);
-                Invariant.That(readable && tag == KvTag, $"a range result holds bytes that it did not write");
-                response.Kvs.Add(KeyValue.Parser.ParseFrom(piece.Slice(at, (int)length)));
-                at += (int)length;
-            }
-        }
-
+        RecordSink.Parse(_kvs, response.Kvs);
         return response;
     }
 
@@ -149,22 +134,12 @@ public sealed class RangeResult : IDisposable
     /// <summary>Gets the last key.</summary>
     internal ReadOnlySpan<byte> LastKey()
     {
-        KeyValueRecord.TryRead(_kvs.Piece(_kvs.Pieces - 1)[^_lastLength..], out KeyValueFields fields);
+        ReadOnlySpan<byte> piece = _kvs.Piece(_kvs.Pieces - 1);
+        int at = 0;
+        ulong length = 0;
+        while (at < piece.Length && Varint.TryRead(piece, ref at, out _) && Varint.TryRead(piece, ref at, out length))
+            at += (int)length;
+        KeyValueRecord.TryRead(piece[^(int)length..], out KeyValueFields fields);
         return fields.Key;
-    }
-
-    /// <summary>Adds a stored record.</summary>
-    internal void Add(ReadOnlySpan<byte> record) => record.CopyTo(AddSpace(record.Length));
-
-    /// <summary>Adds space for a record of this length, which the caller encodes into it.</summary>
-    internal Span<byte> AddSpace(int length)
-    {
-        int prefix = 1 + Varint.SizeOf((ulong)length);
-        Span<byte> taken = _kvs.Reserve(prefix + length);
-        taken[0] = KvTag;
-        Varint.Write(taken[1..], (ulong)length);
-        KvCount++;
-        _lastLength = length;
-        return taken[prefix..];
     }
 }

@@ -8,7 +8,9 @@ internal sealed class RevisionPins
 {
     private readonly Lock _gate = new();
     private readonly List<long> _pins = [];
+    private readonly LinkedList<PinnedView> _views = new();
 
+    /// <summary>Adds a pin that cannot be revoked, for work of the member itself.</summary>
     public void Add(long revision)
     {
         lock (_gate)
@@ -21,17 +23,33 @@ internal sealed class RevisionPins
             _pins.Remove(revision);
     }
 
+    public void Add(PinnedView view)
+    {
+        lock (_gate)
+            view.Place = _views.AddLast(view);
+    }
+
+    /// <summary>Removes a view, which cannot be read afterwards.</summary>
+    public void Remove(PinnedView view)
+    {
+        view.Revoke();
+        lock (_gate)
+        {
+            if (view.Place is { } place)
+                _views.Remove(place);
+            view.Place = null;
+        }
+    }
+
     public bool AnyBefore(long revision)
     {
         lock (_gate)
-        {
-            foreach (long pin in _pins)
-            {
-                if (pin < revision)
-                    return true;
-            }
+            return _pins.Exists(pin => pin < revision) || _views.Any(view => view.Revision < revision);
+    }
 
-            return false;
-        }
+    public List<PinnedView> ViewsBefore(long revision)
+    {
+        lock (_gate)
+            return [.. _views.Where(view => view.Revision < revision)];
     }
 }

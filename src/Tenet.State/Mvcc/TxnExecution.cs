@@ -1,3 +1,5 @@
+using Google.Protobuf.Collections;
+using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 
@@ -7,72 +9,105 @@ namespace Tenet.State.Mvcc;
 /// Executes a transaction (docs/spec/api.md, 2.2, Txn): evaluates all comparisons on the state before it, checks the chosen branch, and
 /// executes it, which cannot fail any more.
 /// </summary>
-internal sealed class TxnExecution(KvExecutor executor, RangeReader ranges, bool skipRanges)
+/// <param name="executor">Executes its puts and deletions.</param>
+/// <param name="store">The store.</param>
+/// <param name="request">The transaction.</param>
+/// <param name="view">The state that it reads; null on the apply thread, where it may write. It goes to the pending answer, if there is one.</param>
+internal sealed class TxnExecution(KvExecutor executor, MvccStore store, TxnRequest request, PinnedView? view) : IDisposable
 {
     // The result of each (nested) transaction on the chosen path, in the order of execution.
     private readonly List<bool> _path = [];
+    private readonly long _revision = view?.CurrentRevision ?? store.CurrentRevision;
     private int _next;
+    private bool _ownsView = true;
 
-    public Outcome<TxnResponse> Read(MvccStore store, TxnRequest request)
+    /// <summary>The call that reads its view.</summary>
+    public CallAccount? Reader
     {
-        using ReadView view = store.OpenView();
-        ReadContext context = new(view, 0);
-        Compare(request, context);
-        if (Check(request, view.CurrentRevision, view.CompactRevision) is { } error)
+        set => view!.Reader = value;
+    }
+
+    /// <summary>The lowest revision that a range of the transaction names; <see cref="long.MaxValue"/> if none does.</summary>
+    public static long LowestRevision(TxnRequest transaction) => Math.Min(LowestRevision(transaction.Success), LowestRevision(transaction.Failure));
+
+    /// <summary>Evaluates the comparisons. It comes first.</summary>
+    public IEnumerable<ReadStep> Decide() => Decide(request);
+
+    /// <summary>Checks whether a read on the chosen path asks for an unavailable revision.</summary>
+    public EtcdError? CheckRevisions() => Check(request, onlyRanges: true);
+
+    /// <summary>Executes the chosen path.</summary>
+    /// <param name="reads">Which reads are wanted.</param>
+    /// <param name="pending">What the response still lacks; null if it is complete.</param>
+    public Outcome<TxnResponse> Execute(WantedReads reads, out PendingAnswer? pending)
+    {
+        pending = null;
+        if (Check(request, onlyRanges: false) is { } error)
             return error;
         _next = 0;
-        TxnResponse response = Execute(request, null, context);
-        response.Header.Revision = view.CurrentRevision;
+        AnswerDraft draft = new(store, view, reads);
+        using MvccWrite? write = view is null ? store.BeginWrite() : null;
+        TxnResponse response = Execute(request, write, ref draft);
+        response.Header.Revision = write?.Revision ?? _revision;
+        pending = draft.Finish(response);
+        _ownsView = pending is null;
         return response;
     }
 
-    public Outcome<TxnResponse> Write(MvccStore store, TxnRequest request)
+    public void Dispose()
     {
-        Compare(request, default);
-        if (Check(request, store.CurrentRevision, store.CompactRevision) is { } error)
-            return error;
-        _next = 0;
-        using MvccWrite write = store.BeginWrite();
-        TxnResponse response = Execute(request, write, default);
-        response.Header.Revision = write.Revision;
-        return response;
+        if (_ownsView)
+            view?.Dispose();
     }
 
-    /// <summary>Checks whether a read on the path that would be chosen now asks for an unavailable revision. Any thread.</summary>
-    public EtcdError? CheckRevisions(MvccStore store, TxnRequest request)
+    private static long LowestRevision(RepeatedField<RequestOp> operations)
     {
-        using ReadView view = store.OpenView();
-        Compare(request, new ReadContext(view, 0));
-        return Check(request, view.CurrentRevision, view.CompactRevision, onlyRanges: true);
+        long lowest = long.MaxValue;
+        foreach (RequestOp operation in operations)
+        {
+            if (operation.RequestRange is { Revision: > 0 } range)
+                lowest = Math.Min(lowest, range.Revision);
+            if (operation.RequestTxn is { } nested)
+                lowest = Math.Min(lowest, LowestRevision(nested));
+        }
+
+        return lowest;
     }
 
-    private void Compare(TxnRequest request, ReadContext context)
+    private IEnumerable<ReadStep> Decide(TxnRequest transaction)
     {
         bool succeeded = true;
-        foreach (Compare compare in request.Compare)
+        for (int i = 0; succeeded && i < transaction.Compare.Count; i++)
         {
-            succeeded = ranges.Holds(compare, context);
-            if (!succeeded)
-                break;
+            Comparison comparison = new(store, transaction.Compare[i], MvccStore.EndOf(_revision));
+            while (comparison.Result is null)
+                yield return comparison.Step(view);
+            succeeded = comparison.Result.Value;
         }
 
         _path.Add(succeeded);
-        foreach (RequestOp operation in succeeded ? request.Success : request.Failure)
+        RepeatedField<RequestOp> operations = succeeded ? transaction.Success : transaction.Failure;
+        for (int i = 0; i < operations.Count; i++)
         {
-            if (operation.RequestCase == RequestOp.RequestOneofCase.RequestTxn)
-                Compare(operation.RequestTxn, context);
+            if (operations[i].RequestTxn is not { } nested)
+                continue;
+            foreach (ReadStep step in Decide(nested))
+                yield return step;
         }
+
+        // What follows costs a lookup for each operation.
+        yield return new ReadStep(operations.Count);
     }
 
-    private EtcdError? Check(TxnRequest request, long current, long compact, bool onlyRanges = false)
+    private EtcdError? Check(TxnRequest transaction, bool onlyRanges)
     {
-        foreach (RequestOp operation in _path[_next++] ? request.Success : request.Failure)
+        foreach (RequestOp operation in _path[_next++] ? transaction.Success : transaction.Failure)
         {
             EtcdError? error = operation.RequestCase switch
             {
-                RequestOp.RequestOneofCase.RequestRange => CheckRange(operation.RequestRange, current, compact),
-                RequestOp.RequestOneofCase.RequestPut when !onlyRanges => executor.CheckPut(operation.RequestPut, current),
-                RequestOp.RequestOneofCase.RequestTxn => Check(operation.RequestTxn, current, compact, onlyRanges),
+                RequestOp.RequestOneofCase.RequestRange => CheckRange(operation.RequestRange),
+                RequestOp.RequestOneofCase.RequestPut when !onlyRanges => executor.CheckPut(operation.RequestPut),
+                RequestOp.RequestOneofCase.RequestTxn => Check(operation.RequestTxn, onlyRanges),
                 _ => null,
             };
             if (error != null)
@@ -83,35 +118,36 @@ internal sealed class TxnExecution(KvExecutor executor, RangeReader ranges, bool
     }
 
     // Unlike a range on its own, one with a negative revision is compared with the compact revision.
-    private static EtcdError? CheckRange(RangeRequest request, long current, long compact)
+    private EtcdError? CheckRange(RangeRequest range)
     {
-        if (request.Revision == 0)
+        if (range.Revision == 0)
             return null;
-        if (request.Revision > current)
+        if (range.Revision > _revision)
             return EtcdErrors.FutureRevision;
-        return request.Revision < compact ? EtcdErrors.Compacted : null;
+        return range.Revision < (view?.CompactRevision ?? store.CompactRevision) ? EtcdErrors.Compacted : null;
     }
 
-    private TxnResponse Execute(TxnRequest request, MvccWrite? write, ReadContext context)
+    private TxnResponse Execute(TxnRequest transaction, MvccWrite? write, ref AnswerDraft draft)
     {
         bool succeeded = _path[_next++];
         TxnResponse response = new() { Header = new ResponseHeader(), Succeeded = succeeded };
-        foreach (RequestOp operation in succeeded ? request.Success : request.Failure)
+        foreach (RequestOp operation in succeeded ? transaction.Success : transaction.Failure)
         {
             ResponseOp answer = new();
             switch (operation.RequestCase)
             {
                 case RequestOp.RequestOneofCase.RequestRange:
-                    answer.ResponseRange = Range(operation.RequestRange, write, context);
+                    answer.ResponseRange = new RangeResponse { Header = new ResponseHeader { Revision = write?.Revision ?? _revision } };
+                    draft.AddRange(answer.ResponseRange, operation.RequestRange, write?.Position ?? MvccStore.EndOf(_revision));
                     break;
                 case RequestOp.RequestOneofCase.RequestPut:
-                    answer.ResponsePut = executor.Put(write!, operation.RequestPut);
+                    answer.ResponsePut = executor.Put(write!, operation.RequestPut, ref draft);
                     break;
                 case RequestOp.RequestOneofCase.RequestDeleteRange:
-                    answer.ResponseDeleteRange = executor.DeleteRange(write!, operation.RequestDeleteRange);
+                    answer.ResponseDeleteRange = KvExecutor.DeleteRange(write!, operation.RequestDeleteRange, ref draft);
                     break;
                 case RequestOp.RequestOneofCase.RequestTxn:
-                    answer.ResponseTxn = Execute(operation.RequestTxn, write, context);
+                    answer.ResponseTxn = Execute(operation.RequestTxn, write, ref draft);
                     break;
             }
 
@@ -119,15 +155,5 @@ internal sealed class TxnExecution(KvExecutor executor, RangeReader ranges, bool
         }
 
         return response;
-    }
-
-    private RangeResponse Range(RangeRequest request, MvccWrite? write, ReadContext context)
-    {
-        if (skipRanges)
-            return new RangeResponse { Header = new ResponseHeader { Revision = write?.Revision ?? context.View!.CurrentRevision } };
-        Outcome<RangeResult> outcome = ranges.Read(request, write == null ? context : new ReadContext(null, write.Revision));
-        Foundation.Invariant.That(!outcome.IsRefused, $"a range failed after its transaction was checked: {outcome.Error}");
-        using RangeResult result = outcome.Response;
-        return result.ToResponse();
     }
 }

@@ -31,7 +31,11 @@ internal sealed class EventBatch
         Filtered filtered = Filter((watcher.DropsPuts ? DropPuts : 0) | (watcher.DropsDeletes ? DropDeletes : 0));
         int start = FirstAfter(filtered.Events, from - 1);
         int end = FirstAfter(filtered.Events, to);
-        return new EventRun(new ArraySegment<WatchEvent>(filtered.Events, start, end - start), filtered.BytesBefore[end] - filtered.BytesBefore[start]);
+        ArraySegment<WatchEvent> events = new(filtered.Events, start, end - start);
+        // A few events must not keep a whole page of history in memory.
+        if (events.Count < filtered.Events.Length / 2)
+            events = events.ToArray();
+        return new EventRun(events, filtered.BytesBefore[end] - filtered.BytesBefore[start]);
     }
 
     private Filtered Filter(int filter)

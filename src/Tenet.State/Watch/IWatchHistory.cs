@@ -11,6 +11,9 @@ internal interface IWatchHistory
     /// <summary>The compact revision. Events before it may be missing.</summary>
     long CompactRevision { get; }
 
+    /// <summary>The store, from which events are read again if they cannot stay in memory; null if they always stay there.</summary>
+    MvccStore? Store => null;
+
     /// <summary>
     /// Reads the events of complete revisions, at least one revision and about this many bytes. Returns an error if the revision is
     /// compacted.
@@ -24,11 +27,13 @@ internal interface IWatchHistory
 /// <summary>The history of a <see cref="MvccStore"/>.</summary>
 internal sealed class StoreHistory(MvccStore store) : IWatchHistory
 {
+    public MvccStore Store => store;
+
     public long CurrentRevision => store.CurrentRevision;
 
     public long CompactRevision => store.CompactRevision;
 
-    public Outcome<HistoryPage> ReadHistory(long fromRevision, long maxBytes) => store.ReadHistory(fromRevision, maxBytes);
+    public Outcome<HistoryPage> ReadHistory(long fromRevision, long maxBytes) => store.ReadHistory(fromRevision, maxBytes, takesLarge: false);
 
     public bool TryGetAt(ReadOnlySpan<byte> key, long revision, out ReadOnlyMemory<byte> keyValue) => store.TryGetAt(key, revision, out keyValue);
 }

@@ -1,3 +1,4 @@
+using System.Buffers;
 using Google.Protobuf;
 using Tenet.Foundation.Binary;
 using Tenet.State.Mvcc;
@@ -15,6 +16,7 @@ internal sealed class WatchEvent(MvccEvent change)
     private const byte KeyValueTag = (2 << 3) | 2;
     private const byte PreviousTag = (3 << 3) | 2;
     private const byte Delete = 1;
+    private const int HeadBytesMax = 16;
 
     // Needed by each response that contains the event.
     private readonly int _contentBytes = (change.IsDelete ? 2 : 0) + SizeOfField(change.KeyValue.Length);
@@ -25,35 +27,58 @@ internal sealed class WatchEvent(MvccEvent change)
 
     public long Revision => change.Revision.Main;
 
+    public MvccEvent Change => change;
+
+    /// <summary>The loaded previous KeyValue; empty if there is none.</summary>
+    public ReadOnlySpan<byte> PreviousKeyValue => _previous!.KeyValue.Span;
+
     /// <summary>
     /// Loads the previous KeyValue, unless that was done before. There is none if the event created the key, or if the previous revision is
     /// compacted. Any thread; if two threads do it at the same time, one result is kept.
     /// </summary>
-    public void LoadPrevious(IWatchHistory history)
+    /// <returns>False if it is longer than <paramref name="bytesMax"/>. It is not kept then, because other streams hold this event too.</returns>
+    public bool TryLoadPrevious(IWatchHistory history, long bytesMax)
     {
-        if (_previous is not null)
-            return;
-        bool found = history.TryGetAt(change.Key.Span, Revision - 1, out ReadOnlyMemory<byte> previous) && !change.IsCreate;
-        Interlocked.CompareExchange(ref _previous, new Previous(found ? previous : default), null);
+        if (_previous is { } loaded)
+            return loaded.KeyValue.Length <= bytesMax;
+        ReadOnlyMemory<byte> previous = default;
+        if (!change.IsCreate)
+            history.TryGetAt(change.Key.Span, Revision - 1, out previous);
+        if (previous.Length > bytesMax)
+            return false;
+        Interlocked.CompareExchange(ref _previous, new Previous(previous), null);
+        return true;
     }
+
+    /// <summary>Adds the event to a sink, with a previous KeyValue that may be empty. Large values are not copied in one piece.</summary>
+    public void AddTo(RecordSink sink, ReadOnlySpan<byte> previous)
+    {
+        int content = ContentBytes(previous.Length);
+        sink.Added(SizeOfField(content));
+        if (sink.Output is not { } output)
+            return;
+        Span<byte> head = output.GetSpan(HeadBytesMax);
+        output.Advance(WriteHead(head, content));
+        output.Write(change.KeyValue.Span);
+        if (previous.IsEmpty)
+            return;
+        output.Advance(WriteTag(output.GetSpan(HeadBytesMax), PreviousTag, previous.Length));
+        output.Write(previous);
+    }
+
+    /// <summary>The number of bytes that <see cref="AddTo"/> adds.</summary>
+    public int SizeWith(ReadOnlySpan<byte> previous) => SizeOfField(ContentBytes(previous.Length));
 
     /// <summary>The number of bytes that <see cref="Write"/> writes.</summary>
     public int SizeOf(bool withPrevious) => SizeOfField(ContentBytes(withPrevious));
 
     /// <summary>
     /// Writes the event with tag and length, <see cref="SizeOf"/> bytes. Before writing with the previous value, call <see
-    /// cref="LoadPrevious"/>.
+    /// cref="TryLoadPrevious"/>.
     /// </summary>
     public void Write(Span<byte> target, bool withPrevious)
     {
-        int at = WriteTag(target, EventsTag, ContentBytes(withPrevious));
-        if (change.IsDelete)
-        {
-            target[at++] = TypeTag;
-            target[at++] = Delete;
-        }
-
-        at += WriteTag(target[at..], KeyValueTag, change.KeyValue.Length);
+        int at = WriteHead(target, ContentBytes(withPrevious));
         change.KeyValue.Span.CopyTo(target[at..]);
         if (!withPrevious || _previous!.KeyValue.IsEmpty)
             return;
@@ -63,8 +88,22 @@ internal sealed class WatchEvent(MvccEvent change)
         _previous.KeyValue.Span.CopyTo(target[at..]);
     }
 
-    private int ContentBytes(bool withPrevious) =>
-        withPrevious && !_previous!.KeyValue.IsEmpty ? _contentBytes + SizeOfField(_previous.KeyValue.Length) : _contentBytes;
+    /// <summary>Writes everything before the KeyValue's bytes.</summary>
+    private int WriteHead(Span<byte> target, int contentBytes)
+    {
+        int at = WriteTag(target, EventsTag, contentBytes);
+        if (change.IsDelete)
+        {
+            target[at++] = TypeTag;
+            target[at++] = Delete;
+        }
+
+        return at + WriteTag(target[at..], KeyValueTag, change.KeyValue.Length);
+    }
+
+    private int ContentBytes(bool withPrevious) => withPrevious ? ContentBytes(_previous!.KeyValue.Length) : _contentBytes;
+
+    private int ContentBytes(int previousLength) => previousLength == 0 ? _contentBytes : _contentBytes + SizeOfField(previousLength);
 
     private static int SizeOfField(int length) => 1 + CodedOutputStream.ComputeLengthSize(length) + length;
 

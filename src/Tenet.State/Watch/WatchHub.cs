@@ -24,7 +24,7 @@ namespace Tenet.State.Watch;
 /// order: the hub's lock, then a stream's queue lock.
 /// </para>
 /// </remarks>
-public sealed class WatchHub : IMvccObserver
+public sealed partial class WatchHub : IMvccObserver
 {
     /// <summary>The maximum number of different revisions in one catch-up response.</summary>
     private const int RevisionsPerReplyMax = 1000;
@@ -137,7 +137,7 @@ public sealed class WatchHub : IMvccObserver
 
             foreach (WatchedRange range in _touched)
             {
-                DistributeNeedsLock(range, revision);
+                DistributeNeedsLock(range, revision, isLarge: false);
                 range.Written.Clear();
             }
 
@@ -214,7 +214,7 @@ public sealed class WatchHub : IMvccObserver
             }
 
             foreach (Watcher watcher in watchers)
-                watcher.Range.Found = null;
+                (watcher.Range.Found, watcher.Range.FoundSpan) = (null, default);
             anyLeft = _unsynced.Count > 0;
         }
 
@@ -308,6 +308,7 @@ public sealed class WatchHub : IMvccObserver
             if (!stream.Watchers.Remove(id, out Watcher? watcher))
                 return;
             UnregisterNeedsLock(watcher);
+            stream.Account?.Charge(-watcher.Bytes);
             if (stream.Victims.Count == 0)
                 _streamsWithVictims.Remove(stream);
             stream.AllowWatchers(stream.Watchers.Count);
@@ -339,6 +340,23 @@ public sealed class WatchHub : IMvccObserver
             stream.Watchers.Clear();
             _streams.Remove(stream);
             _streamsWithVictims.Remove(stream);
+        }
+    }
+
+    /// <summary>Gets the key of each watcher of a stream, and the number of revisions that it is behind.</summary>
+    internal List<(byte[] Key, long Lag)> LagsOf(WatchStream stream)
+    {
+        lock (_lock)
+        {
+            Dictionary<long, long> unsent = stream.OldestUnsent();
+            List<(byte[] Key, long Lag)> lags = new(stream.Watchers.Count);
+            foreach (Watcher watcher in stream.Watchers.Values.Where(static watcher => watcher.State != WatcherState.Compacted))
+            {
+                long next = unsent.GetValueOrDefault(watcher.Id, watcher.State == WatcherState.Synced ? _revision + 1 : watcher.NextRevision);
+                lags.Add((watcher.Range.Key, _revision + 1 - next));
+            }
+
+            return lags;
         }
     }
 
@@ -404,6 +422,7 @@ public sealed class WatchHub : IMvccObserver
 
         range.Watchers++;
         _watchers++;
+        JoinLargeWriteNeedsLock(range);
         Watcher watcher = new(stream, id, range, request.StartRevision)
         {
             DropsPuts = request.Filters.Contains(WatchCreateRequest.Types.FilterType.Noput),
@@ -413,6 +432,7 @@ public sealed class WatchHub : IMvccObserver
             NotifiesProgress = request.ProgressNotify,
         };
         stream.Watchers.Add(id, watcher);
+        stream.Account?.Charge(watcher.Bytes);
         stream.AllowWatchers(stream.Watchers.Count);
         return watcher;
     }
@@ -459,7 +479,7 @@ public sealed class WatchHub : IMvccObserver
         }
     }
 
-    private void DistributeNeedsLock(WatchedRange range, long revision)
+    private void DistributeNeedsLock(WatchedRange range, long revision, bool isLarge)
     {
         // Backwards, because a watcher whose stream is full leaves the list, and the last one takes its position.
         for (int i = range.Synced.Count - 1; i >= 0; i--)
@@ -467,8 +487,7 @@ public sealed class WatchHub : IMvccObserver
             Watcher watcher = range.Synced[i];
             if (watcher.NextRevision > revision)
                 continue;
-            EventRun events = range.Written.For(watcher, revision, revision);
-            if (events.IsEmpty || TryDeliverNeedsLock(watcher, events, revision))
+            if (isLarge ? TryDeliverNeedsLock(watcher, range.WrittenSpan, revision) : TryDeliverNeedsLock(watcher, range.Written.For(watcher, revision, revision), revision))
                 continue;
             range.RemoveSynced(watcher);
             watcher.NextRevision = revision;
@@ -476,18 +495,15 @@ public sealed class WatchHub : IMvccObserver
         }
     }
 
+    private static WatchReply ReplyFor(Watcher watcher, long headerRevision) =>
+        new() { WatchId = watcher.Id, Revision = headerRevision, WithPrevious = watcher.WithPrevious, MayBeFragmented = watcher.MayBeFragmented };
+
+    /// <returns>False if there are events and the stream has no space for them.</returns>
     private static bool TryDeliverNeedsLock(Watcher watcher, EventRun events, long headerRevision)
     {
-        WatchReply reply = new()
-        {
-            WatchId = watcher.Id,
-            Revision = headerRevision,
-            Events = events.Events,
-            EventBytes = events.Bytes,
-            WithPrevious = watcher.WithPrevious,
-            MayBeFragmented = watcher.MayBeFragmented,
-        };
-        if (!watcher.Stream.TryQueue(reply))
+        if (events.IsEmpty)
+            return true;
+        if (!watcher.Stream.TryQueue(ReplyFor(watcher, headerRevision) with { Events = events.Events, EventBytes = events.Bytes }, watcher))
             return false;
         watcher.HadEvents = true;
         return true;
@@ -550,6 +566,9 @@ public sealed class WatchHub : IMvccObserver
         if (outcome.IsRefused)
             return from - 1;
 
+        if (outcome.Response is { IsLarge: true, NextRevision: long next })
+            return next - 1 > present ? present : MatchLargeRevision(ranges, next - 1) ? next - 1 : from - 1;
+
         List<WatchedRange> matched = new();
         foreach (MvccEvent change in outcome.Response.Events)
         {
@@ -573,8 +592,11 @@ public sealed class WatchHub : IMvccObserver
         while (watcher.NextRevision <= end)
         {
             long last = Math.Min(end, watcher.NextRevision + RevisionsPerReplyMax - 1);
-            EventRun events = watcher.Range.Found!.For(watcher, watcher.NextRevision, last);
-            if (!events.IsEmpty && !TryDeliverNeedsLock(watcher, events, present))
+            EventSpan large = watcher.Range.FoundSpan;
+            bool isDelivered = !large.IsEmpty && large.First.Main <= last
+                ? TryDeliverNeedsLock(watcher, large, present)
+                : TryDeliverNeedsLock(watcher, watcher.Range.Found!.For(watcher, watcher.NextRevision, last), present);
+            if (!isDelivered)
             {
                 AddVictimNeedsLock(watcher);
                 return;

@@ -44,6 +44,9 @@ public readonly record struct WatchReply
 
     internal ArraySegment<WatchEvent> Events { get; init; }
 
+    /// <summary>The events, if they are not in memory.</summary>
+    internal StoredEvents? Stored { get; init; }
+
     /// <summary>True if the events include previous values.</summary>
     internal bool WithPrevious { get; init; }
 
@@ -54,7 +57,10 @@ public readonly record struct WatchReply
     internal long EventBytes { get; init; }
 
     /// <summary>True if it contains no events: a response to a request, a progress notification or a cancellation.</summary>
-    internal bool IsAnswer => Events.Count == 0;
+    internal bool IsAnswer => Events.Count == 0 && Stored is null;
+
+    /// <summary>The revision of its first event.</summary>
+    internal long FirstRevision => Stored?.First.Main ?? Events[0].Revision;
 
     /// <summary>Creates the generated message, for callers that do not write protobuf.</summary>
     public WatchResponse ToMessage()

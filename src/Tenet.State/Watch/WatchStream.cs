@@ -1,7 +1,9 @@
 using System.ComponentModel;
 using System.Threading.Tasks.Sources;
 using Tenet.Foundation;
+using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.State.Mvcc;
 
 namespace Tenet.State.Watch;
 
@@ -21,7 +23,7 @@ namespace Tenet.State.Watch;
 /// <see cref="WatchHubOptions.CompleteOnPool"/>).
 /// </para>
 /// </remarks>
-public sealed class WatchStream : IDisposable, IValueTaskSource<bool>
+public sealed partial class WatchStream : IDisposable, IValueTaskSource<bool>
 {
     /// <summary>The maximum number of queued responses to requests before the next request is read.</summary>
     private const int AnswersQueuedMax = 16;
@@ -51,6 +53,9 @@ public sealed class WatchStream : IDisposable, IValueTaskSource<bool>
         NextProgress = now + progressInterval;
         AllowWatchers(0);
     }
+
+    /// <summary>What its watchers and queued events are charged to; null if they are not. Set it before the first request.</summary>
+    internal CallAccount? Account { get; set; }
 
     /// <summary>The watchers by ID. Protected by the hub's lock.</summary>
     internal SortedDictionary<long, Watcher> Watchers { get; } = [];
@@ -135,20 +140,16 @@ public sealed class WatchStream : IDisposable, IValueTaskSource<bool>
             reply = rest;
             _rest = null;
         }
-        else if (!TryDequeue(out reply))
+        else if (TryDequeue(out reply, out _))
+        {
+            reply = Load(reply);
+        }
+        else
         {
             return false;
         }
 
-        if (reply.WithPrevious)
-        {
-            foreach (WatchEvent change in reply.Events.AsSpan())
-                change.LoadPrevious(_hub.History);
-        }
-
-        reply = _hub.Stamp(reply);
-        if (reply.MayBeFragmented && reply.EventCount > 1 && WatchReplyCodec.Instance.SizeOf(reply) >= _hub.Options.FragmentBytes)
-            (reply, _rest) = Cut(reply);
+        (reply, _rest) = Split(reply);
         return true;
     }
 
@@ -179,6 +180,8 @@ public sealed class WatchStream : IDisposable, IValueTaskSource<bool>
         lock (_queueLock)
         {
             _closed = true;
+            foreach (WatchReply reply in _queue)
+                reply.Stored?.View.Dispose();
             _queue.Clear();
             _eventsQueued = 0;
             space = _requestSpace;
@@ -231,27 +234,29 @@ public sealed class WatchStream : IDisposable, IValueTaskSource<bool>
     }
 
     /// <summary>
-    /// Queues events. Returns false if there is no space; <see cref="WatchHub.SpaceArrived"/> is then called when there is.
+    /// Queues events. Returns false if there is no space; <see cref="WatchHub.SpaceArrived"/> is then called when there is. If memory is short, only
+    /// their place in the history is queued.
     /// </summary>
-    internal bool TryQueue(in WatchReply reply)
+    internal bool TryQueue(in WatchReply reply, Watcher watcher)
     {
         lock (_queueLock)
         {
             if (_closed)
                 return true;
-            bool fits = _eventRepliesQueued < _eventRepliesMax && _bytesQueued + reply.EventBytes <= _hub.Options.QueuedBytesMax;
-            if (!fits && _eventRepliesQueued > 0)
-            {
-                _tellsSpace = true;
-                return false;
-            }
-
-            _eventRepliesQueued++;
-            _eventsQueued += reply.EventCount;
-            _bytesQueued += reply.EventBytes;
-            EnqueueNeedsLock(reply);
+            if (_eventRepliesQueued > 0 && (_eventRepliesQueued >= _eventRepliesMax || _bytesQueued + reply.EventBytes > _hub.Options.QueuedBytesMax))
+                return RefuseNeedsLock();
+            if (!TryChargeNeedsLock(MemoryOf(reply)))
+                return TryQueueStoredNeedsLock(reply with { Events = default }, watcher, reply.Events[0].Change.Revision, reply.Events[^1].Change.Revision, reply.EventCount);
+            EnqueueEventsNeedsLock(reply);
             return true;
         }
+    }
+
+    /// <summary>Same as the other overload, for events that are not in memory.</summary>
+    internal bool TryQueue(in WatchReply reply, Watcher watcher, in EventSpan events)
+    {
+        lock (_queueLock)
+            return _closed || TryQueueStoredNeedsLock(reply, watcher, events.First, events.Last, events.CountFor(watcher));
     }
 
     /// <summary>True if the queue has enough space for victims to try again.</summary>
@@ -260,7 +265,7 @@ public sealed class WatchStream : IDisposable, IValueTaskSource<bool>
         get
         {
             lock (_queueLock)
-                return HasSpaceNeedsLock;
+                return !_tellsSpace && HasSpaceNeedsLock;
         }
     }
 
@@ -269,14 +274,20 @@ public sealed class WatchStream : IDisposable, IValueTaskSource<bool>
 
     private bool HasSpaceNeedsLock => _eventRepliesQueued <= _eventRepliesMax / 4 && _bytesQueued <= _hub.Options.QueuedBytesMax / 2;
 
-    private bool TryDequeue(out WatchReply reply)
+    /// <summary>Takes the next response as it is queued. It is done with when this is called again.</summary>
+    /// <param name="reply">The response. Previous values are not loaded.</param>
+    /// <param name="moreFollows">True if another response is sure to follow at once.</param>
+    internal bool TryDequeue(out WatchReply reply, out bool moreFollows)
     {
         bool spaceArrived = false;
         TaskCompletionSource? requestSpace = null;
         lock (_queueLock)
         {
+            ReleaseTakenNeedsLock();
+            moreFollows = false;
             if (!_queue.TryDequeue(out reply))
                 return false;
+            moreFollows = _queue.TryPeek(out WatchReply next) && next.Stored is null;
             if (reply.IsAnswer)
             {
                 if (--_answersQueued < AnswersQueuedMax)
@@ -285,7 +296,9 @@ public sealed class WatchStream : IDisposable, IValueTaskSource<bool>
             else
             {
                 _eventRepliesQueued--;
-                _eventsQueued -= reply.EventCount;
+                _eventsQueued -= reply.Stored?.Count ?? reply.EventCount;
+                _taken = (reply.WatchId, reply.FirstRevision, MemoryOf(reply));
+                reply.Stored?.Watcher.HasStoredEvents = false;
                 _bytesQueued -= reply.EventBytes;
                 if (_tellsSpace && HasSpaceNeedsLock)
                 {
@@ -298,12 +311,15 @@ public sealed class WatchStream : IDisposable, IValueTaskSource<bool>
         requestSpace?.TrySetResult();
         if (spaceArrived)
             _hub.SpaceArrived();
+        reply = _hub.Stamp(reply);
         return true;
     }
 
-    /// <summary>Splits off as many events as fit into the limit, at least one.</summary>
-    private (WatchReply Piece, WatchReply? Left) Cut(in WatchReply reply)
+    /// <summary>Splits off as many events as fit into a fragment, at least one, if the watcher allows fragments.</summary>
+    internal (WatchReply Piece, WatchReply? Left) Split(in WatchReply reply)
     {
+        if (!reply.MayBeFragmented || reply.EventCount < 2 || WatchReplyCodec.Instance.SizeOf(reply) < _hub.Options.FragmentBytes)
+            return (reply, null);
         long size = WatchReplyCodec.Instance.SizeOf(reply with { Events = default, Fragment = true });
         int count = 0;
         foreach (WatchEvent change in reply.Events.AsSpan())
@@ -317,6 +333,20 @@ public sealed class WatchStream : IDisposable, IValueTaskSource<bool>
         return count == reply.EventCount
             ? (reply, null)
             : (reply with { Events = reply.Events[..count], Fragment = true }, reply with { Events = reply.Events[count..] });
+    }
+
+    private bool RefuseNeedsLock()
+    {
+        _tellsSpace = true;
+        return false;
+    }
+
+    private void EnqueueEventsNeedsLock(in WatchReply reply)
+    {
+        _eventRepliesQueued++;
+        _eventsQueued += reply.Stored?.Count ?? reply.EventCount;
+        _bytesQueued += reply.EventBytes;
+        EnqueueNeedsLock(reply);
     }
 
     private void EnqueueNeedsLock(in WatchReply reply)

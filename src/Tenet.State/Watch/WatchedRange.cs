@@ -24,6 +24,12 @@ internal sealed class WatchedRange(byte[] key, byte[]? end)
     /// <summary>The events of the current catch-up pass in this range; null if no watcher of it takes part.</summary>
     public EventBatch? Found { get; set; }
 
+    /// <summary>Stands for <see cref="Written"/> in a large write.</summary>
+    public EventSpan WrittenSpan;
+
+    /// <summary>Stands for <see cref="Found"/> if the pass is about a large revision.</summary>
+    public EventSpan FoundSpan;
+
     public void AddSynced(Watcher watcher)
     {
         watcher.State = WatcherState.Synced;

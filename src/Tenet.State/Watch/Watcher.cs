@@ -60,6 +60,12 @@ internal sealed class Watcher(WatchStream stream, long id, WatchedRange range, l
     /// <summary>The index in the range's list of synced watchers.</summary>
     public int Slot { get; set; }
 
+    /// <summary>True while a response with stored events waits for it. Protected by its stream's queue lock.</summary>
+    public bool HasStoredEvents { get; set; }
+
+    /// <summary>About its memory, with that of its range and of a place in the queue.</summary>
+    public long Bytes => 640 + Range.Key.Length + (Range.End?.Length ?? 0);
+
     /// <summary>True if it had events since the last progress notifications of the stream.</summary>
     public bool HadEvents { get; set; }
 }

@@ -200,6 +200,8 @@ public sealed class Port
         bool opened = false;
         try
         {
+            // The first request may have arrived already. It must not be handled on the thread of the accept loop.
+            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             opened = await SecureAsync(connection) && await open(connection);
         }
         catch (Exception failure)

@@ -23,6 +23,9 @@ internal struct KeyEntry
 
     public readonly Revision Newest => new(_main, _sub);
 
+    /// <summary>About the memory of its history.</summary>
+    public readonly int HistoryBytes => History is null ? 0 : 72 + 24 * History.Count;
+
     private readonly long Version => _version >= 0 ? _version : ~_version;
 
     private readonly PackedRevision Packed => new(_main, _sub);
@@ -76,6 +79,34 @@ internal struct KeyEntry
         }
 
         return History != null && TryGetOlder(History, at, out version);
+    }
+
+    /// <summary>Gets the key as it was just before a position in the history, which may be in the middle of a transaction.</summary>
+    public readonly bool TryGetBefore(Revision before, out KeyVersion version)
+    {
+        if (Newest < before)
+            return TryGet(long.MaxValue, out version);
+        version = default;
+        if (History is not { } history)
+            return false;
+        int found = history.LastAt(0, history.Count, before.Main);
+        while (found >= 0 && history[found].Unpack() >= before)
+            found--;
+        if (found < 0)
+            return false;
+        if (found >= history.NewestStart)
+        {
+            version = new KeyVersion(history[found].Unpack(), _created, Version - (history.Count - found));
+            return true;
+        }
+
+        int i = history.EndedCount - 1;
+        while (history.StartOf(i) > found)
+            i--;
+        ref readonly KeyHistory.EndedGeneration generation = ref history.Ended(i);
+        int deletion = generation.End - 1;
+        version = new KeyVersion(history[found].Unpack(), generation.Created, generation.Version - (deletion - found));
+        return found != deletion;
     }
 
     /// <summary>Gets the effect of a compaction at a revision (docs/spec/storage.md, 6.2).</summary>

@@ -11,17 +11,25 @@ internal sealed class KeyIndex
     private const int DepthMax = 16;
     private const int MergeBelow = 16;
     private const int MergedMax = 48;
+    private const long EntryBytes = 60;
 
     private readonly IndexBranch[] _path = new IndexBranch[DepthMax];
     private readonly int[] _slots = new int[DepthMax];
     private object _root = new IndexLeaf();
     private int _depth;
+    private long _keyBytes;
+    private long _historyBytes;
 
     /// <summary>The number of existing keys.</summary>
     public int LiveCount { get; private set; }
 
     /// <summary>The number of keys, including deleted ones that are not compacted yet.</summary>
     public int KeyCount { get; private set; }
+
+    /// <summary>About the memory of the index, with the free space in its leaves.</summary>
+    public long Bytes => KeyCount * EntryBytes + _keyBytes + _keyBytes / 4 + _historyBytes;
+
+    public long AverageKeyLength => _keyBytes / Math.Max(1, KeyCount);
 
     /// <summary>The main revision of the newest change.</summary>
     public long LatestRevision { get; private set; }
@@ -41,7 +49,9 @@ internal sealed class KeyIndex
 
         if (!entry.TryGet(long.MaxValue, out before))
             AddLive(1);
+        _historyBytes -= entry.HistoryBytes;
         entry.Put(revision);
+        _historyBytes += entry.HistoryBytes;
         return before;
     }
 
@@ -50,8 +60,12 @@ internal sealed class KeyIndex
     {
         IndexLeaf leaf = Descend(key);
         int index = leaf.LowerBound(key, out bool found);
-        if (!found || !leaf[index].Delete(revision))
+        if (!found || !leaf[index].IsLive)
             return false;
+        ref KeyEntry entry = ref leaf[index];
+        _historyBytes -= entry.HistoryBytes;
+        entry.Delete(revision);
+        _historyBytes += entry.HistoryBytes;
         LatestRevision = Math.Max(LatestRevision, revision.Main);
         AddLive(-1);
         return true;
@@ -72,10 +86,12 @@ internal sealed class KeyIndex
         }
 
         bool wasLive = entry.IsLive;
+        _historyBytes -= entry.HistoryBytes;
         if (deleted)
             entry.Delete(revision);
         else
             entry.Put(revision);
+        _historyBytes += entry.HistoryBytes;
         AddLive((entry.IsLive ? 1 : 0) - (wasLive ? 1 : 0));
     }
 
@@ -86,6 +102,15 @@ internal sealed class KeyIndex
         int index = leaf.LowerBound(key, out bool found);
         version = default;
         return found && leaf[index].TryGet(at, out version);
+    }
+
+    /// <summary>Gets a key as it was just before a position in the history.</summary>
+    public bool TryGetBefore(ReadOnlySpan<byte> key, Revision before, out KeyVersion version)
+    {
+        IndexLeaf leaf = FindLeaf(key);
+        int index = leaf.LowerBound(key, out bool found);
+        version = default;
+        return found && leaf[index].TryGetBefore(before, out version);
     }
 
     /// <summary>Gets the effect of a compaction on a key; false if the index does not contain the key.</summary>
@@ -151,10 +176,15 @@ internal sealed class KeyIndex
             ref KeyEntry entry = ref leaf[index];
             CompactionChoice choice = entry.Choose(at);
             anyKept |= choice.HasKept;
+            _historyBytes -= entry.HistoryBytes;
             if (choice.RemoveKey)
+            {
                 (gone ??= []).Add(leaf.KeyAt(index).ToArray());
-            else
-                entry.DropOldest(choice.Drop);
+                continue;
+            }
+
+            entry.DropOldest(choice.Drop);
+            _historyBytes += entry.HistoryBytes;
         }
 
         if (gone != null)
@@ -248,6 +278,7 @@ internal sealed class KeyIndex
         if (existed)
             return ref leaf[index];
         KeyCount++;
+        _keyBytes += key.Length;
         if (leaf.IsFull)
         {
             SplitLeaf(leaf, index, key);
@@ -303,6 +334,7 @@ internal sealed class KeyIndex
         Invariant.That(found && !leaf[index].IsLive, $"only a key that is deleted leaves the index");
         leaf.Remove(index);
         KeyCount--;
+        _keyBytes -= key.Length;
         for (int level = _depth - 1; level >= 0; level--)
         {
             if (!TryMerge(_path[level], _slots[level]))

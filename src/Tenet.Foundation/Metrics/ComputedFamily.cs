@@ -1,0 +1,28 @@
+using System.Diagnostics.Metrics;
+
+namespace Tenet.Foundation.Metrics;
+
+/// <summary>Counters or gauges with one label, whose series are chosen anew at each reading.</summary>
+internal sealed class ComputedFamily(string name, string help, MetricKind kind, string label, Func<IEnumerable<(string Label, double Value)>> read) : IMetricFamily
+{
+    private readonly byte[] _header = ExpositionWriter.HeaderOf(name, help, kind);
+
+    public void WriteText(ref ExpositionWriter writer)
+    {
+        (string Label, double Value)[] series = [.. read().OrderBy(static one => one.Label, StringComparer.Ordinal)];
+        if (series.Length > 0)
+            writer.Header(_header);
+        foreach ((string text, double value) in series)
+            writer.Sample(name, "", $"{label}=\"{ExpositionWriter.EscapeLabel(text)}\"", value);
+    }
+
+    public void Publish(Meter meter, Action beforeReading)
+    {
+        if (kind == MetricKind.Counter)
+            meter.CreateObservableCounter(name, Measure, null, help);
+        else
+            meter.CreateObservableGauge(name, Measure, null, help);
+    }
+
+    private IEnumerable<Measurement<double>> Measure() => read().Select(one => new Measurement<double>(one.Value, KeyValuePair.Create<string, object?>(label, one.Label)));
+}

@@ -1,0 +1,87 @@
+using System.IO.Compression;
+using Tenet.Protocol.Calls;
+using Tenet.Protocol.Framing;
+using Tenet.Rpc.Http;
+using Tenet.Rpc.Http2;
+
+namespace Tenet.Rpc.Calls;
+
+/// <summary>Sends large messages piece by piece, as the caller's window opens.</summary>
+internal sealed partial class GrpcCall
+{
+    private const int CompressedPieceBytes = 64 * 1024;
+
+    /// <summary>Sends a message, and disposes its cursor. Completes when the last piece is queued.</summary>
+    public async ValueTask SendAsync(AnswerCursor cursor, CancellationToken cancellation)
+    {
+        using (cursor)
+        {
+            CheckLength(cursor.Length);
+            SendHeldBack();
+            if (_traced)
+                _answeredAt ??= DateTime.UtcNow;
+            // The compressed length comes first, so a compressed message must be in memory as a whole. gRPC allows a plain message in any call.
+            if (_head.IsGzip && cursor.Length <= Account.Budget.ReservationMax / 2)
+                await SendCompressedAsync(cursor, cancellation);
+            else
+                await SendPiecesAsync(cursor, cancellation);
+        }
+    }
+
+    private async ValueTask SendPiecesAsync(AnswerCursor cursor, CancellationToken cancellation)
+    {
+        for (bool hasMore = true; hasMore;)
+        {
+            int bytes = await _stream.WaitToProduceAsync().WaitAsync(cancellation);
+            if (bytes == 0)
+                throw new OperationCanceledException("the caller is gone");
+            long reserved = Math.Min(bytes + cursor.OvershootMax, cursor.Length);
+            await Account.ReserveAsync(reserved, cancellation);
+            PooledPieces piece = new();
+            if (!_isInMessage)
+                PutPrefix(piece, compressed: false, cursor.Length);
+            long prefix = piece.Length;
+            hasMore = await cursor.WriteNextAsync(piece, bytes, cancellation);
+            CountSent(piece.Length - prefix);
+            _isInMessage = hasMore;
+            // Given back first, because the stream charges the piece itself.
+            Account.Charge(-reserved);
+            _stream.Connection.Responses.Send(_stream, TakeAnswer(), piece, last: null);
+        }
+    }
+
+    private async ValueTask SendCompressedAsync(AnswerCursor cursor, CancellationToken cancellation)
+    {
+        long reserved = 2 * cursor.Length;
+        await Account.ReserveAsync(reserved, cancellation);
+        PooledPieces packed = new();
+        PooledPieces piece = new();
+        using (GZipStream gzip = new(new BufferWriterStream(packed), CompressionLevel.Fastest))
+        {
+            for (bool hasMore = true; hasMore;)
+            {
+                ValueTask<bool> writing = cursor.WriteNextAsync(piece, CompressedPieceBytes, cancellation);
+                // Compression is slow, and a piece that was in memory has not left this thread.
+                if (writing.IsCompleted)
+                    await Task.Yield();
+                hasMore = await writing;
+                foreach (ReadOnlyMemory<byte> bytes in piece.Read())
+                    gzip.Write(bytes.Span);
+                piece.Clear();
+            }
+        }
+
+        PutPrefix(piece, compressed: true, packed.Length);
+        piece.TakeOver(packed);
+        CountSent(cursor.Length);
+        Account.Charge(-reserved);
+        _stream.Connection.Responses.Send(_stream, TakeAnswer(), piece, last: null);
+        await _stream.WaitToWriteAsync().AsTask().WaitAsync(cancellation);
+    }
+
+    private static void PutPrefix(PooledPieces buffer, bool compressed, long length)
+    {
+        MessageFrame.WriteHeader(buffer.GetSpan(MessageFrame.HeaderBytes), compressed, (int)length);
+        buffer.Advance(MessageFrame.HeaderBytes);
+    }
+}

@@ -1,0 +1,92 @@
+using Tenet.Foundation.Logging;
+using Tenet.Protocol.Errors;
+using Tenet.Protocol.Etcdserverpb;
+using Tenet.Server.Messages;
+using Tenet.State.Leases;
+using Tenet.State.Mvcc;
+
+namespace Tenet.Server.Apply;
+
+/// <summary>The memory that grows with the data: the key index and the leases. What they leave is the budget of the clients.</summary>
+internal sealed class StateMemory(LocalMember member, MvccStore store, Lessor lessor)
+{
+    /// <summary>The memory that deleting a key takes until the next commit: its history in the index, its record, and its place in a page.</summary>
+    private const int DeletionBytes = 340;
+
+    private const long StepBytes = 256 * 1024;
+
+    private long _bytes;
+    private bool _hasWarned;
+
+    public static EtcdError Full { get; } = new(
+        StatusCode.ResourceExhausted,
+        "etcdserver: keys, revisions and leases fill the memory limit of this member: compact the history, delete keys, or raise the limit");
+
+    /// <summary>An estimate, as of the last applied entries. Any thread.</summary>
+    public long Bytes => Volatile.Read(ref _bytes);
+
+    public bool IsFull => Bytes > member.Memory.StateBytesMax;
+
+    /// <summary>The most that one request can get.</summary>
+    public long Free => member.Memory.FreeBeside(Bytes);
+
+    /// <summary>Called by the apply loop after each of its turns, which also follow compactions.</summary>
+    public void Update()
+    {
+        long bytes = store.IndexBytes + lessor.MemoryBytes;
+        if (Math.Abs(bytes - _bytes) < StepBytes)
+            return;
+        Volatile.Write(ref _bytes, bytes);
+        member.Usage.Budget.Capacity = member.Memory.BudgetBeside(bytes);
+        long most = member.Memory.StateBytesMax;
+        if (!_hasWarned && bytes > most / 4 * 3)
+        {
+            member.Log.Warn(
+                "keys, revisions and leases use most of the memory limit; new ones will be refused",
+                new LogField("bytes", bytes),
+                new LogField("refused-above-bytes", most),
+                new LogField("advice", "compact the history, delete keys, or raise the memory limit of all members"));
+        }
+
+        _hasWarned = bytes > (_hasWarned ? most / 2 : most / 4 * 3);
+    }
+
+    /// <summary>Estimates the memory that every member needs to apply a deletion.</summary>
+    public long ToApply(DeleteRangeRequest request) => request.RangeEnd.IsEmpty ? 0 : ToDelete(KeysOf(request));
+
+    /// <summary>Estimates the memory that every member needs to apply a transaction, beyond the size of the request.</summary>
+    public long ToApply(TxnRequest request)
+    {
+        (long deleted, long copied) = (0, 0);
+        List<PutRequest>? keepingValues = null;
+        Collect(request, ref deleted, ref keepingValues);
+        // Such a put writes the key's value again. A few of them are no larger than a request can be.
+        if (keepingValues is { Count: > 4 })
+            copied = keepingValues.Sum(put => (long)store.SizeOfRecord(put.Key.Span));
+        return ToDelete(deleted) + 2 * copied;
+    }
+
+    private long ToDelete(long keys)
+    {
+        if (keys == 0)
+            return 0;
+        int all = Math.Max(1, store.KeyCount);
+        return Math.Min(keys, all) * (DeletionBytes + 3 * store.AverageKeyLength);
+    }
+
+    private long KeysOf(DeleteRangeRequest request) => store.KeysToVisit(new RangeRequest { Key = request.Key, RangeEnd = request.RangeEnd });
+
+    private void Collect(TxnRequest request, ref long deleted, ref List<PutRequest>? keepingValues)
+    {
+        for (int i = 0; i < request.Success.Count + request.Failure.Count; i++)
+        {
+            RequestOp operation = i < request.Success.Count ? request.Success[i] : request.Failure[i - request.Success.Count];
+            if (operation.RequestDeleteRange is { RangeEnd.IsEmpty: false } deletion)
+                deleted += KeysOf(deletion);
+            else if (operation.RequestPut is { IgnoreValue: true } put)
+                (keepingValues ??= []).Add(put);
+            else if (operation.RequestTxn is { } nested)
+                Collect(nested, ref deleted, ref keepingValues);
+        }
+    }
+}

@@ -1,0 +1,39 @@
+namespace Tenet.Server;
+
+/// <summary>How a member divides its memory (docs/operations/limits.md). The upper limits are reached with about 3 GiB.</summary>
+/// <param name="HeapBytes">The memory of the managed heap. The rest of a limit is for the runtime, stacks and TLS.</param>
+internal readonly record struct MemoryPlan(long HeapBytes)
+{
+    /// <summary>The entries that are kept for slow followers.</summary>
+    public long CatchUpBytes => HeapBytes / 12;
+
+    /// <summary>The entries that may wait to be applied, or that are kept while a follower gets a snapshot.</summary>
+    public long LogBytes => HeapBytes / 4;
+
+    /// <summary>One batch of the backend. Two can exist, and the pages of one.</summary>
+    public long BatchBytes => Math.Clamp(HeapBytes / 32, 1 << 20, 64 << 20);
+
+    /// <summary>The entries in flight to one follower. They stay in memory while its disk or the network is slow.</summary>
+    public long InflightBytes => Math.Clamp(HeapBytes / 16, 4 << 20, 64 << 20);
+
+    /// <summary>The entries of peers' messages that wait for the consensus loop.</summary>
+    public long InboxBytes => Math.Clamp(HeapBytes / 8, 8 << 20, 256 << 20);
+
+    /// <summary>Above this, the key index and the leases leave too little for the rest.</summary>
+    public long StateBytesMax => HeapBytes / 10 * 7;
+
+    /// <summary>The runtime gives its heap three quarters of a container's limit, and a limit in the options is divided in the same way.</summary>
+    public static MemoryPlan Of(MemberOptions options)
+    {
+        long available = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+        return new(options.MemoryLimit > 0 ? Math.Min(available, HeapOf(options.MemoryLimit)) : available);
+    }
+
+    public static long HeapOf(long limit) => limit / 4 * 3;
+
+    /// <summary>What all clients may hold together. It shrinks as the index grows.</summary>
+    public long BudgetBeside(long stateBytes) => Math.Max(HeapBytes / 12, (HeapBytes - stateBytes) / 3);
+
+    /// <summary>The most that one request can get, for a large deletion or sort.</summary>
+    public long FreeBeside(long stateBytes) => Math.Max(HeapBytes / 24, HeapBytes / 4 * 3 - stateBytes);
+}

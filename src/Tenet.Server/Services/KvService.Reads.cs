@@ -1,0 +1,196 @@
+using System.Diagnostics;
+using Tenet.Foundation.Logging;
+using Tenet.Protocol.Accounting;
+using Tenet.Protocol.Calls;
+using Tenet.Protocol.Etcdserverpb;
+using Tenet.Server.Requests;
+using Tenet.Server.Telemetry;
+using Tenet.State.Auth;
+using Tenet.State.Mvcc;
+
+namespace Tenet.Server.Services;
+
+/// <content>Ranges, transactions that only read, and the reads that the responses of writes still lack.</content>
+public sealed partial class KvService
+{
+    private const string Agreement = "agreement among raft nodes before linearized reading";
+    private const string Ranged = "range keys from in-memory index tree";
+
+    /// <summary>Reads keys at one revision. The caller must dispose the result; writing it through its codec does that.</summary>
+    public async ValueTask<RangeResult> Range(RangeRequest request, CallContext context) => (await RangeAsync(request, context, cursors: null)).Message!;
+
+    /// <summary>Reads keys at one revision, in pieces of bounded size.</summary>
+    public async Task RangeStream(RangeRequest request, IResponseWriter<RangeResult> responses, CallContext context)
+    {
+        context.Account?.Key = request.Key;
+        Admission.CheckStream(request).ThrowIfRefused();
+        if (!request.Serializable)
+            await _requests.Reads.WaitAsync(context.Cancellation);
+
+        AuthIdentity who = await AllowAsync(request, context);
+        RangeChunks chunks = _data.Executor.OpenChunks(request, _member.Options.MaxRequestBytes);
+        Func<Outcome<RangeResult>> next = chunks.Next;
+        for (long expected = PendingAnswer.SmallBytes; !chunks.IsFinished;)
+        {
+            await (context.Account?.ReserveAsync(expected, context.Cancellation) ?? default);
+            RangeResult chunk = (await _requests.LongReads.RunAsync(next, context.Account, context.Cancellation, context.OnlySendsAnswer)).OrThrow();
+            context.Account?.Charge(-expected);
+            // A chunk has up to twice as many keys as the one before.
+            expected = 2L * chunk.EncodedLength;
+            if (chunks.IsFinished)
+                chunk.Header = _requests.Headers.Fill(chunk.Header ?? new ResponseHeader { Revision = chunk.Revision });
+            await responses.WriteAsync(chunk, context.Cancellation);
+        }
+
+        _requests.Access.RequireUnchanged(who);
+    }
+
+    internal ValueTask<Answer<RangeResult>> AnswerAsync(RangeRequest request, CallContext context) => RangeAsync(request, context, context.Account);
+
+    private async ValueTask<Answer<RangeResult>> RangeAsync(RangeRequest request, CallContext context, CallAccount? cursors)
+    {
+        Admission.Check(request).ThrowIfRefused();
+        RequestTrace trace = new(_member.Clock);
+        bool success = false;
+        try
+        {
+            if (!request.Serializable)
+            {
+                using Activity? agreeing = RequestSpans.Begin("read index");
+                await _requests.Reads.WaitAsync(context.Cancellation);
+            }
+
+            trace.Step(Agreement);
+            FoundRange found;
+            using (RequestSpans.Begin("range"))
+            {
+                AuthIdentity who = _requests.Access.IsOn ? await AllowAsync(request, context) : default;
+                found = TryReadKey(request, context, who) ?? await ReadRangeAsync(request, context, who, cursors);
+            }
+
+            trace.Step(Ranged);
+            success = true;
+            if (trace.IsSlow)
+                LogSlowRange(in trace, request, found);
+            return found.Answer;
+        }
+        finally
+        {
+            _member.Metrics.ObserveRequest("Range", success, trace.Elapsed);
+        }
+    }
+
+    /// <exception cref="Protocol.Errors.RefusalException">The caller may not read that.</exception>
+    private async ValueTask<AuthIdentity> AllowAsync(RangeRequest request, CallContext context)
+    {
+        AuthIdentity who = await _requests.Access.IdentifyAsync(context);
+        return _requests.Access.For(who).Check(request) is { } refusal ? throw _requests.Access.Refuse(who, request.Key.Span, refusal) : who;
+    }
+
+    /// <summary>Reads one small key at once; null for any other request.</summary>
+    private FoundRange? TryReadKey(RangeRequest request, CallContext context, AuthIdentity who)
+    {
+        long startedAt = _member.Clock.GetTimestamp();
+        if (_data.Executor.Ranges.TryReadKey(request, PendingAnswer.SmallBytes) is not { } outcome)
+            return null;
+        long endedAt = _member.Clock.GetTimestamp();
+        context.Account?.AddWork(endedAt - startedAt);
+        CountRange(!outcome.IsRefused, _member.Clock.GetElapsedTime(startedAt, endedAt));
+        RangeResult result = outcome.OrThrow();
+        _requests.Access.RequireUnchanged(who);
+        result.Header = _requests.Headers.Fill(result.Header);
+        return new FoundRange(new(result), result.KvCount, result.Revision);
+    }
+
+    private async ValueTask<FoundRange> ReadRangeAsync(RangeRequest request, CallContext context, AuthIdentity who, CallAccount? cursors)
+    {
+        long startedAt = _member.Clock.GetTimestamp();
+        Outcome<PendingAnswer> opened = _data.Executor.Ranges.Open(request);
+        if (opened.IsRefused)
+            CountRange(success: false, _member.Clock.GetElapsedTime(startedAt));
+        PendingAnswer answer = opened.OrThrow();
+        ResponseHeader header = ((RangeResponse)answer.Response).Header = _requests.Headers.Fill(((RangeResponse)answer.Response).Header);
+        AnswerCursor? cursor = await ReadAsync(answer, context, who, cursors);
+        CountRange(success: true, _member.Clock.GetElapsedTime(startedAt));
+        if (cursor is not null)
+            return new FoundRange(new(null, cursor), answer.RecordCount, header.Revision);
+        using (answer)
+            return new FoundRange(new(answer.ToRangeResult()), answer.RecordCount, header.Revision);
+    }
+
+    private async ValueTask<Answer<TxnResponse>> ReadOnlyTxnAsync(TxnRequest request, CallContext context, CallAccount? cursors)
+    {
+        RequestTrace trace = new(_member.Clock);
+        bool success = false;
+        try
+        {
+            if (!KvValidation.IsSerializable(request))
+                await _requests.Reads.WaitAsync(context.Cancellation);
+            trace.Step(Agreement);
+            AuthIdentity who = await _requests.Access.IdentifyAsync(context);
+            if (_requests.Access.For(who).Check(request) is { } denied)
+                throw _requests.Access.Refuse(who, AuthLines.FirstKey(request).Span, denied);
+            using TxnExecution execution = _data.Executor.BeginRead(request);
+            // The state is pinned, so a later change of permissions is later than this read.
+            _requests.Access.RequireUnchanged(who);
+            execution.Reader = context.Account;
+            await _requests.Stepped.RunAsync(execution.Decide(), context);
+            TxnResponse response = execution.Execute(WantedReads.All, out PendingAnswer? rest).OrThrow();
+            response.Header = _requests.Headers.Fill(response.Header);
+            Answer<TxnResponse> answer = rest is null ? new(response) : await CompleteAsync(response, rest, context, cursors);
+            trace.Step(Ranged);
+            success = true;
+            if (trace.IsSlow)
+                LogSlowTransaction(in trace, readOnly: true, response);
+            return answer;
+        }
+        finally
+        {
+            _member.Metrics.ObserveRequest("ReadonlyTxn", success, trace.Elapsed);
+        }
+    }
+
+    /// <summary>Reads the records that a response lacks.</summary>
+    private async ValueTask<Answer<T>> CompleteAsync<T>(T response, PendingAnswer rest, CallContext context, CallAccount? cursors)
+        where T : class
+    {
+        if (await ReadAsync(rest, context, who: default, cursors) is { } cursor)
+            return new(null, cursor);
+        using (rest)
+            rest.Fill();
+        return new(response);
+    }
+
+    /// <returns>The cursor of a large answer, which owns it; null if its records are in memory. After a failure the answer is disposed.</returns>
+    private async ValueTask<AnswerCursor?> ReadAsync(PendingAnswer answer, CallContext context, AuthIdentity who, CallAccount? cursors)
+    {
+        try
+        {
+            // The state is pinned, so a later change of permissions is later than this read.
+            _requests.Access.RequireUnchanged(who);
+            await _requests.Stepped.RunAsync(cursors is null ? answer.Keep() : answer.Measure(cursors), context);
+            return cursors is null || answer.IsSmall ? null : _requests.Stepped.CursorOf(answer, cursors);
+        }
+        catch
+        {
+            answer.Dispose();
+            throw;
+        }
+    }
+
+    private void CountRange(bool success, TimeSpan took)
+    {
+        _member.Metrics.Ranges.Increment();
+        _member.Metrics.RangeDuration.With(success ? "true" : "false").Observe(took.TotalSeconds);
+    }
+
+    private void LogSlowRange(in RequestTrace trace, RangeRequest request, FoundRange found) => trace.Log(
+        _member.Log,
+        "range",
+        new LogField("range_begin", request.Key.ToStringUtf8()),
+        new LogField("range_end", request.RangeEnd.ToStringUtf8()),
+        new LogField("response_count", found.Count),
+        new LogField("response_revision", found.Revision));
+
+    private readonly record struct FoundRange(Answer<RangeResult> Answer, long Count, long Revision);
+}

@@ -1,0 +1,43 @@
+using Tenet.Foundation.Logging;
+using Tenet.Protocol.Accounting;
+using Tenet.Protocol.Errors;
+using Tenet.Server.Messages;
+using Tenet.State.Apply;
+using Tenet.State.Backends;
+
+namespace Tenet.Server.Services;
+
+/// <summary>
+/// Cuts off a client's snapshot before it fills the quota. While a snapshot is being sent, no page of the file is used again, so every write makes the
+/// file larger.
+/// </summary>
+internal sealed class SnapshotGuard : IDisposable
+{
+    /// <summary>A snapshot that is read promptly is left alone, even in a file that is nearly full.</summary>
+    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    private readonly ITimer _timer;
+
+    public SnapshotGuard(LocalMember member, Backend backend, CallAccount account)
+    {
+        long quota = member.Options.QuotaBackendBytes;
+        long size = backend.Size;
+        long growthMax = (quota < 0 ? Quota.DefaultBytes : Math.Max(0, (quota == 0 ? Quota.DefaultBytes : quota) - size)) / 2;
+        _timer = member.Clock.CreateTimer(_ => Check(member, account, backend.Size - size, growthMax), null, Grace, Interval);
+    }
+
+    public static EtcdError Reason { get; } = new(
+        StatusCode.Unavailable, "etcdserver: the snapshot was cut off, because it was read so slowly that the database took half of the space that was left below its quota");
+
+    public void Dispose() => _timer.Dispose();
+
+    private static void Check(LocalMember member, CallAccount account, long growth, long growthMax)
+    {
+        if (growth <= growthMax || account.ShedReason is not null)
+            return;
+        member.Log.Warn("cut off a snapshot that was read too slowly", new LogField("caller", account.Caller.Name), new LogField("database-growth-bytes", growth));
+        account.Shed(Reason);
+    }
+}

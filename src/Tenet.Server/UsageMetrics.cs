@@ -1,0 +1,98 @@
+using System.Diagnostics;
+using Google.Protobuf;
+using Tenet.Foundation.Metrics;
+using Tenet.Foundation.Text;
+using Tenet.Protocol.Accounting;
+using Tenet.Protocol.Framing;
+using Tenet.Protocol.Tenetpb;
+using Tenet.Server.Apply;
+using Tenet.Server.Messages;
+using Tenet.Server.Requests;
+
+namespace Tenet.Server;
+
+/// <summary>
+/// What <c>tenetctl top</c> shows, as metrics. Each family has at most ten series: for counters those that have grown most since the last reading, for
+/// gauges the highest.
+/// </summary>
+internal sealed class UsageMetrics(UsageLedger usage)
+{
+    private const int SeriesMax = 10;
+
+    /// <summary>The families of one page share a report.</summary>
+    private static readonly TimeSpan ReportLife = TimeSpan.FromMilliseconds(250);
+
+    private static readonly Column[] Columns =
+    [
+        new("calls_total", "Calls", MetricKind.Counter, static row => row.Calls),
+        new("failed_calls_total", "Failed calls", MetricKind.Counter, static row => row.FailedCalls),
+        new("shed_calls_total", "Calls that the member has cut off", MetricKind.Counter, static row => row.ShedCalls),
+        new("received_bytes_total", "Message bytes received", MetricKind.Counter, static row => row.ReceivedBytes),
+        new("sent_bytes_total", "Message bytes sent", MetricKind.Counter, static row => row.SentBytes),
+        new("cpu_seconds_total", "Time on the member's threads", MetricKind.Counter, static row => row.CpuNanos / 1e9),
+        new("memory_bytes", "Memory held", MetricKind.Gauge, static row => row.MemoryBytes),
+        new("connections", "Open connections", MetricKind.Gauge, static row => row.Connections),
+        new("watchers", "Watchers", MetricKind.Gauge, static row => row.Watchers),
+        new("watch_lag_revisions", "Revisions that the slowest watcher is behind", MetricKind.Gauge, static row => row.WatchLag),
+    ];
+
+    private readonly Lock _lock = new();
+    private TopResponse _previous = new();
+    private TopResponse _report = new();
+    private long _reportedAt;
+
+    public static void Register(LocalMember member, MemberData data, MemberRequests requests)
+    {
+        MetricRegistry registry = member.Metrics.Registry;
+        MemoryBudget budget = member.Usage.Budget;
+        registry.Gauge("tenet_memory_budget_bytes", "The memory that all clients may hold together.", () => budget.Capacity);
+        registry.Gauge("tenet_memory_held_bytes", "The memory that clients hold.", () => budget.Held);
+        registry.Gauge("tenet_memory_waiting_calls", "Calls that wait for memory.", () => budget.Waiting);
+        registry.Gauge("tenet_memory_state_bytes", "The memory of the key index and the leases, estimated.", () => data.Memory.Bytes);
+        registry.Gauge("tenet_memory_state_max_bytes", "Above this, puts and new leases are refused.", () => member.Memory.StateBytesMax);
+        registry.Gauge("tenet_long_reads_waiting", "Reads that wait for a long-read thread.", () => requests.LongReads.Waiting + requests.WholeReads.Waiting);
+
+        UsageMetrics metrics = new(member.Usage);
+        metrics.Register(registry, "caller", static report => report.Callers);
+        metrics.Register(registry, "method", static report => report.Methods);
+        // Metrics need no login, and keys do.
+        metrics.Register(registry, "prefix", report => requests.Access.IsOn ? [] : report.Prefixes);
+    }
+
+    /// <summary>Strangers choose the names, so everything that is not printable is escaped.</summary>
+    private static string LabelOf(ByteString name) => GoText.Quote(ByteText.Decode(name.Span))[1..^1];
+
+    private void Register(MetricRegistry registry, string label, Func<TopResponse, IEnumerable<UsageRow>> rowsOf)
+    {
+        foreach (Column column in Columns)
+            registry.Computed($"tenet_{label}_{column.Name}", $"{column.Help}, by {label}: the ten highest.", column.Kind, label, () => Highest(column, rowsOf));
+    }
+
+    private IEnumerable<(string Label, double Value)> Highest(Column column, Func<TopResponse, IEnumerable<UsageRow>> rowsOf)
+    {
+        (TopResponse previous, TopResponse report) = Reports();
+        Dictionary<ByteString, double> before = column.Kind == MetricKind.Counter ? rowsOf(previous).ToDictionary(static row => row.Name, column.Value) : [];
+        return rowsOf(report)
+            .Where(row => column.Value(row) > 0)
+            .OrderByDescending(row => column.Value(row) - before.GetValueOrDefault(row.Name))
+            .ThenByDescending(column.Value)
+            .Take(SeriesMax)
+            .Select(row => (LabelOf(row.Name), column.Value(row)));
+    }
+
+    private (TopResponse Previous, TopResponse Report) Reports()
+    {
+        lock (_lock)
+        {
+            if (_reportedAt == 0 || Stopwatch.GetElapsedTime(_reportedAt) > ReportLife)
+            {
+                (_previous, _report) = (_report, usage.Report());
+                _reportedAt = Stopwatch.GetTimestamp();
+            }
+
+            return (_previous, _report);
+        }
+    }
+
+    private sealed record Column(string Name, string Help, MetricKind Kind, Func<UsageRow, double> Value);
+}

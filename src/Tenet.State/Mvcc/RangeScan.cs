@@ -1,0 +1,145 @@
+using Tenet.Protocol.Etcdserverpb;
+using Tenet.State.Backends;
+using Tenet.State.Mvcc.Index;
+
+namespace Tenet.State.Mvcc;
+
+/// <summary>
+/// One range request at one position of the history (docs/spec/api.md, 2.2, Range), carried out in steps. In key order it remembers only the next key.
+/// It can run again, and gives the same records.
+/// </summary>
+/// <param name="store">The store.</param>
+/// <param name="request">The request. Its revision is not used.</param>
+/// <param name="before">The scan sees the changes before this position.</param>
+/// <param name="total">The number of keys in the range; −1 if they have to be counted.</param>
+internal sealed class RangeScan(MvccStore store, RangeRequest request, Revision before, long total)
+{
+    private readonly ReadOnlyMemory<byte> _end = EndOf(request.Key.Span, request.RangeEnd.Memory);
+
+    /// <summary>The number of keys in the range, regardless of limit and filters. Known after a run.</summary>
+    public long Total { get; private set; } = total;
+
+    /// <summary>True if the limit has excluded keys.</summary>
+    public bool More { get; private set; }
+
+    /// <summary>The number of records of the last run.</summary>
+    public int Found { get; private set; }
+
+    /// <summary>In key order, the scan also ends as at its limit when its records have this size.</summary>
+    public long BytesMax { get; init; } = long.MaxValue;
+
+    /// <summary>The end of a range that has the same keys as a request's, also if that names one key.</summary>
+    public static ReadOnlyMemory<byte> EndOf(ReadOnlySpan<byte> key, ReadOnlyMemory<byte> rangeEnd) => rangeEnd.IsEmpty ? After(key) : rangeEnd;
+
+    /// <summary>The smallest key after a key.</summary>
+    public static byte[] After(ReadOnlySpan<byte> key) => [.. key, 0];
+
+    public IEnumerable<ReadStep> Run(PinnedView? view, RecordSink sink)
+    {
+        ReadOnlyMemory<byte> start = request.Key.Memory;
+        for (long counted = 0; Total < 0;)
+        {
+            using RangeFindings findings = store.FindSlice(view, new RangeQuery { Range = From(start), Before = before, CountOnly = true });
+            counted += findings.Existing;
+            if (findings.Next is null)
+                Total = counted;
+            start = findings.Next;
+            yield return new ReadStep(findings.Visited);
+        }
+
+        (Found, More) = (0, false);
+        if (request.CountOnly || Total == 0)
+            yield break;
+        foreach (ReadStep step in RangeReader.IsInKeyOrder(request) ? InKeyOrder(view, sink) : Sorted(view, sink))
+            yield return step;
+    }
+
+    private KeyRange From(ReadOnlyMemory<byte> start) => KeyRange.Of(start.Span, _end.Span);
+
+    private RangeFindings FindSlice(PinnedView? view, ReadOnlyMemory<byte> start, long limit, bool withKeys, bool withDetails) => store.FindSlice(
+        view,
+        new RangeQuery { Range = From(start), Before = before, Limit = limit, Filter = RevisionFilter.Of(request), WithKeys = withKeys, WithDetails = withDetails });
+
+    private IEnumerable<ReadStep> InKeyOrder(PinnedView? view, RecordSink sink)
+    {
+        ReadOnlyMemory<byte> start = request.Key.Memory;
+        long first = sink.Length;
+        while (true)
+        {
+            long length = sink.Length;
+            byte[]? next = AddSlice(view, sink, start, first, out int visited);
+            yield return new ReadStep(visited, sink.Length - length);
+            if (next is null)
+                yield break;
+            start = next;
+        }
+    }
+
+    /// <returns>The key to go on at; null at the end.</returns>
+    private byte[]? AddSlice(PinnedView? view, RecordSink sink, ReadOnlyMemory<byte> start, long firstLength, out int visited)
+    {
+        // One key beyond the limit is looked for, to tell whether there are more.
+        long left = request.Limit > 0 ? Math.Min(request.Limit, int.MaxValue) - Found : int.MaxValue;
+        using RangeFindings findings = FindSlice(view, start, left + 1, request.KeysOnly, withDetails: false);
+        using BackendRead? read = request.KeysOnly ? null : store.OpenRead(view);
+        visited = findings.Visited;
+        long full = sink.Length + sink.Room;
+        for (int i = 0; i < findings.Count; i++)
+        {
+            if (i == left || sink.Length - firstLength >= BytesMax)
+            {
+                More = true;
+                return null;
+            }
+
+            Found++;
+            // Without the lease, which is not in the index (docs/spec/api.md, 2.2: as in etcd 3.7, unlike 3.6).
+            ReadOnlySpan<byte> record = read is null ? default : store.LoadNextRecord(read, findings.RevisionAt(i));
+            if (read is null)
+                sink.Add(findings.FieldsAt(i));
+            else
+                sink.Add(record);
+            if (sink.Length >= full && i + 1 < findings.Count)
+                return After(read is null ? findings.KeyAt(i) : store.KeyOf(record, findings.RevisionAt(i)));
+        }
+
+        return findings.Next;
+    }
+
+    private IEnumerable<ReadStep> Sorted(PinnedView? view, RecordSink sink)
+    {
+        long searched = RangeReader.LimitOf(request) is > 0 and long limit ? Math.Min(limit, Total) : Total;
+        KeySorter sorter = new(store, request, searched);
+        yield return new ReadStep(0, Memory: sorter.Bytes);
+        for (byte[]? start = request.Key.ToByteArray(); start is not null && sorter.Seen < searched;)
+        {
+            while (sorter.IsFull)
+                yield return sorter.SortSome(view);
+            using RangeFindings findings = FindSlice(view, start, Math.Min(sorter.SliceKeys, searched - sorter.Seen), withKeys: false, withDetails: true);
+            start = findings.Next;
+            yield return sorter.Add(view, findings);
+        }
+
+        while (!sorter.IsSorted)
+            yield return sorter.SortSome(view);
+        More = sorter.Seen > sorter.Count;
+        while (Found < sorter.Count)
+            yield return AddSorted(view, sink, sorter);
+        yield return new ReadStep(0, Memory: -sorter.Bytes);
+    }
+
+    private ReadStep AddSorted(PinnedView? view, RecordSink sink, KeySorter sorter)
+    {
+        using BackendRead read = store.OpenRead(view);
+        int keys = 0;
+        long bytes = 0;
+        for (; Found < sorter.Count && bytes < sink.Room && keys < MvccStore.SliceKeys; keys++)
+        {
+            ReadOnlySpan<byte> record = store.LoadNextRecord(read, sorter[Found++]);
+            RangeReader.AddRecord(sink, request, record);
+            bytes += record.Length;
+        }
+
+        return new ReadStep(keys, bytes);
+    }
+}

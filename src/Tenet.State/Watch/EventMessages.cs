@@ -1,0 +1,120 @@
+using System.Runtime.InteropServices;
+using Tenet.Protocol.Accounting;
+using Tenet.State.Backends;
+using Tenet.State.Mvcc;
+using Tenet.State.Mvcc.Index;
+
+namespace Tenet.State.Watch;
+
+/// <summary>
+/// A large watch response, as one message or as its fragments. Events and previous values come from memory or from a pinned view. The bytes are those
+/// of <see cref="WatchReplyCodec"/>.
+/// </summary>
+/// <param name="store">The store.</param>
+/// <param name="reply">The response.</param>
+/// <param name="view">The view for stored events and previous values; null if all are in memory.</param>
+/// <param name="fragmentBytes">The size from which the response is split, if its watcher allows that.</param>
+internal sealed class EventMessages(MvccStore store, WatchReply reply, PinnedView? view, long fragmentBytes) : PiecewiseMessage
+{
+    private Position _start = new(0, reply.Stored?.First ?? default);
+    private Position _at;
+    private bool _isAtEnd;
+    private bool _isFragment;
+    private long _eventBytes;
+    private int _largest;
+
+    /// <summary>The number of events in the measured message. It can be 0, and the message is not sent then.</summary>
+    public int EventCount { get; private set; }
+
+    public override long Length => WatchReplyCodec.Instance.SizeOf(Prefix) + _eventBytes;
+
+    public override int LargestPart => _largest;
+
+    public override bool IsInMemory => view is null;
+
+    private WatchReply Prefix => reply with { Events = default, Fragment = _isFragment };
+
+    public override IEnumerable<ReadStep> Measure(CallAccount account)
+    {
+        RecordSink sink = new();
+        (_at, _isAtEnd, _isFragment, EventCount) = (_start, false, false, 0);
+        long bytesMax = reply.MayBeFragmented ? fragmentBytes : long.MaxValue;
+        while (!_isAtEnd && !_isFragment && sink.Length <= LengthMax)
+            yield return Step(sink, int.MaxValue, bytesMax);
+        (_eventBytes, _largest) = (sink.Length, sink.Largest);
+    }
+
+    public override IEnumerable<ReadStep> Write(RecordSink sink)
+    {
+        WatchReplyCodec.Instance.Write(Prefix, sink.Output!);
+        sink.Added(WatchReplyCodec.Instance.SizeOf(Prefix));
+        int count = EventCount;
+        (_at, _isAtEnd, EventCount) = (_start, false, 0);
+        while (!_isAtEnd && EventCount < count)
+            yield return Step(sink, count, long.MaxValue);
+    }
+
+    /// <summary>Goes on to the next fragment after the message was written; false if there is none.</summary>
+    public bool MoveNext()
+    {
+        _start = _at;
+        return _isFragment;
+    }
+
+    public override void Dispose() => view?.Dispose();
+
+    private ReadStep Step(RecordSink sink, int countMax, long bytesMax)
+    {
+        ReadOnlySpan<WatchEvent> events = NextEvents(sink.Room, out Revision next, out bool hasMore);
+        using BackendRead? read = reply.WithPrevious && view is not null ? store.OpenRead(view) : null;
+        long start = sink.Length;
+        // As in etcd, a fragment ends before the event with which it would reach the limit.
+        long prefix = WatchReplyCodec.Instance.SizeOf(reply with { Events = default, Fragment = true });
+        int taken = 0;
+        for (; taken < events.Length && EventCount < countMax && sink.Length - start < sink.Room; taken++, EventCount++)
+        {
+            ReadOnlySpan<byte> previous = PreviousOf(events[taken], read);
+            if (EventCount > 0 && prefix + sink.Length + events[taken].SizeWith(previous) >= bytesMax)
+            {
+                _isFragment = true;
+                break;
+            }
+
+            events[taken].AddTo(sink, previous);
+        }
+
+        _at = new Position(_at.Index + taken, taken < events.Length ? events[taken].Change.Revision : next);
+        _isAtEnd = taken == events.Length && !hasMore;
+        return view is null ? default : new ReadStep(MvccStore.SliceKeys, sink.Length - start);
+    }
+
+    private ReadOnlySpan<WatchEvent> NextEvents(long bytes, out Revision next, out bool hasMore)
+    {
+        next = _at.Revision;
+        if (reply.Stored is { } stored)
+        {
+            List<WatchEvent> events = [];
+            hasMore = stored.ReadSlice(store, ref next, bytes, events);
+            return CollectionsMarshal.AsSpan(events);
+        }
+
+        ReadOnlySpan<WatchEvent> rest = reply.Events.AsSpan(_at.Index);
+        hasMore = rest.Length > MvccStore.SliceKeys;
+        return hasMore ? rest[..MvccStore.SliceKeys] : rest;
+    }
+
+    /// <summary>There is no previous value if the event created the key, or if the revision before it was compacted when the view was opened.</summary>
+    private ReadOnlySpan<byte> PreviousOf(WatchEvent change, BackendRead? read)
+    {
+        if (!reply.WithPrevious)
+            return default;
+        if (read is null)
+            return change.PreviousKeyValue;
+        if (change.Change.IsCreate || change.Revision <= view!.Revision)
+            return default;
+        return store.TryFind(view, change.Change.Key.Span, new Revision(change.Revision, 0), out KeyVersion version) ? store.LoadNextRecord(read, version.Modified) : default;
+    }
+
+    /// <summary>The next event: its index among events in memory, and its position in the history.</summary>
+    private readonly record struct Position(int Index, Revision Revision);
+}

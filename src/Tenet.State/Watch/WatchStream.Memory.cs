@@ -1,0 +1,149 @@
+using Tenet.Protocol.Accounting;
+using Tenet.State.Mvcc;
+
+namespace Tenet.State.Watch;
+
+/// <content>
+/// The memory of a stream. Queued events use only memory that the member can spare. Without it, a watcher gets one response that names a place in the
+/// history, and waits as a victim behind that. Large responses are sent as <see cref="EventMessages"/>.
+/// </content>
+public sealed partial class WatchStream : IWatchUsage
+{
+    /// <summary>The memory of an event without its bytes.</summary>
+    internal const int EventOverheadBytes = 160;
+
+    /// <summary>Queued events are charged beyond this size, and in such steps. So the few events of an ordinary stream touch no shared counter.</summary>
+    private const int ChargeStepBytes = 4 * 1024;
+
+    /// <summary>The previous values of a response are loaded into memory, to be shared with other streams, within these limits.</summary>
+    private const int PreviousBytesMax = 128 * 1024;
+
+    private const int PreviousCountMax = 256;
+
+    private long _memory;
+    private long _charged;
+
+    /// <summary>The response with events that the writer has now; its revision is 0 if there is none.</summary>
+    private (long WatchId, long Revision, long Memory) _taken;
+
+    List<(byte[] Key, long Lag)> IWatchUsage.Watchers() => _hub.LagsOf(this);
+
+    /// <summary>Prepares a response from <see cref="TryDequeue"/> for a transport that can send it piece by piece.</summary>
+    /// <returns>Null if the response is small and can be sent as it is.</returns>
+    internal EventMessages? Open(in WatchReply reply)
+    {
+        PinnedView? view = reply.Stored?.View;
+        long bytes = reply.EventBytes;
+        if (view is null && reply.WithPrevious && !TryLoadPrevious(reply, ref bytes))
+            view = Pin(reply.FirstRevision);
+        if (view is null && bytes <= PendingAnswer.SmallBytes)
+            return null;
+        return new EventMessages(_hub.History.Store!, reply, view, _hub.Options.FragmentBytes);
+    }
+
+    /// <summary>The first revision of each watcher that is queued or being sent.</summary>
+    internal Dictionary<long, long> OldestUnsent()
+    {
+        Dictionary<long, long> oldest = [];
+        lock (_queueLock)
+        {
+            if (_taken.Revision != 0)
+                oldest[_taken.WatchId] = _taken.Revision;
+            foreach (WatchReply reply in _queue.Where(static reply => !reply.IsAnswer))
+                oldest.TryAdd(reply.WatchId, reply.FirstRevision);
+        }
+
+        return oldest;
+    }
+
+    /// <summary>Puts the events and previous values of a response into memory, whatever their size.</summary>
+    /// <exception cref="Protocol.Errors.RefusalException">A compaction has taken the events.</exception>
+    internal WatchReply Load(WatchReply reply)
+    {
+        if (reply.Stored is { } stored)
+        {
+            using PinnedView view = stored.View;
+            List<WatchEvent> events = [];
+            for (Revision from = stored.First; stored.ReadSlice(_hub.History.Store!, ref from, RecordSink.StepBytes, events);)
+            {
+                // The slices fill the list.
+            }
+
+            reply = reply with { Events = events.ToArray(), Stored = null };
+        }
+
+        if (reply.WithPrevious)
+        {
+            foreach (WatchEvent change in reply.Events.AsSpan())
+                change.TryLoadPrevious(_hub.History, long.MaxValue);
+        }
+
+        return reply;
+    }
+
+    private static long MemoryOf(in WatchReply reply) => reply.Stored is null ? reply.EventBytes + (long)reply.EventCount * EventOverheadBytes : 0;
+
+    private bool TryLoadPrevious(in WatchReply reply, ref long bytes)
+    {
+        if (reply.EventCount > PreviousCountMax)
+            return false;
+        foreach (WatchEvent change in reply.Events.AsSpan())
+        {
+            if (!change.TryLoadPrevious(_hub.History, PreviousBytesMax - (bytes - reply.EventBytes)))
+                return false;
+            bytes += change.PreviousKeyValue.Length;
+        }
+
+        return true;
+    }
+
+    /// <summary>Pins the revision before an event, which has its previous value, or the compact revision if that is later.</summary>
+    private PinnedView Pin(long firstRevision)
+    {
+        PinnedView view = _hub.History.Store!.Pin(firstRevision - 1);
+        view.Reader = Account;
+        return view;
+    }
+
+    private bool TryQueueStoredNeedsLock(in WatchReply reply, Watcher watcher, Revision first, Revision last, int count)
+    {
+        if (watcher.HasStoredEvents)
+            return RefuseNeedsLock();
+        PinnedView view = Pin(first.Main);
+        if (view.Revision > first.Main)
+        {
+            // It was compacted a moment ago. The next catch-up pass cancels the watcher.
+            view.Dispose();
+            _hub.SpaceArrived();
+            return false;
+        }
+
+        watcher.HasStoredEvents = true;
+        EnqueueEventsNeedsLock(reply with { Stored = new StoredEvents(watcher, first, last, count, view) });
+        return true;
+    }
+
+    private bool TryChargeNeedsLock(long bytes)
+    {
+        long missing = _memory + bytes - ChargeStepBytes - _charged;
+        if (missing > 0 && Account is { } account)
+        {
+            if (!account.TryChargeSpare(missing + ChargeStepBytes))
+                return false;
+            _charged += missing + ChargeStepBytes;
+        }
+
+        _memory += bytes;
+        return true;
+    }
+
+    private void ReleaseTakenNeedsLock()
+    {
+        _memory -= _taken.Memory;
+        _taken = default;
+        if (_charged <= _memory + (_memory == 0 ? 0 : 8 * ChargeStepBytes))
+            return;
+        Account!.Charge(_memory - _charged);
+        _charged = _memory;
+    }
+}
