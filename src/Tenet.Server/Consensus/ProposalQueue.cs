@@ -76,6 +76,8 @@ internal sealed class ProposalQueue(LocalMember member, RaftNode node, Consensus
 
     private bool CanPropose => !_held && !IsRemoved && node.Lead != 0;
 
+    private bool MayPropose(PendingRequest request) => request.LeaderTerm is not { } term || (node.Role == RaftRole.Leader && node.Term == term);
+
     private void Keep(Proposal proposal, long now)
     {
         // Without a leader it would have been dropped at its sender as well.
@@ -106,7 +108,7 @@ internal sealed class ProposalQueue(LocalMember member, RaftNode node, Consensus
         int bytesMax = node.Role == RaftRole.Leader ? LedBytesMax : ForwardedBytesMax;
         int bytes = 0;
         int count = 0;
-        while (count < _together.Length && from + count < arrived.Count && arrived[from + count] is { Change: null, LeaderTerm: null, Data: var data })
+        while (count < _together.Length && from + count < arrived.Count && arrived[from + count] is { Change: null, Data: var data } request && MayPropose(request))
         {
             bytes += data.Length;
             if (bytes > bytesMax)
@@ -132,7 +134,7 @@ internal sealed class ProposalQueue(LocalMember member, RaftNode node, Consensus
     /// <returns>False if the proposal has to wait.</returns>
     private bool TryPropose(PendingRequest proposal, long now)
     {
-        if (proposal.LeaderTerm is { } term && (node.Role != RaftRole.Leader || node.Term != term))
+        if (!MayPropose(proposal))
         {
             Refuse(proposal, EtcdErrors.NotLeader);
             return true;

@@ -3,32 +3,38 @@ using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server.Loops;
 using Tenet.Server.Messages;
 using Tenet.Server.Requests;
-using Tenet.State.Apply;
 using Tenet.State.Leases;
-using Tenet.State.Mvcc;
 
 namespace Tenet.Server.Tasks;
 
 /// <summary>
-/// Tracks lease expiry while this member leads, and revokes expired leases through the log, at a bounded rate (docs/spec/api.md, 2.4). The remaining
+/// Tracks lease expiry while this member leads, and revokes expired leases through the log (docs/spec/api.md, 2.4). The remaining
 /// times are kept in <see cref="Lessor"/>; on other members they do not run down.
 /// </summary>
 internal sealed class LeaseClock(LocalMember member, Lessor lessor, Proposals proposals) : ITurn
 {
-    /// <summary>Revocations under way at once.</summary>
-    private const int RevocationsMax = 16;
+    /// <summary>How often a turn asks the lessor for expired leases. Compaction and other tasks share the thread.</summary>
+    private const int StepsPerTurn = 8;
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
-    private readonly int _expiredPerTurn = (int)(lessor.ExpiriesPerSecond * Interval.TotalSeconds);
+    /// <summary>The time between two turns while leases wait. It leaves the lessor's lock and the processors to others.</summary>
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(1);
+
     private readonly long _interval = member.Clock.TimestampsOf(Interval);
-    private readonly Queue<(LeaseId Id, ulong Term)> _expired = new();
-    private readonly List<Task<ApplyOutcome>> _revocations = [];
+    private readonly long _pause = member.Clock.TimestampsOf(Pause);
+    private readonly RevocationQueue _waiting = new();
+    private readonly Revocations _revocations = new(member, lessor, proposals);
+    private readonly List<ExpiredLease> _found = [];
     private long _nextAt = member.Clock.GetTimestamp();
+    private ulong _term;
+    private bool _moreAreDue;
 
     public string Name => "leases";
 
-    public long WakeAt => _expired.Count > 0 ? member.Clock.GetTimestamp() + _interval / 100 : _nextAt;
+    public long WakeAt => HasWork ? member.Clock.GetTimestamp() + _pause : _nextAt;
+
+    private bool HasWork => _moreAreDue || _waiting.Count > 0;
 
     /// <summary>
     /// The entry that opens a term has been applied, so all leases that the former leader granted are known. If this member leads, it promotes the
@@ -51,48 +57,49 @@ internal sealed class LeaseClock(LocalMember member, Lessor lessor, Proposals pr
 
     public bool RunTurn()
     {
-        bool worked = Revoke();
         long now = member.Clock.GetTimestamp();
-        if (now < _nextAt)
-            return worked;
-        _nextAt = now + _interval;
-        if (!member.State.IsLeader || member.Options.ReadOnly)
-        {
-            _expired.Clear();
-            return worked;
-        }
+        bool isTime = now >= _nextAt;
+        if (isTime)
+            _nextAt = now + _interval;
+        else if (!HasWork)
+            return false;
 
         // The term is read before the leases, so the lessor is primary for this term or a later one, never for an earlier one.
         ulong term = member.State.Term;
-        TimeSpan time = member.Clock.GetElapsedTime(0, now);
-        foreach (long id in lessor.ExpiredUpTo(time, _expiredPerTurn))
-        {
-            member.Metrics.LeaseExpired.Increment();
-            _expired.Enqueue((new LeaseId(id), term));
-        }
+        bool revokes = Leads(term) && !member.Options.ReadOnly;
+        if (!revokes || term != _term)
+            Forget(term);
+        if (!revokes)
+            return false;
 
-        IReadOnlyList<LeaseCheckpoint> checkpoints = lessor.DueCheckpoints(time);
-        if (checkpoints.Count > 0)
+        TimeSpan time = member.Clock.GetElapsedTime(0, now);
+        Collect(time);
+        if (isTime && lessor.DueCheckpoints(time) is { Count: > 0 } checkpoints)
             proposals.Submit(new InternalRaftRequest { LeaseCheckpoint = new LeaseCheckpointRequest { Checkpoints = { checkpoints } } }, null, leaderTerm: term);
-        return Revoke() || worked;
+        return _revocations.Propose(_waiting, term, time);
     }
 
     private bool Leads(ulong term) => member.State.IsLeader && member.State.Term == term;
 
-    private bool Revoke()
+    /// <summary>What expired in another term does not count: the leader in between may have renewed it.</summary>
+    private void Forget(ulong term)
     {
-        _revocations.RemoveAll(static revocation => revocation.IsCompleted);
-        bool worked = false;
-        while (_revocations.Count < RevocationsMax && _expired.TryDequeue(out (LeaseId Id, ulong Term) expired))
-        {
-            // If this fails, the lessor reports the lease again later. A deposed leader revokes nothing: its successor may have renewed the lease.
-            InternalRaftRequest revoke = new() { LeaseRevoke = new LeaseRevokeRequest { ID = expired.Id } };
-            Outcome<PendingRequest> submitted = proposals.Submit(revoke, null, leaderTerm: expired.Term);
-            if (!submitted.IsRefused)
-                _revocations.Add(submitted.Response.Task.AsTask());
-            worked = true;
-        }
+        _term = term;
+        _moreAreDue = false;
+        _waiting.Clear();
+        _revocations.Forget();
+    }
 
-        return worked;
+    /// <summary>Takes expired leases whether or not they can be revoked yet, so that one that expired behind many others gets its turn.</summary>
+    private void Collect(TimeSpan now)
+    {
+        _moreAreDue = true;
+        for (int step = 0; step < StepsPerTurn && _moreAreDue; step++)
+        {
+            _moreAreDue = lessor.TakeExpired(now, _found);
+            foreach (ExpiredLease lease in _found)
+                _waiting.Add(lease);
+            _found.Clear();
+        }
     }
 }

@@ -35,6 +35,15 @@ public sealed class Lessor : ILeaseAttachments
     /// <summary>The maximum number of checkpoints in one log entry.</summary>
     public const int CheckpointsPerEntryMax = 1000;
 
+    /// <summary>How many leases are taken from the queue or moved in it while the lock is held once. Renewals and writes wait meanwhile.</summary>
+    private const int StepsMax = 512;
+
+    /// <summary>The heap of a lease: its object, its place in the dictionary and in the queue, and the set of its keys.</summary>
+    private const int LeaseBytes = 240;
+
+    /// <summary>The heap of an attached key besides its bytes: its place in the dictionary and in its lease's set, and the head of its array.</summary>
+    private const int AttachmentBytes = 136;
+
     private readonly Lock _lock = new();
     private readonly Backend _backend;
     private readonly LessorOptions _options;
@@ -43,12 +52,9 @@ public sealed class Lessor : ILeaseAttachments
     private Dictionary<long, Lease> _leases = [];
     private Dictionary<ReadOnlyMemory<byte>, long> _leaseByKey = new(KeyBytes.Instance);
     private Dictionary<ReadOnlyMemory<byte>, long>.AlternateLookup<ReadOnlySpan<byte>> _leaseByKeyBytes;
-    private readonly SortedSet<Lease> _due = new(Comparer<Lease>.Create(
-        static (x, y) => x.OfferAt != y.OfferAt ? x.OfferAt.CompareTo(y.OfferAt) : x.Id.Value.CompareTo(y.Id)));
-
-    private readonly SortedSet<Lease> _checkpointDue = new(Comparer<Lease>.Create(
-        static (x, y) => x.CheckpointAt != y.CheckpointAt ? x.CheckpointAt.CompareTo(y.CheckpointAt) : x.Id.Value.CompareTo(y.Id)));
-
+    private SortedSet<(TimeSpan At, long Id)> _due = [];
+    private SortedSet<(TimeSpan At, long Id)> _checkpointDue = [];
+    private long _memoryBytes;
     private bool _primary;
 
     /// <summary>
@@ -74,6 +80,8 @@ public sealed class Lessor : ILeaseAttachments
     }
 
     /// <inheritdoc cref="LessorOptions.ExpiriesPerSecond"/>
+    [Obsolete("It has no effect: leases are revoked as fast as the member applies entries.")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public int ExpiriesPerSecond => _options.ExpiriesPerSecond;
 
     /// <summary>True if this member measures time, because it is the leader.</summary>
@@ -90,6 +98,9 @@ public sealed class Lessor : ILeaseAttachments
     /// True if the cluster version is 3.6 or later, so that all members store the remaining time of checkpoints. Apply thread.
     /// </summary>
     public bool ClusterStoresCheckpoints { get; set; }
+
+    /// <summary>An estimate of the heap that the leases and their attached keys use. It takes no lock.</summary>
+    internal long MemoryBytes => Volatile.Read(ref _memoryBytes);
 
     /// <summary>Grants a lease; apply thread. A time to live below the minimum is raised to it.</summary>
     /// <param name="id">The lease ID: any number but 0, including negative ones.</param>
@@ -110,6 +121,7 @@ public sealed class Lessor : ILeaseAttachments
         {
             if (!_leases.TryAdd(id, lease))
                 return EtcdErrors.LeaseExists;
+            ChargeNeedsLock(LeaseBytes);
             if (_primary)
                 CountFromNeedsLock(lease, now + lease.FreshCount, now);
         }
@@ -134,13 +146,17 @@ public sealed class Lessor : ILeaseAttachments
         {
             if (!_leases.Remove(id, out Lease? lease))
                 return false;
-            _due.Remove(lease);
-            _checkpointDue.Remove(lease);
+            _due.Remove((lease.OfferAt, id));
+            _checkpointDue.Remove((lease.CheckpointAt, id));
+            ChargeNeedsLock(-LeaseBytes);
             gone = lease.Gone;
             if (lease.Keys is not null)
             {
                 foreach (ReadOnlyMemory<byte> key in lease.Keys)
+                {
                     _leaseByKey.Remove(key);
+                    ChargeNeedsLock(-AttachmentBytes - key.Length);
+                }
             }
         }
 
@@ -240,27 +256,51 @@ public sealed class Lessor : ILeaseAttachments
             return _leases.TryGetValue(id, out Lease? lease) ? KeysNeedsLock(lease) : [];
     }
 
+    /// <summary>The number of keys of a lease; 0 if it does not exist.</summary>
+    internal int KeyCountOf(long id)
+    {
+        lock (_lock)
+            return _leases.GetValueOrDefault(id)?.Keys?.Count ?? 0;
+    }
+
     /// <summary>
     /// Gets expired leases, ordered by expiry, at most <paramref name="countMax"/>. The caller revokes them through the log. A lease that
     /// was not revoked is returned again after <see cref="LessorOptions.RevokeRetry"/>.
     /// </summary>
     public IReadOnlyList<long> ExpiredUpTo(TimeSpan now, int countMax)
     {
-        List<long> expired = new();
+        List<ExpiredLease> expired = new();
+        bool more = true;
+        while (more && expired.Count < countMax)
+            more = TakeExpired(now, expired, countMax - expired.Count);
+        return expired.ConvertAll(static lease => lease.Id.Value);
+    }
+
+    /// <summary>One step of <see cref="ExpiredUpTo"/>, which holds the lock only briefly however many leases are due.</summary>
+    /// <returns>True if more may be due, even if none was added: renewed leases take a step too.</returns>
+    internal bool TakeExpired(TimeSpan now, List<ExpiredLease> expired, int countMax = StepsMax)
+    {
         lock (_lock)
         {
-            while (expired.Count < countMax && _due.Min is { } lease && lease.OfferAt <= now)
+            for (int step = 0; step < Math.Min(countMax, StepsMax); step++)
             {
+                if (FirstDueNeedsLock(_due, now) is not { } lease)
+                    return false;
                 bool renewed = lease.OfferAt < lease.Expiry;
                 if (!renewed)
-                    expired.Add(lease.Id);
-                _due.Remove(lease);
-                lease.OfferAt = renewed ? lease.Expiry : now + _options.RevokeRetry;
-                _due.Add(lease);
+                    expired.Add(ExpiredNeedsLock(lease));
+                OfferNeedsLock(lease, renewed ? lease.Expiry : now + _options.RevokeRetry);
             }
         }
 
-        return expired;
+        return true;
+    }
+
+    /// <summary>Gets a lease if it has expired; null if it is gone, has been granted again, or this member does not measure time.</summary>
+    internal ExpiredLease? IfExpired(long id, TimeSpan now)
+    {
+        lock (_lock)
+            return _leases.TryGetValue(id, out Lease? lease) && lease.Expiry <= now ? ExpiredNeedsLock(lease) : null;
     }
 
     /// <summary>
@@ -272,9 +312,9 @@ public sealed class Lessor : ILeaseAttachments
         List<LeaseCheckpoint> due = new();
         lock (_lock)
         {
-            while (due.Count < countMax && _checkpointDue.Min is { } lease && lease.CheckpointAt <= now)
+            while (due.Count < countMax && FirstDueNeedsLock(_checkpointDue, now) is { } lease)
             {
-                _checkpointDue.Remove(lease);
+                _checkpointDue.Remove((lease.CheckpointAt, lease.Id));
                 lease.CheckpointAt = Lease.Never;
                 if (lease.Expiry <= now)
                     continue;
@@ -290,44 +330,41 @@ public sealed class Lessor : ILeaseAttachments
 
     /// <summary>
     /// Starts to measure time on this member, which has become the leader; apply thread. Each lease gets its time to live (or the remaining
-    /// time of its checkpoint) plus <paramref name="extend"/>, one election timeout, for the time without a leader. If many leases would
-    /// then expire together, some get more time, never less, so that at most three quarters of <see
-    /// cref="LessorOptions.ExpiriesPerSecond"/> expire in each second. If this member measures time already, no lease expires earlier than
-    /// before.
+    /// time of its checkpoint) plus <paramref name="extend"/>, one election timeout, for the time without a leader. If this member measures
+    /// time already, no lease expires earlier than before.
     /// </summary>
     public void Promote(TimeSpan now, TimeSpan extend)
     {
         Lease[] leases;
-        (TimeSpan Count, long Id)[] order;
+        (TimeSpan At, long Id)[] expiries;
         lock (_lock)
         {
             leases = [.. _leases.Values];
-            order = new (TimeSpan, long)[leases.Length];
+            expiries = new (TimeSpan, long)[leases.Length];
             for (int i = 0; i < leases.Length; i++)
-                order[i] = (leases[i].FreshCount, leases[i].Id);
+                expiries[i] = (now + leases[i].FreshCount + extend, leases[i].Id);
         }
 
-        // Not under the lock, which reads and writes of keys need. Only this thread adds and removes leases.
-        Array.Sort(order, leases);
-        int perSecond = Math.Max(1, _options.ExpiriesPerSecond * 3 / 4);
-        bool spread = leases.Length >= _options.ExpiriesPerSecond;
-        var expiries = new TimeSpan[leases.Length];
-        for (int i = 0; i < leases.Length; i++)
-        {
-            expiries[i] = now + order[i].Count + extend;
-            if (spread && i >= perSecond && expiries[i] < expiries[i - perSecond] + TimeSpan.FromSeconds(1))
-                expiries[i] = expiries[i - perSecond] + TimeSpan.FromSeconds(1);
-        }
-
+        // The queues are built without the lock, which reads and writes of keys need. Only this thread adds and removes leases.
+        TimeSpan checkpointAt = now + _options.CheckpointInterval;
+        SortedSet<(TimeSpan At, long Id)> due = new(expiries);
+        SortedSet<(TimeSpan At, long Id)> checkpointDue = new(expiries.Where(HasCheckpoint).Select(expiry => (checkpointAt, expiry.Id)));
         lock (_lock)
         {
             _primary = true;
+            _due = due;
+            _checkpointDue = checkpointDue;
             for (int i = 0; i < leases.Length; i++)
             {
-                TimeSpan before = leases[i].Expiry;
-                CountFromNeedsLock(leases[i], before != Lease.Never && before > expiries[i] ? before : expiries[i], now);
+                Lease lease = leases[i];
+                lease.OfferAt = expiries[i].At;
+                lease.CheckpointAt = HasCheckpoint(expiries[i]) ? checkpointAt : Lease.Never;
+                if (lease.Expiry == Lease.Never || lease.Expiry < lease.OfferAt)
+                    lease.Expiry = lease.OfferAt;
             }
         }
+
+        bool HasCheckpoint((TimeSpan At, long Id) expiry) => _options.Checkpoints && expiry.At - extend > checkpointAt;
     }
 
     /// <summary>Stops measuring time on this member: leases do not expire here, and waits for revocations end.</summary>
@@ -358,6 +395,7 @@ public sealed class Lessor : ILeaseAttachments
             _leases = received._leases;
             _leaseByKey = received._leaseByKey;
             _leaseByKeyBytes = received._leaseByKeyBytes;
+            Volatile.Write(ref _memoryBytes, received.MemoryBytes);
         }
 
         foreach (TaskCompletionSource gone in waiting)
@@ -391,6 +429,7 @@ public sealed class Lessor : ILeaseAttachments
             DetachNeedsLock(key.Span);
             (found.Keys ??= new SortedSet<ReadOnlyMemory<byte>>(KeyBytes.Instance)).Add(key);
             _leaseByKey.Add(key, lease);
+            ChargeNeedsLock(AttachmentBytes + key.Length);
             return true;
         }
     }
@@ -414,6 +453,8 @@ public sealed class Lessor : ILeaseAttachments
             LeaseRecord record = Read(cursor.Value);
             _leases[record.ID] = new Lease(new LeaseId(record.ID), Math.Max(record.TTL, _options.TtlMinSeconds)) { CheckpointSeconds = record.RemainingTTL };
         }
+
+        _memoryBytes = (long)_leases.Count * LeaseBytes;
     }
 
     private static LeaseRecord Read(ReadOnlySpan<byte> stored)
@@ -458,38 +499,48 @@ public sealed class Lessor : ILeaseAttachments
     {
         lease.Expiry = expiry;
 
-        // A renewed lease keeps its position in the queue until ExpiredUpTo reaches and moves it: most are renewed several times before that.
+        // A renewed lease keeps its position in the queue until TakeExpired reaches and moves it: most are renewed several times before that.
         if (lease.OfferAt > expiry)
-        {
-            _due.Remove(lease);
-            lease.OfferAt = expiry;
-            _due.Add(lease);
-        }
-
+            OfferNeedsLock(lease, expiry);
         ScheduleCheckpointNeedsLock(lease, now);
     }
+
+    private void OfferNeedsLock(Lease lease, TimeSpan at)
+    {
+        _due.Remove((lease.OfferAt, lease.Id));
+        lease.OfferAt = at;
+        _due.Add((at, lease.Id));
+    }
+
+    private Lease? FirstDueNeedsLock(SortedSet<(TimeSpan At, long Id)> queue, TimeSpan now) =>
+        queue.Count > 0 && queue.Min is var first && first.At <= now ? _leases[first.Id] : null;
+
+    private void ChargeNeedsLock(long bytes) => Volatile.Write(ref _memoryBytes, _memoryBytes + bytes);
 
     private void ScheduleCheckpointNeedsLock(Lease lease, TimeSpan now)
     {
         if (!_options.Checkpoints)
             return;
-        _checkpointDue.Remove(lease);
+        _checkpointDue.Remove((lease.CheckpointAt, lease.Id));
         lease.CheckpointAt = Lease.Never;
         if (lease.FreshCount <= _options.CheckpointInterval)
             return;
         lease.CheckpointAt = now + _options.CheckpointInterval;
-        _checkpointDue.Add(lease);
+        _checkpointDue.Add((lease.CheckpointAt, lease.Id));
     }
 
     private void DetachNeedsLock(ReadOnlySpan<byte> key)
     {
         if (!_leaseByKeyBytes.Remove(key, out ReadOnlyMemory<byte> attached, out long lease))
             return;
+        ChargeNeedsLock(-AttachmentBytes - key.Length);
         SortedSet<ReadOnlyMemory<byte>>? keys = _leases[lease].Keys;
         Invariant.That(keys is not null && keys.Remove(attached), $"lease {lease:x} does not know a key that is attached to it");
         if (keys.Count == 0)
             _leases[lease].Keys = null;
     }
+
+    private static ExpiredLease ExpiredNeedsLock(Lease lease) => new(lease.Id, lease.Expiry, lease.TtlSeconds, lease.Keys?.Count ?? 0);
 
     private static IReadOnlyList<ReadOnlyMemory<byte>> KeysNeedsLock(Lease lease) => lease.Keys is null ? [] : [.. lease.Keys];
 }

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Tenet.State.Leases;
 
 /// <summary>Options for leases (docs/spec/api.md, 2.4).</summary>
@@ -9,7 +11,9 @@ public sealed record LessorOptions
     /// </summary>
     public long TtlMinSeconds { get; init; } = 2;
 
-    /// <summary>The maximum number of leases that expire in one second. After a leader change at most three quarters of it do.</summary>
+    /// <summary>Not used.</summary>
+    [Obsolete("It has no effect: leases are revoked as fast as the member applies entries.")]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public int ExpiriesPerSecond { get; init; } = 1000;
 
     /// <summary>The time after which an expired lease is returned again if it was not revoked.</summary>

@@ -128,7 +128,7 @@ public sealed class LessorTests : IDisposable
     }
 
     [Fact]
-    public void Expired_leases_come_soonest_first_at_a_bounded_rate_and_again_if_not_revoked()
+    public void Expired_leases_come_soonest_first_as_many_as_asked_and_again_if_not_revoked()
     {
         Lessor lessor = _state.Lessor;
         lessor.Promote(_state.Now, TimeSpan.Zero);
@@ -218,7 +218,7 @@ public sealed class LessorTests : IDisposable
     }
 
     [Fact]
-    public void A_promotion_spreads_expiries_and_never_makes_one_earlier()
+    public void After_a_promotion_each_lease_ends_on_time_however_many_there_are()
     {
         const int Leases = 3000;
         for (int i = 1; i <= Leases; i++)
@@ -230,17 +230,44 @@ public sealed class LessorTests : IDisposable
         List<int> perSecond = new();
         for (int second = 61; second < 67; second++)
             perSecond.Add(_state.Lessor.ExpiredUpTo(_state.Now + second * Second, 10_000).Count);
-        Assert.Equal([750, 750, 750, 750, 1, 0], perSecond);
+        Assert.Equal([3000, 0, 1, 0, 0, 0], perSecond);
         Assert.Equal(3601, _state.Lessor.TimeToLive(Leases + 2, false, _state.Now)!.RemainingSeconds);
     }
 
     [Fact]
-    public void A_few_leases_are_not_spread()
+    public void Renewed_leases_are_moved_in_short_steps()
     {
-        for (int i = 1; i <= 900; i++)
-            _state.Grant(i, 60);
-        _state.Lessor.Promote(_state.Now, Second);
-        Assert.Equal(900, _state.Lessor.ExpiredUpTo(_state.Now + 61 * Second, 10_000).Count);
+        const int Leases = 3000;
+        _state.Lessor.Promote(_state.Now, TimeSpan.Zero);
+        for (int i = 1; i <= Leases; i++)
+            _state.Grant(i, 10);
+        for (int i = 1; i < Leases; i++)
+            _state.Lessor.Renew(i, _state.Now + 5 * Second);
+        List<ExpiredLease> expired = new();
+        Assert.True(_state.Lessor.TakeExpired(_state.Now + 11 * Second, expired));
+        Assert.Empty(expired);
+        Assert.Equal([Leases], _state.Lessor.ExpiredUpTo(_state.Now + 11 * Second, 1));
+    }
+
+    [Fact]
+    public void The_estimate_of_memory_follows_leases_and_keys()
+    {
+        _state.Grant(1, 60);
+        long one = _state.Lessor.MemoryBytes;
+        _state.Grant(2, 60);
+        Assert.Equal(2 * one, _state.Lessor.MemoryBytes);
+        _state.Put(new string('k', 1000), "v", lease: 1);
+        _state.Put("b", "v", lease: 1);
+        _state.Put("c", "v", lease: 1);
+        long full = _state.Lessor.MemoryBytes;
+        Assert.InRange(full - 2 * one, 1002, 2000);
+        _state.Put("b", "w", lease: 2);
+        _state = _state.Reopen();
+        Assert.Equal(full, _state.Lessor.MemoryBytes);
+        Assert.Equal((2, 1, 0), (_state.Lessor.KeyCountOf(1), _state.Lessor.KeyCountOf(2), _state.Lessor.KeyCountOf(3)));
+        _state.Revoke(1);
+        _state.Delete("b");
+        Assert.Equal(one, _state.Lessor.MemoryBytes);
     }
 
     [Theory]
