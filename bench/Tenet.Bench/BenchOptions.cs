@@ -1,4 +1,5 @@
 using System.Globalization;
+using Tenet.Bench.Overload;
 
 namespace Tenet.Bench;
 
@@ -10,7 +11,7 @@ internal sealed record Scale(
 internal sealed class BenchOptions
 {
     public const string Usage = """
-        usage: ./dev bench [single|cluster|restart|defrag|size|logins|archive|client] [options]
+        usage: ./dev bench [single|cluster|restart|defrag|size|logins|archive|client|overload] [options]
 
           single, cluster  one server alone, or three members; both unless told
           restart          one server: 3,000,000 keys are stored, it is killed and started again
@@ -19,6 +20,7 @@ internal sealed class BenchOptions
           logins           one server: wrong logins come in while a user puts
           archive          three members with a continuous archive beside three without: puts at an even pace, then a restore
           client           Tenet.Client beside dotnet-etcd: puts and gets of one client, and what each takes of processors and memory in the client
+          overload         ten loads that end or stall a server, beside a second client; its options are at the end
 
           --quick          short runs and a tenth of the keys: about three minutes for single and cluster
           --only A,B       some of the scenarios; single: size, start, idle, put, get, range, latency, watch, lease, delay, ctl;
@@ -38,6 +40,20 @@ internal sealed class BenchOptions
         with 32 calls in flight on each and values of 256 bytes. "The first 100,000" calls go to a server that was just started, later ones to the same
         server after a warm-up. The driver shares the processors with the servers, so a rate depends on what else the machine does; processor time,
         that of all threads of all members divided by the calls, does so much less. Each load's line on the way also tells the driver's own.
+
+        overload takes --servers, --tenet, --directory, and:
+
+          --members A,B    1, 3 or both (default 1,3). The load and the second client call the leader
+          --only A,B       some of the loads: pages, ranges, unread, watchers, streams, txn, txn-put, writers, delete, leases
+          --keys N         how many keys are stored (default 300000). "Full" ranges and the delete cover 300 MB of them at most
+          --value-bytes N  how large a value is, from 200 to 30000 (default 1000)
+          --leases N       how many leases expire at once (default 100000)
+          --limit N        Tenet's --memory-limit in MiB; 0 for none (default 512). etcd has none, and is stopped at 2 GiB
+          --heap-limit     for a Tenet without that flag: limit its heap to three quarters of --limit, as .NET does in a container
+          --seconds N      when a load that has not finished is given up (default 60)
+
+        Each load meets members that were just started. Memory is the peak of the worst member, without mapped files. The second client puts, gets and
+        renews a lease of 5 s every 50 ms, and gives a call up after 10 s. "Whole answers" counts the calls of the load whose answers are read promptly.
         """;
 
     private readonly Dictionary<string, string> _values = new(StringComparer.Ordinal);
@@ -57,6 +73,15 @@ internal sealed class BenchOptions
 
     /// <summary>How much is stored before a defragmentation.</summary>
     public long Megabytes => Number("megabytes", Quick ? 200 : 2048);
+
+    /// <summary>The sizes of the overload benchmark.</summary>
+    public OverloadScale Overload => new(
+        Keys: Number("keys", Quick ? 30_000 : 300_000),
+        ValueBytes: Number("value-bytes", 1_000),
+        Leases: Number("leases", Quick ? 10_000 : 100_000),
+        LimitMebibytes: Number("limit", 512),
+        LimitsHeap: _values.ContainsKey("heap-limit"),
+        Timeout: TimeSpan.FromSeconds(Number("seconds", 60)));
 
     public bool Help => _values.ContainsKey("help");
 
@@ -80,17 +105,18 @@ internal sealed class BenchOptions
         for (int i = 0; i < arguments.Length; i++)
         {
             string name = arguments[i].TrimStart('-');
-            if (arguments[i] is "single" or "cluster" or "restart" or "defrag" or "size" or "logins" or "archive" or "client")
+            if (arguments[i] is "single" or "cluster" or "restart" or "defrag" or "size" or "logins" or "archive" or "client" or "overload")
                 options._group = arguments[i];
-            else if (name is "quick" or "help")
+            else if (name is "quick" or "help" or "heap-limit")
                 options._values[name] = "";
-            else if (name is "only" or "servers" or "seconds" or "keys" or "repetitions" or "rounds" or "megabytes" or "tenet" or "tenetctl" or "tenetutl" or "directory" && i + 1 < arguments.Length)
+            else if (name is "only" or "servers" or "seconds" or "keys" or "repetitions" or "rounds" or "megabytes" or "tenet" or "tenetctl" or "tenetutl" or "directory"
+                or "members" or "value-bytes" or "leases" or "limit" && i + 1 < arguments.Length)
                 options._values[name] = arguments[++i];
             else
                 return null;
         }
 
-        return options;
+        return options.WantsGroup("overload") && !options.Overload.IsValid ? null : options;
     }
 
     public bool WantsGroup(string group) => _group is null ? group is "single" or "cluster" : _group == group;
@@ -98,6 +124,8 @@ internal sealed class BenchOptions
     public bool WantsServer(string name) => Wants("servers", name.Split(' ')[0]);
 
     public bool WantsScenario(string name) => Wants("only", name);
+
+    public bool WantsMembers(int count) => Wants("members", count.ToString(CultureInfo.InvariantCulture));
 
     private bool Wants(string list, string name) => !_values.TryGetValue(list, out string? wanted) || wanted.Split(',').Contains(name);
 

@@ -29,6 +29,8 @@ internal sealed class BenchServer : IDisposable
     /// <summary>Where it serves clients.</summary>
     public int Port { get; }
 
+    public bool HasExited => _process.HasExited;
+
     /// <summary>Resident memory in MiB, as the system counts it: file pages that are mapped included.</summary>
     public double ResidentMebibytes => Kibibytes("VmRSS:") / 1024.0;
 

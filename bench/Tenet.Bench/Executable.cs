@@ -13,6 +13,9 @@ internal sealed class Executable(string path)
 
     public string Path => path;
 
+    /// <summary>Variables that it gets besides those of this process.</summary>
+    public Dictionary<string, string> Variables { get; } = [];
+
     public bool Exists => File.Exists(path);
 
     /// <summary>The size on disk: the file of a native program, or the whole directory of a managed one.</summary>
@@ -33,6 +36,8 @@ internal sealed class Executable(string path)
     {
         ProcessStartInfo start = path.EndsWith(".dll", StringComparison.Ordinal) ? new("dotnet", [path, .. arguments]) : new(path, arguments);
         start.RedirectStandardOutput = silent;
+        foreach ((string name, string value) in Variables)
+            start.Environment[name] = value;
         return Process.Start(start)!;
     }
 

@@ -1,5 +1,6 @@
 using Tenet.Bench;
 using Tenet.Bench.Cluster;
+using Tenet.Bench.Overload;
 
 if (BenchOptions.Parse(args) is not { Help: false } options)
 {
@@ -53,6 +54,8 @@ if (options.WantsGroup("client"))
     Console.WriteLine(await new ClientBench(options, programs[1]).RunAsync());
 else if (options.WantsGroup("archive"))
     Console.WriteLine(await new ArchiveBench(options, programs[1], programs[0]).RunAsync());
+else if (options.WantsGroup("overload"))
+    Console.WriteLine(await new OverloadBench(options, wanted).RunAsync());
 else
     Console.WriteLine(table.Render());
 return 0;

@@ -10,7 +10,8 @@ namespace Tenet.Bench.Http2;
 /// into one buffer and read out of another, header blocks are ready-made, responses are not decoded. <see cref="ConnectionLoop"/> gives it its turns.
 /// </summary>
 /// <param name="path">The method that every stream calls.</param>
-internal abstract class Http2Connection(string path) : IDisposable
+/// <param name="streamWindow">How many bytes the server may send on a stream. It never gets more.</param>
+internal abstract class Http2Connection(string path, int streamWindow = int.MaxValue) : IDisposable
 {
     private const int FrameHeaderBytes = 9;
     private const int DataBytesMax = 16_384;
@@ -43,8 +44,9 @@ internal abstract class Http2Connection(string path) : IDisposable
         await _socket.ConnectAsync(IPAddress.Loopback, port);
         _socket.Blocking = false;
         Append("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8);
-        // SETTINGS: no push; the largest stream window.
-        Append([0, 0, 12, 4, 0, 0, 0, 0, 0, 0, 2, 0, 0, 0, 0, 0, 4, 0x7f, 0xff, 0xff, 0xff]);
+        // SETTINGS: no push; the stream window.
+        Append([0, 0, 12, 4, 0, 0, 0, 0, 0, 0, 2, 0, 0, 0, 0, 0, 4]);
+        AppendNumber(streamWindow);
         AppendWindowUpdate(0, int.MaxValue - 65_535);
     }
 
@@ -55,7 +57,7 @@ internal abstract class Http2Connection(string path) : IDisposable
 
     /// <summary>Reads what has arrived and sends what there is to say now.</summary>
     /// <param name="readable">Whether anything has arrived.</param>
-    public void Turn(bool readable)
+    public virtual void Turn(bool readable)
     {
         if (readable)
             Receive();
@@ -66,6 +68,8 @@ internal abstract class Http2Connection(string path) : IDisposable
     protected abstract void OnData(int stream, ReadOnlySpan<byte> data);
 
     protected abstract void OnEnd(int stream);
+
+    protected virtual void OnReset(int stream, int code) => throw new IOException($"the server reset stream {stream}, code {code}");
 
     /// <summary>Called at the start, after the frames of one read and every few milliseconds, before what was appended is sent.</summary>
     protected abstract void OnBatch();
@@ -171,7 +175,8 @@ internal abstract class Http2Connection(string path) : IDisposable
                 SendWindow += BinaryPrimitives.ReadInt32BigEndian(payload) & 0x7fff_ffff;
                 break;
             case Reset:
-                throw new IOException($"the server reset stream {stream}, code {BinaryPrimitives.ReadInt32BigEndian(payload)}");
+                OnReset(stream, BinaryPrimitives.ReadInt32BigEndian(payload));
+                break;
             case GoAway:
                 throw new IOException($"the server says goodbye, code {BinaryPrimitives.ReadInt32BigEndian(payload[4..])}");
         }
@@ -180,9 +185,14 @@ internal abstract class Http2Connection(string path) : IDisposable
     private void AppendWindowUpdate(int stream, int bytes)
     {
         AppendFrameHeader(4, 8, 0, stream);
-        Span<byte> increment = stackalloc byte[4];
-        BinaryPrimitives.WriteInt32BigEndian(increment, bytes);
-        Append(increment);
+        AppendNumber(bytes);
+    }
+
+    private void AppendNumber(int number)
+    {
+        Span<byte> bytes = stackalloc byte[4];
+        BinaryPrimitives.WriteInt32BigEndian(bytes, number);
+        Append(bytes);
     }
 
     private void AppendFrameHeader(int length, byte type, byte flags, int stream)

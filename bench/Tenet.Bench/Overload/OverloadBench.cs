@@ -1,0 +1,120 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Text;
+
+namespace Tenet.Bench.Overload;
+
+/// <summary>Loads that end or stall a server, and what a second client sees meanwhile. Tenet has a memory limit, etcd has none.</summary>
+internal sealed class OverloadBench(BenchOptions options, IReadOnlyList<ServerProgram> programs)
+{
+    private const double EtcdStopMebibytes = 2_048;
+    private static readonly int[] Sizes = [1, 3];
+
+    /// <summary>How long the members are observed after a load, while they clean up behind its callers.</summary>
+    private static readonly TimeSpan Aftermath = TimeSpan.FromSeconds(1);
+
+    private readonly OverloadScale _scale = options.Overload;
+    private readonly OverloadLoads _loads = new(options.Overload);
+
+    /// <returns>The tables, one for each server and size of cluster.</returns>
+    public async Task<string> RunAsync()
+    {
+        StringBuilder text = new();
+        foreach (int size in Sizes.Where(options.WantsMembers))
+        {
+            foreach (ServerProgram program in programs)
+                await RunAsync(program, size, text);
+        }
+
+        return text.ToString();
+    }
+
+    private static bool IsTenet(ServerProgram program) => program.Name == "tenet";
+
+    private static string Row(string load, string fate, string peak, string slowest, string failures, string lease, string elections, string whole, string took) =>
+        $"{load,-38}{fate,-9}{peak,9}{slowest,14}{failures,8}{lease,7}{elections,11}{whole,19}{took,9}";
+
+    private static string Show(double? number, string format, string unit = "") => number is { } known ? known.ToString(format, CultureInfo.InvariantCulture) + unit : "–";
+
+    private async Task RunAsync(ServerProgram program, int size, StringBuilder text)
+    {
+        void Print(string line)
+        {
+            Console.Error.WriteLine("  " + line);
+            text.AppendLine(line);
+        }
+
+        string limit = IsTenet(program) && _scale.LimitMebibytes > 0 ? "a limit of " + Show(_scale.LimitMebibytes, "#,0", " MiB") : "no limit";
+        Print("");
+        Print($"{program.Name}, {(size == 1 ? "one member" : "three members")}, {Show(_scale.Keys, "#,0")} keys of {Show(_scale.ValueBytes, "#,0")} bytes, {limit}");
+        Print(Row("load", "members", "peak MiB", "slowest call", "failed", "lease", "elections", "whole answers", "took"));
+        foreach (IGrouping<bool, OverloadLoad> loads in _loads.All.Where(load => options.WantsScenario(load.Name)).GroupBy(static load => load.NeedsKeys))
+        {
+            using OverloadCluster cluster = new(program, DataDirectory.Fresh(options.Directory, "overload"), size, Configure(program));
+            if (loads.Key)
+            {
+                // With the default count a restarted etcd would keep all entries of the fill in its memory.
+                await _loads.FillAsync(await cluster.StartAsync("--snapshot-count", "500"));
+                await cluster.WaitInSyncAsync();
+                cluster.Kill();
+            }
+
+            foreach (OverloadLoad load in loads)
+            {
+                Print(await MeasureAsync(cluster, load, IsTenet(program) ? double.MaxValue : EtcdStopMebibytes));
+                cluster.Kill();
+            }
+        }
+    }
+
+    /// <summary>Sets the variables of a server, and returns its flags.</summary>
+    private List<string> Configure(ServerProgram program)
+    {
+        long quota = Math.Max(8L << 30, 4L * _scale.Keys * _scale.ValueBytes);
+        List<string> flags = ["--quota-backend-bytes", quota.ToString(CultureInfo.InvariantCulture)];
+        if (!IsTenet(program) || _scale.LimitMebibytes == 0)
+            return flags;
+
+        // A native program ignores the variable if the digits have "0x" before them.
+        if (_scale.LimitsHeap)
+            program.Server.Variables["DOTNET_GCHeapHardLimit"] = string.Create(CultureInfo.InvariantCulture, $"{((long)_scale.LimitMebibytes << 20) * 3 / 4:x}");
+        else
+            flags.Add(string.Create(CultureInfo.InvariantCulture, $"--memory-limit={_scale.LimitMebibytes}MiB"));
+        return flags;
+    }
+
+    private async Task<string> MeasureAsync(OverloadCluster cluster, OverloadLoad load, double stopMebibytes)
+    {
+        int port = await cluster.StartAsync();
+        ulong? termBefore = await cluster.TermAsync();
+        using SecondClient second = new(port);
+        await second.PrepareAsync();
+        MemberGuard guard = new(cluster.Members, stopMebibytes);
+        using CancellationTokenSource stopGuard = new();
+        using CancellationTokenSource stopSecond = new();
+        using CancellationTokenSource stopLoad = new(_scale.Timeout);
+        Task guarding = guard.RunAsync(stopGuard.Token);
+        Task calling = second.RunAsync(stopSecond.Token);
+        long began = Stopwatch.GetTimestamp();
+        Task<Answers> loading = load.RunAsync(port, stopLoad.Token);
+
+        // The guard ends early only if a member has ended.
+        await Task.WhenAny(loading, guarding);
+        TimeSpan took = Stopwatch.GetElapsedTime(began);
+        await stopLoad.CancelAsync();
+        Answers answers = await loading;
+        await Task.WhenAny(Task.Delay(Aftermath), guarding);
+        await stopSecond.CancelAsync();
+        await calling;
+        ulong? termAfter = await cluster.TermAsync();
+        await stopGuard.CancelAsync();
+        await guarding;
+
+        string lease = second.LostLease switch { true => "lost", false => "kept", null => "–" };
+        string whole = answers.Prompt == 0 ? "–" : $"{Show(answers.Whole, "#,0")} of {Show(answers.Prompt, "#,0")}";
+        string row = Row(
+            load.Title, guard.Fate, Show(guard.PeakMebibytes, "#,0"), Show(second.Slowest.TotalMilliseconds, "#,0", " ms"), Show(second.Failures, "#,0"), lease,
+            Show(termAfter - termBefore, "0"), whole, Show(took.TotalSeconds, "0.0", " s"));
+        return $"{row}  {answers.Remark}".TrimEnd();
+    }
+}
