@@ -3,6 +3,7 @@ using Tenet.Ctl.Browsing;
 using Tenet.Ctl.Endpoints;
 using Tenet.Ctl.Maintenance;
 using Tenet.Ctl.Members;
+using Tenet.Ctl.Usage;
 using Tenet.Ctl.Users;
 
 namespace Tenet.Ctl;
@@ -16,6 +17,8 @@ internal static class AdministrationCommands
         EndpointCommands.Create(globals),
         AlarmCommands.Create(globals),
         DefragCommand.Create(globals),
+        TopCommand.Create(globals),
+        DisconnectCommand.Create(globals),
         MoveLeaderCommand.Create(globals),
         DowngradeCommands.Create(globals),
         SnapshotCommands.Create(globals),

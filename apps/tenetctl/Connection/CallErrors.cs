@@ -24,5 +24,6 @@ internal static class CallErrors
     /// <summary>Gets the text with the status code.</summary>
     public static string Full(CallException exception) => $"rpc error: code = {Name(exception.Code)} desc = {TerminalText.Safe(exception.Message)}";
 
-    private static string Name(StatusCode code) => code == StatusCode.Cancelled ? "Canceled" : code.ToString();
+    /// <summary>Gets the name of a status code as Go spells it.</summary>
+    public static string Name(StatusCode code) => code == StatusCode.Cancelled ? "Canceled" : code.ToString();
 }
