@@ -1,9 +1,7 @@
 using System.Diagnostics;
 using Google.Protobuf;
 using Tenet.Foundation.Metrics;
-using Tenet.Foundation.Text;
 using Tenet.Protocol.Accounting;
-using Tenet.Protocol.Framing;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Apply;
 using Tenet.Server.Messages;
@@ -59,8 +57,9 @@ internal sealed class UsageMetrics(UsageLedger usage)
         metrics.Register(registry, "prefix", report => requests.Access.IsOn ? [] : report.Prefixes);
     }
 
-    /// <summary>Strangers choose the names, so everything that is not printable is escaped.</summary>
-    private static string LabelOf(ByteString name) => GoText.Quote(ByteText.Decode(name.Span))[1..^1];
+    /// <summary>Strangers choose the names, so every byte that is not printable ASCII is escaped. <c>tenetctl disconnect</c> reads this form too.</summary>
+    private static string LabelOf(ByteString name) =>
+        string.Concat(name.Select(static one => one is >= (byte)' ' and <= (byte)'~' and not (byte)'\\' ? ((char)one).ToString() : $"\\x{one:x2}"));
 
     private void Register(MetricRegistry registry, string label, Func<TopResponse, IEnumerable<UsageRow>> rowsOf)
     {

@@ -90,7 +90,7 @@ public sealed class ThreadedMemberTests : IDisposable
     {
         await using Member member = await Started();
         using TestCall call = new();
-        foreach (int[] some in Enumerable.Range(0, (int)LongReads.KeysMin).Chunk(100))
+        foreach (int[] some in Enumerable.Range(0, SteppedReads.KeysMax).Chunk(100))
             await member.Kv.Txn(new TxnRequest { Success = { some.Select(static i => new RequestOp { RequestPut = TestMember.PutRequest($"k{i}", "") }) } }, call);
 
         TaskCompletionSource release = new();
@@ -99,7 +99,7 @@ public sealed class ThreadedMemberTests : IDisposable
         {
             int running = 0;
             for (int i = 0; i < LongReads.DefaultThreads; i++)
-                _ = member.Engine.Requests.LongReads.RunAsync(LongReads.KeysMin, () => Interlocked.Increment(ref running) > 0 && release.Task.Wait(Timeout.Infinite), default).AsTask();
+                _ = member.Engine.Requests.LongReads.RunAsync(() => Interlocked.Increment(ref running) > 0 && release.Task.Wait(Timeout.Infinite), null, default).AsTask();
             await Eventually.TrueAsync("all threads for long reads are taken", () => running == LongReads.DefaultThreads);
             waiting = member.Kv.Range(new RangeRequest { Key = ByteString.CopyFromUtf8("k"), RangeEnd = ByteString.CopyFromUtf8("l"), Serializable = true }, call).AsTask();
 
@@ -114,7 +114,7 @@ public sealed class ThreadedMemberTests : IDisposable
         }
 
         using RangeResult all = await waiting.WaitAsync(Eventually.Limit);
-        Assert.Equal(LongReads.KeysMin, all.ToResponse().Count);
+        Assert.Equal(SteppedReads.KeysMax, all.ToResponse().Count);
     }
 
     private static async Task Write(Member member, TestCall call, int from, int to)

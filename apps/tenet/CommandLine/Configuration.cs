@@ -137,6 +137,7 @@ internal static class Configuration
             InitialClusterToken = flags.Text("initial-cluster-token"),
             InitialClusterState = flags.Text("initial-cluster-state") == "existing" ? InitialClusterState.Existing : InitialClusterState.New,
             SelfHeal = flags.Switch("self-heal"),
+            MemoryLimit = MemoryLimit.Parse(flags.Text("memory-limit")),
             DiscoveryToken = flags.Text("discovery-token"),
             DiscoveryRequestTimeout = flags.Duration("discovery-request-timeout"),
             DiscoverySrv = flags.Text("discovery-srv"),

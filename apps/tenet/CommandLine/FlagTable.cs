@@ -60,6 +60,7 @@ internal static class FlagTable
         new("backup-retention", Duration, "168h0m0s", "Time for which any past state can be restored from the archive; 0 keeps everything."),
         new("read-only", Switch, "false", "Refuse all changes by clients, and let leases never end: to look at the state of a backup. This flag is Tenet's own."),
         new("self-heal", Switch, "true", "If data of this member is damaged or lost, get it again from the other members. An empty member votes only after they have said that it never ran. This flag is Tenet's own."),
+        new("memory-limit", Text, "", "Memory that the member may use, without the mapped database, such as 512MiB or 2G. Default: the container's limit, else the machine's memory. This flag is Tenet's own."),
         new("max-snapshots", Unsigned, "5", "Maximum number of snapshot files to keep; 0 keeps all."),
         new("max-wals", Unsigned, "5", "Maximum number of write-ahead log files to keep; files that are still needed are always kept. 0 keeps all."),
         new("quota-backend-bytes", Integer, "0", "Maximum size of the database in bytes. Beyond it, writes are refused and an alarm is raised. 0 means 2 GiB, a negative value no limit."),

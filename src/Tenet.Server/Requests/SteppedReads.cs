@@ -33,7 +33,8 @@ internal sealed class SteppedReads(LocalMember member, MemberStore cluster, Stat
     public static EtcdError Damaged { get; } = new(StatusCode.Unavailable, "etcdserver: the database of this member is damaged; use another member");
 
     public static EtcdError TooLargeToSort { get; } = new(
-        StatusCode.ResourceExhausted, "etcdserver: sorting so many keys does not fit into the memory of this member: ask with a limit, or in key order");
+        StatusCode.ResourceExhausted,
+        "etcdserver: sorting so many keys does not fit into the memory of this member: ask with a limit, or in key order; any writes of the request were carried out");
 
     /// <summary>Runs all steps of a read.</summary>
     /// <exception cref="RefusalException">Its view is revoked, or it needs more memory than the member has.</exception>

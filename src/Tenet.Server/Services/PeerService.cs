@@ -94,7 +94,7 @@ public sealed class PeerService : IPeerService
         catch (CorruptionException damage) when (_member.Options.SelfHeal)
         {
             _member.Healing.ReportDamage(damage.Message);
-            throw CallGate.Damaged.ToException();
+            throw SteppedReads.Damaged.ToException();
         }
     }
 
@@ -138,6 +138,6 @@ public sealed class PeerService : IPeerService
     private void RequireServing()
     {
         if (!_member.Healing.Serves)
-            throw CallGate.Damaged.ToException();
+            throw SteppedReads.Damaged.ToException();
     }
 }

@@ -13,7 +13,7 @@ internal sealed class PinnedView(RevisionPins pins) : IDisposable
 
     public static EtcdError Lost { get; } = new(
         StatusCode.Unavailable,
-        "etcdserver: the answer was cut off, because it was read too slowly and its revision has been compacted; a write in the request was carried out");
+        "etcdserver: the answer was cut off, because it was read too slowly and its revision has been compacted; any writes of the request were carried out");
 
     /// <summary>The lowest revision that can be read.</summary>
     public required long Revision { get; init; }

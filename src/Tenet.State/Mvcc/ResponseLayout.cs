@@ -9,7 +9,7 @@ internal sealed class ResponseLayout(List<RecordList> lists)
 {
     private const byte ResponsesTag = 0x1a;
 
-    private readonly Dictionary<object, RecordList> _lists = lists.ToDictionary(static list => list.Owner, static list => list, ReferenceEqualityComparer.Instance);
+    private readonly Dictionary<object, RecordList> _lists = lists.ToDictionary<RecordList, object>(static list => list.Owner, ReferenceEqualityComparer.Instance);
     private readonly Dictionary<object, long> _transactionSizes = new(ReferenceEqualityComparer.Instance);
 
     public long SizeOf(IMessage message)

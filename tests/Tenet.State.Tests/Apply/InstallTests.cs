@@ -109,14 +109,14 @@ public sealed class InstallTests
         using StateFixture copy = new(files: disk);
         Assert.Equal(hashBefore, copy.Store.HashKv(0).Response!.Hash);
 
-        using RangeFindings findings = new();
-        Assert.Null(follower.Store.Find(
-            new RangeQuery { Range = KeyRange.Of("k"u8, "l"u8), View = view, CountAll = true }, findings));
-        Assert.Equal(2000, findings.Count);
-        Assert.Equal(2000, findings.Total);
-        Assert.Equal(before, findings.CurrentRevision);
-        for (int i = 0; i < findings.Count; i++)
-            Assert.False(follower.Store.LoadRecord(findings.Read!, findings.RevisionAt(i)).IsEmpty);
+        Assert.Equal(2000, view.Index.CountLive(KeyRange.Of("k"u8, "l"u8)));
+        Assert.Equal(before, view.CurrentRevision);
+        for (int i = 0; i < 2000; i++)
+        {
+            Assert.True(view.Index.TryGet(System.Text.Encoding.ASCII.GetBytes($"k{i:d4}"), before, out KeyVersion version));
+            Assert.False(follower.Store.LoadRecord(view.Read, version.Modified).IsEmpty);
+        }
+
         Assert.Equal(1, follower.Store.KeyCount);
     }
 
