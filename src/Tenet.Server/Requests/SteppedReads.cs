@@ -81,12 +81,24 @@ internal sealed class SteppedReads(LocalMember member, MemberStore cluster, Stat
         return member.Options.SelfHeal && cluster.Current.Members.Count > 1;
     }
 
+    private static bool Step(IEnumerator<ReadStep> steps)
+    {
+        try
+        {
+            return steps.MoveNext();
+        }
+        catch (ViewRevokedException)
+        {
+            throw PinnedView.Lost.ToException();
+        }
+    }
+
     /// <returns>False if the read is complete.</returns>
     private static bool RunHere(IEnumerator<ReadStep> steps, CallAccount? account, ref (long Keys, long Bytes) done)
     {
         long startedAt = Stopwatch.GetTimestamp();
         bool hasMore;
-        while ((hasMore = steps.MoveNext()) && steps.Current.Memory == 0)
+        while ((hasMore = Step(steps)) && steps.Current.Memory == 0)
         {
             done = (done.Keys + steps.Current.Keys, done.Bytes + steps.Current.Bytes);
             if (done.Keys >= KeysMax || done.Bytes >= BytesMax)
@@ -106,7 +118,7 @@ internal sealed class SteppedReads(LocalMember member, MemberStore cluster, Stat
         if (member.State.Stopping)
             throw EtcdErrors.Stopped.ToException();
         long end = Stopwatch.GetTimestamp() + s_turnTicks;
-        while (steps.MoveNext())
+        while (Step(steps))
         {
             if (steps.Current.Memory != 0 || isEnough() || Stopwatch.GetTimestamp() > end)
                 return true;

@@ -9,6 +9,7 @@ using Tenet.Server.Messages;
 using Tenet.Server.Requests;
 using Tenet.Server.Tasks;
 using Tenet.State.Members;
+using Tenet.State.Mvcc;
 
 namespace Tenet.Server.Services;
 
@@ -94,6 +95,10 @@ internal sealed class CallGate(LocalMember member, MemberStore cluster, LeaderWa
         catch (CorruptionException damage) when (reads.Report(damage))
         {
             throw SteppedReads.Damaged.ToException();
+        }
+        catch (ViewRevokedException)
+        {
+            throw PinnedView.Lost.ToException();
         }
     }
 

@@ -49,8 +49,7 @@ public sealed class KvExecutor
     public EtcdError? CheckRevisions(TxnRequest request)
     {
         using TxnExecution execution = BeginRead(request);
-        execution.Decide().Finish();
-        return execution.CheckRevisions();
+        return execution.Decide().Finish() ?? execution.CheckRevisions();
     }
 
     /// <summary>Accepts a compaction, which <see cref="MvccStore.RunCompactionBatch"/> then carries out. Apply thread.</summary>
@@ -67,7 +66,7 @@ public sealed class KvExecutor
     {
         using (pending)
         {
-            if (pending?.ReadAll() is { } error)
+            if (pending?.Keep().Finish() is { } error)
                 return error;
             pending?.Fill();
             return outcome;
@@ -106,8 +105,8 @@ public sealed class KvExecutor
     internal Outcome<TxnResponse> Execute(TxnRequest request, WantedReads reads, out PendingAnswer? pending)
     {
         using TxnExecution execution = KvValidation.IsReadOnly(request) ? BeginRead(request) : new TxnExecution(this, _store, request, view: null);
-        execution.Decide().Finish();
-        return execution.Execute(reads, out pending);
+        pending = null;
+        return execution.Decide().Finish() is { } lost ? lost : execution.Execute(reads, out pending);
     }
 
     /// <summary>Pins the present state, to read a transaction on it in steps. Any thread.</summary>

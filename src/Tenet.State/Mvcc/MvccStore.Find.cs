@@ -54,7 +54,7 @@ public sealed partial class MvccStore
     }
 
     /// <summary>Opens the records of a view for one step.</summary>
-    /// <exception cref="RefusalException">The view is revoked.</exception>
+    /// <exception cref="ViewRevokedException">The view is revoked.</exception>
     internal BackendRead OpenRead(PinnedView? view)
     {
         // Opened before the check: a view that is valid afterwards had all its records at this moment.
@@ -72,7 +72,7 @@ public sealed partial class MvccStore
     }
 
     /// <summary>Finds one key.</summary>
-    /// <exception cref="RefusalException">The view is revoked.</exception>
+    /// <exception cref="ViewRevokedException">The view is revoked.</exception>
     internal bool TryFind(PinnedView? view, ReadOnlySpan<byte> key, Revision before, out KeyVersion version)
     {
         _indexLock.EnterReadLock();
@@ -110,7 +110,7 @@ public sealed partial class MvccStore
     }
 
     /// <summary>Visits the first keys of a range with more than one key.</summary>
-    /// <exception cref="RefusalException">The view is revoked.</exception>
+    /// <exception cref="ViewRevokedException">The view is revoked.</exception>
     internal RangeFindings FindSlice(PinnedView? view, in RangeQuery query)
     {
         RangeFindings findings = new();

@@ -61,7 +61,7 @@ public sealed partial class MvccStore
     /// <param name="bytesMax">The slice ends after about this many bytes of records, wanted or not.</param>
     /// <param name="events">Receives the events.</param>
     /// <returns>False if no slice follows.</returns>
-    /// <exception cref="RefusalException">The view is revoked.</exception>
+    /// <exception cref="ViewRevokedException">The view is revoked.</exception>
     internal bool ReadEvents(PinnedView view, KeyRange range, ref Revision from, Revision last, long bytesMax, List<MvccEvent> events)
     {
         using BackendRead read = OpenRead(view);

@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Tenet.Protocol.Accounting;
-using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 
 namespace Tenet.State.Mvcc;
@@ -50,20 +49,6 @@ internal sealed class PendingAnswer(IMessage response, List<RecordList> lists, P
 
     /// <summary>Reads and keeps all records, whatever their size.</summary>
     public IEnumerable<ReadStep> Keep() => Read(account: null);
-
-    /// <summary>Does the same as <see cref="Keep"/> on this thread; null unless the view is revoked.</summary>
-    public EtcdError? ReadAll()
-    {
-        try
-        {
-            Keep().Finish();
-            return null;
-        }
-        catch (RefusalException lost)
-        {
-            return lost.Error;
-        }
-    }
 
     /// <summary>Puts the kept records into <see cref="Response"/>.</summary>
     public void Fill() => lists.ForEach(static list => list.Fill());

@@ -22,11 +22,11 @@ internal abstract class PiecewiseMessage : IDisposable
 
     /// <summary>Finds the length.</summary>
     /// <param name="account">The call. Spare memory may be charged to it, to keep what was read.</param>
-    /// <exception cref="Protocol.Errors.RefusalException">The view is revoked.</exception>
+    /// <exception cref="ViewRevokedException">The view is revoked.</exception>
     public abstract IEnumerable<ReadStep> Measure(CallAccount account);
 
     /// <summary>Encodes the message, once.</summary>
-    /// <exception cref="Protocol.Errors.RefusalException">The view is revoked.</exception>
+    /// <exception cref="ViewRevokedException">The view is revoked.</exception>
     public abstract IEnumerable<ReadStep> Write(RecordSink sink);
 
     public abstract void Dispose();

@@ -31,11 +31,11 @@ internal sealed class PinnedView(RevisionPins pins) : IDisposable
 
     public void Revoke() => _isRevoked = true;
 
-    /// <exception cref="RefusalException">It is revoked.</exception>
+    /// <exception cref="ViewRevokedException">It is revoked.</exception>
     public void ThrowIfRevoked()
     {
         if (_isRevoked)
-            throw Lost.ToException();
+            throw new ViewRevokedException();
     }
 
     public void Dispose() => pins.Remove(this);

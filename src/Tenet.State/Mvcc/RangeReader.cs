@@ -51,7 +51,7 @@ internal sealed class RangeReader(MvccStore store)
         if (opened.IsRefused)
             return opened.Error;
         using PendingAnswer answer = opened.Response;
-        return answer.ReadAll() is { } error ? error : answer.ToRangeResult();
+        return answer.Keep().Finish() is { } error ? error : answer.ToRangeResult();
     }
 
     /// <summary>Answers a request for one key; null if it asks for a range, or if the record is longer than <paramref name="bytesMax"/>.</summary>

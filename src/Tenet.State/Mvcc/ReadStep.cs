@@ -1,3 +1,5 @@
+using Tenet.Protocol.Errors;
+
 namespace Tenet.State.Mvcc;
 
 /// <summary>
@@ -12,12 +14,21 @@ internal readonly record struct ReadStep(int Keys, long Bytes = 0, long Memory =
 /// <summary>Runs reads that take many steps.</summary>
 internal static class ReadSteps
 {
-    /// <summary>Runs all steps on this thread.</summary>
-    public static void Finish(this IEnumerable<ReadStep> steps)
+    /// <summary>Runs all steps on this thread; null unless the read's view is revoked.</summary>
+    public static EtcdError? Finish(this IEnumerable<ReadStep> steps)
     {
-        foreach (ReadStep _ in steps)
+        try
         {
-            // The steps do the work.
+            foreach (ReadStep _ in steps)
+            {
+                // The steps do the work.
+            }
+
+            return null;
+        }
+        catch (ViewRevokedException)
+        {
+            return PinnedView.Lost;
         }
     }
 }

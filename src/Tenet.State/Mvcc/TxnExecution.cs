@@ -47,7 +47,16 @@ internal sealed class TxnExecution(KvExecutor executor, MvccStore store, TxnRequ
         _next = 0;
         AnswerDraft draft = new(store, view, reads);
         using MvccWrite? write = view is null ? store.BeginWrite() : null;
-        TxnResponse response = Execute(request, write, ref draft);
+        TxnResponse response;
+        try
+        {
+            response = Execute(request, write, ref draft);
+        }
+        catch (ViewRevokedException)
+        {
+            return PinnedView.Lost;
+        }
+
         response.Header.Revision = write?.Revision ?? _revision;
         pending = draft.Finish(response);
         _ownsView = pending is null;

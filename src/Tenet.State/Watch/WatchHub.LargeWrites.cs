@@ -1,5 +1,4 @@
 using Tenet.Foundation;
-using Tenet.Protocol.Errors;
 using Tenet.State.Mvcc;
 using Tenet.State.Mvcc.Index;
 
@@ -97,7 +96,7 @@ public sealed partial class WatchHub : ILargeWriteObserver
 
             return true;
         }
-        catch (RefusalException)
+        catch (ViewRevokedException)
         {
             return false;
         }

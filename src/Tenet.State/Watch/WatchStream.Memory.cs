@@ -57,7 +57,7 @@ public sealed partial class WatchStream : IWatchUsage
     }
 
     /// <summary>Puts the events and previous values of a response into memory, whatever their size.</summary>
-    /// <exception cref="Protocol.Errors.RefusalException">A compaction has taken the events.</exception>
+    /// <exception cref="ViewRevokedException">A compaction has taken the events.</exception>
     internal WatchReply Load(WatchReply reply)
     {
         if (reply.Stored is { } stored)

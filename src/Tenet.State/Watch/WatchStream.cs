@@ -3,7 +3,6 @@ using System.Threading.Tasks.Sources;
 using Tenet.Foundation;
 using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Etcdserverpb;
-using Tenet.State.Mvcc;
 
 namespace Tenet.State.Watch;
 

@@ -86,7 +86,7 @@ public sealed class WatchBytesTests
             foreach (MvccEvent change in history.Write(("key" + random.Next(2), deletes ? null : new string('v', random.Next(300)))))
             {
                 WatchEvent shared = new(change);
-                shared.LoadPrevious(history);
+                shared.TryLoadPrevious(history, long.MaxValue);
                 events.Add(shared);
                 message.Events.Add(new Event
                 {

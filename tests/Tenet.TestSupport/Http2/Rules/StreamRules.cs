@@ -14,7 +14,7 @@ internal static class StreamRules
     private static IEnumerable<Rule> Lives =>
     [
         new("9113 5.1", "data on a stream that is not open", static c => c.Data(1, [1]), "goodbye Protocol") { Etcd = "goes on", Because = Trusting },
-        new("9113 5.1", "a reset of a stream that is not open", static c => c.Cancel(1), "goodbye Protocol") { Etcd = "goes on", Because = Trusting },
+        new("9113 5.1", "a reset of a stream that is not open, as gRPC's C core sends it", static c => c.Cancel(1), "goes on"),
         new("9113 5.1", "a larger window for a stream that is not open", static c => c.GrowWindow(1, 1), "goodbye Protocol") { Etcd = "goes on", Because = Trusting },
         new("9113 5.1", "data after the end of the request", static c =>
         {
