@@ -81,7 +81,7 @@ internal sealed class HealingStatus
     /// <summary>True if the log has grown as far as it may without a database. The member still votes.</summary>
     public bool RefusesEntries => !HasDatabase && !AwaitsDatabase && IsLogFull;
 
-    /// <summary>True if the entries since the last Raft snapshot are more than a member with a damaged database keeps.</summary>
+    /// <summary>True if the entries that no Raft snapshot covers are more than a member with a damaged database keeps.</summary>
     public bool IsLogFull => UnsavedBytes > UnsavedFactor * _options.SnapshotCatchUpBytes;
 
     /// <summary>What is wrong with the database; null if nothing is known.</summary>

@@ -138,7 +138,7 @@ public sealed class WatchService
 
     /// <summary>Sends a response to a writer that needs it in memory.</summary>
     /// <returns>The number of events.</returns>
-    private async ValueTask<long> WriteWholeAsync(WatchStream stream, WatchReply reply, IResponseWriter<WatchReply> responses, bool moreFollows, CallContext context)
+    private static async ValueTask<long> WriteWholeAsync(WatchStream stream, WatchReply reply, IResponseWriter<WatchReply> responses, bool moreFollows, CallContext context)
     {
         using IDisposable? view = reply.Stored?.View;
         long reserved = Math.Min((reply.Stored?.Count ?? 0) * 4L * WatchStream.EventOverheadBytes, context.Account?.Budget.ReservationMax ?? 0);
