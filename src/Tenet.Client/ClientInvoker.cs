@@ -18,7 +18,7 @@ namespace Tenet.Client;
 /// another endpoint until its deadline. A request that may have been executed is repeated only if it is a read. Without a deadline, a call
 /// waits until an endpoint can be reached.
 /// </summary>
-public sealed class ClientInvoker : ICallInvoker, IAsyncDisposable
+public sealed partial class ClientInvoker : ICallInvoker, IAsyncDisposable
 {
     private readonly Func<AuthenticateRequest, CancellationToken, Task<AuthenticateResponse>> _authenticate;
     private readonly Action<FailedAttempt>? _attemptFailed;

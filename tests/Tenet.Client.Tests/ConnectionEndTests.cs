@@ -78,7 +78,7 @@ public sealed class ConnectionEndTests
         Task running = connection.RunAsync();
         await server.SendAsync(Frame.Bytes(FrameType.Settings, 0, 0, []));
         await opened.Task.WaitAsync(Eventually.Limit);
-        UnaryExchange call = connection.TryStart(new RequestHeads(new Uri("http://a")).For(KvMethods.Range.Path, null, null), [0, 0, 0, 0, 0])!;
+        UnaryExchange call = connection.TryStart(new RequestHeads(new Uri("http://a")).For(KvMethods.Range.Path, null, null), [0, 0, 0, 0, 0], int.MaxValue)!;
         await server.SendAsync(Frame.Bytes(FrameType.Headers, Frame.EndHeaders | Frame.EndStream, 1, headers));
         Task ended = Task.Run(async () => await call.EndAsync());
         await Eventually.TrueAsync("the call fails", () => ended.IsFaulted);

@@ -13,4 +13,7 @@ public sealed class CallException(StatusCode code, string message, Exception? in
 
     /// <summary>True if the request certainly did not reach a server, so that it is safe to repeat.</summary>
     public bool NeverSent { get; init; }
+
+    /// <summary>True if the client has refused a response for its size.</summary>
+    internal bool IsTooLarge { get; init; }
 }

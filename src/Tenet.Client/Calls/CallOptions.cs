@@ -13,4 +13,7 @@ public sealed record CallOptions
 
     /// <summary>Request metadata with lower-case names. The channel adds client-api-version and the user's token itself.</summary>
     public IReadOnlyList<KeyValuePair<string, string>> Metadata { get; init; } = [];
+
+    /// <summary>The maximum size of a response, if it is to be less than the channel's.</summary>
+    internal int ReceiveBytesMax { get; init; } = int.MaxValue;
 }

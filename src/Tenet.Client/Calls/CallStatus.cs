@@ -44,6 +44,12 @@ internal static class CallStatus
     /// <summary>The status of a response that ended after its body.</summary>
     public static CallException WithoutTrailers() => new(StatusCode.Internal, "server closed the stream without sending trailers");
 
+    /// <summary>The status of a response that ended with OK, but without a whole message.</summary>
+    public static CallException UnexpectedEnd() => new(StatusCode.Internal, "unexpected EOF");
+
+    /// <summary>The status of a unary call with more than one response.</summary>
+    public static CallException SecondResponse() => new(StatusCode.Internal, "cardinality violation: more than one response");
+
     /// <summary>Converts a failure of the transport. The caller must handle cancellation before.</summary>
     /// <param name="failure">The failure.</param>
     /// <param name="wasSent">True if a part of the request may have been sent.</param>

@@ -6,7 +6,6 @@ using System.Net.Security;
 using System.Runtime.CompilerServices;
 using Tenet.Client.Calls.Http2;
 using Tenet.Foundation.Certificates.Verification;
-using Tenet.Protocol.Errors;
 using Tenet.Protocol.Framing;
 
 namespace Tenet.Client.Calls;
@@ -15,7 +14,7 @@ namespace Tenet.Client.Calls;
 /// gRPC calls to one endpoint over HTTP/2. The connection is opened when needed and reopened after a failure; a program that makes many calls gets a second one.
 /// Only a request that the server has not looked at is sent again. <see cref="CallException.NeverSent"/> says whether a caller may repeat others.
 /// </summary>
-public sealed class Channel : ICallInvoker, IAsyncDisposable, IDisposable
+public sealed partial class Channel : ICallInvoker, IAsyncDisposable, IDisposable
 {
     private static readonly MediaTypeHeaderValue ContentType = new(CallContentType.Plain);
 
@@ -119,13 +118,14 @@ public sealed class Channel : ICallInvoker, IAsyncDisposable, IDisposable
         where TResponse : class
     {
         byte[] frame = MessageWriter.Rent(method.RequestCodec, request, _options.SendBytesMax, out int length);
+        int bytesMax = Math.Min(_options.ReceiveBytesMax, options.ReceiveBytesMax);
         bool wasSent = false;
         MessageContent? content = null;
         using CallDeadline? deadline = Bound(options) is { } limit ? CallDeadline.Rent(limit, Time, cancellation) : null;
         try
         {
             CancellationToken stop = deadline?.Token ?? cancellation;
-            if (options.Metadata.Count == 0 && _direct.Get()?.TryStart(_heads.For(method.Path, Bound(options), token), frame.AsSpan(0, length)) is { } exchange)
+            if (options.Metadata.Count == 0 && _direct.Get()?.TryStart(_heads.For(method.Path, Bound(options), token), frame.AsSpan(0, length), bytesMax) is { } exchange)
             {
                 try
                 {
@@ -145,7 +145,7 @@ public sealed class Channel : ICallInvoker, IAsyncDisposable, IDisposable
             HttpRequestMessage message = Compose(method.Path, content, options, token);
             using HttpResponseMessage response = await _http.SendAsync(message, stop).ConfigureAwait(false);
             CheckHead(response);
-            using MessageReader reader = new(await response.Content.ReadAsStreamAsync(stop).ConfigureAwait(false), _options.ReceiveBytesMax);
+            using MessageReader reader = new(await response.Content.ReadAsStreamAsync(stop).ConfigureAwait(false), bytesMax);
             TResponse answer = await ReadOnlyMessageAsync(method, reader, response, stop).ConfigureAwait(false);
             // Only now has the transport certainly finished reading the frame.
             ArrayPool<byte>.Shared.Return(frame);
@@ -190,7 +190,8 @@ public sealed class Channel : ICallInvoker, IAsyncDisposable, IDisposable
         where TResponse : class
     {
         StreamedContent content = new();
-        return new DuplexCall<TRequest, TResponse>(method, this, _options, Bound(options), _http, Compose(method.Path, content, options, token), content, cancellation);
+        ChannelOptions limits = options.ReceiveBytesMax < _options.ReceiveBytesMax ? _options with { ReceiveBytesMax = options.ReceiveBytesMax } : _options;
+        return new DuplexCall<TRequest, TResponse>(method, this, limits, Bound(options), _http, Compose(method.Path, content, options, token), content, cancellation);
     }
 
     /// <summary>Creates the exception for a failure of the transport.</summary>
@@ -225,7 +226,7 @@ public sealed class Channel : ICallInvoker, IAsyncDisposable, IDisposable
         where TRequest : class
         where TResponse : class
     {
-        using MessageReader reader = new(exchange.Body, exchange.BodyBytes, _options.ReceiveBytesMax);
+        using MessageReader reader = new(exchange.Body, exchange.BodyBytes, exchange.BytesMax);
         if (exchange.Response is not null)
             CheckHead(exchange.Response);
         return await ReadOnlyMessageAsync(method, reader, exchange.Response, stop).ConfigureAwait(false);
@@ -243,7 +244,7 @@ public sealed class Channel : ICallInvoker, IAsyncDisposable, IDisposable
         if (!more && response is not null && CallStatus.AtEnd(response) is { } status)
             throw status;
         if (more || answer is null || reader.EndedInside)
-            throw new CallException(StatusCode.Internal, more ? "cardinality violation: more than one response" : "unexpected EOF");
+            throw more ? CallStatus.SecondResponse() : CallStatus.UnexpectedEnd();
         return answer;
     }
 

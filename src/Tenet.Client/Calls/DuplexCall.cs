@@ -94,7 +94,7 @@ internal sealed class DuplexCall<TRequest, TResponse> : IDuplexCall<TRequest, TR
             _content.Complete();
             if (CallStatus.AtEnd(response) is { } status)
                 throw status;
-            return _reader.EndedInside ? throw new CallException(StatusCode.Internal, "unexpected EOF") : null;
+            return _reader.EndedInside ? throw CallStatus.UnexpectedEnd() : null;
         }
         catch (Exception failure) when (failure is not CallException)
         {

@@ -62,6 +62,24 @@ internal sealed class MessageReader : IDisposable
         _start = _end = 0;
     }
 
+    public static CallException TooLarge(long length, int bytesMax) =>
+        new(StatusCode.ResourceExhausted, $"grpc: received message larger than max ({length} vs. {bytesMax})") { IsTooLarge = true };
+
+    public static CallException Compressed() => new(StatusCode.Internal, "grpc: compressed flag set with identity or empty encoding");
+
+    public static T Decode<T>(IMessageCodec<T> codec, in ReadOnlySequence<byte> bytes)
+        where T : class
+    {
+        try
+        {
+            return codec.Read(bytes);
+        }
+        catch (InvalidProtocolBufferException failure)
+        {
+            throw new CallException(StatusCode.Internal, $"grpc: failed to unmarshal the received message: {failure.Message}", failure);
+        }
+    }
+
     private bool TryTake<T>(IMessageCodec<T> codec, out T? message)
         where T : class
     {
@@ -70,22 +88,14 @@ internal sealed class MessageReader : IDisposable
         switch (frame.State)
         {
             case FrameState.TooLarge:
-                throw new CallException(StatusCode.ResourceExhausted, $"grpc: received message larger than max ({frame.Length} vs. {_bytesMax})");
+                throw TooLarge(frame.Length, _bytesMax);
             case not FrameState.Complete:
                 return false;
         }
 
         if (frame.Flag != 0)
-            throw new CallException(StatusCode.Internal, "grpc: compressed flag set with identity or empty encoding");
-        try
-        {
-            message = codec.Read(frame.Payload);
-        }
-        catch (InvalidProtocolBufferException failure)
-        {
-            throw new CallException(StatusCode.Internal, $"grpc: failed to unmarshal the received message: {failure.Message}", failure);
-        }
-
+            throw Compressed();
+        message = Decode(codec, frame.Payload);
         _start += MessageFrame.HeaderBytes + (int)frame.Length;
         return true;
     }

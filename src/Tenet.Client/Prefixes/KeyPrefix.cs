@@ -10,7 +10,7 @@ namespace Tenet.Client.Prefixes;
 
 /// <summary>
 /// Adds a namespace to keys and removes it. Requests and responses are changed in place, because each belongs to one call. An empty prefix
-/// changes nothing. Tenet.Proxy compiles this file too.
+/// changes nothing. Tenet.Proxy uses it too.
 /// </summary>
 internal sealed class KeyPrefix(string prefix)
 {

@@ -23,6 +23,9 @@ internal sealed class Repetition(ClientInvoker invoker, string path, CallOptions
     /// <param name="cancellation">The caller's cancellation.</param>
     public async Task<CallOptions> AfterAsync(CallException failure, RoutedEndpoint endpoint, string? token, CancellationToken cancellation)
     {
+        // A caller that sets a limit for one call expects this, so it is not reported.
+        if (failure.IsTooLarge && options.ReceiveBytesMax < int.MaxValue)
+            ExceptionDispatchInfo.Throw(failure);
         if (failure.Code == StatusCode.Unavailable)
             endpoint.Failed(failure);
         else if (failure.Code == StatusCode.DeadlineExceeded)

@@ -20,6 +20,17 @@ internal static class MethodRows
         where TResponse : class, IMessage<TResponse>, new()
         => new UnaryMethod<TRequest, TResponse>(method.Path, method.RequestCodec, method.ResponseCodec, handler);
 
+    /// <summary>Creates a unary method whose large answers are passed on in pieces, unless the calls are observed.</summary>
+    public static Method Piecewise<TRequest, TResponse>(ClientMethod<TRequest, TResponse> method, Func<TRequest, CallContext, ValueTask<Answer<TResponse>>> handler)
+        where TRequest : class
+        where TResponse : class
+    {
+        return new UnaryMethod<TRequest, TResponse>(method.Path, method.RequestCodec, method.ResponseCodec, WholeAsync) { CursorHandler = handler };
+
+        async ValueTask<TResponse> WholeAsync(TRequest request, CallContext context) =>
+            await Upstream.WholeAsync(await handler(request, context), method.ResponseCodec, context.Account, context.Cancellation);
+    }
+
     /// <summary>Creates a duplex method that the proxy handles itself.</summary>
     public static Method Duplex<TRequest, TResponse>(
         ClientMethod<TRequest, TResponse> method, Func<IRequestReader<TRequest>, IResponseWriter<TResponse>, CallContext, Task> handler)
@@ -63,13 +74,7 @@ internal static class MethodRows
         }
 
         if (!Changing.Contains(method.Service.FullName))
-        {
-            return new UnaryMethod<RawMessage, RawMessage>(
-                path, RawCodec.Instance, RawCodec.Instance, (request, context) => upstream.CallAsync(raw, request, Caller.Of(context), context.Cancellation))
-            {
-                Endless = endless,
-            };
-        }
+            return Piecewise(raw, (request, context) => upstream.BeginAsync(raw, request, Caller.Of(context), context.Account, context.Cancellation));
 
         return new UnaryMethod<RawMessage, RawMessage>(path, RawCodec.Instance, RawCodec.Instance, async (request, context) =>
         {

@@ -5,7 +5,7 @@ using Tenet.Protocol.Errors;
 namespace Tenet.Proxy.Calls;
 
 /// <summary>The etcd servers behind the proxy. Their errors are returned to the caller with the same code and text.</summary>
-internal sealed class Upstream(ICallInvoker invoker)
+internal sealed partial class Upstream(ICallInvoker invoker)
 {
     public async ValueTask<TResponse> CallAsync<TRequest, TResponse>(
         ClientMethod<TRequest, TResponse> method, TRequest request, Caller caller, CancellationToken cancellation)
@@ -43,6 +43,12 @@ internal sealed class Upstream(ICallInvoker invoker)
         where TRequest : class
         where TResponse : class
         => invoker.Duplex(method, caller.Options(), cancellation);
+
+    /// <summary>Opens a stream that fails before it receives a larger response than given.</summary>
+    public IDuplexCall<TRequest, TResponse> Open<TRequest, TResponse>(ClientMethod<TRequest, TResponse> method, Caller caller, int bytesMax, CancellationToken cancellation)
+        where TRequest : class
+        where TResponse : class
+        => invoker.Duplex(method, caller.Options() with { ReceiveBytesMax = bytesMax }, cancellation);
 
     /// <summary>
     /// Gets the exception for the caller of a failed call: a cancellation if the caller has left, otherwise the server's error.

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Google.Protobuf.Collections;
+using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Etcdserverpb;
@@ -15,16 +16,16 @@ internal sealed class KvProxy(Upstream upstream, KeyPrefix prefix, RangeCache? c
 {
     public IReadOnlyList<Method> Rows =>
     [
-        MethodRows.Unary(KvMethods.Range, RangeAsync),
+        MethodRows.Piecewise(KvMethods.Range, RangeAsync),
         new ServerStreamMethod<RangeRequest, RangeStreamResponse>(
             KvMethods.RangeStream.Path, KvMethods.RangeStream.RequestCodec, KvMethods.RangeStream.ResponseCodec, RangeStreamAsync),
-        MethodRows.Unary(KvMethods.Put, PutAsync),
-        MethodRows.Unary(KvMethods.DeleteRange, DeleteRangeAsync),
-        MethodRows.Unary(KvMethods.Txn, TxnAsync),
+        MethodRows.Piecewise(KvMethods.Put, PutAsync),
+        MethodRows.Piecewise(KvMethods.DeleteRange, DeleteRangeAsync),
+        MethodRows.Piecewise(KvMethods.Txn, TxnAsync),
         MethodRows.Unary(KvMethods.Compact, CompactAsync),
     ];
 
-    private async ValueTask<RangeResponse> RangeAsync(RangeRequest request, CallContext context)
+    private async ValueTask<Answer<RangeResponse>> RangeAsync(RangeRequest request, CallContext context)
     {
         Caller caller = Caller.Of(context);
         prefix.Add(request);
@@ -32,11 +33,11 @@ internal sealed class KvProxy(Upstream upstream, KeyPrefix prefix, RangeCache? c
         {
             order?.Saw(owned.Header?.Revision ?? 0);
             prefix.Strip(owned);
-            return owned;
+            return new Answer<RangeResponse>(owned);
         }
 
         if (cache is null || !caller.IsAnonymous)
-            return await AskRangeAsync(request, caller, context.Cancellation);
+            return await AskRangeAsync(request, caller, context);
 
         bool serializable = request.Serializable;
         // A linearizable response is also cached for later serializable reads.
@@ -47,7 +48,7 @@ internal sealed class KvProxy(Upstream upstream, KeyPrefix prefix, RangeCache? c
             if (cache.Find(name) is { } kept)
             {
                 metrics.CacheHits.Add(1);
-                return kept;
+                return new Answer<RangeResponse>(kept);
             }
 
             metrics.CacheMisses.Add(1);
@@ -56,18 +57,19 @@ internal sealed class KvProxy(Upstream upstream, KeyPrefix prefix, RangeCache? c
         request.Serializable = serializable;
         KeyRange range = new(request.Key, request.RangeEnd);
         long era = cache.Era;
-        RangeResponse response = await AskRangeAsync(request, caller, context.Cancellation);
-        cache.Add(era, name, range, response);
-        return response;
+        Answer<RangeResponse> answer = await AskRangeAsync(request, caller, context);
+        if (answer.Message is { } response)
+            cache.Add(era, name, range, response);
+        return answer;
     }
 
-    private async ValueTask<RangeResponse> AskRangeAsync(RangeRequest request, Caller caller, CancellationToken cancellation)
+    private async ValueTask<Answer<RangeResponse>> AskRangeAsync(RangeRequest request, Caller caller, CallContext context)
     {
-        RangeResponse response = order is null
-            ? await upstream.CallAsync(KvMethods.Range, request, caller, cancellation)
-            : await order.InOrderAsync(() => upstream.CallAsync(KvMethods.Range, request, caller, cancellation), static response => response.Header?.Revision ?? 0);
-        prefix.Strip(response);
-        return response;
+        ValueTask<Answer<RangeResponse>> Ask() => request.RangeEnd.IsEmpty || request.CountOnly
+            ? upstream.BeginSmallReadAsync(KvMethods.Range, request, caller, context.Account, context.Cancellation)
+            : upstream.BeginAsync(KvMethods.Range, request, caller, context.Account, context.Cancellation);
+        Answer<RangeResponse> answer = order is null ? await Ask() : await order.InOrderAsync(Ask, static answer => RevisionOf(answer, answer.Message?.Header), Discard);
+        return await StrippedAsync(answer, KvMethods.Range.ResponseCodec, static (prefix, response) => prefix.Strip(response), context);
     }
 
     private async Task RangeStreamAsync(RangeRequest request, IResponseWriter<RangeStreamResponse> output, CallContext context)
@@ -77,35 +79,25 @@ internal sealed class KvProxy(Upstream upstream, KeyPrefix prefix, RangeCache? c
         await upstream.StreamAsync(KvMethods.RangeStream, request, stripping, Caller.Of(context), context.Cancellation);
     }
 
-    private ValueTask<PutResponse> PutAsync(PutRequest request, CallContext context)
+    private async ValueTask<Answer<PutResponse>> PutAsync(PutRequest request, CallContext context)
     {
         prefix.Add(request);
-        return WriteAsync([new KeyRange(request.Key, ByteString.Empty)], static response => response.Header?.Revision ?? 0, async () =>
-        {
-            Caller caller = Caller.Of(context);
-            PutResponse response = leasing is null
-                ? await upstream.CallAsync(KvMethods.Put, request, caller, context.Cancellation)
-                : await leasing.PutAsync(request, caller, context.Cancellation);
-            prefix.Strip(response);
-            return response;
-        });
+        Answer<PutResponse> answer = await WriteAsync<PutResponse>([new KeyRange(request.Key, ByteString.Empty)], static response => response.Header, async () => leasing is null
+            ? await AskAsync(KvMethods.Put, request, request.PrevKv, context)
+            : new Answer<PutResponse>(await leasing.PutAsync(request, Caller.Of(context), context.Account, context.Cancellation)));
+        return await StrippedAsync(answer, KvMethods.Put.ResponseCodec, static (prefix, response) => prefix.Strip(response), context);
     }
 
-    private ValueTask<DeleteRangeResponse> DeleteRangeAsync(DeleteRangeRequest request, CallContext context)
+    private async ValueTask<Answer<DeleteRangeResponse>> DeleteRangeAsync(DeleteRangeRequest request, CallContext context)
     {
         prefix.Add(request);
-        return WriteAsync([new KeyRange(request.Key, request.RangeEnd)], static response => response.Header?.Revision ?? 0, async () =>
-        {
-            Caller caller = Caller.Of(context);
-            DeleteRangeResponse response = leasing is null
-                ? await upstream.CallAsync(KvMethods.DeleteRange, request, caller, context.Cancellation)
-                : await leasing.DeleteRangeAsync(request, caller, context.Cancellation);
-            prefix.Strip(response);
-            return response;
-        });
+        Answer<DeleteRangeResponse> answer = await WriteAsync<DeleteRangeResponse>([new KeyRange(request.Key, request.RangeEnd)], static response => response.Header, async () => leasing is null
+            ? await AskAsync(KvMethods.DeleteRange, request, request.PrevKv, context)
+            : new Answer<DeleteRangeResponse>(await leasing.DeleteRangeAsync(request, Caller.Of(context), context.Account, context.Cancellation)));
+        return await StrippedAsync(answer, KvMethods.DeleteRange.ResponseCodec, static (prefix, response) => prefix.Strip(response), context);
     }
 
-    private ValueTask<TxnResponse> TxnAsync(TxnRequest request, CallContext context)
+    private async ValueTask<Answer<TxnResponse>> TxnAsync(TxnRequest request, CallContext context)
     {
         prefix.Add(request);
         List<KeyRange> written = [];
@@ -113,15 +105,15 @@ internal sealed class KvProxy(Upstream upstream, KeyPrefix prefix, RangeCache? c
         AddWritten(request.Failure, written);
         // A client that compares keys may have read outdated values from the cache, so these are discarded.
         List<KeyRange> compared = [.. request.Compare.Select(static compare => new KeyRange(compare.Key, compare.RangeEnd))];
-        return WriteAsync([.. written, .. compared], static response => response.Header?.Revision ?? 0, async () =>
-        {
-            ValueTask<TxnResponse> Ask() => leasing is null
-                ? upstream.CallAsync(KvMethods.Txn, request, Caller.Of(context), context.Cancellation)
-                : leasing.TxnAsync(request, written, Caller.Of(context), context.Cancellation);
-            TxnResponse response = order is not null && IsReadOnly(request) ? await order.InOrderAsync(Ask, static response => response.Header?.Revision ?? 0) : await Ask();
-            prefix.Strip(response);
-            return response;
-        });
+        Answer<TxnResponse> answer = await WriteAsync<TxnResponse>(
+            [.. written, .. compared],
+            static response => response.Header,
+            () => order is not null && IsReadOnly(request) ? order.InOrderAsync(AskOnceAsync, static answer => RevisionOf(answer, answer.Message?.Header), Discard) : AskOnceAsync());
+        return await StrippedAsync(answer, KvMethods.Txn.ResponseCodec, static (prefix, response) => prefix.Strip(response), context);
+
+        async ValueTask<Answer<TxnResponse>> AskOnceAsync() => leasing is null || written.Count == 0
+            ? await AskAsync(KvMethods.Txn, request, ReturnsPairs(request), context)
+            : new Answer<TxnResponse>(await leasing.TxnAsync(request, written, Caller.Of(context), context.Account, context.Cancellation));
     }
 
     private async ValueTask<CompactionResponse> CompactAsync(CompactionRequest request, CallContext context)
@@ -137,16 +129,36 @@ internal sealed class KvProxy(Upstream upstream, KeyPrefix prefix, RangeCache? c
         }
     }
 
-    private async ValueTask<TResponse> WriteAsync<TResponse>(IReadOnlyList<KeyRange> written, Func<TResponse, long> revisionOf, Func<Task<TResponse>> write)
+    /// <summary>An answer without pairs is small, so it takes the client's cheaper connection.</summary>
+    private async ValueTask<Answer<TResponse>> AskAsync<TRequest, TResponse>(ClientMethod<TRequest, TResponse> method, TRequest request, bool returnsPairs, CallContext context)
+        where TRequest : class
+        where TResponse : class
+        => returnsPairs
+            ? await upstream.BeginAsync(method, request, Caller.Of(context), context.Account, context.Cancellation)
+            : new Answer<TResponse>(await upstream.CallAsync(method, request, Caller.Of(context), context.Cancellation));
+
+    /// <summary>Removes the namespace. That changes the length, which gRPC sends first, so it needs the whole answer.</summary>
+    private async ValueTask<Answer<TResponse>> StrippedAsync<TResponse>(Answer<TResponse> answer, IMessageCodec<TResponse> codec, Action<KeyPrefix, TResponse> strip, CallContext context)
+        where TResponse : class
+    {
+        if (prefix.IsEmpty)
+            return answer;
+        TResponse response = await Upstream.WholeAsync(answer, codec, context.Account, context.Cancellation);
+        strip(prefix, response);
+        return new Answer<TResponse>(response);
+    }
+
+    private async ValueTask<Answer<TResponse>> WriteAsync<TResponse>(IReadOnlyList<KeyRange> written, Func<TResponse, ResponseHeader?> headerOf, Func<ValueTask<Answer<TResponse>>> write)
+        where TResponse : class
     {
         cache?.Invalidate(written, revision: 0);
         long revision = 0;
         try
         {
-            TResponse response = await write();
-            revision = revisionOf(response);
+            Answer<TResponse> answer = await write();
+            revision = RevisionOf(answer, answer.Message is { } response ? headerOf(response) : null);
             order?.Saw(revision);
-            return response;
+            return answer;
         }
         finally
         {
@@ -154,6 +166,18 @@ internal sealed class KvProxy(Upstream upstream, KeyPrefix prefix, RangeCache? c
             cache?.Invalidate(written, revision);
         }
     }
+
+    private static long RevisionOf<TResponse>(Answer<TResponse> answer, ResponseHeader? ofMessage)
+        where TResponse : class
+        => answer.Cursor is PassedAnswer passed ? passed.Revision : ofMessage?.Revision ?? 0;
+
+    private static void Discard<TResponse>(Answer<TResponse> answer)
+        where TResponse : class
+        => answer.Cursor?.Dispose();
+
+    private static bool ReturnsPairs(TxnRequest request) => request.Success.Concat(request.Failure).Any(static operation =>
+        operation is { RequestRange.CountOnly: false } or { RequestPut.PrevKv: true } or { RequestDeleteRange.PrevKv: true }
+        || (operation.RequestTxn is { } inner && ReturnsPairs(inner)));
 
     private static void AddWritten(RepeatedField<RequestOp> operations, List<KeyRange> written)
     {

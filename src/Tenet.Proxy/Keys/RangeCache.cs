@@ -14,7 +14,9 @@ internal sealed class RangeCache(TimeProvider clock)
     public static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(1);
 
     private const int EntriesMax = 2048;
-    private const int BytesMax = 32 << 20;
+
+    /// <summary>The cache belongs to no call, so it must fit beside the memory budget.</summary>
+    private static readonly long BytesMax = Math.Min(32 << 20, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 32);
 
     private readonly Lock _lock = new();
     private readonly Dictionary<ByteString, Entry> _byRequest = [];

@@ -63,14 +63,18 @@ internal sealed class RevisionOrder(int endpoints)
 
     /// <summary>Repeats a read until its response is not older than the revision that was known when it started.</summary>
     /// <exception cref="RefusalException">No server has data that is new enough.</exception>
-    public async ValueTask<TResponse> InOrderAsync<TResponse>(Func<ValueTask<TResponse>> ask, Func<TResponse, long> revisionOf)
+    public async ValueTask<TResponse> InOrderAsync<TResponse>(Func<ValueTask<TResponse>> ask, Func<TResponse, long> revisionOf, Action<TResponse>? discard = null)
     {
         long least = Volatile.Read(ref _seen);
         for (int attempt = 0; attempt <= Rounds * _endpoints; attempt++)
         {
             TResponse response = await ask();
             if (revisionOf(response) < least)
+            {
+                discard?.Invoke(response);
                 continue;
+            }
+
             Saw(revisionOf(response));
             return response;
         }

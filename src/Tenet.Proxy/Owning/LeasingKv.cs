@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Tenet.Client.Calls.Methods;
 using Tenet.Foundation.Logging;
+using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Mvccpb;
@@ -57,36 +58,35 @@ internal sealed class LeasingKv(Upstream upstream, LeasingKeys keys, OwnedKeys o
         }
     }
 
-    public async ValueTask<PutResponse> PutAsync(PutRequest request, Caller caller, CancellationToken cancellation)
+    public async ValueTask<PutResponse> PutAsync(PutRequest request, Caller caller, CallAccount? account, CancellationToken cancellation)
     {
         TxnResponse done = await WriteAsync(
-            [new KeyRange(request.Key, ByteString.Empty)], new TxnRequest { Success = { new RequestOp { RequestPut = request } } }, caller, cancellation);
+            [new KeyRange(request.Key, ByteString.Empty)], new TxnRequest { Success = { new RequestOp { RequestPut = request } } }, caller, account, cancellation);
         PutResponse response = done.Responses[0].ResponsePut;
         response.Header = done.Header;
         return response;
     }
 
-    public async ValueTask<DeleteRangeResponse> DeleteRangeAsync(DeleteRangeRequest request, Caller caller, CancellationToken cancellation)
+    public async ValueTask<DeleteRangeResponse> DeleteRangeAsync(DeleteRangeRequest request, Caller caller, CallAccount? account, CancellationToken cancellation)
     {
         TxnResponse done = await WriteAsync(
-            [new KeyRange(request.Key, request.RangeEnd)], new TxnRequest { Success = { new RequestOp { RequestDeleteRange = request } } }, caller, cancellation);
+            [new KeyRange(request.Key, request.RangeEnd)], new TxnRequest { Success = { new RequestOp { RequestDeleteRange = request } } }, caller, account, cancellation);
         DeleteRangeResponse response = done.Responses[0].ResponseDeleteRange;
         response.Header = done.Header;
         return response;
     }
 
     /// <param name="request">The transaction.</param>
-    /// <param name="written">The ranges that it may change.</param>
+    /// <param name="written">The ranges that it may change; at least one.</param>
     /// <param name="caller">The caller's credentials.</param>
+    /// <param name="account">Is charged for a large answer.</param>
     /// <param name="cancellation">Cancels the call.</param>
-    public async ValueTask<TxnResponse> TxnAsync(TxnRequest request, IReadOnlyList<KeyRange> written, Caller caller, CancellationToken cancellation)
+    public async ValueTask<TxnResponse> TxnAsync(TxnRequest request, IReadOnlyList<KeyRange> written, Caller caller, CallAccount? account, CancellationToken cancellation)
     {
-        if (written.Count == 0)
-            return await upstream.CallAsync(KvMethods.Txn, request, caller, cancellation);
         // If the transaction has no conditions, the ownership conditions are added to it directly, which leaves more space for operations.
         if (request.Compare.Count == 0)
-            return await WriteAsync(written, new TxnRequest { Success = { request.Success } }, caller, cancellation);
-        TxnResponse done = await WriteAsync(written, new TxnRequest { Success = { new RequestOp { RequestTxn = request } } }, caller, cancellation);
+            return await WriteAsync(written, new TxnRequest { Success = { request.Success } }, caller, account, cancellation);
+        TxnResponse done = await WriteAsync(written, new TxnRequest { Success = { new RequestOp { RequestTxn = request } } }, caller, account, cancellation);
         TxnResponse response = done.Responses[0].ResponseTxn;
         response.Header = done.Header;
         return response;
@@ -142,7 +142,7 @@ internal sealed class LeasingKv(Upstream upstream, LeasingKeys keys, OwnedKeys o
     }
 
     /// <summary>Executes a write after all other owners have released its keys.</summary>
-    private async Task<TxnResponse> WriteAsync(IReadOnlyList<KeyRange> written, TxnRequest write, Caller caller, CancellationToken cancellation)
+    private async Task<TxnResponse> WriteAsync(IReadOnlyList<KeyRange> written, TxnRequest write, Caller caller, CallAccount? account, CancellationToken cancellation)
     {
         while (true)
         {
@@ -152,7 +152,7 @@ internal sealed class LeasingKv(Upstream upstream, LeasingKeys keys, OwnedKeys o
             try
             {
                 TxnRequest guarded = new() { Compare = { pending.Guards }, Success = { write.Success } };
-                response = await upstream.CallAsync(KvMethods.Txn, guarded, caller, cancellation);
+                response = await upstream.CallWholeAsync(KvMethods.Txn, guarded, caller, account, cancellation);
                 isCertain = true;
             }
             finally

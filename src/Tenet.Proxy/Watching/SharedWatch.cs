@@ -25,6 +25,7 @@ internal sealed class SharedWatch
     private readonly KeyPrefix _prefix;
     private readonly ProxyMetrics _metrics;
     private readonly ILog _log;
+    private readonly int _responseBytesMax;
     private readonly CancellationTokenSource _stop;
     private readonly List<Watcher> _watchers = [];
 
@@ -48,6 +49,7 @@ internal sealed class SharedWatch
         _prefix = prefix;
         _metrics = metrics;
         _log = log;
+        _responseBytesMax = first.Stream.ResponseBytesMax;
         Start = Next = first.Start;
         Add(first);
     }
@@ -135,7 +137,7 @@ internal sealed class SharedWatch
         {
             try
             {
-                await using IDuplexCall<WatchRequest, WatchResponse> call = _upstream.Open(WatchMethods.Watch, _group.Range.Caller, cancellation);
+                await using IDuplexCall<WatchRequest, WatchResponse> call = _upstream.Open(WatchMethods.Watch, _group.Range.Caller, _responseBytesMax, cancellation);
                 await call.WriteAsync(new WatchRequest { CreateRequest = Creation() }, cancellation);
                 using CancellationTokenSource over = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
                 Task asking = AskAsync(call, over.Token);
@@ -168,7 +170,7 @@ internal sealed class SharedWatch
                     return false;
                 }
 
-                FailAll(leaderless ? EtcdErrors.NoLeader.ToException() : Upstream.Refusal(failure, cancellation));
+                FailAll(failure.IsTooLarge ? TooLarge(failure) : leaderless ? EtcdErrors.NoLeader.ToException() : Upstream.Refusal(failure, cancellation));
                 return true;
             }
         }
@@ -186,6 +188,9 @@ internal sealed class SharedWatch
             // The reader gets the failure too, and opens another call.
         }
     }
+
+    private static RefusalException TooLarge(CallException failure) => new EtcdError(
+        StatusCode.ResourceExhausted, $"grpc-proxy: a watch response is larger than this proxy can hold; watch at a member, or give the proxy more memory: {failure.Message}").ToException();
 
     private static bool IsPassing(StatusCode code) =>
         code is StatusCode.Unavailable or StatusCode.Internal or StatusCode.Cancelled or StatusCode.Unknown or StatusCode.Aborted or StatusCode.DeadlineExceeded;

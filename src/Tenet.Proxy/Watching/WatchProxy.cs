@@ -84,7 +84,7 @@ internal sealed class WatchProxy(Upstream upstream, KeyPrefix prefix, ProxyMetri
     }
 
     private Task ServeAsync(IRequestReader<WatchRequest> requests, IResponseWriter<WatchResponse> output, CallContext context) =>
-        new WatchStream(this, Caller.Of(context), new CancellationTokenSource()).RunAsync(requests, output, context.Cancellation);
+        new WatchStream(this, Caller.Of(context), new CancellationTokenSource(), context.Account).RunAsync(requests, output, context.Cancellation);
 
     /// <summary>
     /// Lets a watcher join an existing watch. The server is asked whether the caller may read the range, as it would be for a new watch,

@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
@@ -10,27 +11,31 @@ namespace Tenet.Proxy.Watching;
 /// <param name="proxy">Opens watchers.</param>
 /// <param name="caller">The caller's credentials.</param>
 /// <param name="ended">Cancelled at the end of the stream. It belongs to this object and has no timer, so it need not be disposed.</param>
-internal sealed class WatchStream(WatchProxy proxy, Caller caller, CancellationTokenSource ended)
+/// <param name="account">Is charged for the queue.</param>
+internal sealed class WatchStream(WatchProxy proxy, Caller caller, CancellationTokenSource ended, CallAccount? account = null)
 {
     private const int ResponsesMax = 1024;
     private const long BytesMax = 64 << 20;
 
     private static readonly EtcdError NotRead = new(StatusCode.Unavailable, "grpc-proxy: watch events were not read in time");
 
-    private readonly Channel<(WatchResponse Response, int Bytes)> _outgoing =
-        Channel.CreateBounded<(WatchResponse Response, int Bytes)>(new BoundedChannelOptions(ResponsesMax) { SingleReader = true });
+    private readonly Channel<(WatchResponse Response, int Bytes, int Share)> _outgoing =
+        Channel.CreateBounded<(WatchResponse Response, int Bytes, int Share)>(new BoundedChannelOptions(ResponsesMax) { SingleReader = true });
 
     private readonly Dictionary<long, Watcher> _watchers = [];
+    private readonly QueuedEvents _queued = new(account);
     private readonly Lock _progress = new();
     private readonly HashSet<Watcher> _awaited = [];
     private volatile ResponseHeader? _latest;
     private ResponseHeader? _reached;
     private Exception? _failure;
-    private long _queuedBytes;
     private long _nextId;
 
-    /// <summary>True if the queue is more than half full, which means that the client reads too slowly.</summary>
-    public bool IsCrowded => _outgoing.Reader.Count > ResponsesMax / 2 || Volatile.Read(ref _queuedBytes) > BytesMax / 2;
+    /// <summary>True if the queue is more than half full or needs too much of the memory, which means that the client reads too slowly.</summary>
+    public bool IsCrowded => _outgoing.Reader.Count > ResponsesMax / 2 || _queued.Bytes > BytesMax / 2 || _queued.StrainsMemory;
+
+    /// <summary>The size of the largest response of a server that the proxy can decode and encode again.</summary>
+    public int ResponseBytesMax => (int)Math.Min(int.MaxValue, account?.Budget.ReservationMax / 2 ?? int.MaxValue);
 
     /// <summary>Serves the stream until it ends. A client that has closed its stream of requests still gets responses.</summary>
     public async Task RunAsync(IRequestReader<WatchRequest> requests, IResponseWriter<WatchResponse> output, CancellationToken cancellation)
@@ -39,10 +44,10 @@ internal sealed class WatchStream(WatchProxy proxy, Caller caller, CancellationT
         Task reading = ReadAsync(requests, ended.Token);
         try
         {
-            await foreach ((WatchResponse response, int bytes) in _outgoing.Reader.ReadAllAsync(ended.Token))
+            await foreach ((WatchResponse response, int bytes, int share) in _outgoing.Reader.ReadAllAsync(ended.Token))
             {
                 await output.WriteAsync(response, ended.Token, moreFollows: _outgoing.Reader.Count > 0);
-                Interlocked.Add(ref _queuedBytes, -bytes);
+                _queued.Add(-bytes, -share);
             }
         }
         catch (OperationCanceledException) when (Volatile.Read(ref _failure) is { } failure)
@@ -62,15 +67,16 @@ internal sealed class WatchStream(WatchProxy proxy, Caller caller, CancellationT
     /// Queues a response without waiting. If a client reads too slowly while others share its watch, its stream is ended; it can reconnect
     /// for the rest.
     /// </summary>
-    public void Post(WatchResponse response, int bytes)
+    public void Post(WatchResponse response, int bytes, int sharers = 1)
     {
         // Responses of the proxy itself use the header of the server's last response.
         if (response.Header is { MemberId: not 0 } header)
             _latest = header;
         else if (_latest is { } latest)
             response.Header = latest;
-        long queued = Interlocked.Add(ref _queuedBytes, bytes);
-        if ((queued > BytesMax && queued > bytes) || !_outgoing.Writer.TryWrite((response, bytes)))
+        int share = bytes / Math.Max(1, sharers);
+        long queued = _queued.Add(bytes, share);
+        if ((queued > BytesMax && queued > bytes) || !_outgoing.Writer.TryWrite((response, bytes, share)))
             Fail(NotRead.ToException());
     }
 

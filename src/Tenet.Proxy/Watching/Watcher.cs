@@ -130,6 +130,6 @@ internal sealed class Watcher(WatchStream stream, long id, WatchCreateRequest re
     {
         Latest = response.Header;
         response.WatchId = id;
-        stream.Post(response, bytes);
+        stream.Post(response, bytes, sharers: Source?.WatcherCount ?? 1);
     }
 }

@@ -5,7 +5,7 @@ using Tenet.Protocol.Errors;
 namespace Tenet.Proxy.Tests.Support;
 
 /// <summary>Stands between the proxy and the server: notes which calls are made, and breaks streams.</summary>
-internal sealed class UpstreamProbe(ICallInvoker server) : ICallInvoker
+internal sealed class UpstreamProbe(ICallInvoker server) : ICallInvoker, IPiecewiseInvoker
 {
     private CancellationTokenSource _break = new();
     private Func<Task> _deliver = static () => Task.CompletedTask;
@@ -19,6 +19,9 @@ internal sealed class UpstreamProbe(ICallInvoker server) : ICallInvoker
     /// <summary>A method whose next call breaks, and reaches the server only when it is delivered.</summary>
     public string Delayed { get; set; } = "";
 
+    /// <summary>False makes it an invoker like those of other programs.</summary>
+    public bool ReadsInPieces { get; set; } = server is IPiecewiseInvoker;
+
     public ConcurrentQueue<(string Path, CallOptions Options)> Calls { get; } = new();
 
     public int Count(string path) => Calls.Count(call => call.Path == path);
@@ -29,7 +32,18 @@ internal sealed class UpstreamProbe(ICallInvoker server) : ICallInvoker
     /// <summary>Ends every stream as a server that goes away does.</summary>
     public async Task BreakStreamsAsync() => await Interlocked.Exchange(ref _break, new CancellationTokenSource()).CancelAsync();
 
-    public async Task<TResponse> UnaryAsync<TRequest, TResponse>(ClientMethod<TRequest, TResponse> method, TRequest request, CallOptions options, CancellationToken cancellation = default)
+    public Task<TResponse> UnaryAsync<TRequest, TResponse>(ClientMethod<TRequest, TResponse> method, TRequest request, CallOptions options, CancellationToken cancellation = default)
+        where TRequest : class
+        where TResponse : class
+        => PassAsync(method, request, options, () => server.UnaryAsync(method, request, options, cancellation));
+
+    public Task<(TResponse? Message, ResponseBody? Body)> BeginAsync<TRequest, TResponse>(
+        ClientMethod<TRequest, TResponse> method, TRequest request, CallOptions options, CancellationToken cancellation)
+        where TRequest : class
+        where TResponse : class
+        => PassAsync(method, request, options, () => ((IPiecewiseInvoker)server).BeginAsync(method, request, options, cancellation));
+
+    private async Task<T> PassAsync<TRequest, TResponse, T>(ClientMethod<TRequest, TResponse> method, TRequest request, CallOptions options, Func<Task<T>> call)
         where TRequest : class
         where TResponse : class
     {
@@ -43,7 +57,7 @@ internal sealed class UpstreamProbe(ICallInvoker server) : ICallInvoker
             throw new CallException(StatusCode.Unavailable, "the connection broke");
         }
 
-        TResponse response = await server.UnaryAsync(method, request, options, cancellation);
+        T response = await call();
         return LostAnswers == method.Path ? throw new CallException(StatusCode.Unavailable, "the connection broke") : response;
     }
 

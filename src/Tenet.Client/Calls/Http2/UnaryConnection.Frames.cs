@@ -138,7 +138,7 @@ internal sealed partial class UnaryConnection
                 reader?.Append(Unpadded(payload, flags));
                 if ((flags & EndStream) != 0)
                     EndWithoutTrailers(stream);
-                else if (reader is not null && reader.BodyBytes - MessageFrame.HeaderBytes > _bodyBytesMax)
+                else if (reader is not null && reader.BodyBytes - MessageFrame.HeaderBytes > reader.BytesMax)
                     Cancel(reader, failure: null);
                 break;
             case FrameType.Headers:

@@ -25,7 +25,6 @@ internal sealed partial class UnaryConnection : IThreadPoolWorkItem, IDisposable
     private readonly ITimer? _pings;
     private readonly TimeSpan _pingTimeout;
     private readonly bool _pingsWithoutCalls;
-    private readonly int _bodyBytesMax;
     private byte[] _output = new byte[8 * 1024];
     private byte[] _written = new byte[8 * 1024];
     private int _outputBytes;
@@ -46,7 +45,7 @@ internal sealed partial class UnaryConnection : IThreadPoolWorkItem, IDisposable
     public UnaryConnection(Stream stream, ChannelOptions options, bool hasThread, Action<UnaryConnection> opened)
     {
         (_stream, _opened, _time) = (stream, opened, options.Time);
-        (_pingTimeout, _pingsWithoutCalls, _bodyBytesMax) = (options.KeepAliveTimeout, options.KeepAliveWithoutCalls, options.ReceiveBytesMax);
+        (_pingTimeout, _pingsWithoutCalls) = (options.KeepAliveTimeout, options.KeepAliveWithoutCalls);
         if (options.KeepAliveTime != Timeout.InfiniteTimeSpan)
             _pings = _time.CreateTimer(static connection => ((UnaryConnection)connection!).Ping(), this, options.KeepAliveTime / QuietTicksMax, options.KeepAliveTime / QuietTicksMax);
         if (hasThread)
@@ -59,7 +58,8 @@ internal sealed partial class UnaryConnection : IThreadPoolWorkItem, IDisposable
     /// <summary>Sends a request, or returns null if it would have to wait.</summary>
     /// <param name="head">Its header block.</param>
     /// <param name="body">Its whole body.</param>
-    public UnaryExchange? TryStart(ReadOnlySpan<byte> head, ReadOnlySpan<byte> body)
+    /// <param name="bytesMax">The maximum size of the response's message.</param>
+    public UnaryExchange? TryStart(ReadOnlySpan<byte> head, ReadOnlySpan<byte> body, int bytesMax)
     {
         UnaryExchange exchange;
         bool writes = false, alone = false;
@@ -68,7 +68,7 @@ internal sealed partial class UnaryConnection : IThreadPoolWorkItem, IDisposable
             if (_isClosing || body.Length > Math.Min(FrameBytesMax, Math.Min(_window, _windowOfStream)) || head.Length > FrameBytesMax
                 || _exchanges.Count >= _exchangesMax || _outputBytes > WaitingBytesMax)
                 return null;
-            exchange = new UnaryExchange(this, _nextStream);
+            exchange = new UnaryExchange(this, _nextStream, bytesMax);
             _nextStream += 2;
 
             // That was the last stream ID: later calls need another connection.

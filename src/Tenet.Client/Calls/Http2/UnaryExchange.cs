@@ -4,12 +4,15 @@ using System.Threading.Tasks.Sources;
 namespace Tenet.Client.Calls.Http2;
 
 /// <summary>One call of a <see cref="UnaryConnection"/>, from its request to the end of its response.</summary>
-internal sealed class UnaryExchange(UnaryConnection connection, int stream) : IValueTaskSource
+internal sealed class UnaryExchange(UnaryConnection connection, int stream, int bytesMax) : IValueTaskSource
 {
     // Continuations run on the pool: the thread that reads the connection must not wait for callers.
     private ManualResetValueTaskSourceCore<bool> _end = new() { RunContinuationsAsynchronously = true };
 
     public int Stream => stream;
+
+    /// <summary>The maximum size of the response's message.</summary>
+    public int BytesMax => bytesMax;
 
     /// <summary>
     /// The body received so far, in an array from the shared pool or an empty one. Only a successful exchange may return it to the pool: after a
