@@ -1,0 +1,128 @@
+using Google.Protobuf;
+using Tenet.Interop.Tests.Wire;
+using Tenet.Protocol.Etcdserverpb;
+using Tenet.TestSupport.Http2;
+using static Tenet.Interop.Tests.Limits.LimitedMember;
+
+namespace Tenet.Interop.Tests.Limits;
+
+/// <summary>The limits that are reached when the data grows. Each test fills a member of its own.</summary>
+public sealed class GrowthTests
+{
+    private const string IsFull = "keys, revisions and leases fill the memory limit";
+    private const string TooManyKeys = "the request changes more keys at once than fit";
+    private const int LongKeyBytes = 10_000;
+    private const int KeysAtOnce = 2_000;
+
+    private static readonly string[] Flags = ["--max-txn-ops", $"{KeysAtOnce}"];
+
+    /// <summary>With 64 MiB, because 512 MiB take too long for the ordinary run.</summary>
+    [Fact]
+    public Task A_full_index_refuses_growth_until_keys_are_deleted_and_compacted() => FillAndFreeAsync(64);
+
+    [Fact]
+    [Trait("Run", "Long")]
+    public Task A_full_index_of_269_MiB_refuses_growth_until_keys_are_deleted_and_compacted() => FillAndFreeAsync(512);
+
+    [Fact]
+    [Trait("Run", "Long")]
+    public async Task A_deletion_of_660_000_keys_is_refused_and_one_of_620_000_is_carried_out()
+    {
+        await using LimitedMember limited = await StartAsync(512, Flags);
+        await limited.AssertSurvivesAsync(static async member =>
+        {
+            await PutShortKeysAsync(member, 660_000);
+            AssertRefused(await member.Client.DeleteAsync(Deletion(ShortKey(0), ShortKey(660_000))), 8, TooManyKeys);
+            Assert.Equal(620_000, (await member.Client.DeleteAsync(Deletion(ShortKey(0), ShortKey(620_000)))).Value.Deleted);
+        });
+        await limited.AssertServesAsync();
+    }
+
+    [Fact]
+    [Trait("Run", "Long")]
+    public async Task A_snapshot_that_is_not_read_is_cut_off_before_the_quota_is_reached()
+    {
+        const int Quota = 64 * Mebibyte;
+        await using LimitedMember member = await StartAsync(512, "--quota-backend-bytes", $"{Quota}");
+        await member.PutAsync("first", 1_000_000);
+        using Http2Caller caller = member.OpenWithWindow(1);
+        caller.Headers(1, HeaderBlock.Call("/etcdserverpb.Maintenance/Snapshot"));
+        caller.Data(1, GrpcClient.Frame(new SnapshotRequest()));
+        caller.ReadUntil(() => caller[1].DataBytes > 0);
+
+        // A hash commits, so that the size of the file is known after each put.
+        for (int i = 0; (await member.Client.StatusAsync()).Value.DbSize < Quota / 8 * 5; i++)
+        {
+            await member.PutAsync($"more/{i}", 1_000_000);
+            Assert.Equal(0, (await member.Client.Grpc.CallAsync<HashResponse>("/etcdserverpb.Maintenance/Hash", new HashRequest())).Status);
+        }
+
+        await Eventually.TrueAsync("the snapshot is cut off", () => member.Server.Log.Contains("cut off a snapshot", StringComparison.Ordinal));
+        AssertEnded(caller.ReadToEnd(1), 14, "the snapshot was cut off");
+        await member.AssertServesAsync();
+    }
+
+    private static async Task FillAndFreeAsync(int mebibytes)
+    {
+        await using LimitedMember member = await StartAsync(mebibytes, Flags);
+        await member.AssertSurvivesAsync(_ => FillAndFreeAsync(member, mebibytes));
+    }
+
+    private static async Task FillAndFreeAsync(LimitedMember member, int mebibytes)
+    {
+        double bound = mebibytes * (double)Mebibyte * 0.75 * 0.7;
+        int shortKeys = mebibytes * 500;
+        await PutShortKeysAsync(member, shortKeys);
+        RangeRequest sorted = Below("short");
+        (sorted.SortTarget, sorted.SortOrder, sorted.KeysOnly) = (RangeRequest.Types.SortTarget.Mod, RangeRequest.Types.SortOrder.Descend, true);
+        Assert.Equal(shortKeys, (await member.Client.RangeAsync(sorted)).Value.Kvs.Count);
+
+        int longKeys = 0;
+        GrpcReply<TxnResponse> reply;
+        while ((reply = await member.Client.TxnAsync(Puts(longKeys, 50, LongKey))).Status == 0)
+        {
+            longKeys += 50;
+            Assert.True((double)longKeys * LongKeyBytes < 1.1 * bound, $"{longKeys} long keys were taken");
+        }
+
+        AssertRefused(reply, 8, IsFull);
+        Assert.InRange(await member.MetricAsync("tenet_memory_state_bytes"), 0.99 * bound, 1.1 * bound);
+        AssertRefused(await member.Client.PutAsync("one more", "1"), 8, IsFull);
+        AssertRefused(await member.Client.GrantAsync(0, 60), 8, IsFull);
+
+        // The index leaves little for one request.
+        AssertRefused(await member.Client.RangeAsync(sorted), 8, "sorting so many keys does not fit");
+        sorted.Limit = 10;
+        Assert.Equal(10, (await member.Client.RangeAsync(sorted)).Value.Kvs.Count);
+        DeleteRangeRequest all = Deletion(LongKey(0), LongKey(longKeys));
+        AssertRefused(await member.Client.DeleteAsync(all), 8, TooManyKeys);
+        AssertRefused(await member.Client.TxnAsync(new TxnRequest { Success = { new RequestOp { RequestDeleteRange = all } } }), 8, TooManyKeys);
+
+        long revision = 0;
+        for (int from = 0; from < longKeys / 8; from += 50)
+        {
+            DeleteRangeResponse deleted = (await member.Client.DeleteAsync(Deletion(LongKey(from), LongKey(from + 50)))).Value;
+            Assert.Equal(50, deleted.Deleted);
+            revision = deleted.Header.Revision;
+        }
+
+        Assert.Equal(0, (await member.Client.CompactAsync(revision)).Status);
+        await Eventually.TrueAsync("puts are taken again", async complaint => await member.Client.PutAsync("one more", "1") is var put && (put.Status == 0 || complaint.Note(put.Text)));
+        Assert.Equal(0, (await member.Client.GrantAsync(0, 60)).Status);
+    }
+
+    private static async Task PutShortKeysAsync(LimitedMember member, int keys)
+    {
+        for (int from = 0; from < keys; from += KeysAtOnce)
+            Assert.True((await member.Client.TxnAsync(Puts(from, KeysAtOnce, ShortKey))).Value.Succeeded);
+    }
+
+    private static ByteString ShortKey(int number) => Key($"short/{number:d10}");
+
+    private static ByteString LongKey(int number) => Key($"long/{number:d10}".PadRight(LongKeyBytes, 'k'));
+
+    private static DeleteRangeRequest Deletion(ByteString from, ByteString end) => new() { Key = from, RangeEnd = end };
+
+    private static TxnRequest Puts(int from, int count, Func<int, ByteString> keyOf) =>
+        new() { Success = { Enumerable.Range(from, count).Select(number => new RequestOp { RequestPut = new PutRequest { Key = keyOf(number) } }) } };
+}

@@ -1,0 +1,43 @@
+using Tenet.Protocol.Errors;
+using Tenet.Protocol.Etcdserverpb;
+using Tenet.Raft;
+using Tenet.Server.Consensus;
+using Tenet.Server.Messages;
+using Tenet.Server.Requests;
+using Tenet.Server.Tests.Support;
+
+namespace Tenet.Server.Tests;
+
+public sealed class MemoryPlanTests
+{
+    private static readonly MemoryPlan Plan = new(MemoryPlan.HeapOf(512 << 20));
+
+    [Fact]
+    public void A_limit_of_512_MiB_is_divided_as_the_page_of_limits_says()
+    {
+        Assert.Equal(128L << 20, Plan.BudgetBeside(0));
+        Assert.Equal(269, Math.Round(Plan.StateBytesMax / (double)(1 << 20)));
+        Assert.Equal(96L << 20, Plan.LogBytes);
+        Assert.Equal(32L << 20, Plan.CatchUpBytes);
+    }
+
+    [Fact]
+    public void A_crowded_log_takes_only_small_requests()
+    {
+        LogTail tail = new(entriesMax: 5000, Plan.CatchUpBytes, Plan.LogBytes);
+        byte[] mebibyte = new byte[1 << 20];
+        for (ulong index = 1; index <= 97; index++)
+            tail.Appended([new Entry(1, index, EntryType.Normal, mebibyte)]);
+        Assert.True(tail.IsCrowded(applied: 0));
+        Assert.False(tail.IsCrowded(applied: 1));
+
+        using TestMember member = TestMember.Started();
+        LocalMember local = member.Member.Engine.Local;
+        Assert.Null(Admission.CheckLoad(local, Put(4096)));
+        local.State.IsLogCrowded = true;
+        Assert.Equal(EtcdErrors.TooManyRequests, Admission.CheckLoad(local, Put(4096)));
+        Assert.Null(Admission.CheckLoad(local, Put(4000)));
+    }
+
+    private static InternalRaftRequest Put(int valueBytes) => new() { Put = TestMember.PutRequest("a", new string('x', valueBytes)) };
+}
