@@ -147,7 +147,7 @@ public sealed class GrpcServer : IAsyncDisposable
         RpcMetrics metrics = new(options.Metrics, options.ExtensiveMetrics);
         CallHandlers handlers = new(options.Methods, metrics);
         options.Metrics.BeforeReading(handlers.MakeAll);
-        UsageLedger usage = options.Usage ?? new UsageLedger(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 3, TimeSpan.FromSeconds(1), options.Log);
+        UsageLedger usage = options.Usage ?? new UsageLedger(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 3, TimeSpan.FromSeconds(1), options.Log, "proxy");
         return new CallServices(handlers, new CallLimits(options.ReceiveBytesMax, options.SendBytesMax), metrics, usage, options.Log, stopping);
     }
 

@@ -45,7 +45,7 @@ public sealed record GrpcServerOptions
     /// <summary>How long a ping may stay unanswered before the connection is closed.</summary>
     public TimeSpan KeepAliveTimeout { get; init; } = DefaultKeepAliveTimeout;
 
-    /// <summary>What calls are charged to; null gives the server a ledger of its own, with a third of the process's memory as its budget.</summary>
+    /// <summary>What calls are charged to; null gives a proxy a ledger of its own, with a third of the process's memory as its budget.</summary>
     internal UsageLedger? Usage { get; init; }
 
     internal static TimeSpan DefaultKeepAliveInterval => TimeSpan.FromHours(2);

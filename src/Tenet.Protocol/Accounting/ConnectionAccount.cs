@@ -8,6 +8,7 @@ internal sealed class ConnectionAccount : ICallOwner
     private readonly Action _close;
     private readonly HashSet<CallerAccount> _users = [];
     private volatile Login? _login;
+    private ConnectionBacklog? _backlog;
     private CallAccount? _first;
     private long _held;
     private bool _isClosed;
@@ -37,6 +38,9 @@ internal sealed class ConnectionAccount : ICallOwner
 
     /// <summary>The memory of the connection itself. Shedding this account closes the connection.</summary>
     public CallAccount Own { get; }
+
+    /// <summary>Created when it is first needed.</summary>
+    public ConnectionBacklog Backlog => _backlog ?? Interlocked.CompareExchange(ref _backlog, new ConnectionBacklog(), null) ?? _backlog;
 
     /// <summary>The memory of the connection and its calls.</summary>
     public long Held => Volatile.Read(ref _held);

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Tenet.Foundation.Logging;
-using Tenet.Protocol.Errors;
 
 namespace Tenet.Protocol.Accounting;
 
@@ -25,10 +24,6 @@ internal sealed class Shedding(UsageLedger ledger, MemoryBudget budget)
     private readonly Lock _lock = new();
     private long _ranAt;
     private long _loggedAt;
-
-    public static EtcdError Reason { get; } = new(
-        StatusCode.Unavailable,
-        "etcdserver: this member is short of memory and has ended the largest calls of the callers that hold the most; read answers promptly, or ask for less at once");
 
     /// <param name="wanted">The bytes that the next waiter needs.</param>
     /// <param name="withoutGrant">How long waiters have got nothing.</param>
@@ -65,7 +60,7 @@ internal sealed class Shedding(UsageLedger ledger, MemoryBudget budget)
 
     /// <summary>Ends calls until no more than the goal is held. A caller keeps its fair share.</summary>
     /// <returns>What is held afterwards.</returns>
-    private static long Take(List<Holder> holders, long held, long goal, Func<CallAccount, bool> mayEnd)
+    private long Take(List<Holder> holders, long held, long goal, Func<CallAccount, bool> mayEnd)
     {
         long fairShare = goal / Math.Max(1, holders.Count);
         PriorityQueue<(Holder Holder, Stack<(CallAccount Call, long Held)> Calls), long> largestFirst = new();
@@ -75,7 +70,7 @@ internal sealed class Shedding(UsageLedger ledger, MemoryBudget budget)
         {
             if (next.Holder.Held <= fairShare || !next.Calls.TryPop(out (CallAccount Call, long Held) largest))
                 continue;
-            largest.Call.Shed(Reason);
+            largest.Call.Shed(ledger.ShedReason);
             held -= largest.Held;
             next.Holder.Held -= largest.Held;
             next.Holder.Ended++;

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using Tenet.Foundation.Logging;
+using Tenet.Protocol.Errors;
 using Tenet.Protocol.Tenetpb;
 
 namespace Tenet.Protocol.Accounting;
@@ -27,8 +28,12 @@ internal sealed class UsageLedger
     /// <param name="capacity">The memory that clients may hold together.</param>
     /// <param name="slow">A unary call that takes longer is remembered.</param>
     /// <param name="log">Is told of shedding.</param>
-    public UsageLedger(long capacity, TimeSpan slow, ILog log)
+    /// <param name="server">What the server is called in the status of a shed call.</param>
+    public UsageLedger(long capacity, TimeSpan slow, ILog log, string server = "member")
     {
+        ShedReason = new EtcdError(
+            StatusCode.Unavailable,
+            $"etcdserver: this {server} is short of memory and has ended the largest calls of the callers that hold the most; read answers promptly, or ask for less at once");
         _slowTicks = (long)(slow.TotalSeconds * Stopwatch.Frequency);
         Log = log;
         Budget = new MemoryBudget(this, capacity);
@@ -37,6 +42,8 @@ internal sealed class UsageLedger
     public MemoryBudget Budget { get; }
 
     public ILog Log { get; }
+
+    public EtcdError ShedReason { get; }
 
     public int ConnectedCallers => _connectedCallers;
 

@@ -78,13 +78,13 @@ internal sealed partial class GrpcCall : CallContext, IThreadPoolWorkItem
         Account.IsEndless = _head.Handler is StreamHandler or { Endless: true };
         if (!Account.Budget.Admits(Account))
         {
-            Account.Shed(Shedding.Reason);
+            Account.Shed(Account.Connection.Ledger.ShedReason);
             End();
         }
         else if (_head.Handler is { } handler && (!handler.IsQuick || _stream.Connection.Requests.IsLate(_begun)))
         {
             _stream.KeepData();
-            _stream.Connection.Backlog.Add(this);
+            Account.Connection.Backlog.Add(this);
         }
         else
         {

@@ -71,9 +71,6 @@ internal sealed class Http2Connection
 
     public GracefulShutdown Shutdown { get; }
 
-    /// <summary>Created for the first request that needs it. Only for the thread that reads the connection.</summary>
-    public CallBacklog Backlog => field ??= new CallBacklog();
-
     public IdleFrames IdleFrames { get; } = new();
 
     /// <summary>How many requests are open.</summary>

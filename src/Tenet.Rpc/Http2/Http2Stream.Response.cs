@@ -85,7 +85,7 @@ internal sealed partial class Http2Stream
     private void DropAnswer()
     {
         Last = null;
-        if (Waiting is null && Producer is null && !HasTurn)
+        if (Waiting is null && Producer is null && !HasTurn && TurnPlace?.List is null)
             return;
         Waiting?.Clear();
         Producer?.TrySetResult(0);

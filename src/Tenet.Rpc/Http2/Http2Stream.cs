@@ -104,11 +104,11 @@ internal sealed partial class Http2Stream(Http2Connection connection, Lock sync)
             // An answer that was complete but not sent has not reached its caller either.
             Account.Failure ??= s_abandoned;
             _isCanceled = _cancellation is not null;
-            // Cancellation callbacks must not hold up the connection.
-            if (_cancellation is not null)
-                ThreadPool.UnsafeQueueUserWorkItem(static source => source.Cancel(), _cancellation, preferLocal: false);
-            if (TakeWaiter())
-                Wake(mayRunHere: false);
+            (TaskCompletionSource<int>? producer, TaskCompletionSource? writer) = (Producer, _writer);
+            (Producer, _writer) = (null, null);
+            Http2Stream? reader = TakeWaiter() ? this : null;
+            if (_cancellation is not null || producer is not null || writer is not null || reader is not null)
+                connection.Account.Backlog.Add(new Wakeup(_cancellation, reader, producer, writer));
             End();
         }
     }
@@ -158,5 +158,17 @@ internal sealed partial class Http2Stream(Http2Connection connection, Lock sync)
         if (_isCanceled || _cancellation?.TryReset() == false)
             _cancellation = null;
         connection.Streams.Recycle(this);
+    }
+
+    /// <summary>Ends the waits of an abandoned request. Handlers end with exceptions, which are slow, so this must not run on the connection's thread.</summary>
+    private sealed class Wakeup(CancellationTokenSource? cancellation, Http2Stream? reader, TaskCompletionSource<int>? producer, TaskCompletionSource? writer) : IThreadPoolWorkItem
+    {
+        public void Execute()
+        {
+            cancellation?.Cancel();
+            reader?.Wake(mayRunHere: false);
+            producer?.TrySetResult(0);
+            writer?.TrySetResult();
+        }
     }
 }

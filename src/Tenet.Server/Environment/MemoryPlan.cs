@@ -1,9 +1,12 @@
 namespace Tenet.Server;
 
-/// <summary>How a member divides its memory (docs/operations/limits.md). The upper limits are reached with about 3 GiB.</summary>
+/// <summary>How a member divides its memory (docs/operations/limits.md). The upper limits of its buffers are reached with about 3 GiB.</summary>
 /// <param name="HeapBytes">The memory of the managed heap. The rest of a limit is for the runtime, stacks and TLS.</param>
 internal readonly record struct MemoryPlan(long HeapBytes)
 {
+    /// <summary>What any member needs: its own objects, the pools of buffers, and new objects between two collections.</summary>
+    private const long FixedBytes = 48 << 20;
+
     /// <summary>The entries that are kept for slow followers.</summary>
     public long CatchUpBytes => HeapBytes / 12;
 
@@ -20,7 +23,7 @@ internal readonly record struct MemoryPlan(long HeapBytes)
     public long InboxBytes => Math.Clamp(HeapBytes / 8, 8 << 20, 256 << 20);
 
     /// <summary>Above this, the key index and the leases leave too little for the rest.</summary>
-    public long StateBytesMax => HeapBytes / 10 * 7;
+    public long StateBytesMax => Math.Max(HeapBytes / 5, (HeapBytes - FixedBytes) / 10 * 7);
 
     /// <summary>The runtime gives its heap three quarters of a container's limit, and a limit in the options is divided in the same way.</summary>
     public static MemoryPlan Of(MemberOptions options)

@@ -15,6 +15,9 @@ internal sealed class LongReads(string name, int threadsMax)
     /// <summary>Stands for caller and connection of the member's own reads.</summary>
     private static readonly object Member = new();
 
+    /// <summary>Within a connection, a read that has worked for a millisecond yields to newer ones for this many, and for a second at most.</summary>
+    private const int YieldFactor = 64;
+
     /// <summary>A thread ends after this time without work.</summary>
     private static readonly TimeSpan IdleMax = TimeSpan.FromSeconds(2);
 
@@ -23,7 +26,7 @@ internal sealed class LongReads(string name, int threadsMax)
 
     // An object, because idle threads wait on it.
     private readonly object _lock = new();
-    private readonly RoundRobin<RoundRobin<Queue<Job>>> _callers = new();
+    private readonly RoundRobin<RoundRobin<PriorityQueue<Job, long>>> _callers = new();
     private int _waiting;
     private int _threads;
     private int _idle;
@@ -52,9 +55,10 @@ internal sealed class LongReads(string name, int threadsMax)
 
     private void Add(Job job, CallAccount? account)
     {
+        long dueAt = Stopwatch.GetTimestamp() + Math.Min((account?.Work ?? 0) * YieldFactor, Stopwatch.Frequency);
         lock (_lock)
         {
-            _callers.Of(account?.Caller ?? Member).Of(account?.Connection ?? Member).Enqueue(job);
+            _callers.Of(account?.Caller ?? Member).Of(account?.Connection ?? Member).Enqueue(job, dueAt);
             _waiting++;
             // The next step of a read that continues on one of these threads is taken by that thread, unless others wait.
             if (_waiting == 1 && t_owner == this)
@@ -80,7 +84,7 @@ internal sealed class LongReads(string name, int threadsMax)
     {
         lock (_lock)
         {
-            RoundRobin<Queue<Job>>? connections;
+            RoundRobin<PriorityQueue<Job, long>>? connections;
             while (!_callers.TryPeek(out connections))
             {
                 _idle++;
@@ -92,7 +96,7 @@ internal sealed class LongReads(string name, int threadsMax)
                 return null;
             }
 
-            connections.TryPeek(out Queue<Job>? jobs);
+            connections.TryPeek(out PriorityQueue<Job, long>? jobs);
             Job job = jobs!.Dequeue();
             connections.EndTurn(isEmpty: jobs.Count == 0);
             _callers.EndTurn(connections.IsEmpty);

@@ -58,11 +58,12 @@ public sealed partial class MvccStore
     /// <param name="range">The keys whose events are wanted.</param>
     /// <param name="from">The first position; afterwards the first one of the next slice.</param>
     /// <param name="last">The last position.</param>
-    /// <param name="bytesMax">The slice ends after about this many bytes of records, wanted or not.</param>
+    /// <param name="recordsMax">The slice ends after this many records, wanted or not.</param>
+    /// <param name="bytesMax">It also ends after about this many bytes of them.</param>
     /// <param name="events">Receives the events.</param>
     /// <returns>False if no slice follows.</returns>
     /// <exception cref="ViewRevokedException">The view is revoked.</exception>
-    internal bool ReadEvents(PinnedView view, KeyRange range, ref Revision from, Revision last, long bytesMax, List<MvccEvent> events)
+    internal bool ReadEvents(PinnedView view, KeyRange range, ref Revision from, Revision last, int recordsMax, long bytesMax, List<MvccEvent> events)
     {
         using BackendRead read = OpenRead(view);
         BackendCursor cursor = ScanFrom(read, from);
@@ -72,7 +73,7 @@ public sealed partial class MvccStore
             (from, bool tombstone) = ReadStoredRevision(cursor.Key);
             if (from > last)
                 return false;
-            if (visited == SliceKeys || bytes >= bytesMax)
+            if (visited == recordsMax || bytes >= bytesMax)
                 return true;
             bytes += cursor.Value.Length;
             if (range.Contains(ReadUserKey(cursor.Value, from)))

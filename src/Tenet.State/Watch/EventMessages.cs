@@ -23,6 +23,9 @@ internal sealed class EventMessages(MvccStore store, WatchReply reply, PinnedVie
     private long _eventBytes;
     private int _largest;
 
+    /// <summary>The records that the next step reads from the history. Previous values can fill a step long before it has used them all.</summary>
+    private int _sliceRecords = MvccStore.SliceKeys;
+
     /// <summary>The number of events in the measured message. It can be 0, and the message is not sent then.</summary>
     public int EventCount { get; private set; }
 
@@ -84,6 +87,7 @@ internal sealed class EventMessages(MvccStore store, WatchReply reply, PinnedVie
         }
 
         _at = new Position(_at.Index + taken, taken < events.Length ? events[taken].Change.Revision : next);
+        _sliceRecords = taken < events.Length ? Math.Max(1, taken) : Math.Min(MvccStore.SliceKeys, _sliceRecords + 1 + _sliceRecords / 8);
         _isAtEnd = taken == events.Length && !hasMore;
         return view is null ? default : new ReadStep(MvccStore.SliceKeys, sink.Length - start);
     }
@@ -94,7 +98,7 @@ internal sealed class EventMessages(MvccStore store, WatchReply reply, PinnedVie
         if (reply.Stored is { } stored)
         {
             List<WatchEvent> events = [];
-            hasMore = stored.ReadSlice(store, ref next, bytes, events);
+            hasMore = stored.ReadSlice(store, ref next, _sliceRecords, bytes, events);
             return CollectionsMarshal.AsSpan(events);
         }
 

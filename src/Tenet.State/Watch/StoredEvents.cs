@@ -13,11 +13,11 @@ internal sealed record StoredEvents(Watcher Watcher, Revision First, Revision La
 {
     /// <summary>Reads the watcher's events in one slice of the history.</summary>
     /// <returns>False if no slice follows.</returns>
-    public bool ReadSlice(MvccStore store, ref Revision from, long bytesMax, List<WatchEvent> events)
+    public bool ReadSlice(MvccStore store, ref Revision from, int recordsMax, long bytesMax, List<WatchEvent> events)
     {
         (byte[] key, byte[]? end) = (Watcher.Range.Key, Watcher.Range.End);
         List<MvccEvent> found = [];
-        bool hasMore = store.ReadEvents(View, KeyRange.Of(key, end is { Length: 0 } ? [0] : end), ref from, Last, bytesMax, found);
+        bool hasMore = store.ReadEvents(View, KeyRange.Of(key, end is { Length: 0 } ? [0] : end), ref from, Last, recordsMax, bytesMax, found);
         foreach (MvccEvent change in found)
         {
             if (!(change.IsDelete ? Watcher.DropsDeletes : Watcher.DropsPuts))

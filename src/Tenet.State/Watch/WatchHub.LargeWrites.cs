@@ -84,7 +84,7 @@ public sealed partial class WatchHub : ILargeWriteObserver
         {
             for (bool hasMore = true; hasMore; events.Clear())
             {
-                hasMore = store.ReadEvents(view, KeyRange.All, ref all.First, all.Last, RecordSink.StepBytes, events);
+                hasMore = store.ReadEvents(view, KeyRange.All, ref all.First, all.Last, MvccStore.SliceKeys, RecordSink.StepBytes, events);
                 foreach (MvccEvent change in events)
                 {
                     matched.Clear();

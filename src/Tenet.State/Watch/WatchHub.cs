@@ -37,7 +37,7 @@ public sealed partial class WatchHub : IMvccObserver
 
     private readonly Lock _lock = new();
     private readonly RangeIndex<WatchedRange> _ranges = new();
-    private readonly List<WatchStream> _streams = [];
+    private readonly HashSet<WatchStream> _streams = [];
     private readonly List<WatchStream> _streamsWithVictims = [];
     private readonly List<WatchedRange> _matched = [];
     private readonly List<WatchedRange> _touched = [];
@@ -335,11 +335,16 @@ public sealed partial class WatchHub : IMvccObserver
     {
         lock (_lock)
         {
+            if (stream.Victims.Count > 0)
+                _streamsWithVictims.Remove(stream);
+            // All at once, because each would be searched in the list.
+            _victims -= stream.Victims.Count;
+            stream.Victims.ForEach(static victim => victim.State = WatcherState.Gone);
+            stream.Victims.Clear();
             foreach (Watcher watcher in stream.Watchers.Values)
                 UnregisterNeedsLock(watcher);
             stream.Watchers.Clear();
             _streams.Remove(stream);
-            _streamsWithVictims.Remove(stream);
         }
     }
 

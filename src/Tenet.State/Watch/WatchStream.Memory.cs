@@ -64,7 +64,7 @@ public sealed partial class WatchStream : IWatchUsage
         {
             using PinnedView view = stored.View;
             List<WatchEvent> events = [];
-            for (Revision from = stored.First; stored.ReadSlice(_hub.History.Store!, ref from, RecordSink.StepBytes, events);)
+            for (Revision from = stored.First; stored.ReadSlice(_hub.History.Store!, ref from, MvccStore.SliceKeys, RecordSink.StepBytes, events);)
             {
                 // The slices fill the list.
             }

@@ -22,7 +22,7 @@ namespace Tenet.State.Watch;
 /// <see cref="WatchHubOptions.CompleteOnPool"/>).
 /// </para>
 /// </remarks>
-public sealed partial class WatchStream : IDisposable, IValueTaskSource<bool>
+public sealed partial class WatchStream : IDisposable, IValueTaskSource<bool>, IThreadPoolWorkItem
 {
     /// <summary>The maximum number of queued responses to requests before the next request is read.</summary>
     private const int AnswersQueuedMax = 16;
@@ -33,6 +33,7 @@ public sealed partial class WatchStream : IDisposable, IValueTaskSource<bool>
     private ManualResetValueTaskSourceCore<bool> _arrival;
     private TaskCompletionSource? _requestSpace;
     private bool _waiting;
+    private bool _arrived;
     private bool _closed;
     private bool _tellsSpace;
     private int _answersQueued;
@@ -189,6 +190,13 @@ public sealed partial class WatchStream : IDisposable, IValueTaskSource<bool>
 
         space?.TrySetResult();
         _hub.ContinueWaiters();
+    }
+
+    /// <summary>Continues the writer, in the turn of its connection.</summary>
+    void IThreadPoolWorkItem.Execute()
+    {
+        _arrival.RunContinuationsAsynchronously = false;
+        _arrival.SetResult(_arrived);
     }
 
     bool IValueTaskSource<bool>.GetResult(short token) => _arrival.GetResult(token);
@@ -359,9 +367,12 @@ public sealed partial class WatchStream : IDisposable, IValueTaskSource<bool>
         if (!_waiting)
             return;
         _waiting = false;
-        if (_hub.Options.CompleteOnPool)
-            _arrival.SetResult(result);
-        else
+        _arrived = result;
+        if (!_hub.Options.CompleteOnPool)
             _hub.ContinueSoon(this, result);
+        else if (Account is { } account)
+            account.Connection.Backlog.Add(this);
+        else
+            _arrival.SetResult(result);
     }
 }

@@ -22,7 +22,7 @@ public sealed class GrowthTests
 
     [Fact]
     [Trait("Run", "Long")]
-    public Task A_full_index_of_269_MiB_refuses_growth_until_keys_are_deleted_and_compacted() => FillAndFreeAsync(512);
+    public Task A_full_index_of_235_MiB_refuses_growth_until_keys_are_deleted_and_compacted() => FillAndFreeAsync(512);
 
     [Fact]
     [Trait("Run", "Long")]
@@ -70,7 +70,7 @@ public sealed class GrowthTests
 
     private static async Task FillAndFreeAsync(LimitedMember member, int mebibytes)
     {
-        double bound = mebibytes * (double)Mebibyte * 0.75 * 0.7;
+        double bound = Mebibyte * Math.Max(mebibytes * 0.75 / 5, (mebibytes * 0.75 - 48) * 0.7);
         int shortKeys = mebibytes * 500;
         await PutShortKeysAsync(member, shortKeys);
         RangeRequest sorted = Below("short");

@@ -1,0 +1,46 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+
+namespace Tenet.Protocol.Accounting;
+
+/// <summary>
+/// The work of a connection that waits for the thread pool. The connection has at most one item in the pool's queue, which works for a short time.
+/// So thousands of requests, events or cancellations on one connection do not stand before the next request of another.
+/// </summary>
+internal sealed class ConnectionBacklog : IThreadPoolWorkItem
+{
+    private static readonly long s_sliceTicks = Stopwatch.Frequency / 2000;
+
+    private readonly ConcurrentQueue<IThreadPoolWorkItem> _items = new();
+    private int _queued;
+
+    public void Add(IThreadPoolWorkItem item)
+    {
+        _items.Enqueue(item);
+        Schedule();
+    }
+
+    void IThreadPoolWorkItem.Execute()
+    {
+        // Counted down first: a handler that blocks must not hold up the work behind it.
+        Interlocked.Decrement(ref _queued);
+        long end = Stopwatch.GetTimestamp() + s_sliceTicks;
+        while (_items.TryDequeue(out IThreadPoolWorkItem? item))
+        {
+            if (!_items.IsEmpty)
+                Schedule();
+            item.Execute();
+            if (Stopwatch.GetTimestamp() > end)
+                break;
+        }
+
+        if (!_items.IsEmpty)
+            Schedule();
+    }
+
+    private void Schedule()
+    {
+        if (Interlocked.CompareExchange(ref _queued, 1, 0) == 0)
+            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+    }
+}
