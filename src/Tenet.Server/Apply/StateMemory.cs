@@ -13,6 +13,7 @@ internal sealed class StateMemory(LocalMember member, MvccStore store, Lessor le
     /// <summary>The memory that deleting a key takes until the next commit: its history in the index, its record, and its place in a page.</summary>
     private const int DeletionBytes = 340;
 
+    private const int KeyCopies = 3;
     private const long StepBytes = 256 * 1024;
 
     private long _bytes;
@@ -52,7 +53,7 @@ internal sealed class StateMemory(LocalMember member, MvccStore store, Lessor le
     }
 
     /// <summary>Estimates the memory that every member needs to apply a deletion.</summary>
-    public long ToApply(DeleteRangeRequest request) => request.RangeEnd.IsEmpty ? 0 : ToDelete(KeysOf(request));
+    public long ToApply(DeleteRangeRequest request) => request.RangeEnd.IsEmpty ? 0 : ToDelete(request);
 
     /// <summary>Estimates the memory that every member needs to apply a transaction, beyond the size of the request.</summary>
     public long ToApply(TxnRequest request)
@@ -63,18 +64,15 @@ internal sealed class StateMemory(LocalMember member, MvccStore store, Lessor le
         // Such a put writes the key's value again. A few of them are no larger than a request can be.
         if (keepingValues is { Count: > 4 })
             copied = keepingValues.Sum(put => (long)store.SizeOfRecord(put.Key.Span));
-        return ToDelete(deleted) + 2 * copied;
+        // Deletions can overlap, and no key is deleted twice.
+        return Math.Min(deleted, store.KeyCount * (long)DeletionBytes + KeyCopies * store.IndexKeyBytes) + 2 * copied;
     }
 
-    private long ToDelete(long keys)
+    private long ToDelete(DeleteRangeRequest request)
     {
-        if (keys == 0)
-            return 0;
-        int all = Math.Max(1, store.KeyCount);
-        return Math.Min(keys, all) * (DeletionBytes + 3 * store.AverageKeyLength);
+        long keys = store.KeysToVisit(new RangeRequest { Key = request.Key, RangeEnd = request.RangeEnd });
+        return keys == 0 ? 0 : keys * (DeletionBytes + KeyCopies * store.AverageKeyLength(request.Key.Span, request.RangeEnd.Span));
     }
-
-    private long KeysOf(DeleteRangeRequest request) => store.KeysToVisit(new RangeRequest { Key = request.Key, RangeEnd = request.RangeEnd });
 
     private void Collect(TxnRequest request, ref long deleted, ref List<PutRequest>? keepingValues)
     {
@@ -82,7 +80,7 @@ internal sealed class StateMemory(LocalMember member, MvccStore store, Lessor le
         {
             RequestOp operation = i < request.Success.Count ? request.Success[i] : request.Failure[i - request.Success.Count];
             if (operation.RequestDeleteRange is { RangeEnd.IsEmpty: false } deletion)
-                deleted += KeysOf(deletion);
+                deleted += ToDelete(deletion);
             else if (operation.RequestPut is { IgnoreValue: true } put)
                 (keepingValues ??= []).Add(put);
             else if (operation.RequestTxn is { } nested)

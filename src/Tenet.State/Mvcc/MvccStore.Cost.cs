@@ -32,8 +32,26 @@ public sealed partial class MvccStore
     /// <summary>Estimates the same for a read-only transaction: the larger of its two branches.</summary>
     public long KeysToVisit(TxnRequest request) => Math.Max(KeysToVisit(request.Success), KeysToVisit(request.Failure));
 
-    /// <summary>The average length of the keys in the index.</summary>
-    internal long AverageKeyLength => Volatile.Read(ref _index).AverageKeyLength;
+    /// <summary>The length of all keys in the index.</summary>
+    internal long IndexKeyBytes => Volatile.Read(ref _index).KeyBytes;
+
+    /// <summary>Estimates the average length of the keys in a range, from its first keys and from the whole index. Any thread.</summary>
+    internal long AverageKeyLength(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end)
+    {
+        (long keys, long bytes) = (0, 0);
+        _indexLock.EnterReadLock();
+        try
+        {
+            for (IndexCursor cursor = _index.Scan(KeyRange.Of(start, end)); keys < SliceKeys && cursor.MoveNext(); keys++)
+                bytes += cursor.Key.Length;
+            long sampled = bytes / Math.Max(1, keys);
+            return keys < SliceKeys ? sampled : Math.Max(sampled, _index.AverageKeyLength);
+        }
+        finally
+        {
+            _indexLock.ExitReadLock();
+        }
+    }
 
     /// <summary>The size of a key's current record; 0 if there is none. Any thread.</summary>
     internal int SizeOfRecord(ReadOnlySpan<byte> key)

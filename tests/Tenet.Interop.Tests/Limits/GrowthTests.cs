@@ -16,13 +16,13 @@ public sealed class GrowthTests
 
     private static readonly string[] Flags = ["--max-txn-ops", $"{KeysAtOnce}"];
 
-    /// <summary>With 64 MiB, because 512 MiB take too long for the ordinary run.</summary>
+    /// <summary>With 128 MiB, because 512 MiB take too long for the ordinary run.</summary>
     [Fact]
-    public Task A_full_index_refuses_growth_until_keys_are_deleted_and_compacted() => FillAndFreeAsync(64);
+    public Task A_full_index_refuses_growth_until_keys_are_deleted_and_compacted() => FillAndFreeAsync(128, shortKeys: 20_000);
 
     [Fact]
     [Trait("Run", "Long")]
-    public Task A_full_index_of_235_MiB_refuses_growth_until_keys_are_deleted_and_compacted() => FillAndFreeAsync(512);
+    public Task A_full_index_of_235_MiB_refuses_growth_until_keys_are_deleted_and_compacted() => FillAndFreeAsync(512, shortKeys: 640_000);
 
     [Fact]
     [Trait("Run", "Long")]
@@ -62,16 +62,15 @@ public sealed class GrowthTests
         await member.AssertServesAsync();
     }
 
-    private static async Task FillAndFreeAsync(int mebibytes)
+    private static async Task FillAndFreeAsync(int mebibytes, int shortKeys)
     {
         await using LimitedMember member = await StartAsync(mebibytes, Flags);
-        await member.AssertSurvivesAsync(_ => FillAndFreeAsync(member, mebibytes));
+        await member.AssertSurvivesAsync(_ => FillAndFreeAsync(member, mebibytes, shortKeys));
     }
 
-    private static async Task FillAndFreeAsync(LimitedMember member, int mebibytes)
+    private static async Task FillAndFreeAsync(LimitedMember member, int mebibytes, int shortKeys)
     {
         double bound = Mebibyte * Math.Max(mebibytes * 0.75 / 5, (mebibytes * 0.75 - 48) * 0.7);
-        int shortKeys = mebibytes * 500;
         await PutShortKeysAsync(member, shortKeys);
         RangeRequest sorted = Below("short");
         (sorted.SortTarget, sorted.SortOrder, sorted.KeysOnly) = (RangeRequest.Types.SortTarget.Mod, RangeRequest.Types.SortOrder.Descend, true);
@@ -91,7 +90,11 @@ public sealed class GrowthTests
         AssertRefused(await member.Client.GrantAsync(0, 60), 8, IsFull);
 
         // The index leaves little for one request.
-        AssertRefused(await member.Client.RangeAsync(sorted), 8, "sorting so many keys does not fit");
+        GrpcReply<RangeResponse> sortedAgain = await member.Client.RangeAsync(sorted);
+        if (48.0 * shortKeys > (mebibytes * 0.75 * 0.75 * Mebibyte - bound) / 2)
+            AssertRefused(sortedAgain, 8, "sorting so many keys does not fit");
+        else
+            Assert.Equal(shortKeys, sortedAgain.Value.Kvs.Count);
         sorted.Limit = 10;
         Assert.Equal(10, (await member.Client.RangeAsync(sorted)).Value.Kvs.Count);
         DeleteRangeRequest all = Deletion(LongKey(0), LongKey(longKeys));

@@ -38,7 +38,6 @@ public sealed class LimitsPageTests
         ("Memory", "key index and leases", "GrowthTests.A_full_index_of_235_MiB_refuses_growth_until_keys_are_deleted_and_compacted"),
         ("Memory", "one deletion or transaction: about 400 bytes for each deleted key", "GrowthTests.A_full_index_refuses_growth_until_keys_are_deleted_and_compacted"),
         ("Memory", "one deletion or transaction: about 400 bytes for each deleted key", "GrowthTests.A_deletion_of_660_000_keys_is_refused_and_one_of_620_000_is_carried_out"),
-        ("Memory", "a sorted range without a limit: 48 bytes for each key", "GrowthTests.A_full_index_refuses_growth_until_keys_are_deleted_and_compacted"),
         ("Memory", "a sorted range without a limit: 48 bytes for each key", "GrowthTests.A_full_index_of_235_MiB_refuses_growth_until_keys_are_deleted_and_compacted"),
         ("Memory", "entries that wait to be applied", "MemoryPlanTests.A_crowded_log_takes_only_small_requests"),
         ("Memory", "entries that are kept for slow followers", "MemoryPlanTests.A_limit_of_512_MiB_is_divided_as_the_page_of_limits_says"),

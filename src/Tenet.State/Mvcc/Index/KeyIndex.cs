@@ -29,6 +29,8 @@ internal sealed class KeyIndex
     /// <summary>About the memory of the index, with the free space in its leaves.</summary>
     public long Bytes => KeyCount * EntryBytes + _keyBytes + _keyBytes / 4 + _historyBytes;
 
+    public long KeyBytes => _keyBytes;
+
     public long AverageKeyLength => _keyBytes / Math.Max(1, KeyCount);
 
     /// <summary>The main revision of the newest change.</summary>
