@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using Google.Protobuf;
 using Tenet.Client.Calls;
 using Tenet.CommandLine;
@@ -53,7 +54,7 @@ internal static class DisconnectCommand
                 catch (CallException exception)
                 {
                     UsageErrors.ThrowIfLoginFailed(exception);
-                    invocation.Console.Error.Line($"Failed to disconnect at endpoint {PrintedText.Name(endpoint)} ({UsageErrors.Text(exception)})");
+                    invocation.Console.Error.Line($"Failed to disconnect at endpoint {PrintedText.Name(endpoint)} ({UsageErrors.Text(exception)}). The caller may still be connected there");
                     exitCode = ExitCode.Error;
                 }
             }
@@ -68,8 +69,10 @@ internal static class DisconnectCommand
     {
         if (arguments.Count != 1)
             throw new CommandException(ExitCode.BadArguments, $"disconnect command needs one caller: {Forms}");
-        if (arguments[0].Split(':', 2) is not ["user" or "cert" or "address", _])
+        if (arguments[0].Split(':', 2) is not [("user" or "cert" or "address") and string kind, { Length: > 0 } who])
             throw new CommandException(ExitCode.BadArguments, $"{GoQuote.Text(arguments[0])} is not a caller: use {Forms}");
+        if (kind == "address" && who != "local" && (who.StartsWith('[') || !IPAddress.TryParse(who, out _)))
+            throw new CommandException(ExitCode.BadArguments, $"{GoQuote.Text(who)} is not an IP address: give it without a port or brackets");
         byte[] name = PrintedText.TryParse(arguments[0]) ?? throw new CommandException(ExitCode.BadArguments, @"the caller has an invalid escape: write a backslash as \\");
         return UnsafeByteOperations.UnsafeWrap(name);
     }

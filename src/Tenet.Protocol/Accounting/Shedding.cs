@@ -87,7 +87,7 @@ internal sealed class Shedding(UsageLedger ledger, MemoryBudget budget)
         _loggedAt = Stopwatch.GetTimestamp();
         ledger.Log.Warn(
             "memory is short; ended calls of the caller that holds the most",
-            new LogField("caller", worst.Name),
+            new LogField("client", worst.Name),
             new LogField("ended-calls", worst.Ended),
             new LogField("caller-held-bytes", worst.Calls.Sum(static call => call.Held)),
             new LogField("memory-budget-bytes", budget.Capacity),

@@ -11,6 +11,9 @@ internal abstract class AnswerCursor : IDisposable
     /// <summary>The size of the whole message.</summary>
     public abstract long Length { get; }
 
+    /// <summary>The <c>count</c> of a range or the <c>deleted</c> of a deletion, for the log.</summary>
+    public virtual long Count => 0;
+
     /// <summary>The number of bytes by which a piece may be longer than asked for: a record is never split.</summary>
     public abstract int OvershootMax { get; }
 

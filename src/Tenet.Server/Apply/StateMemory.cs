@@ -17,6 +17,7 @@ internal sealed class StateMemory(LocalMember member, MvccStore store, Lessor le
     private const long StepBytes = 256 * 1024;
 
     private long _bytes;
+    private long _budgetedBytes;
     private bool _hasWarned;
 
     public static EtcdError Full { get; } = new(
@@ -35,9 +36,10 @@ internal sealed class StateMemory(LocalMember member, MvccStore store, Lessor le
     public void Update()
     {
         long bytes = store.IndexBytes + lessor.MemoryBytes;
-        if (Math.Abs(bytes - _bytes) < StepBytes)
-            return;
         Volatile.Write(ref _bytes, bytes);
+        if (Math.Abs(bytes - _budgetedBytes) < StepBytes)
+            return;
+        _budgetedBytes = bytes;
         member.Usage.Budget.Capacity = member.Memory.BudgetBeside(bytes);
         long most = member.Memory.StateBytesMax;
         if (!_hasWarned && bytes > most / 4 * 3)

@@ -3,6 +3,7 @@ using Tenet.Foundation;
 using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
+using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server.Apply;
 using Tenet.Server.Messages;
 using Tenet.State.Members;
@@ -161,6 +162,13 @@ internal sealed class SteppedReads(LocalMember member, MemberStore cluster, Stat
         }
 
         public override long Length { get; }
+
+        public override long Count => (_message as PendingAnswer)?.Response switch
+        {
+            RangeResponse range => range.Count,
+            DeleteRangeResponse deletion => deletion.Deleted,
+            _ => 0,
+        };
 
         public override int OvershootMax { get; }
 

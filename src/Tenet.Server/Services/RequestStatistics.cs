@@ -48,7 +48,7 @@ internal static class RequestStatistics
             new("request content", requestSize < 0 ? "" : RequestText.Of(request)),
         ];
         if (context.Account is { } account)
-            fields.Add(new("caller", account.Caller.Name));
+            fields.Add(new("client", account.Caller.Name));
         if (failure is not null)
             fields.Add(new("error", context.Account?.ShedReason?.Message ?? (failure is OperationCanceledException ? "context canceled or deadline exceeded" : failure.Message)));
         member.Log.Warn("request stats", CollectionsMarshal.AsSpan(fields));
@@ -69,7 +69,7 @@ internal static class RequestStatistics
             (PutRequest put, PutResponse done) => (1, put.CalculateSize(), 0, done.CalculateSize()),
             (DeleteRangeRequest delete, DeleteRangeResponse done) => (0, delete.CalculateSize(), done.Deleted, done.CalculateSize()),
             (TxnRequest txn, TxnResponse done) => Counts(done.Succeeded ? txn.Success : txn.Failure, done),
-            (RangeRequest or PutRequest or DeleteRangeRequest or TxnRequest, _) => (request is PutRequest ? 1 : 0, request.CalculateSize(), -1, answer.Cursor?.Length ?? 0),
+            (RangeRequest or PutRequest or DeleteRangeRequest or TxnRequest, _) => (request is PutRequest ? 1 : 0, request.CalculateSize(), answer.Cursor?.Count ?? -1, answer.Cursor?.Length ?? 0),
             _ => (-1, -1, -1, -1),
         };
 

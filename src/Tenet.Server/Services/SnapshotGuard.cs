@@ -37,7 +37,7 @@ internal sealed class SnapshotGuard : IDisposable
     {
         if (growth <= growthMax || account.ShedReason is not null)
             return;
-        member.Log.Warn("cut off a snapshot that was read too slowly", new LogField("caller", account.Caller.Name), new LogField("database-growth-bytes", growth));
+        member.Log.Warn("cut off a snapshot that was read too slowly", new LogField("client", account.Caller.Name), new LogField("database-growth-bytes", growth));
         account.Shed(Reason);
     }
 }

@@ -32,6 +32,9 @@ public class DisconnectTests
     [InlineData(128, "disconnect command needs one caller: user:NAME, cert:COMMON-NAME or address:IP")]
     [InlineData(128, "\"alice\" is not a caller: use user:NAME, cert:COMMON-NAME or address:IP", "alice")]
     [InlineData(128, "\"10.0.0.7:4000\" is not a caller: use user:NAME, cert:COMMON-NAME or address:IP", "10.0.0.7:4000")]
+    [InlineData(128, "\"user:\" is not a caller: use user:NAME, cert:COMMON-NAME or address:IP", "user:")]
+    [InlineData(128, "\"10.0.0.7:4000\" is not an IP address: give it without a port or brackets", "address:10.0.0.7:4000")]
+    [InlineData(128, "\"[::1]:4000\" is not an IP address: give it without a port or brackets", "address:[::1]:4000")]
     [InlineData(128, @"the caller has an invalid escape: write a backslash as \\", @"user:a\")]
     [InlineData(4, "fields not supported as output format", "user:alice", "-w", "fields")]
     public async Task Wrong_arguments_close_nothing(int exitCode, string error, params string[] words)

@@ -59,7 +59,7 @@ public sealed class FairShareTests
         Assert.Equal(500_000, Assert.Single((await member.TryAsync(HeaderBlock.Range, get, tokens[1])).Messages<RangeResponse>()).Kvs[0].Value.Length);
         modest.GrowWindow(slow, 1 << 20);
         Assert.Equal("answered", modest.ReadToEnd(slow).ToString());
-        Assert.Contains("caller=user:greedy", await member.Log.LineAsync("memory is short"));
+        Assert.Contains("client=user:greedy", await member.Log.LineAsync("memory is short"));
         TopResponse top = await member.TopAsync();
         Assert.Equal(["user:greedy"], top.Callers.Where(static row => row.ShedCalls > 0).Select(static row => row.Name.ToStringUtf8()));
         Assert.Contains(top.Recent, static call => (call.Caller.ToStringUtf8(), call.Key.ToStringUtf8(), call.Code) == ("user:greedy", "/big/value", 14));
