@@ -163,7 +163,7 @@ public sealed class ConfigurationTests
         string[] others =
         [
             "config-file", "version", "help", "console", "quota-mode", "read-only", "backup-url", "backup-interval", "backup-retention", "self-heal", "enable-grpc-reflection", "client-cert-allowed-cn",
-            "cluster-version",
+            "cluster-version", "memory-limit",
         ];
         Assert.Equal(
             FlagTable.Groups.SelectMany(group => group.Flags).Select(flag => flag.Name).Except(others).Order(StringComparer.Ordinal),
