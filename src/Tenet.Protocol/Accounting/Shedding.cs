@@ -21,7 +21,7 @@ internal sealed class Shedding(UsageLedger ledger, MemoryBudget budget)
     private static readonly TimeSpan PauseInDanger = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(1);
 
-    private readonly Lock _lock = new();
+    private int _isRunning;
     private long _ranAt;
     private long _loggedAt;
 
@@ -29,7 +29,7 @@ internal sealed class Shedding(UsageLedger ledger, MemoryBudget budget)
     /// <param name="withoutGrant">How long waiters have got nothing.</param>
     public void Run(long wanted, TimeSpan withoutGrant)
     {
-        if (!_lock.TryEnter())
+        if (Interlocked.Exchange(ref _isRunning, 1) == 1)
             return;
         try
         {
@@ -41,7 +41,7 @@ internal sealed class Shedding(UsageLedger ledger, MemoryBudget budget)
         }
         finally
         {
-            _lock.Exit();
+            Volatile.Write(ref _isRunning, 0);
         }
     }
 
