@@ -24,7 +24,7 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     [InlineData(nameof(ReadWithoutRound), 16UL)]
     [InlineData(nameof(CutBeforeRaftKnows), 30UL)]
     [InlineData(nameof(RemovedLeaderAnswersAlone), 40UL)]
-    [InlineData(nameof(ReadBeforeApplied), 148UL)]
+    [InlineData(nameof(ReadBeforeApplied), 443UL)]
     [InlineData(nameof(DoubledProposal), 2UL)]
     [InlineData(nameof(ArchivedBeforeDurable), 5UL)]
     [InlineData(nameof(GapAtNewWriter), 5UL)]
