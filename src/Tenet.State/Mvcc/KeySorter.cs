@@ -27,6 +27,9 @@ internal sealed class KeySorter
     private SortedKey[] _items = [];
     private SortedKey[] _merged = [];
 
+    /// <summary>The last key within the limit, once that many were sorted. A later key that does not come before it is dropped at once.</summary>
+    private SortedKey? _last;
+
     // The merge under way: of two runs of this width, which begin at _start.
     private int _width = 1;
     private int _start;
@@ -77,7 +80,7 @@ internal sealed class KeySorter
             PackedRevision revision = new(findings.RevisionAt(i));
             ReadOnlySpan<byte> value = read is null ? default : ValueOf(read, revision);
             bytes += value.Length;
-            _items[Count++] = new SortedKey(revision, _target switch
+            SortedKey key = new(revision, _target switch
             {
                 SortTarget.Version => findings.FieldsAt(i).Version,
                 SortTarget.Create => findings.FieldsAt(i).CreateRevision,
@@ -85,6 +88,8 @@ internal sealed class KeySorter
                 SortTarget.Value => BeginningOf(value),
                 _ => Seen,
             });
+            if (_last is not { } last || _direction * Compare(read, last, key, ref bytes) > 0)
+                _items[Count++] = key;
         }
 
         IsSorted = false;
@@ -100,6 +105,8 @@ internal sealed class KeySorter
             MoveOne(read, ref bytes);
         if (_width >= Count)
             (Count, _width, IsSorted) = (Math.Min(Count, _limit), 1, true);
+        if (IsSorted && Count == _limit && Count > 0)
+            _last = _items[Count - 1];
         return new ReadStep(moves / 16, bytes);
     }
 
