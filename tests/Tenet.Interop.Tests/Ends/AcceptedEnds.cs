@@ -16,6 +16,7 @@ internal static class AcceptedEnds
         ("no quorum, a deadline: Lease/LeaseTimeToLive", "14 etcdserver: no leader", Overdue, "as above"),
         ("deadline: health.v1.Health/Watch", "1 Stream has ended.", Overdue, "as above, if etcd's service hears of it before its transport"),
         ("no quorum, a deadline: ", "4 stream terminated by RST_STREAM with error code: CANCEL", Overdue, "as above: etcd's gateway is a client of it"),
+        ("deadline: ", "4 stream terminated by RST_STREAM with error code: CANCEL", Overdue, "as above, if etcd's reset comes before its gateway's own timer"),
         ("orderly stop: ", OpenCall.Closed, Stopped, "UNAVAILABLE to a client either way; Tenet says why"),
         ("orderly stop: ", "14 error reading from server: EOF", Stopped, "as above: etcd's gateway is a client of it"),
         ("removed: ", OpenCall.Closed, Stopped, "as above"),
