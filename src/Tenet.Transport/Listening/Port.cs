@@ -200,9 +200,10 @@ public sealed class Port
         bool opened = false;
         try
         {
+            bool mayContinue = await SecureAsync(connection);
             // The first request may have arrived already. It must not be handled on the thread of the accept loop.
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-            opened = await SecureAsync(connection) && await open(connection);
+            opened = mayContinue && await open(connection);
         }
         catch (Exception failure)
         {

@@ -71,6 +71,8 @@ public sealed class TlsServer
         Caller caller = new();
         LinkedListNode<ConnectionContext> pending = _pending.Enter(connection);
         SslStream stream = new(connection.PlainStream(), leaveInnerStreamOpen: false);
+        // Handshakes are counted on the accept loop, so that their order is that of their connections. Their work is done on the pool.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         (string? problem, bool gone) = await ProblemAsync(stream, caller, connection.RemoteEndPoint);
         if (!_pending.Leave(pending))
             (problem, gone) = ("too many handshakes at once", false);
