@@ -110,7 +110,7 @@ public sealed class LimitsPageTests
     {
         string section = "";
         bool isInTable = false;
-        foreach (string line in File.ReadLines(Path.Combine(SourceTree.Root, "docs", "operations", "limits.md")))
+        foreach (string line in File.ReadLines(Path.Combine(SourceTree.Root, "docs/operations/limits.md")))
         {
             if (line.StartsWith("## ", StringComparison.Ordinal))
                 section = line[3..];
