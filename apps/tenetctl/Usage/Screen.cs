@@ -28,7 +28,7 @@ internal sealed class Screen : IDisposable
         Write(Enter);
     }
 
-    /// <summary>The room for text. The last column stays free, because erasing the rest of a full line would erase it.</summary>
+    /// <summary>The space for text. The last column stays free, because erasing the rest of a full line would erase it.</summary>
     public static (int Width, int Height) Size => Console.IsOutputRedirected || Console.WindowWidth < 2 || Console.WindowHeight < 1
         ? (79, 24)
         : (Console.WindowWidth - 1, Console.WindowHeight);

@@ -13,7 +13,7 @@ internal sealed class TopTables(TopOptions options, bool isBrief)
 {
     private const string Package = "/etcdserverpb.";
 
-    /// <summary>Room for <c>address:</c> and any IPv4 address.</summary>
+    /// <summary>Wide enough for <c>address:</c> and any IPv4 address.</summary>
     private const int NameWidthMin = 23;
 
     /// <summary>Gets the two halves of the head line.</summary>
