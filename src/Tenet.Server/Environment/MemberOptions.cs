@@ -155,7 +155,7 @@ public sealed record MemberOptions
     /// The memory that the member may use, in bytes, without the mapped database. 0 takes the container's limit, else the machine's memory. It sizes the
     /// member's buffers and what clients may hold; it does not limit the rest of the process.
     /// </summary>
-    public long MemoryLimit { get; init; }
+    internal long MemoryLimit { get; init; }
 
     /// <summary>Most learners in the cluster.</summary>
     public int MaxLearners { get; init; } = 1;
