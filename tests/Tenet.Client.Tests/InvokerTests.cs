@@ -295,6 +295,19 @@ public sealed class InvokerTests
     }
 
     [Fact]
+    public async Task A_token_that_is_cancelled_after_its_stream_was_disposed_only_cancels()
+    {
+        await using FakeServer server = await FakeServer.StartAsync(AnswerAsync);
+        await using ClientInvoker invoker = Invoker([], server.Endpoint);
+        IDuplexCall<WatchRequest, WatchResponse> watch = invoker.Duplex(WatchMethods.Watch, Limit);
+        await watch.WriteAsync(new WatchRequest());
+        await watch.DisposeAsync();
+        CancellationToken cancelled = new(canceled: true);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await watch.ReadAsync(cancelled));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => watch.WriteAsync(new WatchRequest(), cancelled));
+    }
+
+    [Fact]
     public async Task A_stream_that_is_refused_before_anything_was_sent_says_why()
     {
         await using FakeServer server = await FakeServer.StartAsync(context => FakeServer.RefuseAsync(context, EtcdErrors.PermissionDenied));

@@ -13,7 +13,10 @@ internal sealed class DuplexCall<TRequest, TResponse> : IDuplexCall<TRequest, TR
     private readonly ChannelOptions _limits;
     private readonly StreamedContent _content;
     private readonly CancellationToken _caller;
-    private readonly CancellationTokenSource _stop;
+
+    /// <summary>Never disposed, and it owns no timer: the token of a read or write that still runs may cancel it after the call was disposed.</summary>
+    private readonly CancellationTokenSource _stop = new();
+    private readonly CancellationTokenRegistration _callerLink;
     private readonly Task<HttpResponseMessage> _response;
     private readonly CancellationTokenSource? _deadline;
     private MessageReader? _reader;
@@ -33,7 +36,8 @@ internal sealed class DuplexCall<TRequest, TResponse> : IDuplexCall<TRequest, TR
         (_method, _channel, _limits, _content, _caller) = (method, channel, limits, content, cancellation);
         if (timeout is { } limit)
             _deadline = new CancellationTokenSource(limit > TimeSpan.Zero ? limit : TimeSpan.Zero, limits.Time);
-        _stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _deadline?.Token ?? CancellationToken.None);
+        _callerLink = StopWith(cancellation);
+        _ = StopWith(_deadline?.Token ?? CancellationToken.None);
         _response = OpenAsync(http, message);
     }
 
@@ -113,7 +117,7 @@ internal sealed class DuplexCall<TRequest, TResponse> : IDuplexCall<TRequest, TR
         if (_response.IsCompletedSuccessfully)
             (await _response.ConfigureAwait(false)).Dispose();
         // The reader's buffer is left to the garbage collector: a read may still be running.
-        _stop.Dispose();
+        _callerLink.Unregister();
         _deadline?.Dispose();
     }
 
