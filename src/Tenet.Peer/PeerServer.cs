@@ -99,11 +99,10 @@ public sealed class PeerServer : IAsyncDisposable
         Channel<ConnectionContext> connections = Channel.CreateUnbounded<ConnectionContext>();
         port.Serve(async connection =>
         {
-            if (takeHttp2 is null)
-                return connections.Writer.TryWrite(connection);
-            if (await BeginsWithHttp2Async(connection, readTimeout) is not { } isHttp2)
+            bool? isHttp2 = takeHttp2 is null ? false : await BeginsWithHttp2Async(connection, readTimeout);
+            if (isHttp2 is null || !port.TryClaim(connection))
                 return false;
-            return isHttp2 ? takeHttp2(connection) : connections.Writer.TryWrite(connection);
+            return isHttp2.Value ? takeHttp2!(connection) : connections.Writer.TryWrite(connection);
         });
         return new PortEndPoint(port.Url, connections.Reader, async () =>
         {

@@ -68,6 +68,8 @@ internal sealed class SharedPort
         FirstBytesVerdict verdict = tls is { IsHttp2: true } ? FirstBytesVerdict.Http2 : await JudgeAsync(connection);
         if (tls is { IsHttp2: false } && verdict == FirstBytesVerdict.Http2)
             return false;
+        if (!_port.TryClaim(connection))
+            return false;
         // With TLS, pages are served over HTTP/2 too, because browsers and scrapers negotiate it.
         bool paged = !_pages.IsEmpty && (verdict == FirstBytesVerdict.Http1 || tls is not null);
         if (verdict == FirstBytesVerdict.Http2 && (_grpc || paged))

@@ -114,7 +114,10 @@ public sealed class Port
         {
             await _listener.UnbindAsync();
             foreach (ConnectionContext connection in _opening.Keys)
-                connection.Abort();
+            {
+                if (TryClaim(connection))
+                    connection.Abort();
+            }
         }
 
         await _accepting;
@@ -122,6 +125,13 @@ public sealed class Port
         if (first && _socketFile is not null)
             File.Delete(_socketFile);
     }
+
+    /// <summary>
+    /// Takes over a connection that is being opened, so that <see cref="UnbindAsync"/> leaves it open. A server calls this before it sends
+    /// anything: from then on the caller is owed an orderly end.
+    /// </summary>
+    /// <returns>False if <see cref="UnbindAsync"/> was first.</returns>
+    internal bool TryClaim(ConnectionContext connection) => _opening.TryRemove(connection, out _);
 
     /// <summary>Deletes a socket file that no process listens on. One that answers belongs to another process.</summary>
     private static void RemoveStaleSocket(UnixDomainSocketEndPoint endPoint, ListenAddress address)
