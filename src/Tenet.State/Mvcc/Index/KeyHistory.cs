@@ -6,11 +6,11 @@ namespace Tenet.State.Mvcc.Index;
 /// </summary>
 internal sealed class KeyHistory
 {
-    private PackedRevision[] _revisions;
+    // Most keys have one older revision, which needs no array.
+    private PackedRevision _oldest;
+    private PackedRevision[] _later = [];
     private EndedGeneration[] _ended = [];
     private int _endedCount;
-
-    public KeyHistory() => _revisions = new PackedRevision[2];
 
     /// <summary>The number of revisions.</summary>
     public int Count { get; private set; }
@@ -21,7 +21,7 @@ internal sealed class KeyHistory
     /// <summary>The index at which the revisions of the newest generation start.</summary>
     public int NewestStart => _endedCount == 0 ? 0 : _ended[_endedCount - 1].End;
 
-    public PackedRevision this[int index] => _revisions[index];
+    public PackedRevision this[int index] => index == 0 ? _oldest : _later[index - 1];
 
     public ref readonly EndedGeneration Ended(int generation) => ref _ended[generation];
 
@@ -29,9 +29,13 @@ internal sealed class KeyHistory
 
     public void Append(PackedRevision revision)
     {
-        if (Count == _revisions.Length)
-            Array.Resize(ref _revisions, Count * 2);
-        _revisions[Count++] = revision;
+        if (Count > _later.Length)
+            Array.Resize(ref _later, Count * 2 - 1);
+        if (Count == 0)
+            _oldest = revision;
+        else
+            _later[Count - 1] = revision;
+        Count++;
     }
 
     /// <summary>Marks the last added revision as a deletion, which ends the generation.</summary>
@@ -50,7 +54,7 @@ internal sealed class KeyHistory
         while (low < high)
         {
             int middle = (low + high) >>> 1;
-            if (_revisions[middle].Main <= at)
+            if (this[middle].Main <= at)
                 low = middle + 1;
             else
                 high = middle;
@@ -59,13 +63,14 @@ internal sealed class KeyHistory
         return low == start ? -1 : low - 1;
     }
 
-    /// <summary>Drops the oldest revisions, and generations that consist only of them.</summary>
+    /// <summary>Drops the oldest revisions, but not all, and generations that consist only of them.</summary>
     public void DropOldest(int count)
     {
         int generations = 0;
         while (generations < _endedCount && _ended[generations].End <= count)
             generations++;
-        _revisions = _revisions.AsSpan(count, Count - count).ToArray();
+        _oldest = this[count];
+        _later = _later.AsSpan(count, Count - count - 1).ToArray();
         Count -= count;
         _ended = _ended.AsSpan(generations, _endedCount - generations).ToArray();
         _endedCount -= generations;

@@ -17,6 +17,10 @@ internal sealed class KeyIndex
     private readonly int[] _slots = new int[DepthMax];
     private object _root = new IndexLeaf();
     private int _depth;
+
+    // The leaf that _path leads to, and the place of the last deletion in it. Null if the path is used for anything else.
+    private IndexLeaf? _deletedIn;
+    private int _deletedAt;
     private long _keyBytes;
     private long _historyBytes;
 
@@ -60,11 +64,11 @@ internal sealed class KeyIndex
     /// <summary>Adds a deletion. Returns false if the key does not exist.</summary>
     public bool Delete(ReadOnlySpan<byte> key, Revision revision)
     {
-        IndexLeaf leaf = Descend(key);
-        int index = leaf.LowerBound(key, out bool found);
-        if (!found || !leaf[index].IsLive)
+        if (!FindForDeletion(key))
             return false;
-        ref KeyEntry entry = ref leaf[index];
+        ref KeyEntry entry = ref _deletedIn![_deletedAt];
+        if (!entry.IsLive)
+            return false;
         _historyBytes -= entry.HistoryBytes;
         entry.Delete(revision);
         _historyBytes += entry.HistoryBytes;
@@ -238,6 +242,7 @@ internal sealed class KeyIndex
     {
         object node = _root;
         _depth = 0;
+        _deletedIn = null;
         while (node is IndexBranch branch)
         {
             int slot = branch.Find(key);
@@ -247,6 +252,16 @@ internal sealed class KeyIndex
         }
 
         return (IndexLeaf)node;
+    }
+
+    // A range is deleted in order, so the key is usually the one after the last.
+    private bool FindForDeletion(ReadOnlySpan<byte> key)
+    {
+        if (_deletedIn is { } last && ++_deletedAt < last.Count && last.KeyAt(_deletedAt).SequenceEqual(key))
+            return true;
+        _deletedIn = Descend(key);
+        _deletedAt = _deletedIn.LowerBound(key, out bool found);
+        return found;
     }
 
     private void AddLive(int change)
