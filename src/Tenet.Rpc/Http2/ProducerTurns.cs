@@ -57,9 +57,9 @@ internal sealed class ProducerTurns
 
     private void Produce(Http2Stream stream)
     {
-        long room = stream.SendWindow - (stream.Waiting?.Length ?? 0);
+        long window = stream.SendWindow - (stream.Waiting?.Length ?? 0);
         TaskCompletionSource<int> producer = stream.Producer!;
         (stream.Producer, stream.IsProducing) = (null, true);
-        producer.TrySetResult((int)Math.Clamp(room, PieceBytesMin, _waiting.Count > 0 ? SharedPieceBytes : PieceBytesMax));
+        producer.TrySetResult((int)Math.Clamp(window, PieceBytesMin, _waiting.Count > 0 ? SharedPieceBytes : PieceBytesMax));
     }
 }

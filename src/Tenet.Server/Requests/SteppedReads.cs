@@ -174,7 +174,7 @@ internal sealed class SteppedReads(LocalMember member, MemberStore cluster, Stat
 
         public override async ValueTask<bool> WriteNextAsync(System.Buffers.IBufferWriter<byte> output, int bytes, CancellationToken cancellation)
         {
-            (_sink.Output, _sink.Room, _pieceEnd) = (output, bytes, _sink.Length + bytes);
+            (_sink.Output, _sink.StepBytesMax, _pieceEnd) = (output, bytes, _sink.Length + bytes);
             try
             {
                 while (_message.IsInMemory ? _turn() : await _threads.RunAsync(_turn, _account, cancellation, onlySends: true))
@@ -206,7 +206,7 @@ internal sealed class SteppedReads(LocalMember member, MemberStore cluster, Stat
         {
             if (_sink.Length > Length)
                 throw PinnedView.Lost.ToException();
-            _sink.Room = Math.Max(1, _pieceEnd - _sink.Length);
+            _sink.StepBytesMax = Math.Max(1, _pieceEnd - _sink.Length);
             return _sink.Length >= _pieceEnd && _sink.Length < Length;
         }
     }

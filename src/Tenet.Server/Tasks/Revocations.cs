@@ -70,13 +70,13 @@ internal sealed class Revocations(LocalMember member, Lessor lessor, Proposals p
     private void Fill(RevocationQueue waiting, TimeSpan now)
     {
         _batch.Clear();
-        for (int room = _size; room > 0 && waiting.TryTake(out long id); room--)
+        for (int remaining = _size; remaining > 0 && waiting.TryTake(out long id); remaining--)
         {
             // While the lease waited, a client may have revoked it and granted its ID again.
             if (lessor.IfExpired(id, now) is not { } lease)
                 continue;
             _batch.Add(lease);
-            room -= lease.KeyCount;
+            remaining -= lease.KeyCount;
         }
 
         // Where all fit into one batch, watchers see leases end in the order in which they expired.

@@ -83,7 +83,7 @@ internal sealed class RangeScan(MvccStore store, RangeRequest request, Revision 
         using RangeFindings findings = FindSlice(view, start, left + 1, request.KeysOnly, withDetails: false);
         using BackendRead? read = request.KeysOnly ? null : store.OpenRead(view);
         visited = findings.Visited;
-        long full = sink.Length + sink.Room;
+        long full = sink.Length + sink.StepBytesMax;
         for (int i = 0; i < findings.Count; i++)
         {
             if (i == left || sink.Length - firstLength >= BytesMax)
@@ -133,7 +133,7 @@ internal sealed class RangeScan(MvccStore store, RangeRequest request, Revision 
         using BackendRead read = store.OpenRead(view);
         int keys = 0;
         long bytes = 0;
-        for (; Found < sorter.Count && bytes < sink.Room && keys < MvccStore.SliceKeys; keys++)
+        for (; Found < sorter.Count && bytes < sink.StepBytesMax && keys < MvccStore.SliceKeys; keys++)
         {
             ReadOnlySpan<byte> record = store.LoadNextRecord(read, sorter[Found++]);
             RangeReader.AddRecord(sink, request, record);

@@ -20,7 +20,7 @@ internal sealed class RecordSink
     public byte Tag { get; set; }
 
     /// <summary>A step ends when it has added this many bytes.</summary>
-    public long Room { get; set; } = StepBytes;
+    public long StepBytesMax { get; set; } = StepBytes;
 
     public long Length { get; private set; }
 

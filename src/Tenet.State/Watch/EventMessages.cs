@@ -68,13 +68,13 @@ internal sealed class EventMessages(MvccStore store, WatchReply reply, PinnedVie
 
     private ReadStep Step(RecordSink sink, int countMax, long bytesMax)
     {
-        ReadOnlySpan<WatchEvent> events = NextEvents(sink.Room, out Revision next, out bool hasMore);
+        ReadOnlySpan<WatchEvent> events = NextEvents(sink.StepBytesMax, out Revision next, out bool hasMore);
         using BackendRead? read = reply.WithPrevious && view is not null ? store.OpenRead(view) : null;
         long start = sink.Length;
         // As in etcd, a fragment ends before the event with which it would reach the limit.
         long prefix = WatchReplyCodec.Instance.SizeOf(reply with { Events = default, Fragment = true });
         int taken = 0;
-        for (; taken < events.Length && EventCount < countMax && sink.Length - start < sink.Room; taken++, EventCount++)
+        for (; taken < events.Length && EventCount < countMax && sink.Length - start < sink.StepBytesMax; taken++, EventCount++)
         {
             ReadOnlySpan<byte> previous = PreviousOf(events[taken], read);
             if (EventCount > 0 && prefix + sink.Length + events[taken].SizeWith(previous) >= bytesMax)

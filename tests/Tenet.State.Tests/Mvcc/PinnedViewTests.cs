@@ -32,7 +32,7 @@ public sealed class PinnedViewTests
         using PendingAnswer answer = store.Kv.Ranges.Open(All).Response!;
         Assert.Null(answer.Measure(_call).Finish());
         ArrayBufferWriter<byte> bytes = new();
-        using IEnumerator<ReadStep> steps = answer.Write(new RecordSink { Output = bytes, Room = 1_000 }).GetEnumerator();
+        using IEnumerator<ReadStep> steps = answer.Write(new RecordSink { Output = bytes, StepBytesMax = 1_000 }).GetEnumerator();
         Assert.True(steps.MoveNext());
 
         store.Delete("k", "l");
