@@ -343,6 +343,7 @@ public sealed partial class WatchHub : IMvccObserver
             stream.Victims.Clear();
             foreach (Watcher watcher in stream.Watchers.Values)
                 UnregisterNeedsLock(watcher);
+            stream.Account?.Charge(-stream.Watchers.Values.Sum(static watcher => (long)watcher.Bytes));
             stream.Watchers.Clear();
             _streams.Remove(stream);
         }

@@ -184,6 +184,9 @@ public sealed partial class WatchStream : IDisposable, IValueTaskSource<bool>, I
                 reply.Stored?.View.Dispose();
             _queue.Clear();
             _eventsQueued = 0;
+            // The call may go on with other streams, as a lock or an election does.
+            Account?.Charge(-_charged);
+            _charged = 0;
             space = _requestSpace;
             SignalNeedsLock(false);
         }
@@ -266,13 +269,17 @@ public sealed partial class WatchStream : IDisposable, IValueTaskSource<bool>, I
             return _closed || TryQueueStoredNeedsLock(reply, watcher, events.First, events.Last, events.CountFor(watcher));
     }
 
-    /// <summary>True if the queue has enough space for victims to try again.</summary>
+    /// <summary>True if the queue has enough space for victims to try again. If not, the hub is told when it has.</summary>
     internal bool HasSpace
     {
         get
         {
             lock (_queueLock)
-                return !_tellsSpace && HasSpaceNeedsLock;
+            {
+                // Other watchers may have filled the space that was reported. The victims then need another report.
+                _tellsSpace |= !HasSpaceNeedsLock;
+                return !_tellsSpace;
+            }
         }
     }
 

@@ -1,3 +1,5 @@
+using Tenet.Foundation.Logging;
+using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.State.Watch;
 using static Tenet.State.Tests.Watch.WatchFixture;
@@ -327,6 +329,46 @@ public sealed class WatchStreamTests
         Assert.Equal(0, fixture.Hub.Statistics.SlowWatchers);
         fixture.Put("k", "last");
         Assert.Single(TakeAll(slow));
+    }
+
+    [Fact]
+    public void A_victim_goes_on_although_another_watcher_has_taken_the_space_that_was_reported()
+    {
+        WatchFixture fixture = new(static options => options with { QueuedMax = 8 });
+        using WatchStream stream = fixture.Open();
+        stream.Handle(Create("victim"));
+        stream.Handle(Create("other"));
+        TakeAll(stream);
+        for (int i = 0; i < 9; i++)
+            fixture.Put("victim", $"{i}");
+        while (fixture.Wakes == 0)
+            Assert.True(stream.TryTake(out _));
+
+        fixture.Put("other", "1");
+        fixture.RunLoop();
+        TakeAll(stream);
+
+        Assert.Equal(2, fixture.Wakes);
+        fixture.RunLoop();
+        Assert.Equal("8", Assert.Single(TakeOne(stream).Events).Kv.Value.ToStringUtf8());
+    }
+
+    [Fact]
+    public void A_closed_stream_gives_its_memory_back_to_a_call_that_goes_on()
+    {
+        UsageLedger ledger = new(capacity: 64 << 20, TimeSpan.FromSeconds(1), NoLog.Instance);
+        CallAccount call = ledger.Connect(remote: null, commonName: null, isTls: false, static () => { }).Own;
+        long before = call.Held;
+        WatchFixture fixture = new();
+        using (WatchStream stream = fixture.Open())
+        {
+            stream.Account = call;
+            stream.Handle(Create("k"));
+            fixture.Put("k", new string('v', 50_000));
+            Assert.InRange(call.Held - before, 40_000, 100_000);
+        }
+
+        Assert.Equal(before, call.Held);
     }
 
     [Fact]
