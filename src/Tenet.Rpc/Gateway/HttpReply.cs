@@ -57,6 +57,12 @@ internal sealed class HttpReply(IFeatureCollection features) : GatewayReply
         await _flushing.WaitAsync(cancellation);
     }
 
+    /// <summary>
+    /// Must complete before the request ends. The server reuses the body's writer and stream, so a flush that outlived an aborted request would
+    /// write into the next response.
+    /// </summary>
+    public async Task WaitForLastFlushAsync() => await _flushing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
     protected override ValueTask SendRefusalAsync(EtcdError error, JsonOutput body)
     {
         if (error.Code == StatusCode.Unauthenticated)

@@ -71,7 +71,14 @@ internal sealed class JsonGateway
             return;
         }
 
-        await found.AnswerAsync(new GatewayExchange(metadata, new GatewayBody(body, _services, account), reply, caller, _services, account, aborted));
+        try
+        {
+            await found.AnswerAsync(new GatewayExchange(metadata, new GatewayBody(body, _services, account), reply, caller, _services, account, aborted));
+        }
+        finally
+        {
+            await reply.WaitForLastFlushAsync();
+        }
     }
 
     public static IPEndPoint? CallerOf(IFeatureCollection features) =>
