@@ -8,6 +8,9 @@ namespace Tenet.Proxy.Watching;
 /// </summary>
 internal sealed class QueuedEvents(CallAccount? account)
 {
+    /// <summary>Not zero: a response that was just queued waits for its writer, also if the caller reads promptly.</summary>
+    private const int BytesWhenTight = 16 * 1024;
+
     private static readonly TimeSpan StallTime = TimeSpan.FromMilliseconds(250);
 
     private readonly Lock _lock = new();
@@ -18,7 +21,7 @@ internal sealed class QueuedEvents(CallAccount? account)
     public long Bytes => Volatile.Read(ref _bytes);
 
     /// <summary>True if the server should wait for this stream, so that a caller who reads slowly is not shed.</summary>
-    public bool StrainsMemory => account is { Budget: var budget } && Bytes > (budget.Held > budget.Capacity / 2 ? 0 : budget.Capacity / 32);
+    public bool StrainsMemory => account is { Budget: var budget } && Bytes > (budget.Held > budget.Capacity / 2 ? BytesWhenTight : budget.Capacity / 32);
 
     /// <summary>Adds or removes events, with the stream's part of their size. Returns the size of all that wait.</summary>
     public long Add(int bytes, int share)
