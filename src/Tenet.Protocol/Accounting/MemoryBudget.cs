@@ -65,6 +65,9 @@ internal sealed class MemoryBudget : IThreadPoolWorkItem
 
     public bool HasSpare(CallerAccount caller, long bytes) => Held + bytes <= Capacity / 2 && caller.Held + bytes <= Capacity / 4;
 
+    /// <summary>True if the bytes fit into the budget, or for a modest caller into the space above it.</summary>
+    public bool HasFree(CallerAccount caller, long bytes) => Held + bytes <= (caller.Held + bytes <= Capacity / 16 ? Ceiling : Capacity);
+
     public void Add(long bytes, long forRequest)
     {
         long held = Interlocked.Add(ref _held, bytes);
@@ -153,30 +156,40 @@ internal sealed class MemoryBudget : IThreadPoolWorkItem
         lock (_lock)
         {
             LinkedListNode<Waiter>? next;
-            while ((next = NextNeedsLock()) is not null && Fits(next.Value))
-            {
-                RemoveNeedsLock(next);
-                next.Value.Call.Grant(next.Value.Bytes, next.Value.ForRequest);
-                next.Value.TrySetResult();
-                _lastGrantAt = Stopwatch.GetTimestamp();
-            }
+            while ((next = NextNeedsLock(onlyRequests: false)) is not null && Fits(next.Value))
+                GrantNeedsLock(next);
 
+            // Requests pass an answer that has to wait: the memory that it waits for may be the first bytes of these requests.
+            while (next is { Value.ForRequest: false } && NextNeedsLock(onlyRequests: true) is { } request && FitsPartOfRequests(request.Value))
+                GrantNeedsLock(request);
             withoutGrant = next is null ? TimeSpan.Zero : Stopwatch.GetElapsedTime(_lastGrantAt);
             return next?.Value.Bytes ?? 0;
         }
     }
 
+    private void GrantNeedsLock(LinkedListNode<Waiter> place)
+    {
+        RemoveNeedsLock(place);
+        place.Value.Call.Grant(place.Value.Bytes, place.Value.ForRequest);
+        place.Value.TrySetResult();
+        _lastGrantAt = Stopwatch.GetTimestamp();
+    }
+
     /// <summary>The first waiter of the caller that holds least. Its connections take turns in the same way, because many clients can share an address.</summary>
-    private LinkedListNode<Waiter>? NextNeedsLock()
+    private LinkedListNode<Waiter>? NextNeedsLock(bool onlyRequests)
     {
         LinkedListNode<Waiter>? next = null;
         (long, long) least = default;
         foreach (LinkedList<Waiter> queue in _waiters.Values)
         {
-            Waiter first = queue.First!.Value;
+            LinkedListNode<Waiter>? place = queue.First;
+            while (onlyRequests && place is { Value.ForRequest: false })
+                place = place.Next;
+            if (place?.Value is not { } first)
+                continue;
             (long, long) held = (first.Call.Caller.Held, first.Call.Connection.Held + first.Bytes);
             if (next is null || held.CompareTo(least) < 0)
-                (next, least) = (queue.First, held);
+                (next, least) = (place, held);
         }
 
         return next;
@@ -184,19 +197,20 @@ internal sealed class MemoryBudget : IThreadPoolWorkItem
 
     private bool Fits(Waiter waiter)
     {
-        long after = Held + waiter.Bytes;
-        if (after <= Capacity)
+        if (HasFree(waiter.Call.Caller, waiter.Bytes))
             return true;
-        if (after <= Ceiling && waiter.Call.Caller.Held + waiter.Bytes <= Capacity / 16)
-            return true;
-
-        // The first bytes of many requests can fill the budget. Only completing some of them frees it, so requests always have a part of their own.
-        long forRequests = Volatile.Read(ref _forRequests);
         if (waiter.ForRequest)
-            return forRequests == 0 || forRequests + waiter.Bytes <= Capacity / 8;
+            return FitsPartOfRequests(waiter);
 
         // More than the whole budget would never fit.
         return waiter.Bytes > ReservationMax && Held <= ReservationMax;
+    }
+
+    /// <summary>The first bytes of many requests can fill the budget. Only completing some of them frees it, so requests always have a part of their own.</summary>
+    private bool FitsPartOfRequests(Waiter waiter)
+    {
+        long forRequests = Volatile.Read(ref _forRequests);
+        return forRequests == 0 || forRequests + waiter.Bytes <= Capacity / 8;
     }
 
     private sealed class Waiter(CallAccount call, long bytes, bool forRequest) : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)

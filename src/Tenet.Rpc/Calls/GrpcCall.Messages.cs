@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
+using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Framing;
@@ -179,7 +180,9 @@ internal sealed partial class GrpcCall
     {
         if (_stream.MissingWindow(wanted) is > 0 and long missing)
         {
-            await Account.ReserveRequestAsync(RequestCopies * wanted, cancellation.CanBeCanceled ? cancellation : Cancellation);
+            // Padding uses up window without adding data (RFC 9113, 6.1), so one message can come here many times.
+            if (!Account.HasRequestMemory)
+                await Account.ReserveRequestAsync(RequestCopies * wanted, cancellation.CanBeCanceled ? cancellation : Cancellation);
             _stream.Admit((int)missing);
         }
 
@@ -247,6 +250,8 @@ internal sealed partial class GrpcCall
 
             _services.Metrics.ReceivedBytes.Add(payload.Length);
             Account.AddReceived(payload.Length);
+            if (RequestFields.Admit<T>(payload, Account, isKept: unary) is { } refusal)
+                return Refuse(refusal);
             message = codec.Read(payload);
             return ReadOutcome.Message;
         }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using Google.Protobuf;
+using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Rpc.Calls;
@@ -70,12 +71,14 @@ internal sealed class GatewayBody(PipeReader reader, CallServices services, Gate
         try
         {
             // Ordinary JSON is a third longer than its message. Longer text is charged as it comes.
-            long reserved = 4L * services.Limits.ReceiveBytesMax;
+            long reserved = Math.Min(4L * services.Limits.ReceiveBytesMax, account.Call.Budget.ReservationMax);
             if (scanned > UnreservedBytes && !account.Call.HasRequestMemory)
                 await account.Call.ReserveRequestAsync(reserved, ended.Token);
             long extra = scanned > UnreservedBytes ? Math.Max(0, scanned - reserved / 2) : scanned;
             account.Call.Charge(extra);
-            account.Call.Stall();
+            // The line end after a message does not begin the next one, so a stream may be idle after it.
+            if (!_scanner.IsBlank || scanned > UnreservedBytes)
+                account.Call.Stall();
             ReadResult read = await reader.ReadAsync(ended.Token);
             account.Call.Resume();
             account.Call.Charge(-extra);
@@ -122,7 +125,10 @@ internal sealed class GatewayBody(PipeReader reader, CallServices services, Gate
                 throw Refusals.MessageTooLarge((uint)wire.Length, services.Limits.ReceiveBytesMax).ToException();
             services.Metrics.ReceivedBytes.Add(wire.Length);
             account.Call.AddReceived(wire.Length);
-            return codec.Read(new ReadOnlySequence<byte>(wire.Written));
+            ReadOnlySequence<byte> message = new(wire.Written);
+            if (RequestFields.Admit<T>(message, account.Call, isKept: !account.Call.IsEndless) is { } refusal)
+                throw refusal.ToException();
+            return codec.Read(message);
         }
         catch (JsonRefusedException refused)
         {

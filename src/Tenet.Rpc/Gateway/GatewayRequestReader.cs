@@ -5,7 +5,7 @@ using Tenet.Rpc.Gateway.Json;
 
 namespace Tenet.Rpc.Gateway;
 
-/// <summary>Reads the requests of a stream. Invalid JSON ends the requests, like the end of the body. A request that is too large ends the call.</summary>
+/// <summary>Reads the requests of a stream. Invalid JSON ends the requests, like the end of the body. A request that is too large or shed ends the call.</summary>
 internal sealed class GatewayRequestReader<T>(
     GatewayBody body, IMessageCodec<T> codec, MessageShape shape, MethodMetrics metrics, GatewayCall call) : IRequestReader<T>
     where T : class
@@ -28,7 +28,7 @@ internal sealed class GatewayRequestReader<T>(
         catch (RefusalException refusal)
         {
             _ended = true;
-            if (refusal.Error.Code == StatusCode.ResourceExhausted)
+            if (refusal.Error.Code != StatusCode.InvalidArgument)
             {
                 _refusal = refusal.Error;
                 await call.EndUnreadableAsync(refusal.Error);

@@ -10,6 +10,9 @@ internal sealed partial class Http2Stream : IValueTaskSource
     /// <summary>The number of bytes that a caller may send before they are read: the default of HTTP/2.</summary>
     private const int WindowBytes = ushort.MaxValue;
 
+    /// <summary>What padding adds to a frame at most (RFC 9113, 6.1). A caller that pads every frame needs it beyond its message.</summary>
+    private const int PaddingBytesMax = 256;
+
     private ManualResetValueTaskSourceCore<bool> _more;
     private CancellationTokenRegistration _registration;
     private ArraySegment<byte> _lent;
@@ -103,7 +106,7 @@ internal sealed partial class Http2Stream : IValueTaskSource
     public long MissingWindow(long wanted)
     {
         lock (sync)
-            return wanted - _data.Length - _window;
+            return wanted + PaddingBytesMax - _data.Length - _window;
     }
 
     /// <summary>Lets the caller send a message that is larger than the stream's window. Its memory is reserved, so its data is not charged again.</summary>

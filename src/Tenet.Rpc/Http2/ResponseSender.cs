@@ -105,6 +105,7 @@ internal sealed class ResponseSender(Http2Connection connection)
         {
             Http2Stream? stream = connection.Streams.Remove(id);
             _output.PutReset(id, error);
+            connection.Shutdown.FinishIfIdle();
             connection.Writer.Schedule();
             stream?.Abandon();
         }
@@ -164,7 +165,7 @@ internal sealed class ResponseSender(Http2Connection connection)
         }
 
         if (_window <= 0 && _ready.Count > 0)
-            connection.Account.Own.Stall();
+            connection.Account.Own.StallOnce();
     }
 
     /// <summary>Brings the queues, the account and the writer of a stream up to date with its data and its window. Holds the lock.</summary>

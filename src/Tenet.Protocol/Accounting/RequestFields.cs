@@ -1,0 +1,117 @@
+using System.Buffers;
+using Tenet.Protocol.Errors;
+using Tenet.Protocol.Etcdserverpb;
+using Tenet.Protocol.V3electionpb;
+
+namespace Tenet.Protocol.Accounting;
+
+/// <summary>
+/// Charges a request for its number of fields before it is decoded. A field of two bytes becomes an object of a hundred, so a transaction with very
+/// many operations, or a message with very many unknown fields, needs far more memory than its length says.
+/// </summary>
+internal static class RequestFields
+{
+    /// <summary>The objects of a field, in the request and in its response.</summary>
+    private const int FieldBytes = 192;
+
+    /// <summary>A shorter request is not examined, and one that needs less memory is not charged.</summary>
+    private const int LengthMin = 256;
+
+    private const long ChargeMin = 8 << 10;
+
+    /// <summary>A request that needs less is never refused. That includes any transaction of 128 operations without nesting.</summary>
+    private const long RefusedMin = 512 << 10;
+
+    /// <summary>The parser refuses a message that is nested more deeply.</summary>
+    private const int DepthMax = 100;
+
+    private enum Shape
+    {
+        Flat,
+        Transaction,
+        Operation,
+        Watch,
+        MessageInField1,
+        MessageInField2,
+        MessageInField3,
+    }
+
+    public static EtcdError TooMany { get; } = new(
+        StatusCode.ResourceExhausted, "etcdserver: the request has more operations or fields than fit into the memory of this member: send it in parts");
+
+    /// <summary>Checks that a request fits into memory.</summary>
+    /// <param name="request">The encoded request.</param>
+    /// <param name="call">Its call.</param>
+    /// <param name="isKept">True to charge the call until it ends. A stream does not keep its messages.</param>
+    /// <returns>Why the request must not be decoded; null if it may.</returns>
+    public static EtcdError? Admit<T>(in ReadOnlySequence<byte> request, CallAccount call, bool isKept)
+    {
+        if (request.Length < LengthMin)
+            return null;
+        SequenceReader<byte> reader = new(request);
+        long bytes = FieldBytes * Count(ref reader, request.Length, ShapeOf<T>(), depth: 0);
+        if (bytes > RefusedMin && bytes > call.Budget.ReservationMax)
+            return TooMany;
+        if (bytes > RefusedMin && !call.Budget.HasFree(call.Caller, bytes))
+            return call.Connection.Ledger.ShedReason;
+        if (bytes > ChargeMin && isKept)
+            call.Charge(bytes);
+        return null;
+    }
+
+    private static Shape ShapeOf<T>() =>
+        typeof(T) == typeof(TxnRequest) ? Shape.Transaction
+        : typeof(T) == typeof(WatchRequest) ? Shape.Watch
+        : typeof(T) == typeof(ProclaimRequest) || typeof(T) == typeof(ResignRequest) ? Shape.MessageInField1
+        : typeof(T) == typeof(AuthRoleGrantPermissionRequest) ? Shape.MessageInField2
+        : typeof(T) == typeof(AuthUserAddRequest) ? Shape.MessageInField3
+        : Shape.Flat;
+
+    /// <returns>The shape of the message in a field; null if the field has no message.</returns>
+    private static Shape? Inside(Shape outer, ulong field) => (outer, field) switch
+    {
+        (Shape.Transaction, 2 or 3) => Shape.Operation,
+        (Shape.Operation, 4) => Shape.Transaction,
+        (Shape.Operation or Shape.Watch, 1 or 2 or 3) => Shape.Flat,
+        (Shape.Transaction or Shape.MessageInField1, 1) or (Shape.MessageInField2, 2) or (Shape.MessageInField3, 3) => Shape.Flat,
+        _ => null,
+    };
+
+    /// <summary>Counts the fields up to an offset. It stops at damage, where the parser stops too.</summary>
+    private static long Count(ref SequenceReader<byte> reader, long end, Shape shape, int depth)
+    {
+        long fields = 0;
+        for (; reader.Consumed < end && depth <= DepthMax; fields++)
+        {
+            // Tags have 32 bits, and the parser drops further ones.
+            ulong tag = (uint)ReadVarint(ref reader);
+            long length = Math.Min(ReadLength(ref reader, wireType: tag % 8), reader.Remaining);
+            long next = reader.Consumed + length;
+            if (tag % 8 == 2 && Inside(shape, tag / 8) is { } inner)
+                fields += Count(ref reader, next, inner, depth + 1);
+            reader.Advance(Math.Max(0, next - reader.Consumed));
+        }
+
+        return fields;
+    }
+
+    /// <returns>The bytes of the field that are left to skip. The start and the end of a group have none.</returns>
+    private static long ReadLength(ref SequenceReader<byte> reader, ulong wireType)
+    {
+        ulong number = wireType is 0 or 2 ? ReadVarint(ref reader) : 0;
+        return wireType switch { 1 => 8, 2 => (uint)number, 5 => 4, _ => 0 };
+    }
+
+    private static ulong ReadVarint(ref SequenceReader<byte> reader)
+    {
+        ulong value = 0;
+        for (int shift = 0; shift < 64 && reader.TryRead(out byte part); shift += 7)
+        {
+            value |= (ulong)(part & 0x7f) << shift;
+            if (part < 0x80)
+                break;
+        }
+
+        return value;
+    }
+}
