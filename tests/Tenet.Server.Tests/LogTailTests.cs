@@ -18,4 +18,15 @@ public sealed class LogTailTests
         Assert.Equal(21UL, tail.CompactionIndex(22));
         Assert.Equal(0UL, tail.CompactionIndex(5));
     }
+
+    [Fact]
+    public void Entries_that_a_new_leader_has_overwritten_do_not_count()
+    {
+        LogTail tail = new(entriesMax: 10, bytesMax: 1000, memoryBytes: 1000);
+        for (ulong index = 1; index <= 20; index++)
+            tail.Appended([new Entry(1, index, EntryType.Normal, new byte[100])]);
+        Assert.True(tail.IsCrowded(applied: 2));
+        tail.Appended([new Entry(2, 3, EntryType.Normal, new byte[100])]);
+        Assert.False(tail.IsCrowded(applied: 2));
+    }
 }

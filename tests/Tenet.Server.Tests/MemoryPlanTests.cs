@@ -39,5 +39,14 @@ public sealed class MemoryPlanTests
         Assert.Null(Admission.CheckLoad(local, Put(4000)));
     }
 
+    [Fact]
+    public void A_crowded_log_takes_the_small_requests_that_a_follower_forwards_together()
+    {
+        Entry small = new(0, 0, EntryType.Normal, new byte[3000]);
+        Entry large = new(0, 0, EntryType.Normal, new byte[5000]);
+        Assert.Equal([small, small], Admission.SmallEntriesOf(new Proposal(1, 2, [small, large, small]))!.Entries);
+        Assert.Null(Admission.SmallEntriesOf(new Proposal(1, 2, [large])));
+    }
+
     private static InternalRaftRequest Put(int valueBytes) => new() { Put = TestMember.PutRequest("a", new string('x', valueBytes)) };
 }

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
@@ -16,7 +17,12 @@ internal sealed class StateMemory(LocalMember member, MvccStore store, Lessor le
     private const int KeyCopies = 3;
     private const long StepBytes = 256 * 1024;
 
+    /// <summary>The key of the transaction that kube-apiserver needs to commit before it compacts.</summary>
+    private static readonly ByteString KubernetesCompactionKey = ByteString.CopyFromUtf8("compact_rev_key");
+
     private long _bytes;
+    private long _revocationBytes;
+    private long _fullLease;
     private long _budgetedBytes;
     private bool _hasWarned;
 
@@ -24,20 +30,38 @@ internal sealed class StateMemory(LocalMember member, MvccStore store, Lessor le
         StatusCode.ResourceExhausted,
         "etcdserver: keys, revisions and leases fill the memory limit of this member: compact the history, delete keys, or raise the limit");
 
+    public static EtcdError LeaseIsFull { get; } = new(
+        StatusCode.ResourceExhausted,
+        "etcdserver: the lease has as many keys as this member can delete at once within its memory limit: use more leases, or raise the limit");
+
     /// <summary>An estimate, as of the last applied entries. Any thread.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
 
-    public bool IsFull => Bytes > member.Memory.StateBytesMax;
-
     /// <summary>The most that one request can get.</summary>
     public long Free => member.Memory.FreeBeside(Bytes);
+
+    /// <summary>Refuses growth if the state is full. The expiry of a lease cannot be refused, so the memory to delete its keys stays free too.</summary>
+    public EtcdError? CheckGrowth() => Bytes > member.Memory.StateBytesMax || Volatile.Read(ref _revocationBytes) > Free ? Full : null;
+
+    public EtcdError? CheckGrowth(PutRequest put) => CheckGrowth() ?? (put.Lease != 0 && put.Lease == Volatile.Read(ref _fullLease) ? LeaseIsFull : null);
+
+    /// <summary>Checks a transaction that puts keys.</summary>
+    public EtcdError? CheckGrowth(TxnRequest request)
+    {
+        if (CheckGrowth() is { } full)
+            return AnnouncesCompaction(request) && Bytes < member.Memory.StateBytesMax / 10 * 11 ? null : full;
+        return Volatile.Read(ref _fullLease) is not 0 and long lease && PutsOn(lease, request) ? LeaseIsFull : null;
+    }
 
     /// <summary>Called by the apply loop after each of its turns, which also follow compactions.</summary>
     public void Update()
     {
         long bytes = store.IndexBytes + lessor.MemoryBytes;
         Volatile.Write(ref _bytes, bytes);
-        if (Math.Abs(bytes - _budgetedBytes) < StepBytes)
+        bool hasChanged = Math.Abs(bytes - _budgetedBytes) >= StepBytes;
+        if (hasChanged || _fullLease != 0)
+            UpdateLargestLease();
+        if (!hasChanged)
             return;
         _budgetedBytes = bytes;
         member.Usage.Budget.Capacity = member.Memory.BudgetBeside(bytes);
@@ -68,6 +92,22 @@ internal sealed class StateMemory(LocalMember member, MvccStore store, Lessor le
             copied = keepingValues.Sum(put => (long)store.SizeOfRecord(put.Key.Span));
         // Deletions can overlap, and no key is deleted twice.
         return Math.Min(deleted, store.KeyCount * (long)DeletionBytes + KeyCopies * store.IndexKeyBytes) + 2 * copied;
+    }
+
+    private static bool AnnouncesCompaction(TxnRequest request) =>
+        request is { Success: [{ RequestPut: { Lease: 0 } put }], Failure: [] or [{ RequestRange: not null }] } && put.Key.Equals(KubernetesCompactionKey);
+
+    private static bool PutsOn(long lease, TxnRequest request) =>
+        request.Success.Concat(request.Failure).Any(operation => operation.RequestPut?.Lease == lease || (operation.RequestTxn is { } nested && PutsOn(lease, nested)));
+
+    /// <summary>One lease is stopped at half of the free memory, so that other clients can still write.</summary>
+    private void UpdateLargestLease()
+    {
+        (long id, long attachedBytes) = lessor.Largest();
+        // This covers DeletionBytes too, because an attachment has more than a third of them.
+        long revocationBytes = KeyCopies * attachedBytes;
+        Volatile.Write(ref _revocationBytes, revocationBytes);
+        Volatile.Write(ref _fullLease, revocationBytes > Free / 2 ? id : 0);
     }
 
     private long ToDelete(DeleteRangeRequest request)

@@ -383,8 +383,10 @@ internal sealed class ConsensusLoop : ITurn
                 case AppendEntries { Entries.Count: > 0 } when _state.IsLogCrowded && _state.AppliedIndex < _node.Commit:
                     // Only while there is something to apply, which makes space. Entries that are not committed may need further ones.
                     break;
-                case Proposal when _state.IsLogCrowded && ConsensusInbox.BytesOf(message) > Admission.SmallEntryBytes:
-                    // Its caller gets a timeout, as for any lost message.
+                case Proposal proposal when _state.IsLogCrowded:
+                    // The callers of large entries get a timeout, as for any lost message.
+                    if (Admission.SmallEntriesOf(proposal) is { } small)
+                        _proposals.Step(small, now);
                     break;
                 case Proposal proposal:
                     _proposals.Step(proposal, now);

@@ -11,15 +11,20 @@ internal sealed class LogTail(ulong entriesMax, long bytesMax, long memoryBytes 
     /// <summary>More is kept while a follower is being sent a snapshot. Otherwise it would need the next snapshot at once, again and again.</summary>
     private const int BytesFactor = 8;
 
-    private readonly Queue<(ulong Last, long Bytes)> _batches = new();
+    private Queue<(ulong Last, long Bytes)> _batches = new();
     private long _bytes;
+    private ulong _last;
 
     public void Appended(IReadOnlyList<Entry> entries)
     {
+        // A new leader has overwritten the end of the log.
+        if (entries[0].Index <= _last)
+            KeepBefore(entries[0].Index);
+        _last = entries[^1].Index;
         long bytes = 0;
         for (int i = 0; i < entries.Count; i++)
             bytes += entries[i].Data.Length;
-        _batches.Enqueue((entries[^1].Index, bytes));
+        _batches.Enqueue((_last, bytes));
         _bytes += bytes;
     }
 
@@ -56,5 +61,11 @@ internal sealed class LogTail(ulong entriesMax, long bytesMax, long memoryBytes 
     {
         _batches.Clear();
         _bytes = 0;
+    }
+
+    private void KeepBefore(ulong index)
+    {
+        _batches = new(_batches.Where(batch => batch.Last < index));
+        _bytes = _batches.Sum(static batch => batch.Bytes);
     }
 }

@@ -3,6 +3,7 @@ using Tenet.Foundation.Logging;
 using Tenet.Foundation.Text;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Raft;
 using Tenet.Server.Apply;
 using Tenet.Server.Messages;
 using Tenet.State.Apply;
@@ -37,17 +38,17 @@ internal sealed class Admission(LocalMember member, Quota quota, StateMemory mem
 
     /// <summary>Checks the quota and the arguments of a put.</summary>
     public ValueTask<EtcdError?> CheckAsync(PutRequest request) =>
-        quota.Allows(KvValidation.QuotaCost(request)) ? new(KvValidation.Check(request) ?? CheckMemory()) : RefuseForSpaceAsync();
+        quota.Allows(KvValidation.QuotaCost(request)) ? new(KvValidation.Check(request) ?? memory.CheckGrowth(request)) : RefuseForSpaceAsync();
 
     /// <summary>Checks the quota and the arguments of a transaction.</summary>
     public ValueTask<EtcdError?> CheckAsync(TxnRequest request)
     {
         long cost = KvValidation.QuotaCost(request);
-        return quota.Allows(cost) ? new(KvValidation.Check(request, member.Options.MaxTransactionOperations) ?? (cost > 0 ? CheckMemory() : null)) : RefuseForSpaceAsync();
+        return quota.Allows(cost) ? new(KvValidation.Check(request, member.Options.MaxTransactionOperations) ?? (cost > 0 ? memory.CheckGrowth(request) : null)) : RefuseForSpaceAsync();
     }
 
     /// <summary>Checks the quota for a new lease.</summary>
-    public ValueTask<EtcdError?> CheckAsync(LeaseGrantRequest request) => quota.Allows(Quota.LeaseCost) ? new(CheckMemory()) : RefuseForSpaceAsync();
+    public ValueTask<EtcdError?> CheckAsync(LeaseGrantRequest request) => quota.Allows(Quota.LeaseCost) ? new(memory.CheckGrowth()) : RefuseForSpaceAsync();
 
     /// <summary>Refuses changes on a read-only member. Logins and queries of users and alarms pass: they go through the log, but change nothing.</summary>
     public static EtcdError? CheckReadOnly(MemberOptions options, InternalRaftRequest? request) =>
@@ -102,6 +103,10 @@ internal sealed class Admission(LocalMember member, Quota quota, StateMemory mem
         return isBehind || (member.State.IsLogCrowded && request.CalculateSize() > SmallEntryBytes) ? EtcdErrors.TooManyRequests : null;
     }
 
+    /// <summary>What a crowded log takes of the requests that a follower has forwarded together; null for nothing.</summary>
+    public static Proposal? SmallEntriesOf(Proposal proposal) =>
+        proposal.Entries.Where(static entry => entry.Data.Length <= SmallEntryBytes).ToArray() is [_, ..] small ? proposal with { Entries = small } : null;
+
     /// <summary>Serializes a request; null if it is too large. This is the only copy of keys and values between the transport and the log.</summary>
     public static byte[]? Encode(InternalRaftRequest request, int bytesMax)
     {
@@ -127,9 +132,6 @@ internal sealed class Admission(LocalMember member, Quota quota, StateMemory mem
         if (result.Error is { } error)
             member.Log.Warn("failed to raise alarm", new LogField("error", error.Message));
     }
-
-    /// <summary>Refuses what makes the index grow. Deletions and compactions go on, because they are the way out.</summary>
-    private EtcdError? CheckMemory() => memory.IsFull ? StateMemory.Full : null;
 
     private async ValueTask<EtcdError?> RefuseForSpaceAsync()
     {

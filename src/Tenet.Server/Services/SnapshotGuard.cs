@@ -22,9 +22,12 @@ internal sealed class SnapshotGuard : IDisposable
 
     public SnapshotGuard(LocalMember member, Backend backend, CallAccount account)
     {
-        long quota = member.Options.QuotaBackendBytes;
+        long given = member.Options.QuotaBackendBytes;
+        long quota = given > 0 ? given : Quota.DefaultBytes;
         long size = backend.Size;
-        long growthMax = (quota < 0 ? Quota.DefaultBytes : Math.Max(0, (quota == 0 ? Quota.DefaultBytes : quota) - size)) / 2;
+        long left = given < 0 ? quota : quota - size;
+        // A full database needs a backup most, and deletions make it grow a little too.
+        long growthMax = Math.Max(left / 2, quota / 20);
         _timer = member.Clock.CreateTimer(_ => Check(member, account, backend.Size - size, growthMax), null, Grace, Interval);
     }
 

@@ -28,6 +28,9 @@ internal sealed class Lease(LeaseId id, long ttlSeconds)
     /// <summary>The attached keys in key order; null if there are none, which is the case for most leases most of the time.</summary>
     public SortedSet<ReadOnlyMemory<byte>>? Keys { get; set; }
 
+    /// <summary>About the memory of <see cref="Keys"/>.</summary>
+    public long AttachedBytes { get; set; }
+
     /// <summary>
     /// Completes when the lease is revoked or the member no longer measures time. Created for the first caller that waits.
     /// </summary>

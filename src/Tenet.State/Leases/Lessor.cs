@@ -44,6 +44,9 @@ public sealed class Lessor : ILeaseAttachments
     /// <summary>The heap of an attached key besides its bytes: its place in the dictionary and in its lease's set, and the head of its array.</summary>
     private const int AttachmentBytes = 136;
 
+    /// <summary>The keys of a lease with less memory can be deleted under any memory limit.</summary>
+    private const int LargeLeaseBytes = 256 * 1024;
+
     private readonly Lock _lock = new();
     private readonly Backend _backend;
     private readonly LessorOptions _options;
@@ -54,6 +57,7 @@ public sealed class Lessor : ILeaseAttachments
     private Dictionary<ReadOnlyMemory<byte>, long>.AlternateLookup<ReadOnlySpan<byte>> _leaseByKeyBytes;
     private SortedSet<(TimeSpan At, long Id)> _due = [];
     private SortedSet<(TimeSpan At, long Id)> _checkpointDue = [];
+    private HashSet<Lease> _large = [];
     private long _memoryBytes;
     private bool _primary;
 
@@ -149,14 +153,12 @@ public sealed class Lessor : ILeaseAttachments
             _due.Remove((lease.OfferAt, id));
             _checkpointDue.Remove((lease.CheckpointAt, id));
             ChargeNeedsLock(-LeaseBytes);
+            ChargeNeedsLock(lease, -lease.AttachedBytes);
             gone = lease.Gone;
             if (lease.Keys is not null)
             {
                 foreach (ReadOnlyMemory<byte> key in lease.Keys)
-                {
                     _leaseByKey.Remove(key);
-                    ChargeNeedsLock(-AttachmentBytes - key.Length);
-                }
             }
         }
 
@@ -395,11 +397,19 @@ public sealed class Lessor : ILeaseAttachments
             _leases = received._leases;
             _leaseByKey = received._leaseByKey;
             _leaseByKeyBytes = received._leaseByKeyBytes;
+            _large = received._large;
             Volatile.Write(ref _memoryBytes, received.MemoryBytes);
         }
 
         foreach (TaskCompletionSource gone in waiting)
             gone.TrySetResult();
+    }
+
+    /// <summary>The lease whose keys take the most memory; zeros if all leases are small.</summary>
+    internal (long Id, long Bytes) Largest()
+    {
+        lock (_lock)
+            return _large.MaxBy(static lease => (lease.AttachedBytes, lease.Id.Value)) is { } largest ? (largest.Id.Value, largest.AttachedBytes) : default;
     }
 
     /// <summary>Creates a lessor with the leases of another backend and the same options.</summary>
@@ -429,7 +439,7 @@ public sealed class Lessor : ILeaseAttachments
             DetachNeedsLock(key.Span);
             (found.Keys ??= new SortedSet<ReadOnlyMemory<byte>>(KeyBytes.Instance)).Add(key);
             _leaseByKey.Add(key, lease);
-            ChargeNeedsLock(AttachmentBytes + key.Length);
+            ChargeNeedsLock(found, AttachmentBytes + key.Length);
             return true;
         }
     }
@@ -533,11 +543,23 @@ public sealed class Lessor : ILeaseAttachments
     {
         if (!_leaseByKeyBytes.Remove(key, out ReadOnlyMemory<byte> attached, out long lease))
             return;
-        ChargeNeedsLock(-AttachmentBytes - key.Length);
-        SortedSet<ReadOnlyMemory<byte>>? keys = _leases[lease].Keys;
+        Lease holder = _leases[lease];
+        ChargeNeedsLock(holder, -AttachmentBytes - key.Length);
+        SortedSet<ReadOnlyMemory<byte>>? keys = holder.Keys;
         Invariant.That(keys is not null && keys.Remove(attached), $"lease {lease:x} does not know a key that is attached to it");
         if (keys.Count == 0)
-            _leases[lease].Keys = null;
+            holder.Keys = null;
+    }
+
+    private void ChargeNeedsLock(Lease lease, long attachedBytes)
+    {
+        ChargeNeedsLock(attachedBytes);
+        bool wasLarge = lease.AttachedBytes >= LargeLeaseBytes;
+        lease.AttachedBytes += attachedBytes;
+        if (lease.AttachedBytes >= LargeLeaseBytes)
+            _large.Add(lease);
+        else if (wasLarge)
+            _large.Remove(lease);
     }
 
     private static ExpiredLease ExpiredNeedsLock(Lease lease) => new(lease.Id, lease.Expiry, lease.TtlSeconds, lease.Keys?.Count ?? 0);

@@ -43,7 +43,8 @@ public sealed partial class MvccStore
             _leases.Detach(attached, key);
         if (lease != 0)
         {
-            bool exists = _leases.Attach(lease, put.Key);
+            // A copy: the key of the event is a part of the record, which would keep the value in memory.
+            bool exists = _leases.Attach(lease, key.ToArray());
             Invariant.That(exists, $"a put names lease {lease:x}, which does not exist");
         }
 

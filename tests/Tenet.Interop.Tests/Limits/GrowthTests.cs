@@ -39,6 +39,30 @@ public sealed class GrowthTests
     }
 
     [Fact]
+    public async Task The_values_of_keys_with_a_lease_do_not_stay_in_memory()
+    {
+        await using LimitedMember limited = await StartAsync(64);
+        await limited.AssertSurvivesAsync(static async member =>
+        {
+            Assert.Equal(0, (await member.Client.GrantAsync(7, 600)).Status);
+            PutRequest put = new() { Value = ByteString.CopyFrom(new byte[1_000_000]), Lease = 7 };
+            for (int i = 0; i < 80; i++)
+            {
+                put.Key = ShortKey(i);
+                Assert.Equal("", (await member.Client.TxnAsync(new TxnRequest { Success = { new RequestOp { RequestPut = put } } })).Text);
+            }
+        });
+        await limited.AssertServesAsync();
+    }
+
+    [Fact]
+    public Task A_lease_takes_no_more_keys_than_its_revocation_can_delete() => FillLeaseAsync(96, expectedKeys: 51_000);
+
+    [Fact]
+    [Trait("Run", "Long")]
+    public Task A_lease_takes_270_000_keys_with_512_MiB() => FillLeaseAsync(512, expectedKeys: 270_000);
+
+    [Fact]
     [Trait("Run", "Long")]
     public async Task A_snapshot_that_is_not_read_is_cut_off_before_the_quota_is_reached()
     {
@@ -60,6 +84,32 @@ public sealed class GrowthTests
         await Eventually.TrueAsync("the snapshot is cut off", () => member.Server.Log.Contains("cut off a snapshot", StringComparison.Ordinal));
         AssertEnded(caller.ReadToEnd(1), 14, "the snapshot was cut off");
         await member.AssertServesAsync();
+    }
+
+    private static async Task FillLeaseAsync(int mebibytes, int expectedKeys)
+    {
+        await using LimitedMember limited = await StartAsync(mebibytes, Flags);
+        await limited.AssertSurvivesAsync(async member =>
+        {
+            Assert.Equal(0, (await member.Client.GrantAsync(7, 600)).Status);
+            int keys = 0;
+            GrpcReply<TxnResponse> reply;
+            while ((reply = await member.Client.TxnAsync(Puts(keys, KeysAtOnce, ShortKey, lease: 7))).Status == 0)
+                keys += KeysAtOnce;
+            AssertRefused(reply, 8, "the lease has as many keys as this member can delete at once");
+            Assert.InRange(keys, 0.9 * expectedKeys, 1.1 * expectedKeys);
+
+            // Others can write, until they would take the memory that the revocation needs.
+            int longKeys = 0;
+            while ((reply = await member.Client.TxnAsync(Puts(longKeys, 50, LongKey))).Status == 0)
+                longKeys += 50;
+            AssertRefused(reply, 8, IsFull);
+            Assert.NotEqual(0, longKeys);
+
+            Assert.Equal(0, (await member.Client.Grpc.CallAsync<LeaseRevokeResponse>("/etcdserverpb.Lease/LeaseRevoke", new LeaseRevokeRequest { ID = 7 })).Status);
+            Assert.Equal(0, (await member.Client.RangeAsync(Below("short"))).Value.Count);
+            await Eventually.TrueAsync("puts are taken again", async complaint => await member.Client.PutAsync("one more", "1") is var put && (put.Status == 0 || complaint.Note(put.Text)));
+        });
     }
 
     private static async Task FillAndFreeAsync(int mebibytes, int shortKeys)
@@ -88,6 +138,11 @@ public sealed class GrowthTests
         Assert.InRange(await member.MetricAsync("tenet_memory_state_bytes"), 0.99 * bound, 1.1 * bound);
         AssertRefused(await member.Client.PutAsync("one more", "1"), 8, IsFull);
         AssertRefused(await member.Client.GrantAsync(0, 60), 8, IsFull);
+
+        // kube-apiserver compacts only after this transaction.
+        TxnRequest announcement = Puts(0, 1, static _ => Key("compact_rev_key"));
+        announcement.Failure.Add(new RequestOp { RequestRange = new RangeRequest { Key = Key("compact_rev_key") } });
+        Assert.True((await member.Client.TxnAsync(announcement)).Value.Succeeded);
 
         // The index leaves little for one request.
         GrpcReply<RangeResponse> sortedAgain = await member.Client.RangeAsync(sorted);
@@ -126,6 +181,6 @@ public sealed class GrowthTests
 
     private static DeleteRangeRequest Deletion(ByteString from, ByteString end) => new() { Key = from, RangeEnd = end };
 
-    private static TxnRequest Puts(int from, int count, Func<int, ByteString> keyOf) =>
-        new() { Success = { Enumerable.Range(from, count).Select(number => new RequestOp { RequestPut = new PutRequest { Key = keyOf(number) } }) } };
+    private static TxnRequest Puts(int from, int count, Func<int, ByteString> keyOf, long lease = 0) =>
+        new() { Success = { Enumerable.Range(from, count).Select(number => new RequestOp { RequestPut = new PutRequest { Key = keyOf(number), Lease = lease } }) } };
 }
