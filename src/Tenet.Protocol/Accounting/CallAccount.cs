@@ -52,8 +52,10 @@ internal sealed class CallAccount(ConnectionAccount connection, ICallOwner owner
 
     public long Received => Volatile.Read(ref _received);
 
-    /// <summary>True if memory is reserved for its request.</summary>
-    public bool HasRequestMemory => Volatile.Read(ref _forRequest) > 0;
+    /// <summary>The memory that is reserved for its request.</summary>
+    public long RequestMemory => Volatile.Read(ref _forRequest);
+
+    public bool HasRequestMemory => RequestMemory > 0;
 
     public long Work => Volatile.Read(ref _work);
 

@@ -18,6 +18,9 @@ internal sealed partial class GrpcCall
     /// <summary>The memory of a request for each of its bytes: the parsed message, its entry in the log, and its record.</summary>
     private const int RequestCopies = 3;
 
+    /// <summary>A request up to this size needs no reservation.</summary>
+    private const int UnreservedBytes = 64 * 1024;
+
     /// <summary>A smaller request counts as a part of its stream.</summary>
     private const int ChargedRequestBytes = 512;
 
@@ -107,8 +110,8 @@ internal sealed partial class GrpcCall
     /// <summary>Charges the request of a unary call that has to wait for its answer.</summary>
     public void KeepRequest()
     {
-        if (Account is { Received: > ChargedRequestBytes, HasRequestMemory: false } account)
-            account.Charge(RequestCopies * account.Received);
+        if (Account is { Received: > ChargedRequestBytes } account)
+            account.Charge(Math.Max(0, RequestCopies * account.Received - account.RequestMemory));
     }
 
     /// <summary>Sends the complete response of a unary call.</summary>
@@ -245,6 +248,8 @@ internal sealed partial class GrpcCall
                     return Refuse(Refusals.CompressedWithoutEncoding);
                 if (!Gzip.TryDecompress(payload, _services.Limits.ReceiveBytesMax, out byte[] plain))
                     return Refuse(Refusals.TooLargeDecompressed(_services.Limits.ReceiveBytesMax));
+                if (!FitsDecompressed(plain.Length))
+                    return Refuse(Account.Connection.Ledger.ShedReason);
                 payload = new ReadOnlySequence<byte>(plain);
             }
 
@@ -264,6 +269,10 @@ internal sealed partial class GrpcCall
             return Refuse(Refusals.BrokenCompression);
         }
     }
+
+    /// <summary>A compressed message has reserved memory only for its size on the wire.</summary>
+    private bool FitsDecompressed(int length) =>
+        length <= UnreservedBytes || Account.Budget.HasFree(Account.Caller, Math.Min(RequestCopies * (long)length - Account.RequestMemory, Account.Budget.ReservationMax));
 
     private ReadOutcome Refuse(EtcdError error)
     {

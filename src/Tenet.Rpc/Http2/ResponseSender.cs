@@ -90,6 +90,8 @@ internal sealed class ResponseSender(Http2Connection connection)
     public void Cut(Http2Stream stream, ResponseField[]? fields)
     {
         connection.Streams.Remove(stream.Id);
+        // Clients that measure the connection send a ping for these headers too.
+        connection.Options.Pings?.Answered();
         if (fields is not null)
             _output.PutHeaders(stream.Id, isOk: !stream.HasHeaders, fields, isLast: true);
         if (fields is null || !stream.HasAllData)

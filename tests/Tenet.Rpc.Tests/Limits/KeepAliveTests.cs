@@ -42,6 +42,25 @@ public class KeepAliveTests
     }
 
     [Fact]
+    public async Task Pings_between_shed_calls_never_count()
+    {
+        await using TestServer server = await TestServer.StartAsync(TestServer.Put(static (_, call) =>
+        {
+            call.Account!.Shed(call.Account.Connection.Ledger.ShedReason);
+            return new(new PutResponse());
+        }));
+        using var raw = RawConnection.OpenHttp2(server.Uri);
+        for (int stream = 1; stream < 20; stream += 2)
+        {
+            raw.SendCall(stream, "/etcdserverpb.KV/Put");
+            raw.SendFrame(RawConnection.Data, 1, stream, GrpcClient.Frame(GrpcClient.Foo));
+            Assert.NotNull(raw.ReadFrame(RawConnection.Headers));
+            Ping(raw, 1);
+            Assert.NotNull(raw.ReadFrame(RawConnection.Ping));
+        }
+    }
+
+    [Fact]
     public async Task Pings_between_answers_never_count()
     {
         await using TestServer server = await TestServer.StartAsync(TestServer.Put());
