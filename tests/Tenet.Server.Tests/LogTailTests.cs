@@ -22,7 +22,7 @@ public sealed class LogTailTests
     [Fact]
     public void Entries_that_a_new_leader_has_overwritten_do_not_count()
     {
-        LogTail tail = new(entriesMax: 10, bytesMax: 1000, memoryBytes: 1000);
+        LogTail tail = new(entriesMax: 10, bytesMax: 1000) { MemoryBytes = 1000 };
         for (ulong index = 1; index <= 20; index++)
             tail.Appended([new Entry(1, index, EntryType.Normal, new byte[100])]);
         Assert.True(tail.IsCrowded(applied: 2));

@@ -17,16 +17,16 @@ public sealed class MemoryPlanTests
     {
         Assert.Equal(128L << 20, Plan.BudgetBeside(0));
         Assert.Equal(235, Math.Round(Plan.StateBytesMax / (double)(1 << 20)));
-        Assert.Equal(96L << 20, Plan.LogBytes);
+        Assert.Equal(64L << 20, MemoryPlan.LogBytesBeside(Plan.BudgetBeside(0)));
         Assert.Equal(32L << 20, Plan.CatchUpBytes);
     }
 
     [Fact]
     public void A_crowded_log_takes_only_small_requests()
     {
-        LogTail tail = new(entriesMax: 5000, Plan.CatchUpBytes, Plan.LogBytes);
+        LogTail tail = new(entriesMax: 5000, Plan.CatchUpBytes) { MemoryBytes = 64 << 20 };
         byte[] mebibyte = new byte[1 << 20];
-        for (ulong index = 1; index <= 97; index++)
+        for (ulong index = 1; index <= 65; index++)
             tail.Appended([new Entry(1, index, EntryType.Normal, mebibyte)]);
         Assert.True(tail.IsCrowded(applied: 0));
         Assert.False(tail.IsCrowded(applied: 1));

@@ -240,17 +240,19 @@ internal sealed partial class GrpcCall
         ReadOnlySequence<byte> payload = frame.Payload;
         if (frame.Flag > 1)
             return Refuse(Refusals.PayloadFormat(frame.Flag));
+        PooledPieces? plain = null;
         try
         {
             if (frame.Flag == 1)
             {
                 if (!_head.IsGzip)
                     return Refuse(Refusals.CompressedWithoutEncoding);
-                if (!Gzip.TryDecompress(payload, _services.Limits.ReceiveBytesMax, out byte[] plain))
+                plain = new PooledPieces();
+                if (!Gzip.TryDecompress(payload, _services.Limits.ReceiveBytesMax, plain))
                     return Refuse(Refusals.TooLargeDecompressed(_services.Limits.ReceiveBytesMax));
                 if (!FitsDecompressed(plain.Length))
                     return Refuse(Account.Connection.Ledger.ShedReason);
-                payload = new ReadOnlySequence<byte>(plain);
+                payload = plain.Read();
             }
 
             _services.Metrics.ReceivedBytes.Add(payload.Length);
@@ -268,11 +270,15 @@ internal sealed partial class GrpcCall
         {
             return Refuse(Refusals.BrokenCompression);
         }
+        finally
+        {
+            plain?.Clear();
+        }
     }
 
     /// <summary>A compressed message has reserved memory only for its size on the wire.</summary>
-    private bool FitsDecompressed(int length) =>
-        length <= UnreservedBytes || Account.Budget.HasFree(Account.Caller, Math.Min(RequestCopies * (long)length - Account.RequestMemory, Account.Budget.ReservationMax));
+    private bool FitsDecompressed(long length) =>
+        length <= UnreservedBytes || Account.Budget.HasFree(Account.Caller, Math.Min(RequestCopies * length - Account.RequestMemory, Account.Budget.ReservationMax));
 
     private ReadOutcome Refuse(EtcdError error)
     {

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.IO.Compression;
+using Tenet.Rpc.Http2;
 
 namespace Tenet.Rpc.Calls;
 
@@ -9,32 +10,19 @@ internal static class Gzip
     /// <summary>
     /// Decompresses one message. False if it would exceed <paramref name="bytesMax"/>; throws <see cref="InvalidDataException"/> if it is not gzip.
     /// </summary>
-    public static bool TryDecompress(in ReadOnlySequence<byte> compressed, int bytesMax, out byte[] message)
+    public static bool TryDecompress(in ReadOnlySequence<byte> compressed, int bytesMax, PooledPieces message)
     {
-        message = [];
         using MemoryStream source = new(compressed.ToArray(), writable: false);
         using GZipStream gzip = new(source, CompressionMode.Decompress);
-        using MemoryStream target = new();
-        byte[] piece = ArrayPool<byte>.Shared.Rent(16 * 1024);
-        try
+        while (message.Length <= bytesMax)
         {
-            while (true)
-            {
-                int read = gzip.Read(piece);
-                if (read == 0)
-                    break;
-                if (target.Length + read > bytesMax)
-                    return false;
-                target.Write(piece, 0, read);
-            }
-        }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(piece);
+            int read = gzip.Read(message.GetSpan());
+            if (read == 0)
+                return true;
+            message.Advance(read);
         }
 
-        message = target.ToArray();
-        return true;
+        return false;
     }
 
     public static byte[] Compress(ReadOnlySpan<byte> message)

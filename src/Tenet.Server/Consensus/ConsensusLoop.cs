@@ -1,5 +1,6 @@
 using Tenet.Foundation;
 using Tenet.Foundation.Logging;
+using Tenet.Protocol.Accounting;
 using Tenet.Raft;
 using Tenet.Server.Loops;
 using Tenet.Server.Messages;
@@ -42,6 +43,7 @@ internal sealed class ConsensusLoop : ITurn
     private readonly FirstElection _firstElection;
     private readonly AwaitingDisk _awaitingDisk;
     private readonly LogTail _tail;
+    private readonly MemoryBudget _budget;
     private readonly HealingStatus _healing;
     private readonly LossDetection _lossDetection;
     private readonly bool _heals;
@@ -91,7 +93,8 @@ internal sealed class ConsensusLoop : ITurn
         _lossDetection = new LossDetection(member, node);
         _heals = options.SelfHeal;
         _confState = storage.InitialState.ConfState;
-        _tail = new LogTail(options.SnapshotCatchUpEntries, options.SnapshotCatchUpBytes, member.Memory.LogBytes);
+        _budget = member.Usage.Budget;
+        _tail = new LogTail(options.SnapshotCatchUpEntries, options.SnapshotCatchUpBytes);
         if (storage.Count > 0 && storage.Entries(storage.FirstIndex, storage.LastIndex + 1, ulong.MaxValue, out Entry[] recovered) == LogRead.Found)
             _tail.Appended(recovered);
         state.Term = node.Term;
@@ -121,7 +124,7 @@ internal sealed class ConsensusLoop : ITurn
         worked |= Tick(now);
         worked |= StepApplied(now);
         if (worked)
-            _state.IsLogCrowded = _tail.IsCrowded(_state.AppliedIndex);
+            UpdateCrowding();
         // Read before the messages and stepped after them: the transport posts all messages of a member before it reports that the member has ended.
         List<PeerReport> reports = _inbox.Reports.TakeAll();
         worked |= StepMessages(now);
@@ -366,6 +369,12 @@ internal sealed class ConsensusLoop : ITurn
         }
 
         return reports.Count > 0;
+    }
+
+    private void UpdateCrowding()
+    {
+        _tail.MemoryBytes = MemoryPlan.LogBytesBeside(_budget.Capacity);
+        _state.IsLogCrowded = _tail.IsCrowded(_state.AppliedIndex);
     }
 
     private bool StepMessages(long now)

@@ -5,8 +5,7 @@ namespace Tenet.Server.Consensus;
 /// <summary>Counts the entries and bytes of the log in memory, to limit what is kept for slow followers.</summary>
 /// <param name="entriesMax">The applied entries that are kept.</param>
 /// <param name="bytesMax">Their maximum size.</param>
-/// <param name="memoryBytes">The size above which the log endangers the member.</param>
-internal sealed class LogTail(ulong entriesMax, long bytesMax, long memoryBytes = long.MaxValue)
+internal sealed class LogTail(ulong entriesMax, long bytesMax)
 {
     /// <summary>More is kept while a follower is being sent a snapshot. Otherwise it would need the next snapshot at once, again and again.</summary>
     private const int BytesFactor = 8;
@@ -14,6 +13,9 @@ internal sealed class LogTail(ulong entriesMax, long bytesMax, long memoryBytes 
     private Queue<(ulong Last, long Bytes)> _batches = new();
     private long _bytes;
     private ulong _last;
+
+    /// <summary>The size above which the log endangers the member.</summary>
+    public long MemoryBytes { get; set; } = long.MaxValue;
 
     public void Appended(IReadOnlyList<Entry> entries)
     {
@@ -34,7 +36,7 @@ internal sealed class LogTail(ulong entriesMax, long bytesMax, long memoryBytes 
     public ulong CompactionIndex(ulong applied, ulong neededAfter = ulong.MaxValue)
     {
         ulong index = Math.Min(applied > entriesMax ? applied - entriesMax : 0, neededAfter);
-        long most = neededAfter < applied ? Math.Min(bytesMax * BytesFactor, memoryBytes) : bytesMax;
+        long most = neededAfter < applied ? Math.Clamp(MemoryBytes, bytesMax, bytesMax * BytesFactor) : bytesMax;
         long left = _bytes;
         foreach ((ulong last, long bytes) in _batches)
         {
@@ -48,7 +50,7 @@ internal sealed class LogTail(ulong entriesMax, long bytesMax, long memoryBytes 
     }
 
     /// <summary>True if the entries that are not applied yet take too much memory.</summary>
-    public bool IsCrowded(ulong applied) => _bytes > memoryBytes && _batches.Where(batch => batch.Last > applied).Sum(static batch => batch.Bytes) > memoryBytes;
+    public bool IsCrowded(ulong applied) => _bytes > MemoryBytes && _batches.Where(batch => batch.Last > applied).Sum(static batch => batch.Bytes) > MemoryBytes;
 
     public void Compacted(ulong index)
     {

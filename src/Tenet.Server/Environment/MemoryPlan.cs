@@ -10,9 +10,6 @@ internal readonly record struct MemoryPlan(long HeapBytes)
     /// <summary>The entries that are kept for slow followers.</summary>
     public long CatchUpBytes => HeapBytes / 12;
 
-    /// <summary>The entries that may wait to be applied, or that are kept while a follower gets a snapshot.</summary>
-    public long LogBytes => HeapBytes / 4;
-
     /// <summary>One batch of the backend. Two can exist, and the pages of one.</summary>
     public long BatchBytes => Math.Clamp(HeapBytes / 32, 1 << 20, 64 << 20);
 
@@ -33,6 +30,9 @@ internal readonly record struct MemoryPlan(long HeapBytes)
     }
 
     public static long HeapOf(long limit) => limit / 4 * 3;
+
+    /// <summary>The entries that may wait to be applied, or that are kept while a follower gets a snapshot. They shrink with the budget.</summary>
+    public static long LogBytesBeside(long budget) => budget / 2;
 
     /// <summary>What all clients may hold together. It shrinks as the index grows.</summary>
     public long BudgetBeside(long stateBytes) => Math.Max(HeapBytes / 12, (HeapBytes - stateBytes) / 3);

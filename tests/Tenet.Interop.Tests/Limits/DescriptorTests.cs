@@ -19,7 +19,7 @@ public sealed class DescriptorTests
     {
         using Scratch scratch = new();
         int metrics = Ports.Next();
-        await using ServerProcess server = await ServerProcess.StartAsync(Under(limit), scratch["data"], "--listen-metrics-urls", $"http://127.0.0.1:{metrics}");
+        await using ServerProcess server = await ServerProcess.StartAsync(Under(limit), scratch["data"], "--memory-limit=512MiB", "--listen-metrics-urls", $"http://127.0.0.1:{metrics}");
         Assert.Equal(0, (await server.Client.PutAsync("before", "1")).Status);
         List<Socket> idle = [];
         try

@@ -88,7 +88,7 @@ internal sealed class LimitedMember : IAsyncDisposable
         {
             await load(this);
         }
-        catch (HttpRequestException gone)
+        catch (Exception gone) when (gone is HttpRequestException or System.Net.Sockets.SocketException or TimeoutException)
         {
             await Server.KillAsync();
             Assert.Fail($"{gone}\nThe member said:\n{string.Join('\n', Server.Log.Split('\n').TakeLast(30).Select(static line => line[..Math.Min(line.Length, 400)]))}");

@@ -4,8 +4,8 @@ namespace Tenet.Interop.Tests.Limits;
 public sealed class LimitsPageTests
 {
     /// <summary>
-    /// A row is named by its first cell that is not empty. <see cref="MemoryTests"/>, <see cref="GrowthTests"/> and <see cref="RequestLimitTests"/> ask
-    /// a real member with a memory limit. The other tests are for bounds that such a member does not reach in seconds.
+    /// A row is named by its first cell that is not empty. The tests in this folder ask a real member with a memory limit. The others are for bounds
+    /// that such a member does not reach in seconds.
     /// </summary>
     private static readonly (string Section, string Row, string Test)[] Entries =
     [
@@ -22,12 +22,14 @@ public sealed class LimitsPageTests
         ("gRPC", "pings during a call", "RequestLimitTests.Early_pings_end_their_connection"),
         ("gRPC", "pings without a call", "RequestLimitTests.Early_pings_end_their_connection"),
         ("gRPC", "silence of a connection", "RequestLimitTests.Flags_bound_the_open_calls_and_the_silence_of_a_connection"),
+        ("gRPC", "calls that were given up and are still being answered", "FloodTests.Compressed_writes_that_are_given_up_do_not_end_a_member"),
         ("gRPC", "calls that were given up and are still being answered", "ConnectionLimitTests.Rapid_resets_have_a_bounded_cost_and_other_clients_are_served"),
         ("gRPC", "frames without data between two messages", "RequestLimitTests.Frames_without_data_end_their_connection"),
         ("gRPC", "data that arrives", "MemoryTests.Requests_that_stall_beyond_the_budget_end_and_a_whole_one_gets_its_turn"),
         ("gRPC", "data that arrives", "AbuseTests.A_client_that_sends_more_than_the_window_allows_is_stopped"),
         ("gRPC", "data for a caller that does not read", "MemoryTests.Unread_streams_hold_one_record_each_and_hold_up_no_other"),
         ("gRPC", "data for a caller that does not read", "WatchStreamTests.A_client_that_does_not_read_costs_a_bounded_queue_and_loses_nothing"),
+        ("gRPC", "frames for a caller that does not read its socket", "FloodTests.Connections_that_are_not_read_do_not_end_a_member"),
         ("gRPC", "frames for a caller that does not read its socket", "ConnectionLimitTests.Settings_without_end_from_a_caller_that_does_not_read_are_not_read_either"),
         ("gRPC", "time without the first byte of a call, or with half of one", "HeaderBlocksTests.Half_a_block_is_overdue_after_five_minutes"),
 
@@ -42,7 +44,9 @@ public sealed class LimitsPageTests
         ("Memory", "one deletion or transaction: about 400 bytes for each deleted key", "GrowthTests.A_full_index_refuses_growth_until_keys_are_deleted_and_compacted"),
         ("Memory", "one deletion or transaction: about 400 bytes for each deleted key", "GrowthTests.A_deletion_of_660_000_keys_is_refused_and_one_of_620_000_is_carried_out"),
         ("Memory", "a sorted range without a limit: 48 bytes for each key", "GrowthTests.A_full_index_of_235_MiB_refuses_growth_until_keys_are_deleted_and_compacted"),
+        ("Memory", "entries that wait to be applied", "FloodTests.Writes_that_are_given_up_at_a_leader_without_a_majority_do_not_end_it"),
         ("Memory", "entries that wait to be applied", "MemoryPlanTests.A_crowded_log_takes_only_small_requests"),
+        ("Memory", "entries that are kept for slow followers", "FloodTests.Large_writes_at_all_members_beside_a_frozen_one_end_none"),
         ("Memory", "entries that are kept for slow followers", "MemoryPlanTests.A_limit_of_512_MiB_is_divided_as_the_page_of_limits_says"),
         ("Memory", "entries that are kept for slow followers", "LogTailTests.The_log_in_memory_is_bounded_in_entries_and_in_bytes"),
         ("Memory", "entries that are kept for slow followers", "SnapshotTests.A_follower_behind_the_log_gets_the_database_and_follows_from_there"),
@@ -71,6 +75,7 @@ public sealed class LimitsPageTests
         ("Logins", "without a flood", "PasswordsTests.Two_hundred_right_logins_at_once_pass_at_full_speed_with_one_hash_for_each_user"),
         ("Logins", "without a flood", "PasswordPoolTests.Users_take_turns_at_the_password_pool_and_only_a_full_queue_refuses"),
         ("Logins", "in a flood, of others", "PasswordsTests.A_flood_is_slowed_and_refused_while_others_log_in_and_its_sender_is_served_again_after_it"),
+        ("Logins", "in a flood, of its senders", "FloodTests.Wrong_logins_with_long_passwords_do_not_end_a_member"),
         ("Logins", "in a flood, of its senders", "PasswordsTests.A_flood_is_slowed_and_refused_while_others_log_in_and_its_sender_is_served_again_after_it"),
         ("Logins", "in a flood, of its senders", "PasswordsTests.A_flood_that_repeats_one_password_fills_its_queue_too"),
 

@@ -1,0 +1,159 @@
+using System.IO.Compression;
+using System.Net.Sockets;
+using Google.Protobuf;
+using Tenet.Interop.Tests.Clusters;
+using Tenet.Interop.Tests.Processes;
+using Tenet.Interop.Tests.Wire;
+using Tenet.Protocol.Etcdserverpb;
+using Tenet.TestSupport.Http2;
+using static Tenet.Interop.Tests.Limits.LimitedMember;
+
+namespace Tenet.Interop.Tests.Limits;
+
+/// <summary>Floods of several times the memory limit fill the queues of real members, and end none.</summary>
+[Trait("Run", "Long")]
+public sealed class FloodTests
+{
+    private const int Mebibytes = 128;
+
+    private static readonly ClusterSettings Limited = new() { TenetFlags = [$"--memory-limit={Mebibytes}MiB"] };
+
+    [InteropFact]
+    public Task Large_writes_at_all_members_beside_a_frozen_one_end_none() => Cluster.RunAsync(Limited, Composition.Programs(Composition.TTT), async cluster =>
+    {
+        ClusterMember leader = await cluster.LeaderAsync();
+        ClusterMember frozen = cluster.Members.First(member => member != leader);
+        await frozen.Program.PauseAsync();
+        await WriteAtAsync(cluster.Running);
+        await frozen.Program.ResumeAsync();
+        await WriteAtAsync(cluster.Members);
+        await cluster.ConvergedAsync(TimeSpan.FromMinutes(2));
+    });
+
+    [InteropFact]
+    public Task Writes_that_are_given_up_at_a_leader_without_a_majority_do_not_end_it() =>
+        Cluster.RunAsync(Limited with { ElectionMilliseconds = 5000 }, Composition.Programs(Composition.TTT), async cluster =>
+        {
+            ClusterMember leader = await cluster.LeaderAsync();
+            ClusterMember[] followers = [.. cluster.Members.Where(member => member != leader)];
+            await Task.WhenAll(followers.Select(static member => member.Program.PauseAsync()));
+            await Task.Run(() => GiveUp(new Uri(leader.ClientUrl), calls: 30_000, GrpcClient.Frame(PutOf(16_000)), HeaderBlock.Call(HeaderBlock.Put)));
+            await Task.WhenAll(followers.Select(static member => member.Program.ResumeAsync()));
+            await cluster.ConvergedAsync(TimeSpan.FromMinutes(2));
+            await Eventually.TrueAsync("puts are taken again", async complaint => await leader.Client.PutAsync(PutOf(16_000)) is var put && (put.Status == 0 || complaint.Note(put.Text)));
+        });
+
+    [Fact]
+    public Task Compressed_writes_that_are_given_up_do_not_end_a_member() => SurvivesAsync(static member =>
+    {
+        using MemoryStream packed = new();
+        using (GZipStream gzip = new(packed, CompressionLevel.Optimal, leaveOpen: true))
+            PutOf(1_000_000).WriteTo(gzip);
+        return Task.Run(() => GiveUp(member.Uri, calls: 1_000, GrpcClient.Frame(packed.ToArray(), flag: 1), HeaderBlock.Call(HeaderBlock.Put).Field("grpc-encoding", "gzip")));
+    });
+
+    [Fact]
+    public Task Wrong_logins_with_long_passwords_do_not_end_a_member() => SurvivesAsync(static async member =>
+    {
+        GrpcClient calls = member.Client.Grpc;
+        Assert.Equal(0, (await calls.CallAsync<AuthUserAddResponse>("/etcdserverpb.Auth/UserAdd", new AuthUserAddRequest { Name = "root", Password = "right" })).Status);
+        Assert.Equal(0, (await calls.CallAsync<AuthUserGrantRoleResponse>("/etcdserverpb.Auth/UserGrantRole", new AuthUserGrantRoleRequest { User = "root", Role = "root" })).Status);
+        Assert.Equal(0, (await calls.CallAsync<AuthEnableResponse>("/etcdserverpb.Auth/AuthEnable", new AuthEnableRequest())).Status);
+        const string Login = "/etcdserverpb.Auth/Authenticate";
+        await Task.Run(() => GiveUp(member.Uri, calls: 30_000, GrpcClient.Frame(new AuthenticateRequest { Name = "root", Password = new string('x', 16_000) }), HeaderBlock.Call(Login)));
+
+        string token = "";
+        await Eventually.TrueAsync("root logs in", async complaint =>
+        {
+            GrpcReply<AuthenticateResponse> reply = await calls.CallAsync<AuthenticateResponse>(Login, new AuthenticateRequest { Name = "root", Password = "right" });
+            token = reply.Status == 0 ? reply.Value.Token : "";
+            return reply.Status == 0 || complaint.Note(reply.Text);
+        });
+        Assert.Equal("0", (await calls.CallRawAsync("/etcdserverpb.Auth/AuthDisable", GrpcClient.Frame(new AuthDisableRequest()), headers: ("token", token))).GrpcStatus);
+    });
+
+    [Fact]
+    public Task Connections_that_are_not_read_do_not_end_a_member() => SurvivesAsync(static async member =>
+    {
+        byte[] settings = [.. Enumerable.Repeat(Frame.Bytes(FrameType.Settings, 0, 0, []), 100_000).SelectMany(static frame => frame)];
+        Socket[] sockets = [.. Enumerable.Range(0, 150).Select(static _ => new Socket(SocketType.Stream, ProtocolType.Tcp) { ReceiveBufferSize = 4096, SendBufferSize = 4096 })];
+        try
+        {
+            int[] rounds = await Task.WhenAll(sockets.Select(socket => SendUntilBlockedAsync(socket, member.Server.Port, settings)));
+            Assert.All(rounds, static count => Assert.InRange(count, 0, 20));
+            await member.PutAsync("meanwhile", 1);
+        }
+        finally
+        {
+            Array.ForEach(sockets, static socket => socket.Dispose());
+        }
+    });
+
+    private static async Task SurvivesAsync(Func<LimitedMember, Task> flood)
+    {
+        await using LimitedMember member = await StartAsync(Mebibytes);
+        await member.AssertSurvivesAsync(flood);
+        await member.AssertSurvivesAsync(static member =>
+            Eventually.TrueAsync("puts are taken", async complaint => await member.Client.PutAsync("after", "1") is var put && (put.Status == 0 || complaint.Note(put.Text))));
+    }
+
+    private static PutRequest PutOf(int valueBytes) => new() { Key = Key("flood"), Value = ByteString.CopyFrom(new byte[valueBytes]) };
+
+    /// <summary>A write is served, refused as too many, timed out or shed.</summary>
+    private static async Task WriteAtAsync(IEnumerable<ClusterMember> members)
+    {
+        PutRequest put = PutOf(1_000_000);
+        int[][] statuses = await Task.WhenAll(members.Select(async member =>
+        {
+            using EtcdClient client = new(member.ClientPort, TimeSpan.FromMinutes(2));
+            return await Task.WhenAll(Enumerable.Range(0, 150).Select(async _ => (await client.PutAsync(put)).Status));
+        }));
+        Assert.All(statuses.SelectMany(static some => some), static status => Assert.True(status is 0 or 2 or 14, $"status {status}"));
+        Assert.Contains(0, statuses.SelectMany(static some => some));
+    }
+
+    /// <summary>Sends calls, a hundred on each connection, and resets them when the member has read them.</summary>
+    private static void GiveUp(Uri uri, int calls, byte[] request, HeaderBlock head)
+    {
+        for (int sent = 0; sent < calls; sent += 100)
+        {
+            using Http2Caller caller = Http2Caller.Open(uri);
+            try
+            {
+                for (uint stream = 1; stream < 200; stream += 2)
+                {
+                    caller.Headers(stream, head);
+                    caller.Data(stream, request);
+                }
+
+                caller.Settings();
+                caller.ReadUntil(() => caller.SettingsAcknowledged > 1);
+                for (uint stream = 1; stream < 200; stream += 2)
+                    caller.Cancel(stream);
+            }
+            catch (IOException)
+            {
+                // The member has shed the connection.
+            }
+        }
+    }
+
+    /// <returns>How often the bytes were sent before the member stopped reading or closed the connection.</returns>
+    private static async Task<int> SendUntilBlockedAsync(Socket socket, int port, byte[] bytes)
+    {
+        await socket.ConnectAsync(System.Net.IPAddress.Loopback, port);
+        await socket.SendAsync(Http2Caller.Preface.ToArray());
+        int rounds = 0;
+        try
+        {
+            for (; rounds < 100; rounds++)
+                await socket.SendAsync(bytes).WaitAsync(TimeSpan.FromSeconds(10));
+        }
+        catch (Exception end) when (end is TimeoutException or SocketException)
+        {
+            // Both are what the caller should get.
+        }
+
+        return rounds;
+    }
+}
