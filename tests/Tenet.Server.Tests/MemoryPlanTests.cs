@@ -16,6 +16,7 @@ public sealed class MemoryPlanTests
     public void A_limit_of_512_MiB_is_divided_as_the_page_of_limits_says()
     {
         Assert.Equal(128L << 20, Plan.BudgetBeside(0));
+        Assert.Equal(40L << 20, Plan.BudgetBeside(256 << 20));
         Assert.Equal(235, Math.Round(Plan.StateBytesMax / (double)(1 << 20)));
         Assert.Equal(64L << 20, MemoryPlan.LogBytesBeside(Plan.BudgetBeside(0)));
         Assert.Equal(32L << 20, Plan.CatchUpBytes);

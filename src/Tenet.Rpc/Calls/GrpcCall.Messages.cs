@@ -270,6 +270,11 @@ internal sealed partial class GrpcCall
         {
             return Refuse(Refusals.BrokenCompression);
         }
+        catch (OutOfMemoryException)
+        {
+            // Nothing has changed yet, so the caller can try again.
+            return Refuse(Account.Connection.Ledger.ShedReason);
+        }
         finally
         {
             plain?.Clear();

@@ -7,6 +7,9 @@ internal readonly record struct MemoryPlan(long HeapBytes)
     /// <summary>What any member needs: its own objects, the pools of buffers, and new objects between two collections.</summary>
     private const long FixedBytes = 48 << 20;
 
+    /// <summary>Enough for one request of the largest default size.</summary>
+    private const long BudgetBytesMin = 8 << 20;
+
     /// <summary>The entries that are kept for slow followers.</summary>
     public long CatchUpBytes => HeapBytes / 12;
 
@@ -34,8 +37,16 @@ internal readonly record struct MemoryPlan(long HeapBytes)
     /// <summary>The entries that may wait to be applied, or that are kept while a follower gets a snapshot. They shrink with the budget.</summary>
     public static long LogBytesBeside(long budget) => budget / 2;
 
-    /// <summary>What all clients may hold together. It shrinks as the index grows.</summary>
-    public long BudgetBeside(long stateBytes) => Math.Max(HeapBytes / 12, (HeapBytes - stateBytes) / 3);
+    /// <summary>
+    /// What all clients may hold together. It shrinks as the index grows. In a small heap the fixed part matters, and large writes need about as much
+    /// again in the log and the backend.
+    /// </summary>
+    public long BudgetBeside(long stateBytes)
+    {
+        long spare = HeapBytes - stateBytes;
+        long least = Math.Max(HeapBytes / 12, BudgetBytesMin);
+        return Math.Max(least, Math.Min(spare / 3, (spare - FixedBytes) / 2));
+    }
 
     /// <summary>The most that one request can get, for a large deletion or sort.</summary>
     public long FreeBeside(long stateBytes) => Math.Max(HeapBytes / 24, HeapBytes / 4 * 3 - stateBytes);

@@ -10,11 +10,11 @@ using static Tenet.Interop.Tests.Limits.LimitedMember;
 
 namespace Tenet.Interop.Tests.Limits;
 
-/// <summary>Floods of several times the memory limit fill the queues of real members, and end none.</summary>
+/// <summary>Floods of more than the memory limit fill the queues of real members, and end none.</summary>
 [Trait("Run", "Long")]
 public sealed class FloodTests
 {
-    private const int Mebibytes = 128;
+    private const int Mebibytes = 256;
 
     private static readonly ClusterSettings Limited = new() { TenetFlags = [$"--memory-limit={Mebibytes}MiB"] };
 

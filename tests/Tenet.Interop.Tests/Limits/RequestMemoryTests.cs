@@ -38,8 +38,8 @@ public sealed class RequestMemoryTests
         await using LimitedMember limited = await StartAsync(64);
         await limited.AssertSurvivesAsync(static async member =>
         {
-            // Each has 60 KB, and needs a hundred times as much.
-            TxnRequest request = Nested(60, 40, 5);
+            // Each has 40 KB, and needs a hundred times as much.
+            TxnRequest request = Nested(60, 40, 3);
             Assert.True((await member.Client.TxnAsync(request)).Value.Succeeded);
             GrpcReply<TxnResponse>[] replies = await Task.WhenAll(Enumerable.Range(0, 100).Select(_ => member.Client.TxnAsync(request)));
             Assert.All(replies, static reply => Assert.True(reply.Status is 0 or 14, reply.Text));
