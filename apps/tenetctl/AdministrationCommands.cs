@@ -1,4 +1,5 @@
 using Tenet.CommandLine;
+using Tenet.Ctl.Backups;
 using Tenet.Ctl.Browsing;
 using Tenet.Ctl.Endpoints;
 using Tenet.Ctl.Maintenance;
@@ -22,6 +23,7 @@ internal static class AdministrationCommands
         MoveLeaderCommand.Create(globals),
         DowngradeCommands.Create(globals),
         SnapshotCommands.Create(globals),
+        BackupCommands.Create(globals),
         AuthCommands.Create(globals),
         UserCommands.Create(globals),
         RoleCommands.Create(globals),

@@ -1,0 +1,14 @@
+using Tenet.Protocol.Tenetpb;
+
+namespace Tenet.Ctl.Backups;
+
+/// <summary>What an endpoint has said about the archive. One that has neither a status nor a failure does not know the service.</summary>
+/// <param name="Endpoint">The address that was asked.</param>
+/// <param name="Status">Its answer.</param>
+/// <param name="Failure">Why nothing is known about it, in words that are safe for a terminal.</param>
+internal sealed record ArchiveAnswer(string Endpoint, BackupStatusResponse? Status = null, string? Failure = null)
+{
+    public ulong MemberId => Status?.Header?.MemberId ?? 0;
+
+    public bool IsWriter => Status is { IsWriter: true };
+}

@@ -1,0 +1,68 @@
+using Tenet.CommandLine;
+using Tenet.Ctl.Connection;
+using Tenet.Ctl.Output;
+using Tenet.Ctl.Usage;
+
+namespace Tenet.Ctl.Backups;
+
+/// <summary><c>backup</c> and its sub-commands.</summary>
+internal static class BackupCommands
+{
+    private const string Search = """
+        The member that writes the archive is looked for at the given endpoints, and then at the client URLs of the other members.
+        If authentication is enabled, it needs the root role. Members of etcd have no archive.
+        """;
+
+    public static Command Create(GlobalFlags globals) => new Command("backup <subcommand>", "Checks the continuous archive, or adds a copy to it")
+    {
+        Group = CommandGroups.Cluster,
+        Description = "Checks the archive that members write with --backup-url, or adds a copy to it. `tenetutl backup` reads and restores it.",
+    }.Add(Status(globals), Now(globals));
+
+    private static Command Status(GlobalFlags globals) => new("status", "Shows whether the archive is well, and what can be restored")
+    {
+        Description = $"""
+            Shows whether the archive is well, and what can be restored.
+
+            The exit code is 0 only if the writer has answered and has no problems.
+
+            {Search}
+            """,
+        Run = invocation => RunAsync(globals, invocation, static async (session, calls) =>
+        {
+            ArchiveSurvey survey = await WriterSearch.RunAsync(session, calls);
+            Verdict verdict = Verdict.Of(survey);
+            session.Display.Show(BackupReports.Status(survey, verdict));
+            if (survey.Writers.Count == 0)
+                throw new CommandException(ExitCode.Error, verdict.Text);
+            return verdict.IsWell ? ExitCode.Success : ExitCode.Error;
+        }),
+    };
+
+    private static Command Now(GlobalFlags globals) => new("now", "Copies the database into the archive, and waits until the copy is durable")
+    {
+        Description = $"""
+            Copies the database into the archive, and waits until the copy is durable.
+
+            That can take many minutes, and has no time limit unless --command-timeout is given.
+
+            {Search}
+            """,
+        Run = invocation => RunAsync(globals, invocation, async (session, calls) =>
+        {
+            session.Display.Show(await CopyOnDemand.RunAsync(session, calls, globals.CommandTimeout.IsGiven ? session.Bounded : new()));
+            return ExitCode.Success;
+        }),
+    };
+
+    private static async Task<int> RunAsync(GlobalFlags globals, Invocation invocation, Func<Session, Invocation, Task<int>> run)
+    {
+        if (invocation.Arguments.Count > 0)
+            throw new CommandException(ExitCode.BadArguments, $"backup {invocation.Command.Name} command takes no arguments");
+        await using Session session = await Session.OpenAsync(globals, invocation);
+        // Checked first, so that no copy is made for nothing.
+        if (session.Display.Format is not (OutputFormat.Simple or OutputFormat.Json))
+            throw OutputFormats.Unsupported(session.Display.Format);
+        return await run(session, globals.Debug.Value ? invocation : UsageErrors.WithoutWarnings(invocation, invocation.Cancellation));
+    }
+}

@@ -1,0 +1,45 @@
+using Tenet.Ctl.Usage;
+
+namespace Tenet.Ctl.Backups;
+
+/// <summary>Whether the archive is well, and if not, what to do.</summary>
+/// <param name="Code">A word for programs.</param>
+/// <param name="Text">The same for people.</param>
+internal sealed record Verdict(string Code, string Text)
+{
+    private static readonly Verdict Well = new("well", "the archive is well");
+
+    public bool IsWell => this == Well;
+
+    public static Verdict Of(ArchiveSurvey survey) => (survey.Writers.Count, survey.Problems.Count) switch
+    {
+        (0, _) => WithoutWriter(survey),
+        (_, 0) => Well,
+        (_, int count) => new("problems", $"the archive is not well: {count} problem{(count == 1 ? "" : "s")}. The writer's log has more"),
+    };
+
+    private static Verdict WithoutWriter(ArchiveSurvey survey)
+    {
+        ArchiveAnswer[] tenets = [.. survey.Answers.Where(static answer => answer.Status is not null).DistinctBy(static answer => answer.MemberId)];
+        ArchiveAnswer[] configured = [.. tenets.Where(static answer => answer.Status!.Place.Length > 0)];
+        string unaware = string.Join(", ", survey.Answers.Where(static answer => answer is { Status: null, Failure: null }).Select(static answer => PrintedText.Name(answer.Endpoint)));
+        if (survey.Unknown().ToArray() is [_, ..] unknown)
+        {
+            string others = tenets.Length > 0 && configured.Length == 0 ? " The members that answered have no --backup-url." : "";
+            return new("cannot_tell", $"cannot tell whether the archive is written: no writer answered, and nothing is known of {string.Join("; ", unknown)}.{others} "
+                + "Check that these members run, and that --endpoints, --user and the flags for TLS reach them");
+        }
+
+        if (configured.Length > 0)
+        {
+            return new("no_writer", $"no member writes the archive {PrintedText.Sentence(configured[0].Status!.Place)}, though it is configured on {string.Join(", ", configured.Select(survey.NameOf))}. "
+                + "Check with `tenetctl endpoint status --cluster` that there is a leader, give all members the same --backup-url, and read their logs");
+        }
+
+        // A proxy in front of the members knows no archive either, but says nothing about them.
+        return survey.List!.Members.All(member => member.ClientURLs.Count == 0 || tenets.Any(answer => answer.MemberId == member.ID)) && tenets.Length > 0
+            ? new("not_configured", "no archive is configured: start the members with --backup-url")
+            : new("unsupported", $"no member reports an archive: etcd, an older Tenet or a gRPC proxy answers at {unaware}. "
+                + "Run a current Tenet with --backup-url on the members, or use `tenetctl snapshot save`. `tenetutl backup list` shows what an older Tenet has archived");
+    }
+}
