@@ -22,7 +22,8 @@ public sealed class AbortedAnswerTests
         RpcMetrics metrics = new(new MetricRegistry(), false);
         UsageLedger usage = new(64 << 20, TimeSpan.FromSeconds(1), log);
         SnapshotResponse large = new() { Blob = ByteString.CopyFrom(new byte[1000]) };
-        CallHandlers handlers = new([TestServer.Snapshot(async (_, responses, call) => await responses.WriteAsync(large, call.Cancellation))], metrics);
+        Task? writing = null;
+        CallHandlers handlers = new([TestServer.Snapshot((_, responses, call) => writing = responses.WriteAsync(large, call.Cancellation).AsTask())], metrics);
         JsonGateway gateway = new(new CallServices(handlers, new CallLimits(1 << 20, 1 << 20), metrics, usage, log, CancellationToken.None));
 
         using CancellationTokenSource aborted = new();
@@ -31,11 +32,12 @@ public sealed class AbortedAnswerTests
         http.Features.Set<IRequestBodyPipeFeature>(new RequestBodyPipeFeature(http));
         http.Features.Set<IHttpResponseBodyFeature>(new StreamResponseBodyFeature(unread.Writer.AsStream()));
         http.Features.Set(usage.Connect(remote: null, commonName: null, isTls: false, static () => { }));
-        Task answering = gateway.AnswerAsync(http.Features, "/v3/maintenance/snapshot");
+        // Awaits that begin on the test's context would continue there later. Begun and cancelled off it, all that follows from the cancellation runs at once.
+        Task answering = await Task.Run<Task>(() => gateway.AnswerAsync(http.Features, "/v3/maintenance/snapshot"));
         ReadOnlySequence<byte> written = (await unread.Reader.ReadAsync().AsTask().WaitAsync(TestServer.MaxWait)).Buffer;
 
-        // Off the test's context, all that follows from the cancellation runs at once.
         await Task.Run(aborted.Cancel);
+        Assert.True(writing is { IsCanceled: true }, "the cancellation has not reached the handler");
         Assert.False(answering.IsCompleted);
 
         unread.Reader.AdvanceTo(written.End);
