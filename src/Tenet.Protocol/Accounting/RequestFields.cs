@@ -1,6 +1,7 @@
 using System.Buffers;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Protocol.Reflection;
 using Tenet.Protocol.V3electionpb;
 
 namespace Tenet.Protocol.Accounting;
@@ -34,6 +35,7 @@ internal static class RequestFields
         MessageInField1,
         MessageInField2,
         MessageInField3,
+        MessageInField5,
     }
 
     public static EtcdError TooMany { get; } = new(
@@ -65,6 +67,7 @@ internal static class RequestFields
         : typeof(T) == typeof(ProclaimRequest) || typeof(T) == typeof(ResignRequest) ? Shape.MessageInField1
         : typeof(T) == typeof(AuthRoleGrantPermissionRequest) ? Shape.MessageInField2
         : typeof(T) == typeof(AuthUserAddRequest) ? Shape.MessageInField3
+        : typeof(T) == typeof(ServerReflectionRequest) ? Shape.MessageInField5
         : Shape.Flat;
 
     /// <returns>The shape of the message in a field; null if the field has no message.</returns>
@@ -73,7 +76,7 @@ internal static class RequestFields
         (Shape.Transaction, 2 or 3) => Shape.Operation,
         (Shape.Operation, 4) => Shape.Transaction,
         (Shape.Operation or Shape.Watch, 1 or 2 or 3) => Shape.Flat,
-        (Shape.Transaction or Shape.MessageInField1, 1) or (Shape.MessageInField2, 2) or (Shape.MessageInField3, 3) => Shape.Flat,
+        (Shape.Transaction or Shape.MessageInField1, 1) or (Shape.MessageInField2, 2) or (Shape.MessageInField3, 3) or (Shape.MessageInField5, 5) => Shape.Flat,
         _ => null,
     };
 
