@@ -32,7 +32,8 @@ internal sealed record Verdict(string Code, string Text)
 
         if (configured.Length > 0)
         {
-            return new("no_writer", $"no member writes the archive {PrintedText.Sentence(configured[0].Status!.Place)}, though it is configured on {string.Join(", ", configured.Select(survey.NameOf))}. "
+            string place = PrintedText.Sentence(configured[0].Status!.Place);
+            return new("no_writer", $"no member writes the archive {place}, though it is configured on {string.Join(", ", configured.Select(survey.NameOf))}. "
                 + "Check with `tenetctl endpoint status --cluster` that there is a leader, give all members the same --backup-url, and read their logs");
         }
 

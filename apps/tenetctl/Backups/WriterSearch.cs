@@ -86,7 +86,8 @@ internal sealed class WriterSearch : IAsyncDisposable
         // A second writer may still answer, and the list has the names.
         await Task.WhenAny(Task.WhenAll([_list.Task, .. _questions.Values]), PauseAsync());
         ArchiveAnswer[] answers = [.. Answers];
-        return new(answers, await LeaderFirstAsync([.. answers.Where(static answer => answer.IsWriter).DistinctBy(static answer => answer.MemberId)]), _list.Task.IsCompleted ? await _list.Task : null);
+        ArchiveAnswer[] writers = await LeaderFirstAsync([.. answers.Where(static answer => answer.IsWriter).DistinctBy(static answer => answer.MemberId)]);
+        return new(answers, writers, _list.Task.IsCompleted ? await _list.Task : null);
     }
 
     private Task PauseAsync() => Task.Delay(Patience, _ended.Token);
