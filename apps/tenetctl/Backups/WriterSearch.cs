@@ -69,11 +69,15 @@ internal sealed class WriterSearch : IAsyncDisposable
         _ended.Dispose();
     }
 
+    /// <summary>Spells an endpoint as the member list does, so that it is not asked twice.</summary>
+    private static string WithScheme(string endpoint) =>
+        endpoint.Contains("://", StringComparison.Ordinal) || endpoint.StartsWith("unix", StringComparison.Ordinal) ? endpoint : "http://" + endpoint;
+
     private static bool UsesTls(string url) => url.StartsWith("https:", StringComparison.OrdinalIgnoreCase) || url.StartsWith("unixs:", StringComparison.OrdinalIgnoreCase);
 
     private async Task<ArchiveSurvey> FindAsync()
     {
-        foreach (string endpoint in _session.Addresses.Distinct())
+        foreach (string endpoint in _session.Addresses.Select(WithScheme).Distinct())
             _questions[endpoint] = AskAsync(endpoint, cluster: null);
         _listing = ListAsync([.. _sessions.Values]);
 

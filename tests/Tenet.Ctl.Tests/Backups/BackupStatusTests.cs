@@ -102,7 +102,7 @@ public class BackupStatusTests
         Assert.Equal((1, "", "Error: no archive is configured: start the members with --backup-url\n"), await StatusAsync(cluster[1].Url));
 
         await using FakeCluster etcd = await FakeCluster.StartAsync(2, 1, 2);
-        await AssertVerdictAsync("unsupported", $"etcd, an older Tenet or a gRPC proxy answers at {etcd[1].Url}, {etcd[2].Url}. Run", etcd[1].Url);
+        await AssertVerdictAsync("unsupported", $"etcd, an older Tenet or a gRPC proxy answers at {etcd[1].Url}, {etcd[2].Url}. Run", new Uri(etcd[1].Url).Authority);
     }
 
     [Fact]
