@@ -44,6 +44,7 @@ public sealed class Member : IAsyncDisposable
         Peers = new PeerService(local, data, requests, engine.PeerInbox, Lease, Cluster, engine.Healing.Donor);
         Gate = new CallGate(local, data.Members, tasks.LeaderWatch, requests.Stepped);
         Usage = new UsageService(local, requests);
+        Backup = new BackupService(local, requests, tasks.Archive);
         _threads = withThreads ? new MemberThreads(engine) : null;
     }
 
@@ -125,6 +126,8 @@ public sealed class Member : IAsyncDisposable
     internal CallGate Gate { get; }
 
     internal UsageService Usage { get; }
+
+    internal BackupService Backup { get; }
 
     internal MemberEngine Engine => _engine;
 
@@ -235,7 +238,7 @@ public sealed class Member : IAsyncDisposable
             return;
         _engine.Local.Environment.Peers.Stop();
         _threads?.Stop();
-        _engine.EndStop();
+        _engine.EndStop(hasThreads: _threads is not null);
     }
 
     /// <inheritdoc/>

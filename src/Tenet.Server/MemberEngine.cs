@@ -1,7 +1,9 @@
+using Tenet.Archive;
 using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Raft;
 using Tenet.Server.Apply;
+using Tenet.Server.Archiving;
 using Tenet.Server.Auth;
 using Tenet.Server.Consensus;
 using Tenet.Server.Healing;
@@ -28,7 +30,7 @@ internal sealed class MemberEngine
     private volatile bool _failed;
     private int _stopped;
 
-    private MemberEngine(LocalMember member, CancellationTokenSource stopping, RecoveredMember recovered, TokenIssuer tokens)
+    private MemberEngine(LocalMember member, CancellationTokenSource stopping, RecoveredMember recovered, TokenIssuer tokens, ArchiveObjects? archive)
     {
         Local = member;
         _stopping = stopping;
@@ -39,7 +41,7 @@ internal sealed class MemberEngine
 
         Data = MemberData.Open(member, recovered.Backend, tokens.Simple, _inboxes.WatchSignal.Set);
         Requests = new MemberRequests(member, Data, tokens, _inboxes);
-        Tasks = new MemberTasks(member, Data, Requests, recovered.Log, _inboxes);
+        Tasks = new MemberTasks(member, Data, Requests, recovered.Log, _inboxes, archive);
         PeerInbox = new PeerInbox(member, Data.Members, _inboxes.Consensus, recovered.SnapshotFiles);
 
         MemoryStorage storage = Storage(recovered);
@@ -123,18 +125,19 @@ internal sealed class MemberEngine
         options = options with { SnapshotCatchUpBytes = Math.Min(options.SnapshotCatchUpBytes, MemoryPlan.Of(options).CatchUpBytes) };
         MemberMetrics metrics = new(environment.Metrics);
         TokenIssuer tokens = TokenOptions.Open(options, environment);
+        ArchiveObjects? archive = MemberArchive.Open(options, environment);
         HealingStart start = new(options, environment, new MemberRecovery(options, environment, new WalMeter(metrics)));
-        return start.OpenAsync(recovered => Assemble(options, environment, metrics, tokens, recovered));
+        return start.OpenAsync(recovered => Assemble(options, environment, metrics, tokens, archive, recovered));
     }
 
-    private static MemberEngine Assemble(MemberOptions options, MemberEnvironment environment, MemberMetrics metrics, TokenIssuer tokens, RecoveredMember recovered)
+    private static MemberEngine Assemble(MemberOptions options, MemberEnvironment environment, MemberMetrics metrics, TokenIssuer tokens, ArchiveObjects? archive, RecoveredMember recovered)
     {
         CancellationTokenSource stopping = new();
         LocalMember member = new(options, environment, metrics, recovered.MemberId, recovered.ClusterId, stopping.Token);
         try
         {
             member.Healing.Begin(recovered.IsBlank ? recovered.LastIndex : 0, recovered.NeedsConfirmation, recovered.Damage);
-            return new MemberEngine(member, stopping, recovered, tokens);
+            return new MemberEngine(member, stopping, recovered, tokens, archive);
         }
         catch
         {
@@ -154,12 +157,16 @@ internal sealed class MemberEngine
         return true;
     }
 
-    /// <summary>After the last turn: everything applied goes to the backend, the log is closed.</summary>
-    public void EndStop()
+    /// <summary>After the last turn: everything applied goes to the backend and the archive, the log is closed.</summary>
+    public void EndStop(bool hasThreads)
     {
         _consensusLoop.Stop();
         if (!_failed)
+        {
             CommitLast();
+            Tasks.Archive?.WriteLast(hasThreads);
+        }
+
         Close();
         Say("closed etcd server");
     }
@@ -253,6 +260,7 @@ internal sealed class MemberEngine
 
     private void Close()
     {
+        Tasks.Archive?.Close();
         Local.Healing.Close();
         try
         {

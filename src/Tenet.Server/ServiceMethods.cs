@@ -61,6 +61,8 @@ public static class ServiceMethods
             Unary<HashKVRequest, HashKVResponse>(gate, "Maintenance/HashKV", member.Maintenance.HashKv),
             UnaryAt<TopRequest, TopResponse>(gate, "tenetpb.Usage/Top", member.Usage.Top),
             UnaryAt<DisconnectRequest, DisconnectResponse>(gate, "tenetpb.Usage/Disconnect", member.Usage.Disconnect),
+            UnaryAt<BackupStatusRequest, BackupStatusResponse>(gate, "tenetpb.Backup/Status", member.Backup.Status),
+            UnaryAt<BackupCopyRequest, BackupCopyResponse>(gate, "tenetpb.Backup/Copy", member.Backup.Copy),
             .. AuthMethods(gate, member.Auth),
             new ServerStreamMethod<SnapshotRequest, SnapshotResponse>(
                 "/etcdserverpb.Maintenance/Snapshot",

@@ -147,6 +147,7 @@ internal static class Configuration
             CompactHashCheckTime = flags.Duration("compact-hash-check-time"),
             ArchiveInterval = OrDefault(flags.Duration("backup-interval"), defaults.ArchiveInterval),
             ArchiveRetention = flags.Duration("backup-retention"),
+            ArchiveKeyFile = flags.Text("backup-key-file") is { Length: > 0 } keyFile ? keyFile : null,
             ReadOnly = flags.Switch("read-only"),
             DowngradeCheckTime = flags.Duration("downgrade-check-time"),
             ForceNewCluster = flags.Switch("force-new-cluster"),

@@ -58,6 +58,7 @@ internal static class FlagTable
         new("backup-url", Text, "", "Address of a continuous archive of the cluster: file:///DIRECTORY or s3://BUCKET/PREFIX?endpoint=http://HOST:PORT. See tenetutl backup."),
         new("backup-interval", Duration, "10s", "Time within which a write reaches the archive. If all members are lost, so are at most the writes of this time."),
         new("backup-retention", Duration, "168h0m0s", "Time for which any past state can be restored from the archive; 0 keeps everything."),
+        new("backup-key-file", Text, "", "File with the keys that encrypt the archive, one on each line: 32 bytes in base64 or hex. The first encrypts, the others read older objects."),
         new("read-only", Switch, "false", "Refuse all changes by clients, and let leases never end: to look at the state of a backup. This flag is Tenet's own."),
         new("self-heal", Switch, "true", "If data of this member is damaged or lost, get it again from the other members. An empty member votes only after they have said that it never ran. This flag is Tenet's own."),
         new("memory-limit", Text, "", "Memory that the member may use, without the mapped database, such as 512MiB or 2G. Default: the container's limit, else the machine's memory. This flag is Tenet's own."),

@@ -1,6 +1,7 @@
 using Tenet.CommandLine;
 using Tenet.Foundation.Files;
 using Tenet.Offline.Commands;
+using Tenet.Utl.Backups;
 
 namespace Tenet.Utl.Commands;
 
@@ -18,7 +19,7 @@ internal static class CommandTree
             DatabaseCommands.Defrag(files, globals),
             DatabaseCommands.HashKv(files, globals),
             DatabaseCommands.Migrate(files, globals),
-            BackupCommands.Create(files),
+            BackupCommands.Create(files, globals.WriteOut),
             BoltCommandTree.Create(files, globals),
             WalCommands.Create(files, globals),
             DoctorCommand.Create(files, globals),

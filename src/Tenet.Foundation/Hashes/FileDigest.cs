@@ -8,7 +8,7 @@ internal sealed class FileDigest : IDisposable
 {
 #pragma warning disable RS0030 // Used only where OpenSSL is installed.
     private readonly IncrementalHash? _system = OpenSsl.IsMissing ? null : IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-    private readonly Sha256 _own = new();
+    private Sha256 _own = new();
 
     public void Append(ReadOnlySpan<byte> data)
     {
@@ -18,8 +18,15 @@ internal sealed class FileDigest : IDisposable
             _system.AppendData(data);
     }
 
-    /// <summary>Gets the digest. Nothing may be appended afterwards.</summary>
-    public byte[] Finish() => _system?.GetHashAndReset() ?? _own.Finish();
+    /// <summary>Gets the digest, and begins the next one.</summary>
+    public byte[] Finish()
+    {
+        if (_system is not null)
+            return _system.GetHashAndReset();
+        byte[] digest = _own.Finish();
+        _own = new Sha256();
+        return digest;
+    }
 
     public void Dispose() => _system?.Dispose();
 #pragma warning restore RS0030

@@ -3,77 +3,104 @@ using Tenet.Offline.Output;
 
 namespace Tenet.Offline.Archives;
 
-/// <summary>Reads an archive whole and compares all digests and links.</summary>
-internal static class ArchiveExamination
+/// <summary>What the examination of a timeline has found.</summary>
+/// <param name="Objects">The number of objects that were read.</param>
+/// <param name="Problems">What keeps a state from being restored. A missing object at the end cannot be noticed.</param>
+/// <param name="Notes">What a person should know, although all states can be restored by their revisions.</param>
+/// <param name="Sides">After a fork, the objects of each history; otherwise empty.</param>
+internal sealed record ArchiveFindings(int Objects, IReadOnlyList<string> Problems, IReadOnlyList<string> Notes, IReadOnlyList<IReadOnlyList<ObjectName>> Sides);
+
+/// <summary>Reads a timeline whole, compares all digests, and checks that its objects have one history.</summary>
+internal sealed class ArchiveExamination
 {
-    /// <summary>The time between two states that can be restored, with nothing missing in between.</summary>
-    public readonly record struct Window(ArchivePoint From, ArchivePoint To);
+    /// <summary>When so many objects in a row cannot be read, the cause is not in them.</summary>
+    private const int UnreadableMax = 20;
 
-    /// <summary>What can be restored, oldest first. There is more than one window if entries are missing in between.</summary>
-    public static IReadOnlyList<Window> Windows(ArchiveCatalog catalog)
+    private const int SetbacksMax = 10;
+
+    private readonly List<string> _problems = [];
+    private readonly ForkSides _sides = new();
+    private readonly HistoryCheck _check;
+    private int _inClear;
+
+    private ArchiveExamination(IEnumerable<ObjectName> objects) => _check = new HistoryCheck(objects) { Claimed = _sides.Add };
+
+    /// <exception cref="IOException">The store does not answer, or the key is wrong.</exception>
+    public static ArchiveFindings Verify(ArchiveObjects archive, ArchiveCatalog catalog, IProgressLine progress, CancellationToken cancellation, bool isParallel = true)
     {
-        List<Window> windows = [];
-        foreach (IReadOnlyList<ObjectName> path in catalog.Paths())
-        {
-            if (windows.Count > 0 && path[0].Last.Index <= windows[^1].To.Index)
-                windows[^1] = windows[^1] with { To = path[^1].Last.Index > windows[^1].To.Index ? path[^1].Last : windows[^1].To };
-            else
-                windows.Add(new Window(path[0].Last, path[^1].Last));
-        }
-
-        return windows;
-    }
-
-    /// <summary>The states that cannot be restored, for people.</summary>
-    public static IEnumerable<string> Gaps(ArchiveCatalog catalog)
-    {
-        IReadOnlyList<Window> windows = Windows(catalog);
-        foreach ((Window before, Window after) in windows.Zip(windows.Skip(1)))
-            yield return $"nothing can be restored between {ArchiveCatalog.Text(before.To)} and {ArchiveCatalog.Text(after.From)}";
-        if (windows.Count == 0)
-            yield return "nothing can be restored: the archive has no copy of the database";
-        else if (catalog.End.Index > windows[^1].To.Index)
-            yield return $"nothing can be restored after {ArchiveCatalog.Text(windows[^1].To)}";
-    }
-
-    /// <summary>Reads every object of a cluster, and looks for those that others name as the one before them.</summary>
-    /// <returns>The number of objects, and what is wrong with them. A missing object at the end cannot be noticed.</returns>
-    /// <exception cref="IOException">The store does not answer.</exception>
-    public static (int Objects, IReadOnlyList<string> Problems) Verify(IArchiveStore store, ArchiveCatalog catalog, IProgressLine progress, CancellationToken cancellation)
-    {
-        List<string> problems = [];
-        List<ObjectName> all = [.. catalog.Bases, .. catalog.Entries];
-        ulong oldest = catalog.Bases.Count > 0 ? catalog.Bases[0].Last.Index : 0;
-        Dictionary<string, string?> digests = all.ToDictionary(static name => name.ToString(), static _ => (string?)null);
-        List<(ObjectName Name, ArchiveLink Previous)> links = [];
+        List<ObjectName> all = [.. catalog.Entries, .. catalog.Bases];
+        ArchiveExamination examination = new(all);
+        using FetchAhead entries = new(archive, catalog.Entries, isParallel, cancellation);
+        List<ObjectName> gone = [];
+        List<UnreadableObjectException> unreadable = [];
         for (int i = 0; i < all.Count; i++)
         {
-            try
-            {
-                using ArchiveObject content = ArchiveObject.Open(store, all[i], cancellation);
-                ArchiveLink link = content.ReadToEnd(all[i]);
-                digests[link.Name] = link.Digest;
-
-                // Older objects than the first copy of the database have been deleted on purpose.
-                if (content.Previous is { } previous && ObjectName.Parse(previous.Name) is { } before && before.Last.Index >= oldest)
-                    links.Add((all[i], previous));
-            }
-            catch (Foundation.CorruptionException damage)
-            {
-                problems.Add(damage.Message);
-            }
-
+            ObjectName name = all[i];
+            IOException? failure = examination.Read(name, () => name.Kind == ObjectKind.Log ? entries.OpenNext() : archive.Open(name, cancellation), cancellation);
+            if (failure?.InnerException is FileNotFoundException)
+                gone.Add(name);
+            else if (failure is not null)
+                examination._problems.Add(failure.Message);
+            unreadable = failure is UnreadableObjectException { InnerException: not FileNotFoundException } refusal ? [.. unreadable, refusal] : [];
+            if (unreadable.Count == Math.Min(UnreadableMax, all.Count))
+                throw unreadable[0];
             progress.Report("reading", i + 1, all.Count);
         }
 
-        foreach ((ObjectName name, ArchiveLink previous) in links)
-        {
-            if (!digests.TryGetValue(previous.Name, out string? digest))
-                problems.Add($"{previous.Name} is missing: {name} continues it");
-            else if (digest is not null && digest != previous.Digest)
-                problems.Add($"{previous.Name} is not the object that {name} continues");
-        }
+        // A writer deletes what has expired or has been merged. That is a problem only if it leaves a gap.
+        ArchiveCatalog present = gone.Count == 0 ? catalog : ArchiveCatalog.Read(archive, catalog.Cluster, cancellation);
+        string[] notes = [.. Setbacks(catalog), .. examination.InClear(archive)];
+        return new ArchiveFindings(all.Count - gone.Count, [.. examination._problems, .. Gaps(present)], notes, examination._sides.Sides());
+    }
 
-        return (all.Count, problems);
+    /// <summary>The states that cannot be restored, for people.</summary>
+    private static IEnumerable<string> Gaps(ArchiveCatalog catalog)
+    {
+        IReadOnlyList<RestoreWindow> windows = catalog.Windows();
+        foreach ((RestoreWindow before, RestoreWindow after) in windows.Zip(windows.Skip(1)))
+            yield return $"nothing can be restored between {before.To} and {after.From}: entry {before.To.Index + 1} is missing";
+        if (windows.Count == 0)
+            yield return "nothing can be restored: the archive has no copy of the database";
+        else if (catalog.End.Index > windows[^1].To.Index)
+            yield return $"nothing can be restored after {windows[^1].To}: entry {windows[^1].To.Index + 1} is missing";
+    }
+
+    private static IEnumerable<string> Setbacks(ArchiveCatalog catalog) =>
+        TimeSearch.Setbacks(catalog.Entries).Concat(TimeSearch.Setbacks(catalog.Bases)).Take(SetbacksMax)
+            .Select(static pair => $"a clock has jumped: {pair.After} follows {pair.Before}. Times that this leaves in doubt are refused");
+
+    private IEnumerable<string> InClear(ArchiveObjects archive) => archive.Keys.CurrentId is not null && _inClear > 0 ? [$"{_inClear} objects are not encrypted"] : [];
+
+    /// <returns>Why the object is damaged or cannot be read; null if it is sound.</returns>
+    private IOException? Read(ObjectName name, Func<ArchiveObject> open, CancellationToken cancellation)
+    {
+        try
+        {
+            using ArchiveObject content = open();
+            _inClear += content.Header.Seal is null ? 1 : 0;
+            if (name.Kind == ObjectKind.Log)
+            {
+                _ = _check.Read(name, content, cancellation).Count();
+                return null;
+            }
+
+            byte[] piece = new byte[64 * 1024];
+            while (content.Read(piece) > 0)
+                cancellation.ThrowIfCancellationRequested();
+            content.Finish();
+            _check.AddCopy(name, content.Header);
+            return null;
+        }
+        catch (ArchiveForkException fork)
+        {
+            // All later objects contradict each other too.
+            if (_sides.NoteFork(fork.Common))
+                _problems.Add(fork.Message);
+            return null;
+        }
+        catch (IOException failure) when (UnreadableObjectException.Blames(failure, name))
+        {
+            return failure;
+        }
     }
 }

@@ -11,53 +11,51 @@ using Tenet.State.Mvcc;
 
 namespace Tenet.Offline.Archives;
 
-/// <summary>The archive of one cluster, for commands that look into it.</summary>
-/// <param name="store">The store. It is disposed with the reader.</param>
+/// <summary>An archive, for commands that look into it. It is listed once.</summary>
+/// <param name="archive">The archive. Its store is disposed with the reader.</param>
 /// <param name="files">Where databases are made from the archive.</param>
-/// <param name="cluster">The cluster's ID; empty if the archive has only one.</param>
-internal sealed class ArchiveReader(IArchiveStore store, IFileSystem files, string cluster) : IDisposable
+/// <param name="cluster">The ID of the cluster; empty for the newest timeline.</param>
+/// <param name="log">Gets what is to be known about the states that are read.</param>
+/// <param name="cancellation">Ends all work.</param>
+internal sealed class ArchiveReader(ArchiveObjects archive, IFileSystem files, string cluster, ILog log, CancellationToken cancellation) : IDisposable
 {
-    public IArchiveStore Store => store;
+    private Timelines? _timelines;
 
-    /// <summary>The cluster's ID.</summary>
+    public ArchiveObjects Objects => archive;
+
+    /// <summary>The cluster that the user has named; empty if none.</summary>
+    public string NamedCluster => cluster;
+
+    /// <exception cref="IOException">The store does not answer.</exception>
+    public Timelines Timelines => _timelines ??= Timelines.Read(archive, cancellation);
+
+    /// <summary>The timeline that has a state.</summary>
     /// <exception cref="ArchiveException">There is none, or there are several and none of them was named.</exception>
-    public string Cluster
+    public Timeline Holding(ArchiveTarget target) => Timelines.Holding(Timelines.Choose(cluster), target);
+
+    /// <summary>Writes the database of a state to a new file.</summary>
+    /// <exception cref="IOException">The archive does not have this state, is damaged, or cannot be read.</exception>
+    public ArchivePoint Build(Timeline timeline, ArchiveTarget target, string path, IProgressLine progress)
     {
-        get
-        {
-            IReadOnlyList<string> all = Clusters();
-            return all.Count switch
-            {
-                0 => throw new ArchiveException($"there is no archive at {store.Place}"),
-                _ when cluster.Length > 0 => all.FirstOrDefault(one => one.Equals(cluster, StringComparison.OrdinalIgnoreCase))
-                    ?? throw new ArchiveException($"the archive does not have the cluster {cluster}, but {string.Join(", ", all)}"),
-                1 => all[0],
-                _ => throw new ArchiveException($"the archive has several clusters; choose one with --cluster: {string.Join(", ", all)}"),
-            };
-        }
+        if (Timelines.All.Count > 1)
+            log.Info($"reading the timeline of the cluster {timeline.Cluster}");
+        return new ArchivedDatabase(files, log, progress).Build(archive, timeline.Catalog, target, path, cancellation);
     }
-
-    public IReadOnlyList<string> Clusters() => ArchiveCatalog.Clusters(store, CancellationToken.None);
-
-    public ArchiveCatalog Catalog() => Catalog(Cluster);
-
-    public ArchiveCatalog Catalog(string of) => ArchiveCatalog.Read(store, of, CancellationToken.None);
 
     /// <summary>Keys and values as they were.</summary>
     /// <param name="target">The state.</param>
     /// <param name="key">A key or a prefix.</param>
     /// <param name="prefix">Whether all keys with this prefix are wanted.</param>
-    /// <param name="log">Gets what is to be known about the state.</param>
     /// <exception cref="IOException">The archive does not have this state, is damaged, or cannot be read.</exception>
-    public IReadOnlyList<KeyValuePair<ByteString, ByteString>> Keys(ArchiveTarget target, string key, bool prefix, ILog log)
+    public (ArchivePoint State, IReadOnlyList<Protocol.Mvccpb.KeyValue> Keys) Keys(ArchiveTarget target, string key, bool prefix)
     {
         string directory = Path.Combine(Path.GetTempPath(), $"tenetutl-{Guid.NewGuid():n}");
         files.CreateDirectory(directory);
         try
         {
             string path = Path.Combine(directory, "db");
-            ArchivePoint state = new ArchivedDatabase(files, log, NoProgress.Instance).Build(store, Cluster, target, path, CancellationToken.None);
-            log.Info($"reading {ArchiveCatalog.Text(state)}");
+            ArchivePoint state = Build(Holding(target), target, path, NoProgress.Instance);
+            log.Info($"reading {state}");
             using Backend backend = Backend.Open(files, path, new BackendOptions { ReadOnly = true });
             Lessor leases = new(backend, new LessorOptions());
             using MvccStore keys = MvccStore.Restore(backend, leases, SequentialRunner.Instance);
@@ -66,7 +64,7 @@ internal sealed class ArchiveReader(IArchiveStore store, IFileSystem files, stri
             if (first.IsEmpty)
                 (request.Key, request.RangeEnd) = (ByteString.CopyFrom(0), ByteString.CopyFrom(0));
             using RangeResult found = new KvExecutor(keys, leases).Range(request).Response!;
-            return [.. found.ToResponse().Kvs.Select(static one => KeyValuePair.Create(one.Key, one.Value))];
+            return (state, [.. found.ToResponse().Kvs]);
         }
         finally
         {
@@ -74,5 +72,5 @@ internal sealed class ArchiveReader(IArchiveStore store, IFileSystem files, stri
         }
     }
 
-    public void Dispose() => (store as IDisposable)?.Dispose();
+    public void Dispose() => (archive.Store as IDisposable)?.Dispose();
 }

@@ -1,3 +1,4 @@
+using Tenet.Archive;
 using Tenet.CommandLine;
 using Tenet.Foundation.Files;
 using Tenet.Offline.Output;
@@ -43,6 +44,9 @@ internal sealed class RestoreFlags
     /// <summary>The data directory to create.</summary>
     public string DataDirectory => _dataDirectory.Value.Length > 0 ? _dataDirectory.Value : _name.Value + ".etcd";
 
+    /// <summary>The number that is added to the revision.</summary>
+    public ulong RevisionBump => _bump.Value;
+
     /// <summary>The members of the new cluster.</summary>
     /// <exception cref="OfflineException">The flags do not describe a cluster.</exception>
     public (ulong ClusterId, int Members) Cluster()
@@ -69,7 +73,7 @@ internal sealed class RestoreFlags
     public void RequireEmpty(IFileSystem files) => SnapshotRestore.RequireEmpty(files, Offline.DataDirectory.Of(DataDirectory, _walDirectory.Value), _walDirectory.Value);
 
     /// <summary>Creates the data directory from a database file.</summary>
-    public async Task<int> RunAsync(IFileSystem files, Invocation invocation, IProgressLine progress, string snapshot, bool skipHashCheck)
+    public async Task<int> RunAsync(IFileSystem files, Invocation invocation, IProgressLine progress, string snapshot, bool skipHashCheck, TimelineOrigin? origin = null)
     {
         RestoreOptions options = new()
         {
@@ -83,6 +87,7 @@ internal sealed class RestoreFlags
             SkipHashCheck = skipHashCheck,
             InitialMapBytes = _mapBytes.Value,
             RevisionBump = _bump.Value,
+            Origin = origin,
         };
         try
         {

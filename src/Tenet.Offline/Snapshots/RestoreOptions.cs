@@ -1,3 +1,4 @@
+using Tenet.Archive;
 using Tenet.Wal;
 
 namespace Tenet.Offline.Snapshots;
@@ -37,4 +38,7 @@ internal sealed record RestoreOptions
 
     /// <summary>The number that is added to the revision, so that clients never see it decrease; 0 for none.</summary>
     public ulong RevisionBump { get; init; }
+
+    /// <summary>The state of an archive that the snapshot has; null if it does not come from one.</summary>
+    public TimelineOrigin? Origin { get; init; }
 }

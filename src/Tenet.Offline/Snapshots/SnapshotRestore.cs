@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Tenet.Archive;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Hashes;
 using Tenet.Foundation.Logging;
@@ -115,7 +116,16 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
         ClusterView cluster = new(map.Members, [], null, DowngradeInfo.None);
         new SnapshotFiles(files, snapshots, log).Save(new Snapshot(lastIndex, Term, confState, V2StoreDocument.Write(cluster)));
         WriteLog(map, wal, new WalSnapshot(lastIndex, Term, confState), options.SegmentBytes);
+        if (options.Origin is { } origin)
+            WriteOrigin(origin, member);
         files.SyncDirectory(member);
+    }
+
+    private void WriteOrigin(TimelineOrigin origin, string member)
+    {
+        using IFile file = files.Open(Path.Combine(member, TimelineOrigin.FileName), FileOpenMode.CreateNew, FileAccess.ReadWrite);
+        file.Write(origin.ToJson(), 0);
+        file.Sync();
     }
 
     private void CopyDatabase(RestoreOptions options, string target)

@@ -30,6 +30,7 @@ public sealed class ReflectionService
         Add(LockRequest.Descriptor.File);
         Add(CampaignRequest.Descriptor.File);
         Add(Protocol.Tenetpb.TopRequest.Descriptor.File);
+        Add(Protocol.Tenetpb.BackupPoint.Descriptor.File);
         Add(HealthCheckRequest.Descriptor.File);
         Add(ServerReflectionRequest.Descriptor.File);
     }

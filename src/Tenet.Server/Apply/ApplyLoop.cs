@@ -169,7 +169,10 @@ internal sealed partial class ApplyLoop : ITurn
             return installed;
         _waits.Reached(_state.AppliedIndex);
         _healing.UnsavedBytes = _bytesSinceDiskSnapshot;
-        _marks?.Applied(_state.AppliedIndex, _store.CurrentRevision);
+
+        // After a start the store is ahead of the entries that are passed again, so its revision is not theirs.
+        if (_state.AppliedIndex >= _backend.ConsistentIndex)
+            _marks?.Applied(_state.AppliedIndex, _appliedTerm, _store.CurrentRevision, _store.CompactRevision);
         if (CutIsDue && !_healing.KeepsLog)
             CutLog();
         return true;

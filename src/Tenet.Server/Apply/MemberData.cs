@@ -36,7 +36,7 @@ internal sealed class MemberData
         Auth = new AuthStore(backend) { Tokens = tokens };
         backend.CommitNow();
 
-        Marks = environment.Archive is null ? null : new AppliedMarks(environment.Clock);
+        Marks = environment.Archive is null ? null : new AppliedMarks(member);
         StorageVersion = new StorageVersions(backend);
         Executor = new KvExecutor(Store, Lessor);
         Quota = new Quota(backend, options.QuotaBackendBytes, options.QuotaMode);

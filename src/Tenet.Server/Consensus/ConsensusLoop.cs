@@ -459,6 +459,7 @@ internal sealed class ConsensusLoop : ITurn
             LogLeader(previous, lead);
             if (lead != 0)
             {
+                _state.LeaderKnownSince = now;
                 _metrics.LeaderChanges.Increment();
                 _reads.OnLeaderChanged(now, _askReadIndex);
             }

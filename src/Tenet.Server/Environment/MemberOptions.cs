@@ -247,11 +247,20 @@ public sealed record MemberOptions
     /// <summary>How far back the archive can go at least. Older objects are deleted; zero keeps all.</summary>
     public TimeSpan ArchiveRetention { get; init; } = TimeSpan.FromDays(7);
 
+    /// <summary>
+    /// A file with the keys that encrypt the archive, one on each line: 32 bytes in base64 or hexadecimal digits. The first encrypts, and the others are for
+    /// reading older objects. Null for no encryption.
+    /// </summary>
+    public string? ArchiveKeyFile { get; init; }
+
     /// <summary>Time between two copies of the database in the archive. Simulations use a short one.</summary>
     internal TimeSpan ArchiveCopyInterval { get; init; } = TimeSpan.FromDays(1);
 
     /// <summary>The number of entries after which a small database is copied again before that time is over. Tests use a small one.</summary>
     internal ulong ArchiveCopyEntries { get; init; } = 5_000_000;
+
+    /// <summary>The least number of small objects that are merged into one. Simulations use a small one.</summary>
+    internal int ArchiveMergeObjects { get; init; } = 16;
 
     /// <summary>Refuse all changes by clients, and let leases never end: to look at the state of a backup.</summary>
     public bool ReadOnly { get; init; }

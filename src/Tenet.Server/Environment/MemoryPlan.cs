@@ -48,6 +48,9 @@ internal readonly record struct MemoryPlan(long HeapBytes)
         return Math.Max(least, Math.Min(spare / 3, (spare - FixedBytes) / 2));
     }
 
+    /// <summary>The second key index of a restore that proves the archive. Clients and the log keep their shares, which are half of what is spare.</summary>
+    public long ProofBytesBeside(long stateBytes) => Math.Max(0, HeapBytes - FixedBytes - stateBytes) / 3;
+
     /// <summary>The most that one request can get, for a large deletion or sort.</summary>
     public long FreeBeside(long stateBytes) => Math.Max(HeapBytes / 24, HeapBytes / 4 * 3 - stateBytes);
 }

@@ -4,69 +4,100 @@ using Tenet.Foundation;
 namespace Tenet.Server.Messages;
 
 /// <summary>Notes ten times a second how far the member has applied, so that an archive can tell which state was current at a time.</summary>
-/// <param name="clock">The member's clock.</param>
+/// <param name="member">The member.</param>
 /// <param name="countMax">
 /// The default covers an hour of constant writes. If the archive is unavailable for longer, every second mark is dropped each time the limit is reached.
 /// </param>
-internal sealed class AppliedMarks(TimeProvider clock, int countMax = 36_000)
+internal sealed class AppliedMarks(LocalMember member, int countMax = 36_000)
 {
-    private readonly long _shortestInterval = clock.TimestampsOf(TimeSpan.FromMilliseconds(100));
-    private readonly Queue<ArchivePoint> _marks = new();
+    private readonly TimeProvider _clock = member.Clock;
+    private readonly long _interval = member.Clock.TimestampsOf(TimeSpan.FromMilliseconds(100));
+    private readonly long _catchUpTime = member.Clock.TimestampsOf(2 * member.Options.ElectionTimeout);
+    private readonly List<ArchiveMark> _marks = [];
     private readonly Lock _lock = new();
-    private ArchivePoint _latest;
+    private ArchiveMark _latest;
+    private long _compactRevision;
+    private long _latestAt;
     private long _nextAt = long.MinValue;
-    private long _interval;
+    private ulong _term;
+    private ulong? _committedAtStart;
+
+    /// <summary>The latest state, and the revision up to which its history is compacted. The index is 0 until an entry has been applied.</summary>
+    public (ArchivePoint Point, long CompactRevision) Latest
+    {
+        get
+        {
+            lock (_lock)
+                return (_latest.Point, _compactRevision);
+        }
+    }
 
     /// <summary>After entries have been applied. Apply loop.</summary>
-    public void Applied(ulong index, long revision)
+    public void Applied(ulong index, ulong term, long revision, long compactRevision)
     {
-        long now = clock.GetTimestamp();
+        long now = _clock.GetTimestamp();
+        ArchivePoint point = new(index, revision, _clock.GetUtcNow());
         lock (_lock)
         {
-            ArchivePoint previous = _latest;
-            if (index <= previous.Index)
+            ArchiveMark previous = _latest;
+            if (index <= previous.Point.Index)
                 return;
-            _latest = new ArchivePoint(index, revision, clock.GetUtcNow());
-            if (now < _nextAt || previous.Index == 0)
+            bool hasJumped = (point.Time - previous.Point.Time - _clock.GetElapsedTime(_latestAt, now)).Duration() > TimeSearch.Skew;
+            _latest = new ArchiveMark(point, IsTimed: !IsLate(previous.Point.Index, term, now) && !hasJumped);
+            (_latestAt, _term, _compactRevision) = (now, term, compactRevision);
+            if (previous.Point.Index == 0 || (now < _nextAt && previous.IsTimed == _latest.IsTimed))
                 return;
-            if (_marks.Count == 0)
-                _interval = _shortestInterval;
-            else if (_marks.Count >= countMax)
+            if (_marks.Count >= countMax)
                 Thin();
             _nextAt = now + _interval;
 
             // The last state of an interval gets the mark, not the first: it may have been current for a long time.
-            _marks.Enqueue(previous);
+            _marks.Add(previous);
         }
     }
 
-    /// <summary>The marks after an index, the latest state last. Those up to the index are forgotten.</summary>
-    public IReadOnlyList<ArchivePoint> After(ulong index)
+    /// <summary>The marks after an index, the latest state last.</summary>
+    public IReadOnlyList<ArchiveMark> After(ulong index)
+    {
+        lock (_lock)
+            return _latest.Point.Index <= index ? [] : [.. _marks[CountUpTo(index)..], _latest];
+    }
+
+    /// <summary>The archive has the entries up to an index. Some of their marks stay, in case an object is lost and has to be written again.</summary>
+    public void Archived(ulong index)
     {
         lock (_lock)
         {
-            while (_marks.TryPeek(out ArchivePoint mark) && mark.Index <= index)
-                _marks.Dequeue();
-            return _latest.Index <= index ? [] : [.. _marks, _latest];
+            int surplus = CountUpTo(index) - countMax / 6;
+            if (surplus <= 0)
+                return;
+            _marks.RemoveRange(0, surplus);
+            _marks[0] = _marks[0] with { IsTimed = false };
         }
     }
 
+    /// <summary>
+    /// True if clients may have seen the entries long before now: the member applies its log again after a start, they come from an earlier leader, or a
+    /// follower has just found its leader and catches up.
+    /// </summary>
+    private bool IsLate(ulong after, ulong term, long now)
+    {
+        EngineState state = member.State;
+        _committedAtStart ??= state.CommittedIndex;
+        return after < _committedAtStart || term != _term || term < state.Term || (!state.IsLeader && now - state.LeaderKnownSince < _catchUpTime);
+    }
+
+    private int CountUpTo(ulong index) => _marks.FindLastIndex(mark => mark.Point.Index <= index) + 1;
+
     private void Thin()
     {
-        for (int left = _marks.Count; left > 0; left -= 2)
+        int kept = 0;
+        for (int i = 0; i < _marks.Count; i += 2)
         {
-            ArchivePoint kept = _marks.Dequeue();
-            if (left > 1)
-            {
-                // Of two states, the one that was current for longer stays.
-                ArchivePoint second = _marks.Dequeue();
-                if (left == 2 || _marks.Peek().Time - second.Time >= second.Time - kept.Time)
-                    kept = second;
-            }
-
-            _marks.Enqueue(kept);
+            (ArchiveMark dropped, ArchiveMark next) = (_marks[i], _marks[Math.Min(i + 1, _marks.Count - 1)]);
+            _marks[kept++] = next with { IsTimed = next.IsTimed && dropped.IsTimed && next.Point.Time - dropped.Point.Time <= TimeSearch.Skew };
         }
 
-        _interval *= 2;
+        _marks.RemoveRange(kept, _marks.Count - kept);
     }
 }

@@ -12,6 +12,7 @@ internal sealed class EngineState
     private long _appliedIndex;
     private long _lastTickAt;
     private long _leaderSince = long.MinValue;
+    private long _leaderKnownSince;
     private volatile bool _isLeader;
     private volatile bool _leadsAlone;
     private volatile bool _isLogCrowded;
@@ -58,6 +59,13 @@ internal sealed class EngineState
     {
         get => Volatile.Read(ref _leaderSince);
         set => Volatile.Write(ref _leaderSince, value);
+    }
+
+    /// <summary>Timestamp of the moment when this member last learned who leads.</summary>
+    public long LeaderKnownSince
+    {
+        get => Volatile.Read(ref _leaderKnownSince);
+        set => Volatile.Write(ref _leaderKnownSince, value);
     }
 
     public bool IsLeader

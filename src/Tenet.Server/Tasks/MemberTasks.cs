@@ -1,4 +1,6 @@
+using Tenet.Archive;
 using Tenet.Server.Apply;
+using Tenet.Server.Archiving;
 using Tenet.Server.Loops;
 using Tenet.Server.Messages;
 using Tenet.Server.Requests;
@@ -11,7 +13,7 @@ namespace Tenet.Server.Tasks;
 /// <summary>The background tasks of a member, and their threads.</summary>
 internal sealed class MemberTasks
 {
-    public MemberTasks(LocalMember member, MemberData data, MemberRequests requests, WriteAheadLog log, Inboxes inboxes)
+    public MemberTasks(LocalMember member, MemberData data, MemberRequests requests, WriteAheadLog log, Inboxes inboxes, ArchiveObjects? archive)
     {
         WakeSignal upkeepSignal = new();
         WakeSignal defragmentationSignal = new();
@@ -22,8 +24,8 @@ internal sealed class MemberTasks
         LeaderWatch = new LeaderWatch(member);
         UnlinkedFiles = new UnlinkedFiles(PurgeSignal);
         data.Backend.TakesReplaced = UnlinkedFiles.Add;
-        ArchiveLoop? archive = member.Environment.Archive is { } store ? new ArchiveLoop(member, store, data.Marks!, data.Backend) : null;
-        PurgeLoop purge = new(member.Options, member.Environment, log, UnlinkedFiles, archive);
+        Archive = archive is null ? null : new MemberArchive(member, archive, data, requests.Commits, UnlinkedFiles.Add);
+        PurgeLoop purge = new(member.Options, member.Environment, log, UnlinkedFiles, Archive);
 
         // The other tasks would take the stand-in for the member's state.
         if (!member.Healing.HasDatabase)
@@ -34,22 +36,26 @@ internal sealed class MemberTasks
         }
 
         Checks = [new CorruptionLoop(member, data, requests, member.Healing.Signal)];
+        List<ITurn> upkeep = [Leases, Compaction, Versions, LeaderWatch, new AutoCompactionLoop(member, data.Store, requests.Proposals)];
+        if (Archive is not null)
+            upkeep.Add(Archive.Watchdog);
         Shells =
         [
             new("tenet defragment", defragmentationSignal, [Defragmentation]),
             new("tenet watch", inboxes.WatchSignal, [new WatchLoop(member.Environment, data.Watches)]),
-            new("tenet upkeep", upkeepSignal, [Leases, Compaction, Versions, LeaderWatch, new AutoCompactionLoop(member, data.Store, requests.Proposals)]),
+            new("tenet upkeep", upkeepSignal, upkeep),
 
             // It waits for the disk, which must not delay the timers of the other tasks.
             new("tenet purge", PurgeSignal, [purge, .. member.Options.QuotaMode == QuotaMode.InUse ? [new SpaceLoop(member, data, requests.Proposals)] : Array.Empty<ITurn>()]),
-
-            // It waits for the archive store.
-            .. archive is null ? Array.Empty<LoopShell>() : [new("tenet archive", new WakeSignal(), [archive])],
+            .. Archive?.Shells ?? [],
         ];
     }
 
     /// <summary>Tasks that read the whole database. They share the thread of the healing.</summary>
     public IReadOnlyList<ITurn> Checks { get; }
+
+    /// <summary>Null without an archive.</summary>
+    public MemberArchive? Archive { get; }
 
     public LeaseClock Leases { get; }
 

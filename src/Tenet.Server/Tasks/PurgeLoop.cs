@@ -1,6 +1,7 @@
 using Tenet.Foundation;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
+using Tenet.Server.Archiving;
 using Tenet.Server.Loops;
 using Tenet.Wal;
 
@@ -10,7 +11,7 @@ namespace Tenet.Server.Tasks;
 /// Limits the number of log segments and snapshot files (docs/spec/storage.md, 1.2), and prepares the next segment, so that the log loop
 /// does not wait for it. Segments that recovery may need are locked and stay. The space of deleted segments is freed in steps.
 /// </summary>
-internal sealed class PurgeLoop(MemberOptions options, MemberEnvironment environment, WriteAheadLog log, UnlinkedFiles unlinked, ArchiveLoop? archive) : ITurn
+internal sealed class PurgeLoop(MemberOptions options, MemberEnvironment environment, WriteAheadLog log, UnlinkedFiles unlinked, MemberArchive? archive) : ITurn
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(30);
 

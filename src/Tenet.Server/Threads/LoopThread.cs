@@ -21,7 +21,7 @@ internal sealed class LoopThread(LoopShell shell, TimeProvider clock, Action<Loo
     {
         _stopping = true;
         shell.Signal.Set();
-        _ended.Wait();
+        _ended.Wait(shell.StopTimeout);
     }
 
     /// <summary>Runs only these turns from now on, including the rest of the current round. Must be called from one of them.</summary>
@@ -73,4 +73,8 @@ internal sealed class LoopThread(LoopShell shell, TimeProvider clock, Action<Loo
 /// <param name="Name">The thread's name.</param>
 /// <param name="Signal">Wakes it.</param>
 /// <param name="Turns">The turns, in the order in which they run.</param>
-internal sealed record LoopShell(string Name, WakeSignal Signal, IReadOnlyList<ITurn> Turns);
+internal sealed record LoopShell(string Name, WakeSignal Signal, IReadOnlyList<ITurn> Turns)
+{
+    /// <summary>How long a stop waits for the present turn. Only a turn that cannot change the member's state may be left behind.</summary>
+    public TimeSpan StopTimeout { get; init; } = Timeout.InfiniteTimeSpan;
+}

@@ -1,7 +1,8 @@
-namespace Tenet.Offline.Archives;
+namespace Tenet.Archive;
 
 /// <summary>Runs one step at a time on another thread, so that the caller can go on meanwhile.</summary>
-internal sealed class BackgroundStep : IDisposable
+/// <param name="isParallel">False to run each step at once on the caller's thread.</param>
+internal sealed class BackgroundStep(bool isParallel = true) : IDisposable
 {
     private Task _running = Task.CompletedTask;
 
@@ -9,7 +10,10 @@ internal sealed class BackgroundStep : IDisposable
     public void Start(Action step)
     {
         Wait();
-        _running = Task.Run(step);
+        if (isParallel)
+            _running = Task.Run(step);
+        else
+            step();
     }
 
     /// <summary>Waits for the last step, and throws its exception.</summary>

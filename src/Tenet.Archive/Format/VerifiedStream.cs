@@ -9,7 +9,7 @@ internal sealed class VerifiedStream(Stream source, int digestBytes, string path
     private readonly FileDigest _hash = new();
 
     // Read from the source and not yet returned. The last bytes of it may be the digest.
-    private readonly byte[] _ahead = new byte[128 * 1024];
+    private readonly byte[] _ahead = new byte[64 * 1024];
     private int _start;
     private int _end;
     private bool _sourceEnded;
@@ -68,8 +68,15 @@ internal sealed class VerifiedStream(Stream source, int digestBytes, string path
         _ahead.AsSpan(_start, _end - _start).CopyTo(_ahead);
         _end -= _start;
         _start = 0;
-        int read = source.Read(_ahead, _end, _ahead.Length - _end);
-        _end += read;
-        _sourceEnded = read == 0;
+        try
+        {
+            int read = source.Read(_ahead, _end, _ahead.Length - _end);
+            _end += read;
+            _sourceEnded = read == 0;
+        }
+        catch (IOException failure)
+        {
+            throw UnreadableObjectException.Of(path, failure);
+        }
     }
 }

@@ -14,6 +14,9 @@ public sealed class DirectoryStore(IFileSystem files, string directory) : IArchi
     /// <summary>Objects that are being written have this suffix. What a crash leaves of them is not listed.</summary>
     private const string Writing = ".writing";
 
+    /// <summary>Directories that a name has before its last part.</summary>
+    private const int Directories = 2;
+
     /// <summary>Directories in which nothing is left of an object that was not finished.</summary>
     private readonly ConcurrentDictionary<string, bool> _tidy = new();
 
@@ -100,7 +103,7 @@ public sealed class DirectoryStore(IFileSystem files, string directory) : IArchi
         string path = PathOf(parent).TrimEnd('/');
         if (!files.DirectoryExists(path))
             return;
-        bool hasDirectories = parent.Count(static letter => letter == '/') < ObjectName.Directories;
+        bool hasDirectories = parent.Count(static letter => letter == '/') < Directories;
         foreach (string name in files.List(path))
         {
             string full = parent + name;

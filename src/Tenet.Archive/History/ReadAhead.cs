@@ -1,6 +1,4 @@
-using Tenet.Archive;
-
-namespace Tenet.Offline.Archives;
+namespace Tenet.Archive;
 
 /// <summary>Decompresses the next entries of an archive on another thread, while the caller applies the earlier ones.</summary>
 internal static class ReadAhead
@@ -28,7 +26,7 @@ internal static class ReadAhead
     private static List<ArchivedItem> NextBatch(IEnumerator<ArchivedItem> source)
     {
         List<ArchivedItem> batch = [];
-        for (long bytes = 0; bytes < BatchBytes && batch.Count < BatchItems && source.MoveNext(); bytes += source.Current.Entry?.Length ?? 0)
+        for (long bytes = 0; bytes < BatchBytes && batch.Count < BatchItems && source.MoveNext(); bytes += source.Current.Bytes?.Length ?? 0)
             batch.Add(source.Current);
         return batch;
     }

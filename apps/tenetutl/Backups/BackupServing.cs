@@ -1,0 +1,99 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using Tenet.Archive;
+using Tenet.CommandLine;
+using Tenet.Foundation.Files;
+using Tenet.Offline.Archives;
+using Tenet.Offline.Commands;
+using Tenet.Offline.Output;
+using Tenet.Offline.Snapshots;
+
+namespace Tenet.Utl.Backups;
+
+/// <summary><c>backup serve</c>: runs <c>tenet</c> as a read-only member on a directory that was restored for it, and deletes the directory afterwards.</summary>
+internal static class BackupServing
+{
+    private const string Program = "tenet";
+
+    public static Command Create(BackupFlags flags)
+    {
+        Command command = new("serve", "Serves a past state to any client of etcd, read-only, on loopback");
+        Flag<string> at = command.Flags.Text("at", "", BackupFlags.MomentHelp);
+        Flag<string> url = command.Flags.Text("listen-client-urls", "http://127.0.0.1:22379", "Where clients find it");
+        command.Run = invocation => flags.RunAsync(invocation, async (archive, ending) =>
+        {
+            if (!Uri.TryCreate(url.Value, UriKind.Absolute, out Uri? address) || !address.IsLoopback)
+                throw new CommandException(ExitCode.BadArguments, $"--listen-client-urls is {url.Value}: a backup is served on loopback only, such as http://127.0.0.1:22379");
+            string directory = Directory.CreateTempSubdirectory("tenet-backup-").FullName;
+            try
+            {
+                ArchivePoint restored = await RestoreAsync(invocation, flags.Files, archive, ArchiveMoment.Target(at.Value), Path.Combine(directory, "data"));
+                return await ServeAsync(invocation, directory, url.Value, restored, ending);
+            }
+            finally
+            {
+                Directory.Delete(directory, recursive: true);
+            }
+        });
+        return command;
+    }
+
+    private static Task<ArchivePoint> RestoreAsync(Invocation invocation, IFileSystem files, ArchiveReader archive, ArchiveTarget target, string data) =>
+        BackupRestore.WithDatabaseAsync(files, data, async database =>
+        {
+            IProgressLine progress = ProgressLine.Of(invocation.Console);
+            using var line = progress as IDisposable;
+            ArchivePoint state = archive.Build(archive.Holding(target), target, database, progress);
+            await new SnapshotRestore(files, OfflineCommands.Log(invocation), progress).RunAsync(new RestoreOptions { Snapshot = database, DataDirectory = data, SkipHashCheck = true });
+            return state;
+        });
+
+    /// <summary>Serves until the user ends the command.</summary>
+    private static async Task<int> ServeAsync(Invocation invocation, string directory, string url, ArchivePoint restored, CancellationToken ending)
+    {
+        using Process member = Start(directory, url);
+        try
+        {
+            invocation.Console.Out.Line($"{restored} is served at {url}, read-only; end with Ctrl+C");
+            invocation.Console.Out.Flush();
+            await member.WaitForExitAsync(ending).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return ending.IsCancellationRequested ? ExitCode.Success : ExitCode.Error;
+        }
+        finally
+        {
+            // The directory is deleted anyway.
+            member.Kill();
+            await member.WaitForExitAsync(CancellationToken.None);
+        }
+    }
+
+    private static Process Start(string directory, string url)
+    {
+        string[] arguments =
+        [
+            "--data-dir", Path.Combine(directory, "data"), "--read-only", "--listen-client-urls", url, "--advertise-client-urls", url,
+            "--listen-peer-urls", $"unix://{directory}/peers:0", "--log-level", "error",
+        ];
+        ProcessStartInfo start = new(Find(), arguments);
+
+        // These configure the real member. With them the program might start that one instead.
+        foreach (string name in start.Environment.Keys.Where(static name => name.StartsWith("ETCD_", StringComparison.Ordinal)).ToArray())
+            start.Environment.Remove(name);
+        try
+        {
+            return Process.Start(start)!;
+        }
+        catch (Win32Exception failure)
+        {
+            throw new CommandException(ExitCode.Error, $"cannot start {Program}: {failure.Message}. It has to be beside this program or in $PATH", failure);
+        }
+    }
+
+    /// <summary>Returns a full path. Given only the name, .NET would start whatever has that name in the current directory.</summary>
+    private static string Find()
+    {
+        string name = OperatingSystem.IsWindows() ? $"{Program}.exe" : Program;
+        string[] places = [AppContext.BaseDirectory, .. (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)];
+        return places.Select(place => Path.Combine(place, name)).FirstOrDefault(File.Exists) ?? Path.Combine(AppContext.BaseDirectory, name);
+    }
+}

@@ -1,0 +1,44 @@
+namespace Tenet.Archive;
+
+/// <summary>The objects of an archive: a store, and the keys for what is in it. Any thread.</summary>
+internal sealed class ArchiveObjects(IArchiveStore store, ArchiveKeys? keys = null)
+{
+    public IArchiveStore Store => store;
+
+    public ArchiveKeys Keys { get; } = keys ?? ArchiveKeys.None;
+
+    /// <summary>An object in a message.</summary>
+    public string PathOf(string name) => $"{store.Place.TrimEnd('/')}/{name}";
+
+    /// <summary>The objects whose names begin with a prefix.</summary>
+    /// <exception cref="IOException">The store does not answer.</exception>
+    public IEnumerable<ObjectName> List(string prefix, CancellationToken cancellation) => store.List(prefix, cancellation).Select(ObjectName.Parse).OfType<ObjectName>();
+
+    /// <summary>Writes an object, encrypted if there is a key.</summary>
+    public void Write(ObjectName name, ObjectHeader header, Action<Stream> body, CancellationToken cancellation) =>
+        store.Write(name.ToString(), target => ArchiveObject.Write(target, name.ToString(), header, Keys, body), cancellation);
+
+    /// <summary>Writes an object that has no data of users, so that it can be read without a key.</summary>
+    public void WriteClear(string name, byte[] body, CancellationToken cancellation) =>
+        store.Write(name, target => ArchiveObject.Write(target, name, new ObjectHeader(), ArchiveKeys.None, content => content.Write(body)), cancellation);
+
+    /// <exception cref="Foundation.CorruptionException">It is not an object of an archive.</exception>
+    /// <exception cref="UnreadableObjectException">The store does not give it, or it needs another key or a later program.</exception>
+    public ArchiveObject Open(ObjectName name, CancellationToken cancellation) => Open(name.ToString(), () => store.Read(name.ToString(), cancellation));
+
+    /// <summary>Opens an object whose bytes come from elsewhere.</summary>
+    public ArchiveObject Open(string name, Func<Stream> fetch)
+    {
+        Stream source;
+        try
+        {
+            source = fetch();
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw UnreadableObjectException.Of(PathOf(name), failure);
+        }
+
+        return ArchiveObject.Open(source, name, PathOf(name), Keys);
+    }
+}

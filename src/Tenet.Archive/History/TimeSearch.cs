@@ -1,0 +1,149 @@
+using Tenet.Foundation;
+
+namespace Tenet.Archive;
+
+/// <summary>
+/// Finds the state that was current at a time (docs/spec/archive.md, 6). Clocks jump, so marks are taken in the order of their entries. The time may then lie
+/// between several pairs of them, or between none that can be trusted. There is an answer only if exactly one pair can.
+/// </summary>
+internal sealed class TimeSearch
+{
+    /// <summary>The clocks of members may differ by this much without casting doubt on each other.</summary>
+    public static readonly TimeSpan Skew = TimeSpan.FromSeconds(1);
+
+    private const int ObjectsMax = 256;
+    private const int NamedMax = 3;
+
+    /// <summary>A mark that is further ahead of the reader's clock was made by a wrong one.</summary>
+    private static readonly TimeSpan AheadMax = TimeSpan.FromMinutes(5);
+
+    private readonly ArchiveCatalog _catalog;
+    private readonly DateTimeOffset _time;
+    private readonly SortedDictionary<ulong, Span> _spans = [];
+
+    private TimeSearch(ArchiveCatalog catalog, DateTimeOffset time)
+    {
+        _catalog = catalog;
+        _time = time;
+        foreach (ObjectName each in catalog.Entries)
+            _spans.TryAdd(each.Last.Index, new Span(each.Last, null));
+
+        // A copy has the time at which it was made, not that of its last entry. It counts only if nothing else tells when its state was current.
+        foreach (ObjectName each in catalog.Bases.Where(copy => catalog.Covering(copy.Last.Index, copy.Last.Index).Count == 0))
+            _spans.TryAdd(each.Last.Index, new Span(each.Last, null));
+    }
+
+    /// <summary>Gets the index of the last entry that had been applied at a time.</summary>
+    /// <param name="archive">The archive.</param>
+    /// <param name="catalog">The cluster's objects.</param>
+    /// <param name="time">The time.</param>
+    /// <param name="now">The reader's clock.</param>
+    /// <param name="cancellation">Ends the search.</param>
+    /// <exception cref="ArchiveException">The archive does not know.</exception>
+    public static ulong Find(ArchiveObjects archive, ArchiveCatalog catalog, DateTimeOffset time, DateTimeOffset now, CancellationToken cancellation)
+    {
+        TimeSearch search = new(catalog, time);
+        search.ReadMarks(archive, cancellation);
+        return search.Choose(now);
+    }
+
+    /// <summary>The places where the times in the names go back.</summary>
+    public static IEnumerable<(ArchivePoint Before, ArchivePoint After)> Setbacks(IEnumerable<ObjectName> objects)
+    {
+        ArchivePoint[] points = [.. objects.Select(static each => each.Last).OrderBy(static point => point.Index).ThenBy(static point => point.Time)];
+        return points.Zip(points.Skip(1)).Where(static pair => pair.Second.Time < pair.First.Time - Skew);
+    }
+
+    /// <summary>Names have only the last mark of each object. Reads the objects in which the time may lie.</summary>
+    private void ReadMarks(ArchiveObjects archive, CancellationToken cancellation)
+    {
+        ArchivePoint[] points = [default, .. _spans.Values.Select(static span => span.End)];
+        ObjectName[] objects =
+        [
+            .. points.Zip(points.Skip(1)).Where(pair => MayHoldTime(pair.First, pair.Second)).SelectMany(pair => _catalog.Covering(pair.First.Index + 1, pair.Second.Index)).Distinct(),
+        ];
+        if (objects.Length > ObjectsMax)
+            throw new ArchiveException($"the times in the archive are too disordered to find {ArchivePoint.Text(_time)}; choose the state by its revision");
+        List<Span> read = [.. objects.SelectMany(name => SpansOf(archive, name, cancellation))];
+        List<Span> timed = read.FindAll(static span => span.TimedAfter is not null);
+
+        // One writer may have applied late what another has timed.
+        foreach (Span span in read.Where(static span => span.TimedAfter is null))
+        {
+            if (timed.Exists(other => other.TimedAfter < span.End.Index && other.End.Index >= span.End.Index))
+                _spans.Remove(span.End.Index);
+            else
+                _spans[span.End.Index] = span;
+        }
+
+        foreach (Span span in timed.OrderByDescending(static span => span.End.Time))
+            _spans[span.End.Index] = span;
+    }
+
+    private bool MayHoldTime(ArchivePoint before, ArchivePoint after) =>
+        after.Time < before.Time - Skew ? before.Time <= _time || after.Time > _time : before.Time <= _time && after.Time > _time;
+
+    private static List<Span> SpansOf(ArchiveObjects archive, ObjectName name, CancellationToken cancellation)
+    {
+        List<Span> spans = [];
+        ulong previous = name.First - 1;
+        try
+        {
+            using ArchiveObject content = archive.Open(name, cancellation);
+            foreach ((ArchivePoint point, bool isTimed) in EntriesObject.Read(content, name, cancellation).Where(static item => item.IsMark).Select(static item => item.Mark))
+            {
+                spans.Add(new Span(point, isTimed ? previous : null));
+                previous = point.Index;
+            }
+
+            return spans;
+        }
+        catch (CorruptionException)
+        {
+            // Then its time is refused, unless another object has the marks.
+            return [];
+        }
+    }
+
+    private ulong Choose(DateTimeOffset now)
+    {
+        Span[] spans = [.. _spans.Values];
+        List<(ArchivePoint From, Span? Next)> pairs = [];
+        for (int i = 0; i < spans.Length; i++)
+        {
+            Span? next = i + 1 < spans.Length ? spans[i + 1] : null;
+            if (spans[i].End.Time <= _time && !(next?.End.Time <= _time))
+                pairs.Add((spans[i].End, next));
+        }
+
+        if (pairs.Count == 0)
+            throw _catalog.Lack(static _ => true);
+        if (pairs.FindAll(pair => IsTrusted(pair.From, pair.Next, now)) is not [var (from, after)])
+        {
+            IEnumerable<string> candidates = pairs.Take(NamedMax).Select(static pair => pair.Next is null ? $"{pair.From}" : $"between {pair.From} and {pair.Next.End}");
+            throw new ArchiveException(
+                $"the archive cannot tell which state was current at {ArchivePoint.Text(_time)}: a clock has jumped, or entries are missing or were applied late. "
+                + $"It may be {string.Join(", or ", candidates)}. Choose the state by its revision");
+        }
+
+        // The first copy may lie between the two marks.
+        ObjectName? first = _catalog.Bases.Count > 0 ? _catalog.Bases[0] : null;
+        return first?.Last.Index > from.Index && first.Last.Index <= after?.End.Index && first.Last.Time <= _time ? first.Last.Index : from.Index;
+    }
+
+    /// <summary>True if a state was current until the next mark, or for the last one, until the wanted time.</summary>
+    private bool IsTrusted(ArchivePoint from, Span? next, DateTimeOffset now)
+    {
+        DateTimeOffset until = next?.End.Time ?? _time + Skew;
+
+        // Another mark says that something else happened meanwhile.
+        if (_spans.Values.Any(other => other.End.Time > from.Time + Skew && other.End.Time < until - Skew))
+            return false;
+        return next is null || (until <= now + AheadMax && (next.TimedAfter <= from.Index || next.End.Revision == from.Revision));
+    }
+
+    /// <summary>A mark.</summary>
+    /// <param name="End">Its state.</param>
+    /// <param name="TimedAfter">The entries after this one became current just before its time; null if it is not known when they did.</param>
+    private sealed record Span(ArchivePoint End, ulong? TimedAfter);
+}

@@ -1,0 +1,211 @@
+using Tenet.Archive;
+using Tenet.Foundation;
+using Tenet.Foundation.Files;
+using Tenet.Foundation.Logging;
+using Tenet.Server.Messages;
+
+namespace Tenet.Server.Archiving;
+
+/// <summary>
+/// Who may write, among clusters: the one whose log has the archive's last entries. An ID proves nothing. A copy of a member's disk has the same one, and so
+/// has any cluster with the same token and URLs.
+/// </summary>
+/// <remarks>
+/// A cluster that finds another history at its start writes nothing. One that meets a rival later goes on with its own entries, so none is lost, and readers
+/// see the fork and refuse it.
+/// </remarks>
+internal sealed class ArchiveClaim(ArchiveContext archive)
+{
+    /// <summary>So many objects are searched for an entry that is not empty.</summary>
+    private const int ComparedObjectsMax = 8;
+
+    /// <summary>Two writers may begin an archive at the same moment, with different entries. So many glances cover all that follows a beginning.</summary>
+    private const int WideGlances = 3;
+
+    private const int ElectionsToCatchUp = 3;
+
+    private readonly LocalMember _member = archive.Member;
+
+    // The objects that end at or after _watchedFrom and have been written or compared by this member.
+    private readonly HashSet<ObjectName> _known = [];
+    private ulong _watchedFrom;
+    private int _wideGlancesLeft;
+    private TimeSpan? _aheadSince;
+    private bool _isForeign;
+
+    /// <summary>True if the archive is known to have this cluster's history, or none.</summary>
+    public bool IsConfirmed { get; private set; }
+
+    /// <summary>Where to go on; null if a new chain has to begin.</summary>
+    public ArchiveTail? Tail { get; private set; }
+
+    /// <summary>Finds where the archive ends, and compares that with this member's log.</summary>
+    /// <returns>False if the archive is ahead of this member.</returns>
+    /// <exception cref="IOException">The archive is another cluster's, or the store does not answer.</exception>
+    public bool TryConfirm(CancellationToken cancellation)
+    {
+        Forget(keepsDoubt: true);
+        ArchiveCatalog catalog = archive.ReadCatalog(cancellation);
+        if (catalog.End.Index > _member.State.AppliedIndex)
+            return IsAheadForGood(catalog.End.Index) ? throw Foreign(catalog.End) : false;
+        _aheadSince = null;
+        (Likeness likeness, ArchiveTail? tail) = CompareEnd(catalog, cancellation);
+
+        // If the log does not reach back so far, the last result counts. Otherwise a cluster that was refused would only have to run long enough.
+        if (likeness != Likeness.Unknown || tail is null)
+            _isForeign = likeness == Likeness.Different;
+        if (_isForeign)
+            throw Foreign(catalog.End);
+        RecordOrigin(cancellation);
+        (IsConfirmed, Tail, _watchedFrom) = (true, tail, tail?.Object.First ?? 1);
+        _known.UnionWith(catalog.Covering(_watchedFrom, ulong.MaxValue));
+        return true;
+    }
+
+    /// <summary>This member has written an object.</summary>
+    public void Advance(ArchiveTail tail)
+    {
+        if (tail.Chain.Origin == tail.Object.First)
+            _wideGlancesLeft = WideGlances;
+        Tail = tail;
+        _known.Add(tail.Object);
+    }
+
+    /// <summary>Others may write from now on, so the end has to be found again.</summary>
+    public void Forget(bool keepsDoubt = false)
+    {
+        (IsConfirmed, Tail) = (false, null);
+        _known.Clear();
+        if (!keepsDoubt)
+            _aheadSince = null;
+    }
+
+    /// <summary>Lists the last few objects, and compares those that this member has not written with its log.</summary>
+    /// <returns>True if another member of this cluster writes.</returns>
+    /// <exception cref="IOException">The last object is gone, or the store does not answer.</exception>
+    public bool Glance(CancellationToken cancellation)
+    {
+        if (Tail is not { } tail)
+            return false;
+        string prefix = ObjectName.PrefixOfEntries(archive.Cluster, _watchedFrom, Math.Max(_member.State.AppliedIndex, tail.Last.Index) + 1);
+        List<ObjectName> listed = [.. archive.Objects.List(prefix, cancellation).Where(name => name.Last.Index >= _watchedFrom)];
+        if (!listed.Contains(tail.Object))
+        {
+            Forget();
+            throw new IOException($"{archive.Objects.PathOf(tail.Object.ToString())} has disappeared: something else deletes objects of the archive");
+        }
+
+        bool hasCompany = false;
+        foreach (ObjectName name in listed.Where(name => !_known.Contains(name)))
+            hasCompany |= Judge(name, cancellation);
+        if (!listed.TrueForAll(_known.Contains))
+            return hasCompany;
+        _aheadSince = null;
+        _wideGlancesLeft = Math.Max(0, _wideGlancesLeft - 1);
+        if (_wideGlancesLeft == 0)
+            _watchedFrom = Tail.Object.First;
+        _known.RemoveWhere(name => name.Last.Index < _watchedFrom);
+        return hasCompany;
+    }
+
+    /// <returns>True if it may come from another member of this cluster.</returns>
+    private bool Judge(ObjectName name, CancellationToken cancellation)
+    {
+        // A rival that lives on has a new object each time. One is enough to know of it.
+        if (archive.Status.Has(ArchiveTrouble.Rival))
+        {
+            _known.Add(name);
+            return false;
+        }
+
+        bool isAhead = name.Last.Index > _member.State.AppliedIndex;
+        (Likeness likeness, ArchiveTail? other) = CompareIfSound(name, cancellation);
+        if (likeness == Likeness.Different || (isAhead && IsAheadForGood(name.Last.Index)))
+        {
+            _known.Add(name);
+            archive.Status.Update(facts => facts with { Rival = name });
+            archive.Status.Report(
+                ArchiveTrouble.Rival,
+                $"{name} has entries that this cluster does not have. Stop the other cluster, and move its objects out of the archive; tenetutl backup verify lists them");
+            return false;
+        }
+
+        if (isAhead)
+            return true;
+        _known.Add(name);
+        if (likeness != Likeness.Unknown && other!.Last.Index > Tail!.Last.Index)
+            Tail = other;
+        return true;
+    }
+
+    /// <summary>A new leader may still have to apply what its predecessor archived, and a replaced one may not know yet that it is. Neither lasts.</summary>
+    private bool IsAheadForGood(ulong index)
+    {
+        if (!_member.State.IsLeader || index <= _member.State.CommittedIndex)
+            return false;
+        _aheadSince ??= _member.Now;
+        return _member.Now - _aheadSince > ElectionsToCatchUp * _member.Options.ElectionTimeout;
+    }
+
+    private (Likeness Likeness, ArchiveTail? Tail) CompareEnd(ArchiveCatalog catalog, CancellationToken cancellation)
+    {
+        (Likeness Likeness, ArchiveTail? Tail) end = (Likeness.Unknown, null);
+        foreach (ObjectName name in catalog.Entries.OrderByDescending(static each => each.Last.Index).Take(ComparedObjectsMax))
+        {
+            // The entries of a damaged object are written again, after the last sound one.
+            (Likeness likeness, ArchiveTail? tail) = CompareIfSound(name, cancellation);
+            end = ((Likeness)Math.Max((int)end.Likeness, (int)likeness), end.Tail ?? tail);
+            if (tail is not null && likeness != Likeness.Blank)
+                break;
+        }
+
+        return end;
+    }
+
+    private (Likeness Likeness, ArchiveTail? Tail) CompareIfSound(ObjectName name, CancellationToken cancellation)
+    {
+        try
+        {
+            return archive.OwnLog.Compare(archive.Objects, name, cancellation);
+        }
+        catch (CorruptionException damage) when (UnreadableObjectException.Blames(damage, name))
+        {
+            _member.Log.Error("one of the last objects of the archive is damaged", archive.Field, new LogField("error", damage.Message));
+            return (Likeness.Unknown, null);
+        }
+    }
+
+    /// <summary>A restored cluster says where it comes from before it writes anything else, so that no reader meets it without that.</summary>
+    private void RecordOrigin(CancellationToken cancellation)
+    {
+        string name = TimelineOrigin.NameOf(archive.Cluster);
+        if (ReadOrigin() is not { } origin || archive.Objects.Store.List(name, cancellation).Count > 0)
+            return;
+        IEnumerable<Timeline> others = Timelines.Read(archive.Objects, cancellation).Without(archive.Cluster).All;
+        origin = origin with { Seen = others.ToDictionary(static each => each.Cluster, static each => each.Catalog.End.Index) };
+        archive.Objects.WriteClear(name, origin.ToJson(), cancellation);
+        _member.Log.Info("began a new timeline in the archive", archive.Field, new LogField("parent", origin.Parent), new LogField("parent-revision", origin.Fork.Revision));
+    }
+
+    private TimelineOrigin? ReadOrigin()
+    {
+        string path = Path.Combine(_member.Options.MemberDirectory, TimelineOrigin.FileName);
+        if (!_member.Environment.Files.FileExists(path))
+            return null;
+        try
+        {
+            using IFile file = _member.Environment.Files.Open(path, FileOpenMode.Existing, FileAccess.Read);
+            byte[] text = new byte[4096];
+            TimelineOrigin origin = TimelineOrigin.Parse(text.AsMemory(0, file.Read(text, 0)), path);
+            return origin.Cluster == archive.Cluster ? origin : null;
+        }
+        catch (CorruptionException damage)
+        {
+            _member.Log.Warn("cannot tell the archive from which cluster this one was restored", archive.Field, new LogField("error", damage.Message));
+            return null;
+        }
+    }
+
+    private IOException Foreign(ArchivePoint end) =>
+        new($"it has the history of another cluster with the ID {archive.Cluster}, up to {end}; give this cluster a --backup-url of its own");
+}

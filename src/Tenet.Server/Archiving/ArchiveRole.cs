@@ -1,0 +1,137 @@
+using Tenet.Archive;
+using Tenet.Foundation.Logging;
+using Tenet.Server.Messages;
+using Tenet.State.Members;
+
+namespace Tenet.Server.Archiving;
+
+/// <summary>What a member does for the archive in one turn.</summary>
+internal enum ArchiveDuty
+{
+    /// <summary>It only looks how far the archive has come.</summary>
+    Observe,
+
+    /// <summary>It has been the writer, and writes once more. There may be no next one.</summary>
+    Finish,
+
+    /// <summary>It writes entries, and keeps the archive up.</summary>
+    Write,
+}
+
+/// <summary>
+/// Who may write, among the members: the leader, or a follower that stands in because the archive does not move. The leader may be etcd, may lack the flag or
+/// a key, or may be lost with the majority. Two writers at once do no harm: all members have the same entries.
+/// </summary>
+internal sealed class ArchiveRole(ArchiveContext archive, MemberStore members)
+{
+    public const string StandsIn = "the leader does not write to the archive; this member stands in";
+
+    private const int FinishAttempts = 3;
+
+    /// <summary>The first follower waits for so many intervals, and each further one for as many more.</summary>
+    private const int PatienceIntervals = 3;
+
+    /// <summary>After the store was away, the leader gets this many times the patience for all that has piled up.</summary>
+    private const int BacklogFactor = 10;
+
+    private readonly LocalMember _member = archive.Member;
+    private long _leaderSince = long.MinValue;
+    private int _finishesLeft;
+    private ulong? _standsInTerm;
+    private ulong _archivedIndex;
+    private TimeSpan? _standInAt;
+    private TimeSpan _backlogUntil = TimeSpan.MinValue;
+
+    /// <summary>The last entry that this member knows to be in the archive. Any thread.</summary>
+    public ulong ArchivedIndex => Volatile.Read(ref _archivedIndex);
+
+    public ArchiveDuty NextDuty()
+    {
+        EngineState state = _member.State;
+        if (_standsInTerm != state.Term || state.IsLeader)
+            _standsInTerm = null;
+        if (!_member.Healing.Serves)
+            return ArchiveDuty.Observe;
+
+        // The lead may have come and gone since the last turn.
+        bool isWriter = state.IsLeader || _standsInTerm is not null;
+        if (isWriter || state.LeaderSince != _leaderSince)
+            _finishesLeft = FinishAttempts;
+        _leaderSince = state.LeaderSince;
+        if (isWriter)
+            return ArchiveDuty.Write;
+        if (_finishesLeft == 0)
+            return ArchiveDuty.Observe;
+        _finishesLeft--;
+        return ArchiveDuty.Finish;
+    }
+
+    /// <summary>This member has found or written the archive's end.</summary>
+    public void Archived(ulong index)
+    {
+        _standInAt = null;
+        Advance(index);
+    }
+
+    /// <summary>The last write after the loss of the lead has succeeded, or was not needed.</summary>
+    public void Finished() => _finishesLeft = 0;
+
+    /// <summary>Another member writes, so a follower need not.</summary>
+    public void StepBack()
+    {
+        if (_standsInTerm is null)
+            return;
+        _member.Log.Info("another member writes to the archive; this member no longer stands in", archive.Field);
+        (_standsInTerm, _standInAt, _finishesLeft) = (null, null, 0);
+    }
+
+    /// <summary>Looks whether the archive gets what this member has applied, and stands in if it has not moved for a while.</summary>
+    /// <exception cref="IOException">The store does not answer.</exception>
+    public void Observe(CancellationToken cancellation)
+    {
+        ulong applied = archive.Marks.Latest.Point.Index;
+        if (applied <= _archivedIndex)
+            return;
+        bool isDue = _member.Now >= _standInAt && _member.Now >= _backlogUntil;
+        ulong end = ReadEnd(isDue ? ObjectName.PrefixOfEntries(archive.Cluster, 0, ulong.MaxValue) : ObjectName.PrefixOfEntries(archive.Cluster, _archivedIndex + 1, applied), cancellation);
+        if (end > _archivedIndex)
+        {
+            Advance(end);
+            _standInAt = null;
+        }
+        else if (isDue && _member.Healing.Serves)
+        {
+            _member.Log.Warn(StandsIn, archive.Field, new LogField("leader", _member.State.Lead));
+            (_standsInTerm, _standInAt) = (_member.State.Term, null);
+        }
+        else
+        {
+            _standInAt ??= _member.Now + Patience();
+        }
+    }
+
+    private ulong ReadEnd(string prefix, CancellationToken cancellation)
+    {
+        try
+        {
+            return archive.Objects.List(prefix, cancellation).Select(static name => name.Last.Index).DefaultIfEmpty().Max();
+        }
+        catch
+        {
+            _backlogUntil = _member.Now + BacklogFactor * Patience();
+            throw;
+        }
+    }
+
+    private void Advance(ulong index)
+    {
+        Volatile.Write(ref _archivedIndex, index);
+        archive.Marks.Archived(index);
+    }
+
+    private TimeSpan Patience()
+    {
+        int rank = members.Current.Members.Count(other => other.Id < _member.MemberId && other.Id != _member.State.Lead);
+        return (1 + rank) * PatienceIntervals * TimeSpan.FromTicks(Math.Max(_member.Options.ArchiveInterval.Ticks, _member.Options.ElectionTimeout.Ticks));
+    }
+}

@@ -1,0 +1,84 @@
+using Tenet.Archive;
+using Tenet.Server.Messages;
+
+namespace Tenet.Server.Archiving;
+
+/// <summary>When to copy the database: on demand, at once if the latest state cannot be restored, and otherwise each day or after many entries.</summary>
+internal sealed class CopySchedule(ArchiveContext archive, DatabaseCopier copier)
+{
+    /// <summary>An early copy needs one entry for this many bytes of the database, so copies take about as much space as the entries at most.</summary>
+    private const int CopyBytesPerEntry = 100;
+
+    private readonly LocalMember _member = archive.Member;
+    private readonly ArchiveStatus _status = archive.Status;
+    private readonly Backoff _afterFailure = new(archive.Member, archive.Period, archive.LookInterval);
+
+    // A store that damages whatever it gets must not be filled with copies.
+    private readonly Backoff _afterDamage = new(archive.Member, archive.LookInterval, archive.Member.Options.ArchiveCopyInterval);
+
+    // All callers that wait for the next copy share a result, so there are at most two.
+    private TaskCompletionSource<ArchivedCopy>? _demand;
+    private TaskCompletionSource<ArchivedCopy>? _served;
+
+    /// <summary>True if somebody waits for a copy that has not begun.</summary>
+    public bool IsDemanded => Volatile.Read(ref _demand) is not null;
+
+    /// <summary>Asks for a copy with all that has been applied. Any thread.</summary>
+    public Task<ArchivedCopy> DemandAsync()
+    {
+        TaskCompletionSource<ArchivedCopy> fresh = _member.Environment.NewCompletion<ArchivedCopy>();
+        Task<ArchivedCopy> copy = (Interlocked.CompareExchange(ref _demand, fresh, null) ?? fresh).Task;
+        _status.UpkeepSignal.Set();
+        return copy;
+    }
+
+    /// <summary>True if a copy cannot wait until the archive has been read back.</summary>
+    public bool IsUrgent(ArchiveCatalog catalog) => IsDemanded || (MayCopy && (catalog.Bases.Count == 0 || IsDamaged));
+
+    /// <summary>A restore applies all entries after the last copy, so a busy cluster needs more than one a day.</summary>
+    public bool IsDue(ArchiveCatalog catalog)
+    {
+        if (IsUrgent(catalog))
+            return true;
+        if (!MayCopy || archive.Newest(catalog.Bases) is not { } newest)
+            return false;
+        ulong entriesMax = Math.Max(_member.Options.ArchiveCopyEntries, (ulong)copier.Size / CopyBytesPerEntry);
+        return archive.AgeOf(newest) > _member.Options.ArchiveCopyInterval || _status.Facts.Tail?.Last.Index > newest.Last.Index + entriesMax || _status.Has(ArchiveTrouble.Copy);
+    }
+
+    /// <summary>Makes a copy.</summary>
+    /// <returns>The pauses between its steps.</returns>
+    public IEnumerable<TimeSpan> Copy()
+    {
+        _served = Interlocked.Exchange(ref _demand, null);
+        ArchiveTail tail = _status.Facts.Tail ?? throw new IOException("no entry has been archived yet");
+        foreach (TimeSpan pause in copier.Commit())
+            yield return pause;
+        ArchivedCopy copy = copier.Copy(tail, _member.StoppingToken);
+        _afterFailure.Reset();
+        if (_status.Has(ArchiveTrouble.Damage))
+            _afterDamage.Begin();
+        _status.Update(facts => facts with { Copy = copy.Point, Oldest = facts.Oldest ?? copy.Point });
+        _status.Clear(ArchiveTrouble.Copy);
+        _status.Clear(ArchiveTrouble.Damage);
+        Interlocked.Exchange(ref _served, null)?.TrySetResult(copy);
+    }
+
+    public void Failed(Exception failure)
+    {
+        _afterFailure.Begin();
+        _status.Report(ArchiveTrouble.Copy, failure.Message);
+        Interlocked.Exchange(ref _served, null)?.TrySetException(failure);
+    }
+
+    /// <summary>Tells those who wait that there will be no copy.</summary>
+    public void Refuse(string reason)
+    {
+        Interlocked.Exchange(ref _served, null)?.TrySetException(new IOException(reason));
+        Interlocked.Exchange(ref _demand, null)?.TrySetException(new IOException(reason));
+    }
+
+    private bool MayCopy => _afterFailure.IsOver && !_status.IsContested && _status.Facts.Tail is not null;
+
+    private bool IsDamaged => _status.Has(ArchiveTrouble.Damage) && _afterDamage.IsOver;
+}

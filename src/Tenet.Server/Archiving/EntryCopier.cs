@@ -1,0 +1,53 @@
+using Tenet.Archive;
+using Tenet.Wal.Reading;
+
+namespace Tenet.Server.Archiving;
+
+/// <summary>How to copy entries: from this member's log into objects, with their marks and their chain.</summary>
+internal sealed class EntryCopier(ArchiveContext archive)
+{
+    /// <summary>What has piled up goes into several objects, so that a failure does not undo all of it.</summary>
+    private const ulong EntriesMax = 250_000;
+
+    /// <summary>Begins a new chain with the latest entry. The next writer compares that with its log.</summary>
+    /// <returns>Null if the log does not have it.</returns>
+    public ArchiveTail? Begin(CancellationToken cancellation)
+    {
+        ArchivePoint latest = archive.Marks.Latest.Point;
+        return Write(latest.Index, new ObjectHeader { Chain = ChainHash.Before(latest.Index) }, [new ArchiveMark(latest, IsTimed: false)], cancellation);
+    }
+
+    /// <summary>Writes the next object. There must be entries after the tail.</summary>
+    /// <returns>The new tail; null if the log lacks some of the entries.</returns>
+    public ArchiveTail? Continue(ArchiveTail tail, CancellationToken cancellation)
+    {
+        ArchiveMark[] marks = [.. archive.Marks.After(tail.Last.Index).TakeWhile((mark, number) => number == 0 || mark.Point.Index - tail.Last.Index <= EntriesMax)];
+        return Write(tail.Last.Index + 1, new ObjectHeader { Chain = tail.Chain, After = tail.Last, Previous = tail.Link }, marks, cancellation);
+    }
+
+    /// <summary>
+    /// Writes exactly the entries between two objects again, so the objects around them keep their marks. Marks that this member no longer has are recorded as
+    /// unknown. Nothing is written unless the log leads from the chain of the one object to that of the other.
+    /// </summary>
+    /// <returns>False if it cannot be done.</returns>
+    public bool TryMend(ObjectName before, ObjectName after, CancellationToken cancellation)
+    {
+        if (archive.OwnLog.Find(before.Last.Index + 1, after.First - 1) is null || after.First > archive.Marks.Latest.Point.Index + 1)
+            return false;
+        ChainHash start = archive.OwnLog.Compare(archive.Objects, before, cancellation).Tail.Chain;
+        using ArchiveObject next = archive.Objects.Open(after, cancellation);
+        next.Finish();
+        if (next.Header is not { After: { } end, Chain: { } chain } || archive.OwnLog.Extend(start, before.Last.Index, end.Index) != chain)
+            return false;
+        IReadOnlyList<ArchiveMark> known = archive.Marks.After(before.Last.Index);
+        ArchiveMark[] marks = [.. known.TakeWhile(mark => mark.Point.Index < end.Index), known.First(mark => mark.Point.Index >= end.Index) with { Point = end }];
+        return Write(before.Last.Index + 1, new ObjectHeader { Chain = start, After = before.Last }, marks, cancellation) is not null;
+    }
+
+    private ArchiveTail? Write(ulong first, ObjectHeader header, ArchiveMark[] marks, CancellationToken cancellation)
+    {
+        ObjectName name = new(archive.Cluster, ObjectKind.Log, first, marks[^1].Point);
+        EntryRange? entries = archive.OwnLog.Find(first, name.Last.Index);
+        return entries is null ? null : new ArchiveTail(name, OwnLog.Write(archive.Objects, name, header, entries, marks, cancellation));
+    }
+}

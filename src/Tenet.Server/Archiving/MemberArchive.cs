@@ -1,0 +1,128 @@
+using Tenet.Archive;
+using Tenet.Foundation.Files;
+using Tenet.Foundation.Logging;
+using Tenet.Server.Apply;
+using Tenet.Server.Loops;
+using Tenet.Server.Messages;
+using Tenet.Server.Requests;
+using Tenet.Server.Threads;
+
+namespace Tenet.Server.Archiving;
+
+/// <summary>Puts together the parts that write a member's archive (docs/spec/archive.md), and makes the last write when the member stops.</summary>
+internal sealed class MemberArchive
+{
+    /// <summary>A stop waits so long for the last write.</summary>
+    private static readonly TimeSpan LastWriteMax = TimeSpan.FromSeconds(10);
+
+    /// <summary>A store on a network file system may never return. A stop leaves its thread behind after this time.</summary>
+    private static readonly TimeSpan TurnEndMax = TimeSpan.FromSeconds(2);
+
+    private readonly ArchiveContext _archive;
+    private readonly ArchiveRole _role;
+    private readonly ArchiveLoop _writer;
+    private readonly DatabaseCopier _copier;
+    private readonly CopySchedule _copies;
+    private readonly ArchiveUpkeep _upkeep;
+
+    /// <param name="member">The member.</param>
+    /// <param name="objects">The archive.</param>
+    /// <param name="data">The member's state.</param>
+    /// <param name="commits">Commits that state.</param>
+    /// <param name="discard">Closes a large file that has been deleted.</param>
+    public MemberArchive(LocalMember member, ArchiveObjects objects, MemberData data, BackendCommits commits, Action<IFile> discard)
+    {
+        _archive = new ArchiveContext(member, objects, data.Marks!);
+        _role = new ArchiveRole(_archive, data.Members);
+        _writer = new ArchiveLoop(_archive, _role);
+        _copier = new DatabaseCopier(_archive, data.Backend, commits);
+        _copies = new CopySchedule(_archive, _copier);
+        ProofResources resources = new(member, data, discard);
+        _upkeep = new ArchiveUpkeep(_archive, _copies, new ArchiveProof(_archive, data.Store, resources), resources);
+        Watchdog = new ArchiveWatchdog(_archive, _writer);
+        Shells =
+        [
+            new("tenet archive", new WakeSignal(), [_writer]) { StopTimeout = TurnEndMax },
+            new("tenet archive upkeep", Status.UpkeepSignal, [_upkeep]) { StopTimeout = TurnEndMax },
+        ];
+    }
+
+    /// <summary>The threads that wait for the store.</summary>
+    public IReadOnlyList<LoopShell> Shells { get; }
+
+    /// <summary>A turn for a thread that never does.</summary>
+    public ITurn Watchdog { get; }
+
+    public ArchiveStatus Status => _archive.Status;
+
+    public ArchiveObjects Objects => _archive.Objects;
+
+    /// <summary>The number of segments of the log that must stay, because the archive lacks some of their entries. Any thread.</summary>
+    public int SegmentsNeeded => _archive.OwnLog.SegmentsAfter(_role.ArchivedIndex);
+
+    /// <summary>Opens the archive that a member's options and environment name; null if there is none.</summary>
+    /// <exception cref="MemberStartException">The keys cannot be read.</exception>
+    public static ArchiveObjects? Open(MemberOptions options, MemberEnvironment environment)
+    {
+        try
+        {
+            return environment.Archive is { } store ? new ArchiveObjects(store, ArchiveKeys.Read(environment.Files, options.ArchiveKeyFile)) : null;
+        }
+        catch (IOException failure)
+        {
+            throw new MemberStartException($"--backup-key-file: {failure.Message}", failure);
+        }
+    }
+
+    /// <summary>Copies the database into the archive.</summary>
+    /// <exception cref="IOException">There is no copy.</exception>
+    public Task<ArchivedCopy> CopyAsync() => _copies.DemandAsync();
+
+    /// <summary>Archives what is left, after the member's last turn and its last commit.</summary>
+    /// <param name="hasThreads">False if the caller runs the member's turns. Then the store is trusted to return.</param>
+    public void WriteLast(bool hasThreads)
+    {
+        if (!hasThreads)
+        {
+            WriteLast(CancellationToken.None);
+            return;
+        }
+
+        using CancellationTokenSource end = new();
+        CancellationToken cancellation = end.Token;
+        Thread write = new(() => WriteLast(cancellation)) { Name = "tenet archive stop", IsBackground = true };
+        write.Start();
+        if (write.Join(LastWriteMax))
+            return;
+        end.Cancel();
+        SayLack($"the store has not taken them within {LastWriteMax.TotalSeconds} s");
+    }
+
+    /// <summary>Ends the upkeep, after the member's last turn.</summary>
+    public void Close() => _upkeep.Close();
+
+    private void WriteLast(CancellationToken cancellation)
+    {
+        try
+        {
+            if (_writer.WriteLast(cancellation) is not { } tail)
+                return;
+
+            // A member may stop before its first copy, or before the first after a gap.
+            if (Status.Facts.Oldest is null && !Status.IsContested && !_archive.ReadCatalog(cancellation).WaysTo(tail.Last.Index).Any())
+                _copier.Copy(tail, cancellation);
+            _archive.Member.Log.Info("the archive has all entries that this member has applied", _archive.Field, new LogField("revision", tail.Last.Revision));
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            if (!cancellation.IsCancellationRequested)
+                SayLack(failure.Message);
+        }
+    }
+
+    private void SayLack(string cause) => _archive.Member.Log.Error(
+        "the archive may lack the last writes of this member; keep its data directory until another member has archived them",
+        _archive.Field,
+        new LogField("revision", _archive.Marks.Latest.Point.Revision),
+        new LogField("error", cause));
+}

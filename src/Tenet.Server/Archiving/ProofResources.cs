@@ -1,0 +1,67 @@
+using Tenet.Foundation.Files;
+using Tenet.Foundation.Text;
+using Tenet.Server.Apply;
+using Tenet.Server.Messages;
+
+namespace Tenet.Server.Archiving;
+
+/// <summary>A proof cannot be made now. That says nothing about the archive.</summary>
+internal sealed class ProofPostponedException(string message) : IOException(message);
+
+/// <summary>The disk space and the memory for a second copy of the state. The member's own needs come first.</summary>
+/// <param name="member">The member.</param>
+/// <param name="live">Its state.</param>
+/// <param name="discard">Closes a deleted file so that syncs of the log do not wait for it.</param>
+internal sealed class ProofResources(LocalMember member, MemberData live, Action<IFile> discard)
+{
+    /// <summary>So many segments of the log must still fit on the disk.</summary>
+    private const int ReservedSegments = 4;
+
+    private readonly IFileSystem _files = member.Environment.Files;
+    private readonly string _directory = Path.Combine(member.Options.MemberDirectory, "archive-proof");
+
+    public string DatabasePath => Path.Combine(_directory, "db");
+
+    /// <summary>Checks that a database like the live one fits twice, and makes an empty directory for it.</summary>
+    /// <exception cref="ProofPostponedException">It does not.</exception>
+    public void Prepare()
+    {
+        Remove();
+        Require(2 * live.Backend.Size, live.Memory.Bytes);
+        _files.CreateDirectory(_directory);
+    }
+
+    /// <summary>Checks that the restored state has not grown too much, nor the live one.</summary>
+    /// <exception cref="ProofPostponedException">The proof has to end.</exception>
+    public void Check(MemberData? restored) => Require(0, restored is null ? 0 : restored.Store.IndexBytes + restored.Lessor.MemoryBytes);
+
+    /// <summary>Deletes the files of a proof, also of one that a crash has ended.</summary>
+    public void Remove()
+    {
+        if (!_files.DirectoryExists(_directory))
+            return;
+        IFile? database = _files.FileExists(DatabasePath) ? _files.Open(DatabasePath, FileOpenMode.Existing, FileAccess.ReadWrite) : null;
+        try
+        {
+            _files.DeleteDirectory(_directory);
+        }
+        finally
+        {
+            if (database is not null)
+                discard(database);
+        }
+    }
+
+    private void Require(long diskBytes, long memoryBytes)
+    {
+        long neededDisk = diskBytes + ReservedSegments * member.Environment.WalSegmentBytes;
+        if (_files.FreeBytes(member.Options.MemberDirectory) is { } free && free < neededDisk)
+            throw new ProofPostponedException($"it needs {ByteCounts.Format(neededDisk)} free in {member.Options.MemberDirectory}, and there are {ByteCounts.Format(free)}");
+        long spareMemory = member.Memory.ProofBytesBeside(live.Memory.Bytes);
+        if (memoryBytes > spareMemory)
+        {
+            throw new ProofPostponedException(
+                $"it needs {ByteCounts.Format(memoryBytes)} of memory for a second key index, and the member can spare {ByteCounts.Format(spareMemory)}; raise its memory limit");
+        }
+    }
+}

@@ -1,0 +1,74 @@
+using Tenet.Archive;
+using Tenet.Protocol.Calls;
+using Tenet.Protocol.Errors;
+using Tenet.Protocol.Tenetpb;
+using Tenet.Server.Archiving;
+using Tenet.Server.Messages;
+using Tenet.Server.Requests;
+
+namespace Tenet.Server.Services;
+
+/// <summary>tenetpb.Backup: the state of the archive, and a copy on demand.</summary>
+internal sealed class BackupService(LocalMember member, MemberRequests requests, MemberArchive? archive)
+{
+    /// <summary>A copy and a proof are made each day. One may be missed before the status is bad.</summary>
+    private const int DaysMax = 2;
+
+    public async ValueTask<BackupStatusResponse> Status(BackupStatusRequest request, CallContext context)
+    {
+        await requests.Access.RequireRootAsync(context);
+        BackupStatusResponse response = new() { Header = requests.Headers.New(), NowUnixNanos = Nanos(member.Clock.GetUtcNow()) };
+        if (archive is null)
+            return response;
+        ArchiveFacts facts = archive.Status.Facts;
+        response.Place = archive.Objects.Store.Place;
+        response.KeyId = archive.Objects.Keys.CurrentId ?? "";
+        response.IsWriter = facts.IsWriter;
+        if (!facts.IsWriter)
+            return response;
+        response.Oldest = PointOf(facts.Oldest);
+        response.Archived = facts is { Archived: { } archived, CompleteAt: { } time } ? PointOf(archived with { Time = time }) : null;
+        response.Copy = PointOf(facts.Copy);
+        response.Proof = PointOf(facts.Proof);
+        response.IsProving = facts.IsProving;
+        response.Problems.AddRange(archive.Status.Troubles.Select(static trouble => $"{trouble.Kind.Begins}: {trouble.Cause}"));
+        if (response.Problems.Count == 0 && Doubt(facts) is { } doubt)
+            response.Problems.Add(doubt);
+        return response;
+    }
+
+    public async ValueTask<BackupCopyResponse> Copy(BackupCopyRequest request, CallContext context)
+    {
+        await requests.Access.RequireRootAsync(context);
+        if (archive is not { Status.Facts.IsWriter: true })
+            throw new EtcdError(StatusCode.FailedPrecondition, "this member does not write an archive").ToException();
+        try
+        {
+            Task<ArchivedCopy> copying = archive.CopyAsync();
+            await requests.WaitAsync(copying, context);
+            ArchivedCopy copy = await copying;
+            return new BackupCopyResponse { Header = requests.Headers.New(), Copy = PointOf(copy.Point), Bytes = copy.Bytes };
+        }
+        catch (Exception failure) when (failure is not (RefusalException or OperationCanceledException or OutOfMemoryException))
+        {
+            throw new EtcdError(archive.Status.Facts.IsWriter ? StatusCode.Aborted : StatusCode.FailedPrecondition, $"failed to archive the database: {failure.Message}").ToException();
+        }
+    }
+
+    /// <summary>An archive of which nothing is known is not well, even if nothing has failed.</summary>
+    private string? Doubt(ArchiveFacts facts)
+    {
+        if (facts is not { Archived: not null, CompleteAt: not null, Copy: { } copy })
+            return "the writer has just begun, and has not found or made a copy of the database yet";
+        if (facts.Proof is not { } proof)
+            return "no restore from the archive has been tried yet; the first one follows the first copy of the database";
+        TimeSpan ageMax = DaysMax * member.Options.ArchiveCopyInterval;
+        if (member.Clock.GetUtcNow() - copy.Time > ageMax)
+            return "the last copy of the database is more than two days old";
+        return member.Clock.GetUtcNow() - proof.Time > ageMax ? "the last restore from the archive is more than two days old" : null;
+    }
+
+    private static BackupPoint? PointOf(ArchivePoint? point) => point is { } known ? new BackupPoint { Revision = known.Revision, UnixNanos = Nanos(known.Time) } : null;
+
+    private static long Nanos(DateTimeOffset time) => (time - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
+}
