@@ -1,23 +1,11 @@
 using System.Security.Cryptography;
 using System.Text;
 using Tenet.Foundation.Certificates;
-using Tenet.Foundation.Checksums;
 using Tenet.Foundation.Files;
 
 namespace Tenet.Archive;
 
 #pragma warning disable RS0030 // There are keys only if OpenSSL is installed: Read checks that.
-
-/// <summary>What the header of an encrypted object says.</summary>
-/// <param name="KeyId">Names the key without disclosing it.</param>
-/// <param name="Salt">Makes the object's own key different from all others.</param>
-/// <param name="KeyIdCrc">Tells a damaged ID from that of an unknown key, before the whole object has been read.</param>
-internal sealed record ObjectSeal(string KeyId, byte[] Salt, uint KeyIdCrc)
-{
-    public bool IsIntact => KeyIdCrc == CrcOf(KeyId);
-
-    public static uint CrcOf(string keyId) => Crc32C.Compute(Encoding.UTF8.GetBytes(keyId));
-}
 
 /// <summary>The keys of an archive (docs/spec/archive.md, 3). The first one encrypts, and all of them decrypt.</summary>
 internal sealed class ArchiveKeys

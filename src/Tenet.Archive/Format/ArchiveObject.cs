@@ -26,15 +26,22 @@ internal sealed class ArchiveObject : IDisposable
     {
         _verified = verified;
         Path = path;
-        byte[] text = ReadHeaderText();
-        Header = ParseHeader(text);
-        if (Header.Seal is { } seal)
+        byte[] text = ReadMagicAndHeader();
+        if (Parse(text, ReadSeal) is { } seal)
+        {
+            // The chain is a hash of entries without a key. In the clear it would let anybody test a guess of a secret.
             _decrypted = new SealedChunks(keys.CipherOf(seal, name, text) ?? throw LacksKey(keys, seal), verified, path);
+            text = ReadHeader(_decrypted);
+        }
+
+        Header = Parse(text, ObjectHeader.Read);
         Body = new BufferedStream(new BrotliStream(_decrypted ?? (Stream)verified, CompressionMode.Decompress, leaveOpen: true), BlockBytes);
     }
 
     /// <summary>The object in a message.</summary>
     public string Path { get; }
+
+    public bool IsEncrypted => _decrypted is not null;
 
     /// <summary>The header. What it says is certain only after <see cref="Finish"/>.</summary>
     public ObjectHeader Header { get; }
@@ -48,12 +55,11 @@ internal sealed class ArchiveObject : IDisposable
     public static void Write(Stream target, string name, ObjectHeader header, ArchiveKeys keys, Action<Stream> body)
     {
         ObjectSeal? seal = keys.NewSeal();
-        byte[] text = (header with { Seal = seal }).ToJson();
+        byte[] text = seal?.ToJson() ?? header.ToJson();
         using DigestingStream digesting = new(target);
-        Span<byte> length = stackalloc byte[sizeof(int)];
-        BinaryPrimitives.WriteInt32LittleEndian(length, text.Length);
-        digesting.Write([.. s_magic, .. length, .. text]);
+        digesting.Write([.. s_magic, .. WithLength(text)]);
         using SealedChunks? encrypted = seal is null ? null : new SealedChunks(keys.CipherOf(seal, name, text)!, digesting, name);
+        encrypted?.Write(WithLength(header.ToJson()));
         using (BufferedStream compressed = new(new BrotliStream(encrypted ?? (Stream)digesting, CompressionLevel.Fastest, leaveOpen: true), BlockBytes))
             body(compressed);
         encrypted?.Complete();
@@ -105,38 +111,55 @@ internal sealed class ArchiveObject : IDisposable
         _verified.Dispose();
     }
 
-    private byte[] ReadHeaderText()
+    private static byte[] WithLength(byte[] text)
     {
-        byte[] start = new byte[s_magic.Length + sizeof(int)];
-        if (_verified.ReadAtLeast(start, start.Length, throwOnEndOfStream: false) < start.Length || !start.AsSpan(0, s_magic.Length).SequenceEqual(s_magic))
-            throw new CorruptionException(Path, 0, "an object of an archive", "something else");
-        int length = BinaryPrimitives.ReadInt32LittleEndian(start.AsSpan(s_magic.Length));
+        Span<byte> length = stackalloc byte[sizeof(int)];
+        BinaryPrimitives.WriteInt32LittleEndian(length, text.Length);
+        return [.. length, .. text];
+    }
+
+    private byte[] ReadMagicAndHeader()
+    {
+        byte[] magic = new byte[s_magic.Length];
+        _ = _verified.ReadAtLeast(magic, magic.Length, throwOnEndOfStream: false);
+        return magic.AsSpan().SequenceEqual(s_magic) ? ReadHeader(_verified) : throw new CorruptionException(Path, 0, "an object of an archive", "something else");
+    }
+
+    private byte[] ReadHeader(Stream source)
+    {
+        Span<byte> start = stackalloc byte[sizeof(int)];
+        int length = source.ReadAtLeast(start, start.Length, throwOnEndOfStream: false) == start.Length ? BinaryPrimitives.ReadInt32LittleEndian(start) : -1;
         if (length is < 0 or > HeaderBytesMax)
             throw new CorruptionException(Path, s_magic.Length, "the length of a header", $"{length}");
         byte[] text = new byte[length];
-        return _verified.ReadAtLeast(text, length, throwOnEndOfStream: false) == length
+        return source.ReadAtLeast(text, length, throwOnEndOfStream: false) == length
             ? text
-            : throw new CorruptionException(Path, start.Length, $"a header of {length} bytes", "the end of the object");
+            : throw new CorruptionException(Path, s_magic.Length + start.Length, $"a header of {length} bytes", "the end of the object");
     }
 
-    private ObjectHeader ParseHeader(byte[] text)
+    private T Parse<T>(byte[] text, Func<JsonElement, T> read)
     {
         try
         {
             using JsonDocument header = JsonDocument.Parse(text);
-            int version = header.RootElement.GetProperty("version").GetInt32();
-            if (version <= ObjectHeader.EncryptedVersion)
-                return ObjectHeader.Read(header.RootElement);
-
-            // The number may be damaged. All versions end with the same digest.
-            _verified.Finish();
-            throw new UnreadableObjectException(
-                Path, $"{Path} has version {version} of the archive's format. This program reads versions up to {ObjectHeader.EncryptedVersion}; use a later one.");
+            return read(header.RootElement);
         }
         catch (Exception failure) when (PointJson.IsMalformed(failure))
         {
             throw new CorruptionException(Path, s_magic.Length + sizeof(int), "a header", failure.Message);
         }
+    }
+
+    /// <summary>Null if the object is not encrypted.</summary>
+    private ObjectSeal? ReadSeal(JsonElement header)
+    {
+        int version = header.GetProperty("version").GetInt32();
+        if (version <= ObjectSeal.Version)
+            return version == ObjectSeal.Version ? ObjectSeal.Read(header) : null;
+
+        // The number may be damaged. All versions end with the same digest.
+        _verified.Finish();
+        throw new UnreadableObjectException(Path, $"{Path} has version {version} of the archive's format. This program reads versions up to {ObjectSeal.Version}; use a later one.");
     }
 
     private IOException LacksKey(ArchiveKeys keys, ObjectSeal seal) => seal.IsIntact

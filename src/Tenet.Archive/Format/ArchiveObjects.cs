@@ -3,6 +3,11 @@ namespace Tenet.Archive;
 /// <summary>The objects of an archive: a store, and the keys for what is in it. Any thread.</summary>
 internal sealed class ArchiveObjects(IArchiveStore store, ArchiveKeys? keys = null)
 {
+    private int _unencryptedRead;
+
+    /// <summary>The number of copies and objects with entries that were opened and are not encrypted, although there is a key.</summary>
+    public int UnencryptedRead => Volatile.Read(ref _unencryptedRead);
+
     public IArchiveStore Store => store;
 
     public ArchiveKeys Keys { get; } = keys ?? ArchiveKeys.None;
@@ -39,6 +44,9 @@ internal sealed class ArchiveObjects(IArchiveStore store, ArchiveKeys? keys = nu
             throw UnreadableObjectException.Of(PathOf(name), failure);
         }
 
-        return ArchiveObject.Open(source, name, PathOf(name), Keys);
+        ArchiveObject content = ArchiveObject.Open(source, name, PathOf(name), Keys);
+        if (!content.IsEncrypted && Keys.CurrentId is not null && ObjectName.Parse(name) is not null)
+            Interlocked.Increment(ref _unencryptedRead);
+        return content;
     }
 }

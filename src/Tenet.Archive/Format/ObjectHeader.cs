@@ -8,10 +8,7 @@ namespace Tenet.Archive;
 internal sealed record ObjectHeader
 {
     /// <summary>The version of objects that are not encrypted. All releases read and continue them.</summary>
-    public const int PlainVersion = 1;
-
-    /// <summary>The version of encrypted objects, and the latest that can be read.</summary>
-    public const int EncryptedVersion = 2;
+    public const int Version = 1;
 
     /// <summary>So many ranges fit into a header.</summary>
     private const int UntimedRangesMax = 1_000;
@@ -30,9 +27,6 @@ internal sealed record ObjectHeader
 
     /// <summary>True if the object replaces smaller ones, whose entries and marks it has.</summary>
     public bool IsMerged { get; init; }
-
-    /// <summary>How the body is encrypted; null if it is not.</summary>
-    public ObjectSeal? Seal { get; init; }
 
     /// <summary>The ranges for <see cref="Untimed"/>. If there are too many, the last one reaches to the last such mark.</summary>
     public static IReadOnlyList<(ulong First, ulong Last)> UntimedOf(IEnumerable<ArchiveMark> marks)
@@ -59,9 +53,6 @@ internal sealed record ObjectHeader
         Previous = json.TryGetProperty("previous", out JsonElement previous) ? new ArchiveLink(previous.GetString()!, Digest(json.GetProperty("sha256"))) : null,
         Untimed = json.TryGetProperty("untimed", out JsonElement untimed) ? [.. untimed.EnumerateArray().Select(ReadRange)] : [],
         IsMerged = json.TryGetProperty("merged", out JsonElement merged) && merged.GetBoolean(),
-        Seal = json.TryGetProperty("key", out JsonElement key)
-            ? new ObjectSeal(key.GetString()!, json.GetProperty("salt").GetBytesFromBase64(), json.GetProperty("keyCrc").GetUInt32())
-            : null,
     };
 
     public byte[] ToJson()
@@ -70,15 +61,8 @@ internal sealed record ObjectHeader
         using (Utf8JsonWriter json = new(text))
         {
             json.WriteStartObject();
-            json.WriteNumber("version", Seal is null ? PlainVersion : EncryptedVersion);
+            json.WriteNumber("version", Version);
             WriteHistory(json);
-            if (Seal is not null)
-            {
-                json.WriteString("key", Seal.KeyId);
-                json.WriteNumber("keyCrc", Seal.KeyIdCrc);
-                json.WriteBase64String("salt", Seal.Salt);
-            }
-
             json.WriteEndObject();
         }
 

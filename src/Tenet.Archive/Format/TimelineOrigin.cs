@@ -10,10 +10,11 @@ namespace Tenet.Archive;
 /// </summary>
 /// <param name="Cluster">The restored cluster.</param>
 /// <param name="Parent">The cluster from whose archive it was restored.</param>
+/// <param name="Root">The first cluster from which it descends. That tells relatives even after the timelines between them have expired.</param>
 /// <param name="Fork">The state of the parent with which it began.</param>
 /// <param name="RevisionBump">The number that was added to the revision.</param>
 /// <param name="RestoredAt">When it was restored. Earlier times belong to the parent.</param>
-internal sealed record TimelineOrigin(string Cluster, string Parent, ArchivePoint Fork, ulong RevisionBump, DateTimeOffset RestoredAt)
+internal sealed record TimelineOrigin(string Cluster, string Parent, string Root, ArchivePoint Fork, ulong RevisionBump, DateTimeOffset RestoredAt)
 {
     /// <summary>The name of the file in the member's directory.</summary>
     public const string FileName = "timeline.json";
@@ -34,6 +35,7 @@ internal sealed record TimelineOrigin(string Cluster, string Parent, ArchivePoin
             return new TimelineOrigin(
                 json.GetProperty("cluster").GetString()!,
                 json.GetProperty("parent").GetString()!,
+                json.GetProperty("root").GetString()!,
                 PointJson.Read(json.GetProperty("fork")),
                 json.GetProperty("bump").GetUInt64(),
                 DateTimeOffset.FromUnixTimeMilliseconds(json.GetProperty("restored").GetInt64()))
@@ -55,6 +57,7 @@ internal sealed record TimelineOrigin(string Cluster, string Parent, ArchivePoin
             json.WriteStartObject();
             json.WriteString("cluster", Cluster);
             json.WriteString("parent", Parent);
+            json.WriteString("root", Root);
             PointJson.Write(json, "fork", Fork);
             json.WriteNumber("bump", RevisionBump);
             json.WriteNumber("restored", RestoredAt.ToUnixTimeMilliseconds());

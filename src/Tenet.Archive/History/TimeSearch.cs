@@ -51,7 +51,7 @@ internal sealed class TimeSearch
     public static IEnumerable<(ArchivePoint Before, ArchivePoint After)> Setbacks(IEnumerable<ObjectName> objects)
     {
         ArchivePoint[] points = [.. objects.Select(static each => each.Last).OrderBy(static point => point.Index).ThenBy(static point => point.Time)];
-        return points.Zip(points.Skip(1)).Where(static pair => pair.Second.Time < pair.First.Time - Skew);
+        return points.Zip(points.Skip(1)).Where(static pair => pair.First.Time - pair.Second.Time > Skew);
     }
 
     /// <summary>Names have only the last mark of each object. Reads the objects in which the time may lie.</summary>
@@ -81,7 +81,7 @@ internal sealed class TimeSearch
     }
 
     private bool MayHoldTime(ArchivePoint before, ArchivePoint after) =>
-        after.Time < before.Time - Skew ? before.Time <= _time || after.Time > _time : before.Time <= _time && after.Time > _time;
+        before.Time - after.Time > Skew ? before.Time <= _time || after.Time > _time : before.Time <= _time && after.Time > _time;
 
     private static List<Span> SpansOf(ArchiveObjects archive, ObjectName name, CancellationToken cancellation)
     {
@@ -98,7 +98,7 @@ internal sealed class TimeSearch
 
             return spans;
         }
-        catch (CorruptionException)
+        catch (IOException failure) when (failure is CorruptionException or UnreadableObjectException { InnerException: FileNotFoundException })
         {
             // Then its time is refused, unless another object has the marks.
             return [];
@@ -116,7 +116,8 @@ internal sealed class TimeSearch
                 pairs.Add((spans[i].End, next));
         }
 
-        if (pairs.Count == 0)
+        // Only a clock that has jumped back can put a time before the first mark between two later ones.
+        if (pairs.Count == 0 || spans[0].End.Time > _time + Skew)
             throw _catalog.Lack(static _ => true);
         if (pairs.FindAll(pair => IsTrusted(pair.From, pair.Next, now)) is not [var (from, after)])
         {
@@ -137,7 +138,7 @@ internal sealed class TimeSearch
         DateTimeOffset until = next?.End.Time ?? _time + Skew;
 
         // Another mark says that something else happened meanwhile.
-        if (_spans.Values.Any(other => other.End.Time > from.Time + Skew && other.End.Time < until - Skew))
+        if (_spans.Values.Any(other => other.End.Time - from.Time > Skew && until - other.End.Time > Skew))
             return false;
         return next is null || (until <= now + AheadMax && (next.TimedAfter <= from.Index || next.End.Revision == from.Revision));
     }

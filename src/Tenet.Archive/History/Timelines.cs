@@ -8,6 +8,9 @@ namespace Tenet.Archive;
 internal sealed record Timeline(ArchiveCatalog Catalog, TimelineOrigin? Origin)
 {
     public string Cluster => Catalog.Cluster;
+
+    /// <summary>The first cluster from which it descends, or itself.</summary>
+    public string Root => Origin?.Root ?? Cluster;
 }
 
 /// <summary>The clusters at one address, and which was restored from which (docs/spec/archive.md, 7).</summary>
@@ -57,7 +60,7 @@ internal sealed class Timelines
     public Timelines Without(string cluster) => new(_all.Where(each => each.Cluster != cluster), _place, Damage);
 
     /// <summary>The other timelines that come from the same first cluster.</summary>
-    public IEnumerable<Timeline> Relatives(Timeline timeline) => _all.Where(each => each != timeline && RootOf(each) == RootOf(timeline));
+    public IEnumerable<Timeline> Relatives(Timeline timeline) => _all.Where(each => each != timeline && each.Root == timeline.Root);
 
     /// <summary>The timeline and those from which it was restored, as far as the archive has them, newest first.</summary>
     public IEnumerable<Timeline> Ancestry(Timeline timeline)
@@ -128,10 +131,8 @@ internal sealed class Timelines
         }
     }
 
-    /// <summary>True if another timeline began after the last entry of this one.</summary>
-    private bool IsSuperseded(Timeline timeline) =>
-        _all.Exists(other => other.Origin is { } origin && origin.Seen.TryGetValue(timeline.Cluster, out ulong seen) && timeline.Catalog.End.Index <= seen);
-
-    /// <summary>The first cluster may have expired. Its ID still tells that its children belong together.</summary>
-    private string RootOf(Timeline timeline) => Ancestry(timeline).Last() is var first && first.Origin is { } origin ? origin.Parent : first.Cluster;
+    /// <summary>True if another timeline began after the last entry of this one. An idle cluster shows by its daily copy that it lives on.</summary>
+    private bool IsSuperseded(Timeline timeline) => _all.Exists(other =>
+        other.Origin is { } origin && origin.Seen.TryGetValue(timeline.Cluster, out ulong seen) && timeline.Catalog.End.Index <= seen
+        && (other.Catalog.IsEmpty || timeline.Catalog.LastWritten - other.Catalog.LastWritten < EndedAfter));
 }

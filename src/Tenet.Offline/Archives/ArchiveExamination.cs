@@ -21,7 +21,6 @@ internal sealed class ArchiveExamination
     private readonly List<string> _problems = [];
     private readonly ForkSides _sides = new();
     private readonly HistoryCheck _check;
-    private int _inClear;
 
     private ArchiveExamination(IEnumerable<ObjectName> objects) => _check = new HistoryCheck(objects) { Claimed = _sides.Add };
 
@@ -31,6 +30,7 @@ internal sealed class ArchiveExamination
         List<ObjectName> all = [.. catalog.Entries, .. catalog.Bases];
         ArchiveExamination examination = new(all);
         using FetchAhead entries = new(archive, catalog.Entries, isParallel, cancellation);
+        int unencrypted = archive.UnencryptedRead;
         List<ObjectName> gone = [];
         List<UnreadableObjectException> unreadable = [];
         for (int i = 0; i < all.Count; i++)
@@ -49,7 +49,9 @@ internal sealed class ArchiveExamination
 
         // A writer deletes what has expired or has been merged. That is a problem only if it leaves a gap.
         ArchiveCatalog present = gone.Count == 0 ? catalog : ArchiveCatalog.Read(archive, catalog.Cluster, cancellation);
-        string[] notes = [.. Setbacks(catalog), .. examination.InClear(archive)];
+        List<string> notes = [.. Setbacks(catalog)];
+        if (archive.UnencryptedRead > unencrypted)
+            notes.Add($"{archive.UnencryptedRead - unencrypted} objects are not encrypted");
         return new ArchiveFindings(all.Count - gone.Count, [.. examination._problems, .. Gaps(present)], notes, examination._sides.Sides());
     }
 
@@ -69,15 +71,12 @@ internal sealed class ArchiveExamination
         TimeSearch.Setbacks(catalog.Entries).Concat(TimeSearch.Setbacks(catalog.Bases)).Take(SetbacksMax)
             .Select(static pair => $"a clock has jumped: {pair.After} follows {pair.Before}. Times that this leaves in doubt are refused");
 
-    private IEnumerable<string> InClear(ArchiveObjects archive) => archive.Keys.CurrentId is not null && _inClear > 0 ? [$"{_inClear} objects are not encrypted"] : [];
-
     /// <returns>Why the object is damaged or cannot be read; null if it is sound.</returns>
     private IOException? Read(ObjectName name, Func<ArchiveObject> open, CancellationToken cancellation)
     {
         try
         {
             using ArchiveObject content = open();
-            _inClear += content.Header.Seal is null ? 1 : 0;
             if (name.Kind == ObjectKind.Log)
             {
                 _ = _check.Read(name, content, cancellation).Count();

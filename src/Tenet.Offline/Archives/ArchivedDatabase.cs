@@ -1,4 +1,5 @@
 using Tenet.Archive;
+using Tenet.Foundation;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Offline.Output;
@@ -36,6 +37,8 @@ internal sealed class ArchivedDatabase(IFileSystem files, ILog log, IProgressLin
             log.Warn($"the archive ends with {end}: what was written later is not in it");
         if (target.Revision == end.Revision && restored.Index < end.Index)
             log.Warn($"later entries have not raised the revision, but may have changed users, roles or leases. The latest state is that of --to-index {end.Index}");
+        if (archive.UnencryptedRead > 0)
+            log.Warn("some objects that were read are not encrypted. They are from before the key was set, or somebody without the key has written them");
         return restored;
     }
 
@@ -56,6 +59,10 @@ internal sealed class ArchivedDatabase(IFileSystem files, ILog log, IProgressLin
                     catalog = ArchiveCatalog.Read(archive, catalog.Cluster, cancellation);
                 catalog = catalog.Without(blamed);
                 if (FirstWay(catalog, revision, index) is not { } other)
+                    throw;
+
+                // A copy of exactly the revision may have later leases and users. Another member's restore, whose download does not fail, would differ.
+                if (other.Base.Last.Revision == revision && failure is not CorruptionException)
                     throw;
                 log.Warn("a part of the archive is damaged or cannot be read; trying without it", new LogField("error", failure.Message));
                 way = other;

@@ -66,7 +66,7 @@ internal sealed class RestorePlan
                 + $"To prevent that, restore with --bump-revision {enough} --mark-compacted");
         }
 
-        return new TimelineOrigin(_cluster, Source.Cluster, state, _bump, now);
+        return new TimelineOrigin(_cluster, Source.Cluster, Source.Root, state, _bump, now);
     }
 
     /// <summary>Each timeline counts its entries anew, so an index alone may mean two states.</summary>

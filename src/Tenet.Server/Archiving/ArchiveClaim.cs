@@ -119,7 +119,7 @@ internal sealed class ArchiveClaim(ArchiveContext archive)
         }
 
         bool isAhead = name.Last.Index > _member.State.AppliedIndex;
-        (Likeness likeness, ArchiveTail? other) = CompareIfSound(name, cancellation);
+        (Likeness likeness, ArchiveTail? other) = CompareIfReadable(name, cancellation);
         if (likeness == Likeness.Different || (isAhead && IsAheadForGood(name.Last.Index)))
         {
             _known.Add(name);
@@ -160,6 +160,20 @@ internal sealed class ArchiveClaim(ArchiveContext archive)
         }
 
         return end;
+    }
+
+    /// <summary>Another's object must not keep this member from writing its own. The upkeep reads it back, and reports why it cannot.</summary>
+    private (Likeness Likeness, ArchiveTail? Tail) CompareIfReadable(ObjectName name, CancellationToken cancellation)
+    {
+        try
+        {
+            return CompareIfSound(name, cancellation);
+        }
+        catch (UnreadableObjectException)
+        {
+            archive.Status.RequestLook();
+            return (Likeness.Unknown, null);
+        }
     }
 
     private (Likeness Likeness, ArchiveTail? Tail) CompareIfSound(ObjectName name, CancellationToken cancellation)

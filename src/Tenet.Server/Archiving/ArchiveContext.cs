@@ -12,6 +12,9 @@ internal sealed class ArchiveContext(LocalMember member, ArchiveObjects objects,
     private const double PeriodShare = 0.75;
 
     private const int LooksPerCopy = 144;
+    private const int PeriodsToArchive = 20;
+
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
 
     public LocalMember Member => member;
 
@@ -36,6 +39,30 @@ internal sealed class ArchiveContext(LocalMember member, ArchiveObjects objects,
 
     /// <exception cref="IOException">The store does not answer.</exception>
     public ArchiveCatalog ReadCatalog(CancellationToken cancellation) => ArchiveCatalog.Read(objects, Cluster, cancellation);
+
+    /// <summary>Has the entries up to an index written now.</summary>
+    /// <param name="index">An entry that has been applied.</param>
+    /// <param name="failure">Makes the exception for the case that they are not.</param>
+    /// <returns>The pauses until they are in the archive.</returns>
+    public IEnumerable<TimeSpan> AwaitArchived(ulong index, Func<string, IOException> failure)
+    {
+        TimeSpan deadline = member.Now + PeriodsToArchive * Period + member.Options.RequestTimeout;
+        bool hasAsked = false;
+        while (!(Status.Facts.Tail?.Last.Index >= index))
+        {
+            if (member.Now > deadline || (hasAsked && Status.Has(ArchiveTrouble.Write)))
+                throw failure("the latest entries have not reached the archive");
+
+            // The entry gets its mark a moment after it was applied.
+            if (!hasAsked && marks.Latest.Point.Index >= index)
+            {
+                Status.RequestWrite();
+                hasAsked = true;
+            }
+
+            yield return Poll;
+        }
+    }
 
     /// <summary>Of the objects with the latest state, the one whose time is nearest to the clock; null if there is none.</summary>
     public ObjectName? Newest(IEnumerable<ObjectName> names) => names.OrderByDescending(static each => each.Last.Index).ThenBy(AgeOf).FirstOrDefault();

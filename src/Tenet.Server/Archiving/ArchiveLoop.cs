@@ -38,7 +38,7 @@ internal sealed class ArchiveLoop(ArchiveContext archive, ArchiveRole role) : IT
     public bool RunTurn()
     {
         long now = _member.Clock.GetTimestamp();
-        if (now < _nextAt)
+        if (!_status.TakeWriteRequest() && now < _nextAt)
             return false;
         _nextAt = now + _period;
         lock (_turn)
@@ -56,18 +56,23 @@ internal sealed class ArchiveLoop(ArchiveContext archive, ArchiveRole role) : IT
             ArchiveDuty duty = role.NextDuty();
             if (!_member.Healing.Serves || (duty == ArchiveDuty.Observe && archive.Marks.Latest.Point.Index <= role.ArchivedIndex))
                 return null;
+            if (duty != ArchiveDuty.Write)
+                _claim.Forget();
             return TryWrite(mayBegin: duty != ArchiveDuty.Observe, cancellation) ? _claim.Tail : null;
         }
     }
 
     private void Run(ArchiveDuty duty, long began)
     {
+        // Others may have written while this member was not the writer, or since it has been.
+        if (duty != ArchiveDuty.Write || !_status.Facts.IsWriter)
+            _claim.Forget();
         _status.SetWriter(duty == ArchiveDuty.Write);
         ArchiveTrouble trouble = duty == ArchiveDuty.Observe ? ArchiveTrouble.Observation : ArchiveTrouble.Write;
         try
         {
             if (duty == ArchiveDuty.Observe)
-                Observe();
+                role.Observe(_member.StoppingToken);
             else if (duty == ArchiveDuty.Finish)
                 Finish();
             else if (!TryWriteAsWriter(began))
@@ -88,12 +93,6 @@ internal sealed class ArchiveLoop(ArchiveContext archive, ArchiveRole role) : IT
         {
             Volatile.Write(ref _writingSince, Idle);
         }
-    }
-
-    private void Observe()
-    {
-        _claim.Forget();
-        role.Observe(_member.StoppingToken);
     }
 
     private void Finish()
@@ -119,7 +118,7 @@ internal sealed class ArchiveLoop(ArchiveContext archive, ArchiveRole role) : IT
     /// <summary>Archives all that the member has applied.</summary>
     /// <param name="mayBegin">True if a new chain may begin, which is of no use without a copy of the database.</param>
     /// <param name="cancellation">Ends the write.</param>
-    /// <returns>False if the archive is ahead of this member, or cannot be continued.</returns>
+    /// <returns>False if the archive is ahead of this member.</returns>
     private bool TryWrite(bool mayBegin, CancellationToken cancellation)
     {
         ulong applied = archive.Marks.Latest.Point.Index;
@@ -137,7 +136,7 @@ internal sealed class ArchiveLoop(ArchiveContext archive, ArchiveRole role) : IT
             }
 
             if (next is null && !mayBegin)
-                return false;
+                throw new IOException("the archive is empty, or ends before the log of this member begins");
             Advance(next ?? Begin(cancellation));
         }
 

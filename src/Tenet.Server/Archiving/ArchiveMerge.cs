@@ -40,6 +40,15 @@ internal sealed class ArchiveMerge(ArchiveContext archive, ArchiveReadBack readB
         archive.Status.Clear(ArchiveTrouble.Merge);
     }
 
+    public void Failed(Exception failure)
+    {
+        archive.Status.Report(ArchiveTrouble.Merge, failure.Message);
+
+        // An object has gone bad since it was read back.
+        if (failure is Foundation.CorruptionException)
+            readBack.Forget();
+    }
+
     /// <summary>The runs of small objects that follow each other and overlap no other.</summary>
     private List<List<ObjectName>> Runs(IReadOnlyList<ObjectName> entries)
     {
@@ -69,7 +78,7 @@ internal sealed class ArchiveMerge(ArchiveContext archive, ArchiveReadBack readB
             Part? part = Read(check, name);
             if (part is null || !Fits(parts, part))
             {
-                Write(parts);
+                Write(part is null ? WithoutLast(parts) : parts);
                 parts.Clear();
                 _passedIndex = part is null ? name.Last.Index : name.First - 1;
             }
@@ -79,8 +88,11 @@ internal sealed class ArchiveMerge(ArchiveContext archive, ArchiveReadBack readB
             yield return TimeSpan.Zero;
         }
 
-        Write(parts);
+        Write(WithoutLast(parts));
     }
+
+    /// <summary>The object after these may be an older release's. That names the one before it, and that release's verify misses it if it is gone.</summary>
+    private static List<Part> WithoutLast(List<Part> parts) => [.. parts.SkipLast(1)];
 
     private static bool Fits(List<Part> parts, Part next) =>
         parts.Count == 0 || (parts[0].Header.Chain!.Origin == next.Header.Chain!.Origin && parts.Sum(static each => each.Bytes) + next.Bytes <= MergedBytesMax);

@@ -13,7 +13,6 @@ internal sealed class ArchiveProof(ArchiveContext archive, MvccStore live, Proof
     private const double IntervalShare = 23.0 / 24;
 
     private const int HashAttempts = 10;
-    private const int PeriodsToArchive = 20;
     private const int StepsPerCheck = 64;
 
     private readonly LocalMember _member = archive.Member;
@@ -76,7 +75,7 @@ internal sealed class ArchiveProof(ArchiveContext archive, MvccStore live, Proof
             }
 
             (ArchivePoint state, HashKvResult hash) = sample.Value;
-            foreach (TimeSpan pause in AwaitArchived(state.Index).Concat(Restore(state, hash)))
+            foreach (TimeSpan pause in archive.AwaitArchived(state.Index, static cause => new ProofPostponedException(cause)).Concat(Restore(state, hash)))
                 yield return pause;
             Record(state with { Time = _member.Clock.GetUtcNow() });
             _member.Log.Info(
@@ -111,13 +110,6 @@ internal sealed class ArchiveProof(ArchiveContext archive, MvccStore live, Proof
             _member.Healing.ReportDamage(damage.Message);
             throw new ProofPostponedException("the database of this member is damaged");
         }
-    }
-
-    private IEnumerable<TimeSpan> AwaitArchived(ulong index)
-    {
-        TimeSpan deadline = _member.Now + PeriodsToArchive * archive.Period + _member.Options.RequestTimeout;
-        while (!(_status.Facts.Tail?.Last.Index >= index))
-            yield return _member.Now < deadline ? archive.Period / 4 : throw new ProofPostponedException("the latest entries have not reached the archive");
     }
 
     private IEnumerable<TimeSpan> Restore(ArchivePoint state, HashKvResult expected)

@@ -39,12 +39,21 @@ internal sealed class ArchiveRetention(ArchiveContext archive)
         if (retention <= TimeSpan.Zero)
             return null;
 
-        // The clock may be wrong, so the copies of as many days as the retention has stay in any case. Days without a copy do not count.
+        // A clock may be wrong now, or may have been. So a copy must be followed by those of as many other days as the retention has, and the copy before it
+        // must be old too. Days without a copy do not count.
         TimeSpan day = _member.Options.ArchiveCopyInterval;
-        int days = (int)Math.Min(int.MaxValue, Math.Ceiling(retention / day));
-        IEnumerable<ObjectName> older = catalog.Bases.GroupBy(each => each.Last.Time.UtcTicks / day.Ticks).SkipLast(days).SelectMany(static copies => copies);
         DateTimeOffset now = _member.Clock.GetUtcNow();
-        return older.OrderBy(static each => each.Last.Index).LastOrDefault(each => now - each.Last.Time >= retention);
+        HashSet<long> laterDays = [];
+        for (int i = catalog.Bases.Count - 1; i >= 0; i--)
+        {
+            laterDays.Add(catalog.Bases[i].Last.Time.UtcTicks / day.Ticks);
+            if (laterDays.Count > Math.Ceiling(retention / day) && IsOld(catalog.Bases[i]) && (i == 0 || IsOld(catalog.Bases[i - 1])))
+                return catalog.Bases[i];
+        }
+
+        return null;
+
+        bool IsOld(ObjectName copy) => now - copy.Last.Time >= retention;
     }
 
     /// <summary>Clusters that have nothing to do with this one are left alone.</summary>

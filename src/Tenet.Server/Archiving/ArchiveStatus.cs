@@ -22,7 +22,7 @@ internal sealed record ArchiveTrouble(string Begins, string Ends, bool IsFailure
 
     public static ArchiveTrouble Copy { get; } = new("failed to archive the database; trying again", "archiving the database works again");
 
-    public static ArchiveTrouble Damage { get; } = new("the archive is damaged and needs a new copy of the database", "the archive has a copy of the database from after its damage");
+    public static ArchiveTrouble Damage { get; } = new("the archive needs a new copy of the database", "the archive has the new copy of the database that it needed");
 
     public static ArchiveTrouble Proof { get; } = new("failed to restore from the archive", "restoring from the archive works again");
 
@@ -74,6 +74,7 @@ internal sealed class ArchiveStatus
     private readonly List<(ArchiveTrouble Kind, string Cause)> _troubles = [];
     private volatile ArchiveFacts _facts = new();
     private int _isLookWanted;
+    private int _isWriteWanted;
 
     public ArchiveStatus(LocalMember member, string place)
     {
@@ -99,6 +100,9 @@ internal sealed class ArchiveStatus
     }
 
     public ArchiveFacts Facts => _facts;
+
+    /// <summary>Wakes the writer of entries.</summary>
+    public WakeSignal WriterSignal { get; } = new();
 
     /// <summary>Wakes the upkeep.</summary>
     public WakeSignal UpkeepSignal { get; } = new();
@@ -182,6 +186,15 @@ internal sealed class ArchiveStatus
     }
 
     public bool TakeLookRequest() => Interlocked.Exchange(ref _isLookWanted, 0) == 1;
+
+    /// <summary>Has the entries written at once.</summary>
+    public void RequestWrite()
+    {
+        Volatile.Write(ref _isWriteWanted, 1);
+        WriterSignal.Set();
+    }
+
+    public bool TakeWriteRequest() => Interlocked.Exchange(ref _isWriteWanted, 0) == 1;
 
     private static double Seconds(ArchivePoint? point) => point?.Time.ToUnixTimeSeconds() ?? 0;
 }

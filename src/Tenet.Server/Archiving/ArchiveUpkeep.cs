@@ -58,7 +58,7 @@ internal sealed class ArchiveUpkeep : ITurn
             new(retention.Expire, Reporter(ArchiveTrouble.Expiry)),
             new(_readBack.Read, failure => _readBack.Failed(_catalog!, failure)),
             new(catalog => _copies.IsDue(catalog) ? Copy() : [], _copies.Failed),
-            new(merge.Run, Reporter(ArchiveTrouble.Merge)),
+            new(merge.Run, merge.Failed),
             new(_proof.Run, _proof.Failed),
         ];
         _job = _round.Length;

@@ -51,17 +51,7 @@ internal sealed class CopySchedule(ArchiveContext archive, DatabaseCopier copier
     public IEnumerable<TimeSpan> Copy()
     {
         _served = Interlocked.Exchange(ref _demand, null);
-        ArchiveTail tail = _status.Facts.Tail ?? throw new IOException("no entry has been archived yet");
-        foreach (TimeSpan pause in copier.Commit())
-            yield return pause;
-        ArchivedCopy copy = copier.Copy(tail, _member.StoppingToken);
-        _afterFailure.Reset();
-        if (_status.Has(ArchiveTrouble.Damage))
-            _afterDamage.Begin();
-        _status.Update(facts => facts with { Copy = copy.Point, Oldest = facts.Oldest ?? copy.Point });
-        _status.Clear(ArchiveTrouble.Copy);
-        _status.Clear(ArchiveTrouble.Damage);
-        Interlocked.Exchange(ref _served, null)?.TrySetResult(copy);
+        return copier.Copy(Copied);
     }
 
     public void Failed(Exception failure)
@@ -81,4 +71,15 @@ internal sealed class CopySchedule(ArchiveContext archive, DatabaseCopier copier
     private bool MayCopy => _afterFailure.IsOver && !_status.IsContested && _status.Facts.Tail is not null;
 
     private bool IsDamaged => _status.Has(ArchiveTrouble.Damage) && _afterDamage.IsOver;
+
+    private void Copied(ArchivedCopy copy)
+    {
+        _afterFailure.Reset();
+        if (_status.Has(ArchiveTrouble.Damage))
+            _afterDamage.Begin();
+        _status.Update(facts => facts with { Copy = copy.Point, Oldest = facts.Oldest ?? copy.Point });
+        _status.Clear(ArchiveTrouble.Copy);
+        _status.Clear(ArchiveTrouble.Damage);
+        Interlocked.Exchange(ref _served, null)?.TrySetResult(copy);
+    }
 }

@@ -22,28 +22,41 @@ internal sealed class DatabaseCopier(ArchiveContext archive, Backend backend, Ba
     /// <summary>The size of the database in bytes.</summary>
     public long Size => backend.Size;
 
-    /// <summary>Has the database committed, so that a copy has all that was applied before the call.</summary>
-    /// <returns>The pauses until that is done.</returns>
-    public IEnumerable<TimeSpan> Commit()
+    /// <summary>Copies the database with all that has been applied.</summary>
+    /// <param name="done">Gets the copy.</param>
+    /// <returns>The pauses between its steps.</returns>
+    public IEnumerable<TimeSpan> Copy(Action<ArchivedCopy> done)
     {
+        // The chain is continued from here, so this must be read before the commit.
+        ArchiveTail tail = archive.Status.Facts.Tail ?? throw new IOException("no entry has been archived yet");
         Task commit = commits.CommitAsync();
         TimeSpan deadline = _member.Now + 10 * _member.Options.RequestTimeout;
         while (!commit.IsCompleted)
             yield return _member.Now < deadline ? CommitPoll : throw new IOException("the member has not committed its database in time");
+
+        // Entries come first. An older release continues after a copy, and would skip those that the archive lacks before it.
+        using BackendImage image = backend.OpenImage();
+        DateTimeOffset time = _member.Clock.GetUtcNow();
+        foreach (TimeSpan pause in archive.AwaitArchived(image.ConsistentIndex, static cause => new IOException(cause)))
+            yield return pause;
+        done(Copy(image, tail, time, _member.StoppingToken));
     }
 
-    /// <summary>Copies the last commit.</summary>
-    /// <param name="tail">An end of the archive from before that commit.</param>
-    /// <param name="cancellation">Ends the copy.</param>
-    public ArchivedCopy Copy(ArchiveTail tail, CancellationToken cancellation)
+    /// <summary>Copies the database of a member that has stopped, and has archived all its entries.</summary>
+    public void CopyLast(ArchiveTail tail, CancellationToken cancellation)
     {
         using BackendImage image = backend.OpenImage();
+        Copy(image, tail, _member.Clock.GetUtcNow(), cancellation);
+    }
+
+    private ArchivedCopy Copy(BackendImage image, ArchiveTail tail, DateTimeOffset time, CancellationToken cancellation)
+    {
         ulong index = image.ConsistentIndex;
         ChainHash chain = (index >= tail.Last.Index ? archive.OwnLog.Extend(tail.Chain, tail.Last.Index, index) : null)
             ?? throw new IOException($"the log of this member does not lead from the end of the archive, entry {tail.Last.Index}, to its database, entry {index}");
 
         // A store without keys is at revision 1.
-        ObjectName name = new(archive.Cluster, ObjectKind.Base, index, new ArchivePoint(index, Math.Max(1, image.Revision), _member.Clock.GetUtcNow()));
+        ObjectName name = new(archive.Cluster, ObjectKind.Base, index, new ArchivePoint(index, Math.Max(1, image.Revision), time));
 
         // A damaged copy would get a valid digest, and the sound ones before it would be deleted in time.
         Verify(image);

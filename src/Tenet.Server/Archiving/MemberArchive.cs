@@ -12,9 +12,6 @@ namespace Tenet.Server.Archiving;
 /// <summary>Puts together the parts that write a member's archive (docs/spec/archive.md), and makes the last write when the member stops.</summary>
 internal sealed class MemberArchive
 {
-    /// <summary>A stop waits so long for the last write.</summary>
-    private static readonly TimeSpan LastWriteMax = TimeSpan.FromSeconds(10);
-
     /// <summary>A store on a network file system may never return. A stop leaves its thread behind after this time.</summary>
     private static readonly TimeSpan TurnEndMax = TimeSpan.FromSeconds(2);
 
@@ -42,7 +39,7 @@ internal sealed class MemberArchive
         Watchdog = new ArchiveWatchdog(_archive, _writer);
         Shells =
         [
-            new("tenet archive", new WakeSignal(), [_writer]) { StopTimeout = TurnEndMax },
+            new("tenet archive", Status.WriterSignal, [_writer]) { StopTimeout = TurnEndMax },
             new("tenet archive upkeep", Status.UpkeepSignal, [_upkeep]) { StopTimeout = TurnEndMax },
         ];
     }
@@ -92,10 +89,11 @@ internal sealed class MemberArchive
         CancellationToken cancellation = end.Token;
         Thread write = new(() => WriteLast(cancellation)) { Name = "tenet archive stop", IsBackground = true };
         write.Start();
-        if (write.Join(LastWriteMax))
+        TimeSpan timeout = _archive.Member.Options.ArchiveStopTimeout;
+        if (write.Join(timeout))
             return;
         end.Cancel();
-        SayLack($"the store has not taken them within {LastWriteMax.TotalSeconds} s");
+        SayLack($"the store has not taken them within {GoDuration.Format(timeout)}");
     }
 
     /// <summary>Ends the upkeep, after the member's last turn.</summary>
@@ -110,7 +108,7 @@ internal sealed class MemberArchive
 
             // A member may stop before its first copy, or before the first after a gap.
             if (Status.Facts.Oldest is null && !Status.IsContested && !_archive.ReadCatalog(cancellation).WaysTo(tail.Last.Index).Any())
-                _copier.Copy(tail, cancellation);
+                _copier.CopyLast(tail, cancellation);
             _archive.Member.Log.Info("the archive has all entries that this member has applied", _archive.Field, new LogField("revision", tail.Last.Revision));
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)

@@ -21,6 +21,7 @@ internal sealed class ConsensusLoop : ITurn
     private static readonly TimeSpan TimeToLeave = TimeSpan.FromSeconds(1);
 
     private readonly MemberEnvironment _environment;
+    private readonly TimeSpan _electionTimeout;
     private readonly EngineState _state;
     private readonly RaftNode _node;
     private readonly MemoryStorage _storage;
@@ -94,6 +95,7 @@ internal sealed class ConsensusLoop : ITurn
         _heals = options.SelfHeal;
         _confState = storage.InitialState.ConfState;
         _budget = member.Usage.Budget;
+        _electionTimeout = options.ElectionTimeout;
         _tail = new LogTail(options.SnapshotCatchUpEntries, options.SnapshotCatchUpBytes);
         if (storage.Count > 0 && storage.Entries(storage.FirstIndex, storage.LastIndex + 1, ulong.MaxValue, out Entry[] recovered) == LogRead.Found)
             _tail.Appended(recovered);
@@ -176,6 +178,10 @@ internal sealed class ConsensusLoop : ITurn
             _firstElection.OnMuteTick();
         else
             TickRaft(now);
+
+        // A member that was frozen has not heard from its leader meanwhile.
+        if (_environment.Clock.GetElapsedTime(_state.LastTickAt, now) > _electionTimeout)
+            _state.LeaderKnownSince = now;
         _state.LastTickAt = now;
         _deadlines.RefuseOverdue(now, _node, _confState);
         _orphans.OnTick(now);

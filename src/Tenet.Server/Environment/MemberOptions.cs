@@ -259,6 +259,9 @@ public sealed record MemberOptions
     /// <summary>The number of entries after which a small database is copied again before that time is over. Tests use a small one.</summary>
     internal ulong ArchiveCopyEntries { get; init; } = 5_000_000;
 
+    /// <summary>How long a stop waits for the last write to the archive. Tests use a short time.</summary>
+    internal TimeSpan ArchiveStopTimeout { get; init; } = TimeSpan.FromSeconds(10);
+
     /// <summary>The least number of small objects that are merged into one. Simulations use a small one.</summary>
     internal int ArchiveMergeObjects { get; init; } = 16;
 

@@ -10,6 +10,8 @@ namespace Tenet.Server.Messages;
 /// </param>
 internal sealed class AppliedMarks(LocalMember member, int countMax = 36_000)
 {
+    private const ulong CatchUpEntries = 500;
+
     private readonly TimeProvider _clock = member.Clock;
     private readonly long _interval = member.Clock.TimestampsOf(TimeSpan.FromMilliseconds(100));
     private readonly long _catchUpTime = member.Clock.TimestampsOf(2 * member.Options.ElectionTimeout);
@@ -19,6 +21,7 @@ internal sealed class AppliedMarks(LocalMember member, int countMax = 36_000)
     private long _compactRevision;
     private long _latestAt;
     private long _nextAt = long.MinValue;
+    private long _caughtUpAt;
     private ulong _term;
     private ulong? _committedAtStart;
 
@@ -84,7 +87,12 @@ internal sealed class AppliedMarks(LocalMember member, int countMax = 36_000)
     {
         EngineState state = member.State;
         _committedAtStart ??= state.CommittedIndex;
-        return after < _committedAtStart || term != _term || term < state.Term || (!state.IsLeader && now - state.LeaderKnownSince < _catchUpTime);
+
+        // A follower that catches up gets one large batch after another.
+        bool wasCatchingUp = now - Math.Max(state.LeaderKnownSince, _caughtUpAt) < _catchUpTime;
+        if (wasCatchingUp && state.CommittedIndex > after + CatchUpEntries)
+            _caughtUpAt = now;
+        return after < _committedAtStart || term != _term || term < state.Term || (!state.IsLeader && wasCatchingUp);
     }
 
     private int CountUpTo(ulong index) => _marks.FindLastIndex(mark => mark.Point.Index <= index) + 1;

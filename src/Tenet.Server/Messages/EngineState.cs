@@ -61,7 +61,7 @@ internal sealed class EngineState
         set => Volatile.Write(ref _leaderSince, value);
     }
 
-    /// <summary>Timestamp of the moment when this member last learned who leads.</summary>
+    /// <summary>Timestamp of the moment since which this member has known its leader without a break.</summary>
     public long LeaderKnownSince
     {
         get => Volatile.Read(ref _leaderKnownSince);

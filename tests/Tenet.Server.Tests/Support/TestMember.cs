@@ -58,6 +58,9 @@ internal sealed class TestMember : IDisposable
     /// <summary>The name of a turn that stands still; null if all run.</summary>
     public string? Stalled { get; set; }
 
+    /// <summary>The name of a second turn that stands still.</summary>
+    public string? AlsoStalled { get; set; }
+
     public MemberEnvironment Environment(IFileSystem disk, ulong seed) => new()
     {
         Files = disk,
@@ -87,7 +90,7 @@ internal sealed class TestMember : IDisposable
         bool worked = false;
         foreach (ITurn turn in _turns)
         {
-            if (turn.Name != Stalled)
+            if (turn.Name != Stalled && turn.Name != AlsoStalled)
                 worked |= turn.RunTurn();
         }
 

@@ -7,27 +7,12 @@ using Tenet.Offline.Output;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server.Tests.Cluster;
 using Tenet.Server.Tests.Support;
-using Tenet.State.Backends;
-using Tenet.State.Leases;
-using Tenet.State.Mvcc;
 
-namespace Tenet.Server.Tests;
+namespace Tenet.Server.Tests.Archiving;
 
 /// <summary>The continuous archive of a member, and databases made from it.</summary>
-public sealed class ArchiveTests
+public sealed class ArchiveTests : ArchiveTestBase
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
-
-    private readonly SimFileSystem _disk = new();
-    private readonly RecordingLog _restoreLog = new();
-    private readonly DirectoryStore _store;
-
-    public ArchiveTests()
-    {
-        _disk.CreateDirectory("/archive");
-        _store = new DirectoryStore(_disk, "/archive");
-    }
-
     [Fact]
     public void Any_revision_can_be_made_again()
     {
@@ -103,7 +88,7 @@ public sealed class ArchiveTests
         member.RunFor(Interval);
         ulong end = Catalog().End.Index;
         Assert.Equal(["ann bob", "ann", ""], new ArchiveTarget[] { new(null, null, end), new(null, null, end - 1), new(revision, null) }.Select(Users));
-        Assert.Contains($"The latest state is that of --to-index {end}", Assert.Single(_restoreLog.Lines, static line => line.Contains("users", StringComparison.Ordinal)), StringComparison.Ordinal);
+        Assert.Contains($"The latest state is that of --to-index {end}", Assert.Single(RestoreLog.Lines, static line => line.Contains("users", StringComparison.Ordinal)), StringComparison.Ordinal);
         Assert.Throws<ArchiveException>(() => Make(new ArchiveTarget(null, null, end + 1)));
 
         string Users(ArchiveTarget target)
@@ -120,7 +105,7 @@ public sealed class ArchiveTests
         member.RunFor(2 * Interval);
         member.Put("k", "v");
         member.RunFor(Interval);
-        (ArchivePoint from, ArchivePoint to) = Assert.Single(ArchiveExamination.Windows(Catalog()));
+        (ArchivePoint from, ArchivePoint to) = Assert.Single(Catalog().Windows());
         Assert.Equal([1, 1, 2, 2], new ArchiveTarget[] { new(from.Revision, null), new(null, from.Time), new(to.Revision, null), new(null, to.Time) }.Select(Restored));
     }
 
@@ -165,11 +150,11 @@ public sealed class ArchiveTests
     [Fact]
     public void A_damaged_database_is_not_copied_and_the_last_sound_copy_stays()
     {
-        using TestMember member = Started(_store, static options => OftenCopied(options) with { ArchiveRetention = TimeSpan.FromMinutes(1) });
+        using TestMember member = Started(Store, static options => OftenCopied(options) with { ArchiveRetention = TimeSpan.FromMinutes(1) });
         for (int i = 0; i < 30; i++)
             member.Put($"old{i}", new string('v', 10_000));
         member.RunFor(2 * Interval);
-        using (Foundation.Files.IFile file = _disk.Open("/data/member/snap/db", Foundation.Files.FileOpenMode.Existing, FileAccess.ReadWrite))
+        using (Foundation.Files.IFile file = Disk.Open("/data/member/snap/db", Foundation.Files.FileOpenMode.Existing, FileAccess.ReadWrite))
         {
             byte[] content = new byte[file.Length];
             file.Read(content, 0);
@@ -191,13 +176,13 @@ public sealed class ArchiveTests
     [Fact]
     public void Entries_are_archived_while_a_copy_of_the_database_is_written()
     {
-        FailingStore store = new(_store);
+        FailingStore store = new(Store);
         using TestMember member = Started(store, OftenCopied);
         member.RunFor(2 * Interval);
         (long written, long archived) = (0, -1);
         store.AroundCopy = copy =>
         {
-            member.Stalled = "archive";
+            member.Stalled = "archive upkeep";
             written = member.Put("k", "during the copy").Header.Revision;
             member.RunFor(Interval);
             member.Stalled = null;
@@ -207,23 +192,27 @@ public sealed class ArchiveTests
         member.RunFor(7 * Interval);
         Assert.Equal(written, archived);
         Assert.Equal(2, Catalog().Bases.Count);
-        Assert.Empty(ArchiveExamination.Verify(_store, Catalog(), NoProgress.Instance, default).Problems);
+        Assert.Empty(Verify().Problems);
     }
 
     [Fact]
-    public void A_slow_store_has_each_write_within_the_interval_also_while_old_objects_are_deleted()
+    public void A_slowStore_has_each_write_within_the_interval_also_while_old_objects_are_deleted()
     {
-        FailingStore store = new(_store);
+        FailingStore store = new(Store);
         using TestMember member = Started(store, static options => OftenCopied(options) with { ArchiveRetention = TimeSpan.FromMinutes(1) });
         member.RunFor(2 * Interval);
         long first = Catalog().Bases[0].Last.Revision;
         Dictionary<long, DateTimeOffset> writtenAt = [];
         List<TimeSpan> waits = [];
-        store.BeforeChange = () =>
+        store.BeforeChange = name =>
         {
-            member.Stalled = "archive";
+            // Only the thread that has called the store waits for it.
+            string? stalled = member.Stalled;
+            bool isWriter = ObjectName.Parse(name) is { Kind: ObjectKind.Log } entries && entries.First > Catalog().Entries[^1].Last.Index;
+            member.Stalled = isWriter ? "archive" : "archive upkeep";
+            member.AlsoStalled = stalled;
             PutAndWait(TimeSpan.FromSeconds(1.2));
-            member.Stalled = null;
+            (member.Stalled, member.AlsoStalled) = (stalled, null);
         };
         for (int i = 0; i < 400; i++)
             PutAndWait(TimeSpan.FromSeconds(0.5));
@@ -236,7 +225,7 @@ public sealed class ArchiveTests
         {
             writtenAt[member.Put("k", "v").Header.Revision] = member.Clock.GetUtcNow();
             member.RunFor(time);
-            if (writtenAt.TryGetValue(Math.Max(Catalog().Tail!.Last.Revision, 1) + 1, out DateTimeOffset oldestMissing))
+            if (writtenAt.TryGetValue(Math.Max(Catalog().Entries.Max(static each => each.Last.Revision), 1) + 1, out DateTimeOffset oldestMissing))
                 waits.Add(member.Clock.GetUtcNow() - oldestMissing);
         }
     }
@@ -253,7 +242,7 @@ public sealed class ArchiveTests
         Assert.Equal(501, Restored(default));
         long bytes = Catalog().Entries.Sum(name =>
         {
-            using Stream content = _store.Read(name.ToString(), default);
+            using Stream content = Store.Read(name.ToString(), default);
             return content.Length;
         });
         Assert.InRange(bytes, 1, 500 * Value.Length / 4);
@@ -267,19 +256,19 @@ public sealed class ArchiveTests
             using TestMember member = Started();
             member.Put("k", $"{life}");
             member.RunFor(2 * Interval);
-            member.Put("lost with the archive's interval", "but not with the log");
+            member.Put("after the last turn", "but before the stop");
         }
 
-        ArchiveCatalog catalog = ArchiveCatalog.Read(_store, Assert.Single(ArchiveCatalog.Clusters(_store, default)), default);
+        ArchiveCatalog catalog = Catalog();
         Assert.Single(catalog.Bases);
         using Made made = Make(default);
-        Assert.Equal(6, made.Store.CurrentRevision);
+        Assert.Equal(7, made.Store.CurrentRevision);
     }
 
     [Fact]
     public void New_leaders_continue_the_archive_without_a_gap()
     {
-        TestCluster cluster = new() { Archive = _store };
+        TestCluster cluster = new() { Archive = Store };
         cluster.Members.ForEach(static member => member.Start());
         SeededRandom random = new(3);
         for (int i = 0; i < 6; i++)
@@ -295,18 +284,18 @@ public sealed class ArchiveTests
         cluster.RunFor(2 * Interval);
         cluster.Settle();
         HashKVResponse hash = cluster.Run(cluster.Leader.Running.Maintenance.HashKv(new HashKVRequest(), cluster.Call));
-        ArchiveCatalog catalog = ArchiveCatalog.Read(_store, Assert.Single(ArchiveCatalog.Clusters(_store, default)), default);
-        Assert.Equal(hash.HashRevision, Assert.Single(ArchiveExamination.Windows(catalog)).To.Revision);
-        Assert.Empty(ArchiveExamination.Verify(_store, catalog, NoProgress.Instance, default).Problems);
+        ArchiveCatalog catalog = Catalog();
+        Assert.Equal(hash.HashRevision, Assert.Single(catalog.Windows()).To.Revision);
+        Assert.Empty(Verify().Problems);
         using Made made = Make(new ArchiveTarget(hash.HashRevision, null));
         Assert.Equal(hash.Hash, made.Store.HashKv(0).Response!.Hash);
     }
 
     [Fact]
-    public void While_the_store_is_away_the_member_serves_and_says_so()
+    public void While_theStore_is_away_the_member_serves_and_says_so()
     {
-        FailingStore store = new(_store);
-        using TestMember member = TestMember.Started(_disk, replace: environment => environment with { Archive = store });
+        FailingStore store = new(Store);
+        using TestMember member = TestMember.Started(Disk, replace: environment => environment with { Archive = store });
         member.RunFor(2 * Interval);
         store.Fails = true;
         for (int i = 0; i < 5; i++)
@@ -326,7 +315,7 @@ public sealed class ArchiveTests
     [Fact]
     public void A_leader_whose_last_write_failed_reports_nothing_of_the_archive_as_a_follower()
     {
-        FailingStore store = new(_store);
+        FailingStore store = new(Store);
         TestCluster cluster = new() { Archive = store };
         cluster.Members.ForEach(static member => member.Start());
         ClusterMemberUnderTest first = cluster.Leader;
@@ -340,16 +329,19 @@ public sealed class ArchiveTests
         Assert.Null(cluster.Run(first.Running.Engine.Requests.Leadership.MoveAsync(new(cluster.FollowerOf(first).Id), default)));
         cluster.RunFor(Interval);
         Assert.Equal(
-            ["tenet_archive_failing 0", "tenet_archive_last_success_timestamp_seconds 0", "tenet_archive_revision 0"],
+            [
+                "tenet_archive_failing 0", "tenet_archive_last_copy_timestamp_seconds 0", "tenet_archive_last_proof_timestamp_seconds 0",
+                "tenet_archive_last_success_timestamp_seconds 0", "tenet_archive_revision 0", "tenet_archive_writer 0",
+            ],
             first.Metrics.Where(static line => line.StartsWith("tenet_archive_", StringComparison.Ordinal)));
     }
 
     [Fact]
     public void The_log_keeps_what_the_archive_lacks()
     {
-        FailingStore store = new(_store);
+        FailingStore store = new(Store);
         using TestMember member = TestMember.Started(
-            _disk,
+            Disk,
             static options => options with { SnapshotCount = 10 },
             replace: environment => environment with { Archive = store, WalSegmentBytes = 64_000 });
         member.RunFor(2 * Interval);
@@ -361,14 +353,14 @@ public sealed class ArchiveTests
             member.RunFor(TimeSpan.FromSeconds(1));
         }
 
-        Assert.InRange(_disk.List("/data/member/wal").Count, 15, 40);
+        Assert.InRange(Disk.List("/data/member/wal").Count, 15, 40);
         store.Fails = false;
         member.RunFor(2 * Interval);
         Assert.DoesNotContain(member.Log.Lines, static line => line.Contains("archiving the database anew", StringComparison.Ordinal));
         using Made made = Make(new ArchiveTarget(77, null));
         Assert.Equal(77, made.Store.CurrentRevision);
         member.RunFor(TimeSpan.FromMinutes(1));
-        Assert.InRange(_disk.List("/data/member/wal").Count, 1, 6);
+        Assert.InRange(Disk.List("/data/member/wal").Count, 1, 6);
     }
 
     [Fact]
@@ -384,7 +376,7 @@ public sealed class ArchiveTests
         }
 
         SeededRandom random = new(5);
-        foreach (string name in Catalog().WaysTo(default)[0].SelectMany(static name => Enumerable.Repeat(name.ToString(), 60)))
+        foreach (string name in Catalog().Entries.Where(each => each.Last.Index > Catalog().Bases[0].Last.Index).Concat(Catalog().Bases).SelectMany(static name => Enumerable.Repeat(name.ToString(), 60)))
         {
             using (Damage(name, random))
             {
@@ -394,12 +386,12 @@ public sealed class ArchiveTests
         }
 
         // The header has the version and the digest of the object before, so damage there could be taken for something else.
-        string last = $"/archive/{Catalog().Tail}";
+        string last = $"/archive/{Catalog().Entries[^1]}";
         for (int offset = 0; offset < 220; offset++)
         {
-            _disk.FlipBit(last, offset, 1);
+            Disk.FlipBit(last, offset, 1);
             Assert.Equal(last, Assert.Throws<Foundation.CorruptionException>(() => Make(default).Dispose()).File);
-            _disk.FlipBit(last, offset, 1);
+            Disk.FlipBit(last, offset, 1);
         }
 
         Make(default).Dispose();
@@ -408,7 +400,7 @@ public sealed class ArchiveTests
     [Fact]
     public void New_copies_of_the_database_leave_no_gap()
     {
-        FailingStore store = new(_store);
+        FailingStore store = new(Store);
         using TestMember member = Started(store, OftenCopied);
         for (int i = 0; i < 60; i++)
         {
@@ -421,7 +413,7 @@ public sealed class ArchiveTests
 
         ArchiveCatalog catalog = Catalog();
         Assert.InRange(catalog.Bases.Count, 6, 10);
-        Assert.Equal(60, Assert.Single(ArchiveExamination.Windows(catalog)).To.Revision);
+        Assert.Equal(60, Assert.Single(catalog.Windows()).To.Revision);
         for (long revision = 2; revision <= 60; revision++)
         {
             using Made made = Make(new ArchiveTarget(revision, null));
@@ -432,7 +424,7 @@ public sealed class ArchiveTests
     [Fact]
     public void A_busy_cluster_is_copied_more_often_so_that_a_restore_applies_few_entries()
     {
-        using TestMember member = Started(_store, static options => options with { ArchiveCopyEntries = 1_000 });
+        using TestMember member = Started(Store, static options => options with { ArchiveCopyEntries = 1_000 });
         for (int i = 1; i <= 5_000; i++)
         {
             long revision = member.Put("k", "v").Header.Revision;
@@ -442,10 +434,10 @@ public sealed class ArchiveTests
             member.RunFor(Interval);
         }
 
-        IReadOnlyList<ObjectName> way = Catalog().WaysTo(default)[0];
-        Assert.InRange(way[^1].Last.Index - way[0].Last.Index, 0ul, 1_200ul);
+        RestoreWay way = Catalog().WaysTo(Catalog().End.Index).First();
+        Assert.InRange(way.Last - way.Base.Last.Index, 0ul, 1_200ul);
         Assert.InRange(Catalog().Bases.Count, 4, 6);
-        Assert.Equal(5_001, Assert.Single(ArchiveExamination.Windows(Catalog())).To.Revision);
+        Assert.Equal(5_001, Assert.Single(Catalog().Windows()).To.Revision);
         Assert.Equal(5_001, Restored(default));
     }
 
@@ -462,29 +454,29 @@ public sealed class ArchiveTests
         }
 
         RecordedProgress progress = new();
-        new ArchivedDatabase(_disk, NoLog.Instance, progress).Build(_store, Catalog().Tail!.Cluster, default, "/made", default);
-        Assert.Equal(["megabytes copied 0/0", "applying 90/100", "applying 100/100"], progress.Lines.Distinct());
+        new ArchivedDatabase(Disk, NoLog.Instance, progress).Build(Objects, Catalog(), default, "/made", default);
+        Assert.Equal(["megabytes copied 0/0", .. Enumerable.Range(1, 6).Select(static step => $"applying {16 * step}/100"), "applying 100/100"], progress.Lines.Distinct());
     }
 
     [Fact]
     public void Old_objects_are_deleted_and_the_rest_is_whole()
     {
-        using TestMember member = Started(_store, static options => OftenCopied(options) with { ArchiveRetention = TimeSpan.FromMinutes(3) });
+        using TestMember member = Started(Store, static options => OftenCopied(options) with { ArchiveRetention = TimeSpan.FromMinutes(3) });
         for (int i = 0; i < 60; i++)
         {
             member.Put("k", $"{i}");
             member.RunFor(Interval);
         }
 
-        ArchiveExamination.Window window = Assert.Single(ArchiveExamination.Windows(Catalog()));
+        RestoreWindow window = Assert.Single(Catalog().Windows());
         Assert.InRange(window.To.Time - window.From.Time, TimeSpan.FromMinutes(3), TimeSpan.FromMinutes(5));
-        Assert.Empty(ArchiveExamination.Verify(_store, Catalog(), NoProgress.Instance, default).Problems);
+        Assert.Empty(Verify().Problems);
     }
 
     [Fact]
     public void Old_copies_of_an_idle_cluster_are_deleted_too()
     {
-        using TestMember member = Started(_store, static options => OftenCopied(options) with { ArchiveRetention = TimeSpan.FromMinutes(3) });
+        using TestMember member = Started(Store, static options => OftenCopied(options) with { ArchiveRetention = TimeSpan.FromMinutes(3) });
         member.Put("k", "v");
         member.RunFor(TimeSpan.FromMinutes(15));
         Assert.InRange(Catalog().Bases.Count, 3, 5);
@@ -494,7 +486,7 @@ public sealed class ArchiveTests
     [Fact]
     public void A_copy_with_the_wanted_revision_replaces_damaged_entries()
     {
-        using TestMember member = Started(_store, OftenCopied);
+        using TestMember member = Started(Store, OftenCopied);
         member.RunFor(2 * Interval);
         member.Put("k", "v");
         member.RunFor(TimeSpan.FromSeconds(70));
@@ -505,7 +497,7 @@ public sealed class ArchiveTests
     [Fact]
     public void What_a_missing_object_had_is_refused_and_not_replaced_by_an_earlier_state()
     {
-        using TestMember member = Started(_store, OftenCopied);
+        using TestMember member = Started(Store, OftenCopied);
         List<DateTimeOffset> times = [];
         for (int i = 0; i < 20; i++)
         {
@@ -516,8 +508,8 @@ public sealed class ArchiveTests
         }
 
         ObjectName lost = Catalog().Entries.First(static entries => entries.Last.Revision == 16);
-        _store.Delete(lost.ToString(), default);
-        Assert.StartsWith(lost.ToString(), Assert.Single(ArchiveExamination.Verify(_store, Catalog(), NoProgress.Instance, default).Problems), StringComparison.Ordinal);
+        Store.Delete(lost.ToString(), default);
+        Assert.EndsWith($"entry {lost.First} is missing", Assert.Single(Verify().Problems), StringComparison.Ordinal);
 
         // The next copy was made after revision 20.
         Assert.Equal(15, Restored(new ArchiveTarget(15, null)));
@@ -534,8 +526,8 @@ public sealed class ArchiveTests
             first.RunFor(2 * Interval);
         }
 
-        IReadOnlyList<string> before = _store.List("", default);
-        using TestMember second = TestMember.Started(new SimFileSystem(), seed: 7, replace: environment => environment with { Archive = _store });
+        IReadOnlyList<string> before = Store.List("", default);
+        using TestMember second = TestMember.Started(new SimFileSystem(), seed: 7, replace: environment => environment with { Archive = Store });
         for (int i = 0; i < 20; i++)
         {
             second.Put("k", $"second {i}");
@@ -543,7 +535,7 @@ public sealed class ArchiveTests
         }
 
         Assert.Single(second.Log.Lines, static line => line.Contains("give this cluster a --backup-url of its own", StringComparison.Ordinal));
-        Assert.Equal(before, _store.List("", default));
+        Assert.Equal(before, Store.List("", default));
     }
 
     [Fact]
@@ -555,9 +547,9 @@ public sealed class ArchiveTests
             first.RunFor(2 * Interval);
         }
 
-        IReadOnlyList<string> before = _store.List("", default);
+        IReadOnlyList<string> before = Store.List("", default);
         using TestMember second = TestMember.Started(
-            new SimFileSystem(), static options => options with { SnapshotCount = 10 }, seed: 7, replace: environment => environment with { Archive = _store, WalSegmentBytes = 16_000 });
+            new SimFileSystem(), static options => options with { SnapshotCount = 10 }, seed: 7, replace: environment => environment with { Archive = Store, WalSegmentBytes = 16_000 });
         for (int i = 0; i < 200; i++)
         {
             second.Put("k", new string('v', 8_000));
@@ -565,13 +557,13 @@ public sealed class ArchiveTests
         }
 
         Assert.DoesNotContain("0000000000000000-0000000000000000.wal", second.Disk.List("/data/member/wal"));
-        Assert.Equal(before, _store.List("", default));
+        Assert.Equal(before, Store.List("", default));
     }
 
     [Fact]
-    public void Whatever_a_store_throws_the_member_serves()
+    public void Whatever_aStore_throws_the_member_serves()
     {
-        FailingStore store = new(_store) { Failure = new InvalidOperationException("the credentials have expired") };
+        FailingStore store = new(Store) { Failure = new InvalidOperationException("the credentials have expired") };
         using TestMember member = Started(store);
         store.Fails = true;
         member.RunFor(2 * Interval);
@@ -585,13 +577,13 @@ public sealed class ArchiveTests
     [Fact]
     public void An_object_that_was_written_to_a_directory_survives_a_power_failure()
     {
-        _disk.SyncDirectory("/");
+        Disk.SyncDirectory("/");
         byte[] content = [.. Enumerable.Range(0, 20_000).Select(static i => (byte)(1 + (i % 255)))];
-        _store.Write("entries/object", stream => stream.Write(content), default);
+        Store.Write("entries/object", stream => stream.Write(content), default);
         SeededRandom random = new(1);
         for (int i = 0; i < 50; i++)
         {
-            using Stream stored = new DirectoryStore(_disk.Crash(random), "/archive").Read("entries/object", default);
+            using Stream stored = new DirectoryStore(Disk.Crash(random), "/archive").Read("entries/object", default);
             using MemoryStream found = new();
             stored.CopyTo(found);
             Assert.Equal(content, found.ToArray());
@@ -601,11 +593,11 @@ public sealed class ArchiveTests
     [Fact]
     public void A_directory_that_is_missing_is_not_created()
     {
-        _disk.DeleteDirectory("/archive");
+        Disk.DeleteDirectory("/archive");
         using TestMember member = Started();
         member.RunFor(2 * Interval);
         Assert.Single(member.Log.Lines, static line => line.Contains("/archive does not exist", StringComparison.Ordinal));
-        Assert.False(_disk.DirectoryExists("/archive"));
+        Assert.False(Disk.DirectoryExists("/archive"));
     }
 
     [Fact]
@@ -618,12 +610,12 @@ public sealed class ArchiveTests
             first.RunFor(2 * Interval);
         }
 
-        using (Damage(Catalog().Tail!.ToString(), new SeededRandom(2)))
+        using (Damage(Catalog().Entries[^1].ToString(), new SeededRandom(2)))
         {
             using TestMember second = Started();
             second.Put("k", "2");
             second.RunFor(2 * Interval);
-            Assert.Single(ArchiveExamination.Windows(Catalog()));
+            Assert.Single(Catalog().Windows());
             Assert.Equal(2, Restored(new ArchiveTarget(2, null)));
             Assert.Equal(3, Restored(default));
         }
@@ -632,7 +624,7 @@ public sealed class ArchiveTests
     [Fact]
     public void An_earlier_copy_of_the_database_replaces_a_damaged_one()
     {
-        using TestMember member = Started(_store, OftenCopied);
+        using TestMember member = Started(Store, OftenCopied);
         for (int i = 0; i < 20; i++)
         {
             member.Put("k", $"{i}");
@@ -652,7 +644,7 @@ public sealed class ArchiveTests
     {
         Func<MemberOptions, MemberOptions> configure = static options => OftenCopied(options) with { ArchiveRetention = TimeSpan.FromMinutes(5), ArchiveCopyEntries = 500 };
         DateTimeOffset now;
-        using (TestMember member = Started(_store, configure))
+        using (TestMember member = Started(Store, configure))
         {
             for (int i = 0; i < 40; i++)
             {
@@ -665,7 +657,7 @@ public sealed class ArchiveTests
         }
 
         int copies = Catalog().Bases.Count;
-        using TestMember ahead = new(_disk, configure, clock: new VirtualClock(now.AddDays(8)), replace: environment => environment with { Archive = _store });
+        using TestMember ahead = new(Disk, configure, clock: new VirtualClock(now.AddDays(8)), replace: environment => environment with { Archive = Store });
         ahead.Run(ahead.Member.Ready);
         ahead.RunFor(2 * Interval);
         Assert.True(Catalog().Bases[^1].Last.Time > now.AddDays(7), "there is no new copy");
@@ -674,110 +666,5 @@ public sealed class ArchiveTests
 
         // Of five copy intervals, one is that of the wrong time, and the last one before it has only begun.
         Assert.InRange(now - Catalog().Bases[0].Last.Time, TimeSpan.FromMinutes(3), TimeSpan.FromMinutes(7));
-    }
-
-    private static MemberOptions OftenCopied(MemberOptions options) => options with { ArchiveCopyInterval = TimeSpan.FromMinutes(1) };
-
-    private ArchiveCatalog Catalog() => ArchiveCatalog.Read(_store, Assert.Single(ArchiveCatalog.Clusters(_store, default)), default);
-
-    private long Restored(ArchiveTarget target)
-    {
-        using Made made = Make(target);
-        return made.Store.CurrentRevision;
-    }
-
-    /// <summary>Changes a byte of an object until the result is disposed.</summary>
-    private Undo Damage(string name, SeededRandom random)
-    {
-        using Foundation.Files.IFile file = _disk.Open($"/archive/{name}", Foundation.Files.FileOpenMode.Existing, FileAccess.ReadWrite);
-        long at = random.Next((int)file.Length);
-        byte[] one = new byte[1];
-        file.Read(one, at);
-        file.Write([(byte)(one[0] ^ (1 << random.Next(8)))], at);
-        return new Undo(() =>
-        {
-            using Foundation.Files.IFile again = _disk.Open($"/archive/{name}", Foundation.Files.FileOpenMode.Existing, FileAccess.ReadWrite);
-            again.Write(one, at);
-        });
-    }
-
-    private TestMember Started(IArchiveStore store, Func<MemberOptions, MemberOptions>? configure = null) =>
-        TestMember.Started(_disk, configure, replace: environment => environment with { Archive = store });
-
-    private TestMember Started() => TestMember.Started(_disk, replace: environment => environment with { Archive = _store });
-
-    private Made Make(ArchiveTarget target)
-    {
-        string cluster = Assert.Single(ArchiveCatalog.Clusters(_store, default));
-        _disk.DeleteFile("/made");
-        new ArchivedDatabase(_disk, _restoreLog, NoProgress.Instance).Build(_store, cluster, target, "/made", default);
-        return new Made(Backend.Open(_disk, "/made", new BackendOptions()));
-    }
-
-    private sealed class FailingStore(IArchiveStore store) : IArchiveStore
-    {
-        public bool Fails { get; set; }
-
-        public string Place => store.Place;
-
-        public Exception Failure { get; init; } = new IOException("the store is away");
-
-        /// <summary>Called in place of writing the content of a copy of the database, which has not appeared yet.</summary>
-        public Action<Action> AroundCopy { get; set; } = static copy => copy();
-
-        /// <summary>Called before each write and each deletion.</summary>
-        public Action? BeforeChange { get; set; }
-
-        private IArchiveStore Store => Fails ? throw Failure : store;
-
-        public IReadOnlyList<string> List(string prefix, CancellationToken cancellation) => Store.List(prefix, cancellation);
-
-        public Stream Read(string name, CancellationToken cancellation) => Store.Read(name, cancellation);
-
-        public void Write(string name, Action<Stream> content, CancellationToken cancellation)
-        {
-            BeforeChange?.Invoke();
-            Store.Write(name, ObjectName.Parse(name)!.IsBase ? target => AroundCopy(() => content(target)) : content, cancellation);
-        }
-
-        public void Delete(string name, CancellationToken cancellation)
-        {
-            BeforeChange?.Invoke();
-            Store.Delete(name, cancellation);
-        }
-    }
-
-    private sealed class RecordedProgress : IProgressLine
-    {
-        public List<string> Lines { get; } = [];
-
-        public void Report(string what, long done, long all) => Lines.Add($"{what} {done}/{all}");
-    }
-
-    private sealed class Undo(Action undo) : IDisposable
-    {
-        public void Dispose() => undo();
-    }
-
-    private sealed class Made : IDisposable
-    {
-        public Made(Backend backend)
-        {
-            Backend = backend;
-            Lessor = new Lessor(backend, new LessorOptions());
-            Store = MvccStore.Restore(backend, Lessor, SequentialRunner.Instance);
-        }
-
-        public Backend Backend { get; }
-
-        public Lessor Lessor { get; }
-
-        public MvccStore Store { get; }
-
-        public void Dispose()
-        {
-            Store.Dispose();
-            Backend.Dispose();
-        }
     }
 }
