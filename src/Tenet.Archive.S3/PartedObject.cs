@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Security.Cryptography;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Tenet.Foundation;
@@ -8,15 +10,16 @@ namespace Tenet.Archive;
 /// Uploads an object in parts, so that its size need not be known and it need not fit in memory. A small object is sent in one request. Requests are
 /// signed as a whole, not in chunks: some compatible stores save the chunk signatures as content.
 /// </summary>
-internal sealed class PartedObject(IAmazonS3 client, string bucket, string key, CancellationToken cancellation) : SequentialStream
+internal sealed class PartedObject(IAmazonS3 client, S3Calls calls, string bucket, string key, CancellationToken cancellation) : SequentialStream
 {
-    /// <summary>Amazon allows 10,000 parts of at least 5 MB: with this size, an object can have 160 GB.</summary>
-    private const int PartBytes = 16 << 20;
-
     private static readonly TimeSpan AbortMax = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan CancelledAbortMax = TimeSpan.FromMilliseconds(250);
 
-    private readonly MemoryStream _part = new();
+    private readonly string _what = $"write s3://{bucket}/{key}";
+    private readonly int _partBytes = calls.Limits.PartBytes;
     private readonly List<PartETag> _sent = [];
+    private byte[] _part = [];
+    private int _length;
     private string? _upload;
 
     public override bool CanWrite => true;
@@ -25,33 +28,41 @@ internal sealed class PartedObject(IAmazonS3 client, string bucket, string key, 
     {
         while (buffer.Length > 0)
         {
-            int count = (int)Math.Min(buffer.Length, PartBytes - _part.Length);
-            _part.Write(buffer[..count]);
+            int count = Math.Min(buffer.Length, _partBytes - _length);
+
+            // Most objects are small. One that is not gets a whole part at once, which leaves little garbage.
+            if (_length + count > _part.Length)
+                Array.Resize(ref _part, _length + count > _partBytes / 16 ? _partBytes : Math.Max(_length + count, 2 * _part.Length));
+            buffer[..count].CopyTo(_part.AsSpan(_length));
+            _length += count;
             buffer = buffer[count..];
-            if (_part.Length == PartBytes)
-                S3Store.Run(SendPartAsync, cancellation);
+            if (_length == _partBytes)
+                SendPart();
         }
     }
 
     public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
 
     /// <summary>Completes the upload, which makes the object visible.</summary>
-    public async Task<bool> CompleteAsync()
+    public void Complete()
     {
         if (_upload is null)
         {
-            _part.Position = 0;
-            await client.PutObjectAsync(
-                new PutObjectRequest { BucketName = bucket, Key = key, InputStream = _part, AutoCloseStream = false, UseChunkEncoding = false },
-                cancellation).ConfigureAwait(false);
-            return true;
+            string digest = Digest();
+            calls.Run(
+                _what,
+                end => client.PutObjectAsync(new PutObjectRequest { BucketName = bucket, Key = key, InputStream = Content(), MD5Digest = digest, UseChunkEncoding = false }, end),
+                cancellation);
+            return;
         }
 
-        if (_part.Length > 0)
-            await SendPartAsync().ConfigureAwait(false);
-        await client.CompleteMultipartUploadAsync(
-            new CompleteMultipartUploadRequest { BucketName = bucket, Key = key, UploadId = _upload, PartETags = _sent }, cancellation).ConfigureAwait(false);
-        return true;
+        if (_length > 0)
+            SendPart();
+        calls.Run(
+            _what,
+            end => client.CompleteMultipartUploadAsync(new CompleteMultipartUploadRequest { BucketName = bucket, Key = key, UploadId = _upload, PartETags = _sent }, end),
+            cancellation,
+            calls.Limits.Joining(_sent.Count));
     }
 
     /// <summary>Aborts the upload. Otherwise its parts would stay invisible, but would be billed.</summary>
@@ -61,31 +72,33 @@ internal sealed class PartedObject(IAmazonS3 client, string bucket, string key, 
             return;
         try
         {
-            // Uses its own short timeout: the member may be stopping, so its token may be cancelled and the usual timeout is too long.
-            using CancellationTokenSource end = new(AbortMax);
-            S3Store.Run(() => client.AbortMultipartUploadAsync(bucket, key, _upload, end.Token), end.Token);
+            // A member that stops has cancelled the token. It can spare the time of one quick request.
+            using CancellationTokenSource limit = new(AbortMax);
+            using CancellationTokenRegistration hurry = cancellation.Register(() => limit.CancelAfter(CancelledAbortMax));
+            Attempt.RunAsync(end => client.AbortMultipartUploadAsync(bucket, key, _upload, end), AbortMax, streams: false, limit.Token).GetAwaiter().GetResult();
         }
-        catch (Exception failure) when (failure is IOException or OperationCanceledException)
+        catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             // The earlier failure is the one to report. A lifecycle rule of the bucket can delete unfinished uploads.
         }
     }
 
-    protected override void Dispose(bool disposing)
+    private void SendPart()
     {
-        if (disposing)
-            _part.Dispose();
-        base.Dispose(disposing);
+        _upload ??= calls.Run(_what, end => client.InitiateMultipartUploadAsync(bucket, key, end), cancellation).UploadId;
+        (int number, string digest) = (_sent.Count + 1, Digest());
+        UploadPartRequest Request() =>
+            new() { BucketName = bucket, Key = key, UploadId = _upload, PartNumber = number, PartSize = _length, InputStream = Content(), MD5Digest = digest, UseChunkEncoding = false };
+        UploadPartResponse sent = calls.Run(_what, end => client.UploadPartAsync(Request(), end), cancellation);
+        _sent.Add(new PartETag(number, sent.ETag));
+        _length = 0;
     }
 
-    private async Task<bool> SendPartAsync()
-    {
-        _upload ??= (await client.InitiateMultipartUploadAsync(bucket, key, cancellation).ConfigureAwait(false)).UploadId;
-        _part.Position = 0;
-        UploadPartRequest part = new() { BucketName = bucket, Key = key, UploadId = _upload, PartNumber = _sent.Count + 1, PartSize = _part.Length, InputStream = _part, UseChunkEncoding = false };
-        UploadPartResponse sent = await client.UploadPartAsync(part, cancellation).ConfigureAwait(false);
-        _sent.Add(new PartETag(sent.PartNumber ?? _sent.Count + 1, sent.ETag));
-        _part.SetLength(0);
-        return true;
-    }
+    /// <summary>Each attempt has a stream of its own, because one that was given up may still move the position.</summary>
+    private MemoryStream Content() => new(_part, 0, _length, writable: false);
+
+    /// <summary>A bucket with Object Lock takes no upload without a checksum, and this is the one that all stores know.</summary>
+    [SuppressMessage("Security", "CA5351", Justification = "S3 prescribes it, against accidents.")]
+    [SuppressMessage("ApiDesign", "RS0030", Justification = "The store has required OpenSSL.")]
+    private string Digest() => Convert.ToBase64String(MD5.HashData(_part.AsSpan(0, _length)));
 }

@@ -1,23 +1,21 @@
-using System.Net;
 using Amazon.Runtime;
+using Amazon.Runtime.Credentials;
+using Amazon.Runtime.Internal;
 using Amazon.S3;
 using Amazon.S3.Model;
-using Tenet.Foundation;
 using Tenet.Foundation.Certificates;
 
 namespace Tenet.Archive;
 
 /// <summary>An archive in a bucket of Amazon S3 or a compatible store.</summary>
 /// <remarks>
-/// Credentials and region come from where users of the SDK expect them: environment variables, <c>~/.aws</c>, or the role of the machine.
+/// Credentials and region come from where users of the SDK expect them: environment variables, <c>~/.aws</c>, or the role of the machine or the pod.
+/// A request that stands still or fails in passing is repeated, and a download is resumed. Any number of threads may use a store at once.
 /// </remarks>
 public sealed class S3Store : IArchiveStore, IDisposable
 {
-    /// <summary>The timeout of one request: enough for a part of 16 MB at 450 kbit/s. The SDK would wait for weeks.</summary>
-    private static readonly TimeSpan RequestMax = TimeSpan.FromMinutes(5);
-
-    private static readonly TimeSpan ConnectMax = TimeSpan.FromSeconds(30);
-
+    private readonly S3Connections _connections;
+    private readonly S3Calls _calls;
     private readonly AmazonS3Client _client;
     private readonly string _bucket;
     private readonly string _prefix;
@@ -28,6 +26,11 @@ public sealed class S3Store : IArchiveStore, IDisposable
     /// <param name="endpoint">The address of a store that is not Amazon's; null for Amazon's.</param>
     /// <exception cref="IOException">The settings of the SDK are incomplete, or OpenSSL is missing.</exception>
     public S3Store(string bucket, string prefix, Uri? endpoint = null)
+        : this(bucket, prefix, endpoint, new S3Limits(), static () => DefaultAWSCredentialsIdentityResolver.GetCredentialsAsync(), tokenEndpoint: null)
+    {
+    }
+
+    internal S3Store(string bucket, string prefix, Uri? endpoint, S3Limits limits, Func<Task<AWSCredentials>> findCredentials, Uri? tokenEndpoint)
     {
         ArgumentException.ThrowIfNullOrEmpty(bucket);
         ArgumentNullException.ThrowIfNull(prefix);
@@ -35,15 +38,18 @@ public sealed class S3Store : IArchiveStore, IDisposable
         _bucket = bucket;
         _prefix = prefix.Trim('/') is { Length: > 0 } given ? given + "/" : "";
         Place = $"s3://{bucket}/{_prefix}";
-        AmazonS3Config settings = new() { Timeout = RequestMax, ConnectTimeout = ConnectMax };
+        _connections = new S3Connections(limits);
+        StoreCredentials credentials = new(findCredentials, new TokenService(_connections, limits, tokenEndpoint));
+        _calls = new S3Calls(limits with { Attempts = FallbackInternalConfigurationFactory.MaxAttempts }, credentials);
+        AmazonS3Config settings = _connections.Configure(new AmazonS3Config { IdentityResolverConfiguration = credentials });
         if (endpoint is not null)
         {
             settings.ServiceURL = endpoint.ToString();
             settings.ForcePathStyle = true;
 
-            // Stores other than Amazon's may not know the checksums that the SDK adds by itself. Objects have their own.
-            settings.RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED;
-            settings.ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED;
+            // Stores other than Amazon's may not know the checksums that the SDK adds by itself. Only the user's own setting turns them on.
+            settings.RequestChecksumCalculation = FallbackInternalConfigurationFactory.RequestChecksumCalculation ?? RequestChecksumCalculation.WHEN_REQUIRED;
+            settings.ResponseChecksumValidation = FallbackInternalConfigurationFactory.ResponseChecksumValidation ?? ResponseChecksumValidation.WHEN_REQUIRED;
         }
 
         try
@@ -52,6 +58,7 @@ public sealed class S3Store : IArchiveStore, IDisposable
         }
         catch (AmazonClientException incomplete)
         {
+            _connections.Dispose();
             throw new IOException($"{Place} cannot be used: {incomplete.Message}. Set AWS_REGION, or give an endpoint", incomplete);
         }
     }
@@ -60,45 +67,46 @@ public sealed class S3Store : IArchiveStore, IDisposable
     public string Place { get; }
 
     /// <inheritdoc/>
-    public IReadOnlyList<string> List(string prefix, CancellationToken cancellation) => Run(async () =>
+    public IReadOnlyList<string> List(string prefix, CancellationToken cancellation)
     {
         List<string> names = [];
-        ListObjectsV2Request request = new() { BucketName = _bucket, Prefix = _prefix + prefix };
-        ListObjectsV2Response page;
-        do
+        string? next = null;
+        while (true)
         {
-            page = await _client.ListObjectsV2Async(request, cancellation).ConfigureAwait(false);
+            string? from = next;
+            ListObjectsV2Response page = _calls.Run(
+                $"list {Place}{prefix}",
+                end => _client.ListObjectsV2Async(new ListObjectsV2Request { BucketName = _bucket, Prefix = _prefix + prefix, ContinuationToken = from }, end),
+                cancellation);
             names.AddRange((page.S3Objects ?? []).Select(found => found.Key[_prefix.Length..]));
-            request.ContinuationToken = page.NextContinuationToken;
+            if (page.IsTruncated != true)
+                break;
+            next = page.NextContinuationToken;
+            if (string.IsNullOrEmpty(next) || next == from)
+                throw new IOException($"cannot list {Place}{prefix}: the server says that there are more names, but not where. It must support ListObjectsV2");
         }
-        while (page.IsTruncated == true);
+
         names.Sort(StringComparer.Ordinal);
         return names;
-    }, cancellation);
+    }
 
     /// <inheritdoc/>
-    public Stream Read(string name, CancellationToken cancellation) => Run(async () =>
+    public Stream Read(string name, CancellationToken cancellation)
     {
-        try
-        {
-            GetObjectResponse found = await _client.GetObjectAsync(_bucket, _prefix + name, cancellation).ConfigureAwait(false);
-            return (Stream)new Content(found, cancellation);
-        }
-        catch (AmazonS3Exception failure) when (failure.StatusCode == HttpStatusCode.NotFound)
-        {
-            throw new FileNotFoundException($"{Place}{name} does not exist", failure);
-        }
-    }, cancellation);
+        ResumedObject source = new(_client, _calls, _bucket, _prefix + name, cancellation);
+        source.Open();
+        return source;
+    }
 
     /// <inheritdoc/>
     public void Write(string name, Action<Stream> content, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(content);
-        using PartedObject target = new(_client, _bucket, _prefix + name, cancellation);
+        using PartedObject target = new(_client, _calls, _bucket, _prefix + name, cancellation);
         try
         {
             content(target);
-            Run(target.CompleteAsync, cancellation);
+            target.Complete();
         }
         catch
         {
@@ -108,43 +116,13 @@ public sealed class S3Store : IArchiveStore, IDisposable
     }
 
     /// <inheritdoc/>
-    public void Delete(string name, CancellationToken cancellation) => _ = Run(() => _client.DeleteObjectAsync(_bucket, _prefix + name, cancellation), cancellation);
+    public void Delete(string name, CancellationToken cancellation) =>
+        _calls.Run($"delete {Place}{name}", end => _client.DeleteObjectAsync(_bucket, _prefix + name, end), cancellation);
 
     /// <inheritdoc/>
-    public void Dispose() => _client.Dispose();
-
-    /// <summary>Waits for a call, and converts the SDK's many kinds of exceptions to an IOException.</summary>
-    internal static T Run<T>(Func<Task<T>> call, CancellationToken cancellation)
+    public void Dispose()
     {
-        try
-        {
-            return Task.Run(call, cancellation).GetAwaiter().GetResult();
-        }
-        catch (Exception failure) when (failure is not (IOException or OutOfMemoryException) && !(failure is OperationCanceledException && cancellation.IsCancellationRequested))
-        {
-            throw new IOException($"the object store refuses or does not answer: {failure.Message}", failure);
-        }
-    }
-
-    /// <summary>The content of an object. Each read has its own timeout.</summary>
-    private sealed class Content(GetObjectResponse response, CancellationToken cancellation) : SequentialStream
-    {
-        public override bool CanRead => true;
-
-        public override int Read(byte[] buffer, int offset, int count) => Run(
-            async () =>
-            {
-                using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-                end.CancelAfter(RequestMax);
-                return await response.ResponseStream.ReadAsync(buffer.AsMemory(offset, count), end.Token).ConfigureAwait(false);
-            },
-            cancellation);
-
-        protected override void Dispose(bool disposing)
-        {
-            if (disposing)
-                response.Dispose();
-            base.Dispose(disposing);
-        }
+        _client.Dispose();
+        _connections.Dispose();
     }
 }
