@@ -34,12 +34,12 @@ internal sealed class TokenService(S3Connections connections, S3Limits limits, U
     {
         AmazonSecurityTokenServiceConfig settings = connections.Configure(new AmazonSecurityTokenServiceConfig());
         RegionEndpoint region = FallbackRegionFactory.GetRegionEndpoint() ?? RegionEndpoint.USEast1;
-        if (endpoint is not null)
-            settings.ServiceURL = endpoint.ToString();
-        if (settings.ServiceURL is null)
-            settings.RegionEndpoint = region;
+
+        // An address from the settings is assigned too. Otherwise the SDK would forget it when it looks up the region.
+        if ((endpoint?.ToString() ?? settings.ServiceURL) is { } address)
+            (settings.ServiceURL, settings.AuthenticationRegion) = (address, region.SystemName);
         else
-            settings.AuthenticationRegion = region.SystemName;
+            settings.RegionEndpoint = region;
         using AmazonSecurityTokenServiceClient client = new(caller, settings);
 
         // No caller's token: others may be waiting for the same credentials.
