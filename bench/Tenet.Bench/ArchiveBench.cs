@@ -1,12 +1,13 @@
 using System.Diagnostics;
 using System.Globalization;
 using Tenet.Bench.Cluster;
+using Tenet.Protocol.Etcdserverpb;
 
 namespace Tenet.Bench;
 
 /// <summary>
-/// Two clusters with many keys take puts at an even pace, one of them with a continuous archive. Its members are killed and their disks deleted; then its
-/// data is restored from the archive, and for comparison from a snapshot file by etcdutl.
+/// Two clusters with many keys take puts at an even pace, one of them with an encrypted archive, which makes its daily copy and proof meanwhile. Its members
+/// are killed and their disks deleted; then its data is restored from the archive, and for comparison from a snapshot file by etcdutl.
 /// </summary>
 internal sealed class ArchiveBench(BenchOptions options, ServerProgram tenet, ServerProgram etcd)
 {
@@ -22,22 +23,26 @@ internal sealed class ArchiveBench(BenchOptions options, ServerProgram tenet, Se
         string archive = DataDirectory.Fresh(options.Directory, "archive");
         Directory.CreateDirectory(archive);
         string snapshot = Path.Combine(options.Directory, "archive.snapshot");
+        string keys = Path.Combine(options.Directory, "archive.keys");
+        await File.WriteAllTextAsync(keys, Convert.ToBase64String(new byte[32]));
+        string[] flags = ["--backup-url", $"file://{archive}", "--backup-key-file", keys];
         await MeasureAsync(Without, archive, [], static _ => Task.CompletedTask);
         long written = 0;
-        await MeasureAsync(With, archive, ["--backup-url", $"file://{archive}"], async leader =>
+        await MeasureAsync(With, archive, flags, async leader =>
         {
             Run(etcd.Client, "snapshot", "save", snapshot, "--endpoints", BenchServer.Url(leader.Port));
             using MemberCalls calls = new(leader.Port);
             written = (await calls.StatusAsync(MaxWait))!.Header.Revision;
         });
 
-        long restored = Restore(With, "restored from the archive in", new(options.TenetUtl), ["backup", "restore", "--backup-url", $"file://{archive}", "--initial-cluster-token", "restored"]);
+        long restored = Restore(With, "restored from the archive in", new(options.TenetUtl), ["backup", "restore", .. flags, "--initial-cluster-token", "restored"]);
         Restore(Without, "restored from a snapshot file by etcdutl in", new(Path.Combine(Path.GetDirectoryName(etcd.Server.Path)!, "etcdutl")), ["snapshot", "restore", snapshot]);
         _table.Add(With, "writes lost, in seconds of writing", "s", (written - restored) / (double)PutsPerSecond, 0, moreIsBetter: false);
         _table.Add(Without, "size of the snapshot file", "MB", new FileInfo(snapshot).Length / 1e6, 0, moreIsBetter: false);
         _table.Add(With, "size of the archive", "MB", new DirectoryInfo(archive).EnumerateFiles("*", SearchOption.AllDirectories).Sum(static file => file.Length) / 1e6, 0, moreIsBetter: false);
         Directory.Delete(archive, recursive: true);
         File.Delete(snapshot);
+        File.Delete(keys);
         return _table.Render();
     }
 
@@ -51,7 +56,7 @@ internal sealed class ArchiveBench(BenchOptions options, ServerProgram tenet, Se
             using PacedPuts puts = new(server.Port, PutsPerSecond, options.Scale.Keys);
             await Task.Delay(options.Scale.Rest);
             TimeSpan before = server.ProcessorTime;
-            TimeSpan[] taken = await puts.DuringAsync(() => FollowAsync(server, archive));
+            TimeSpan[] taken = await puts.DuringAsync(() => Task.WhenAll(FollowAsync(server, archive), name == With ? CopyAndProveAsync(server, archive) : Task.CompletedTask));
             string what = string.Create(CultureInfo.InvariantCulture, $"{options.Scale.LargeKeys:#,0} keys, {PutsPerSecond:#,0} puts/s");
             _table.Add(name, $"{what}: median", "ms", taken[taken.Length / 2].TotalMilliseconds, 0, moreIsBetter: false);
             _table.Add(name, $"{what}: p99", "ms", taken[(int)(taken.Length * 0.99)].TotalMilliseconds, 1.1, moreIsBetter: false);
@@ -64,6 +69,24 @@ internal sealed class ArchiveBench(BenchOptions options, ServerProgram tenet, Se
 
         Directory.Delete(data, recursive: true);
     }
+
+    /// <summary>Has the leader do its daily work now. A proof is due when the archive has no record of one.</summary>
+    private async Task CopyAndProveAsync(BenchServer leader, string archive)
+    {
+        using MemberCalls calls = new(leader.Port);
+        long began = Stopwatch.GetTimestamp();
+        foreach (string proof in Proofs(archive))
+            File.Delete(proof);
+
+        // These messages are like those of the call: one is empty, and the other begins with a header.
+        _ = await calls.CallAsync("/tenetpb.Backup/Copy", new DefragmentRequest(), DefragmentResponse.Parser, MaxWait) ?? throw new InvalidOperationException("the leader has made no copy");
+        while (Proofs(archive).Length == 0)
+            await Task.Delay(Stopwatch.GetElapsedTime(began) < MaxWait ? 100 : throw new InvalidOperationException("the leader has made no proof"));
+        TimeSpan taken = Stopwatch.GetElapsedTime(began);
+        _table.Add(With, "a copy and a proof take", "s", taken.TotalSeconds, 0, moreIsBetter: false);
+    }
+
+    private static string[] Proofs(string archive) => [.. Directory.EnumerateDirectories(archive, "proof", SearchOption.AllDirectories).SelectMany(static each => Directory.GetFiles(each, "*Z"))];
 
     /// <summary>Notes how many writes the archive lacks at the worst moment. It also runs without an archive, so that both clusters have the same load.</summary>
     private async Task FollowAsync(BenchServer leader, string archive)

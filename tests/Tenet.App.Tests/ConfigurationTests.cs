@@ -162,7 +162,7 @@ public sealed class ConfigurationTests
         // The first three are handled before options are built; the others are Tenet's own.
         string[] others =
         [
-            "config-file", "version", "help", "console", "quota-mode", "read-only", "backup-url", "backup-interval", "backup-retention", "self-heal", "enable-grpc-reflection", "client-cert-allowed-cn",
+            "config-file", "version", "help", "console", "quota-mode", "read-only", "backup-url", "backup-interval", "backup-retention", "backup-key-file", "self-heal", "enable-grpc-reflection", "client-cert-allowed-cn",
             "cluster-version", "memory-limit",
         ];
         Assert.Equal(
@@ -180,7 +180,8 @@ public sealed class ConfigurationTests
     [Fact]
     public void The_flags_of_the_archive_reach_the_member()
     {
-        TenetOptions options = Configuration.Options(FlagParserTests.Parsed("--backup-url", "file:///mnt/backup", "--backup-interval=3s", "--backup-retention", "48h"));
+        TenetOptions options = Configuration.Options(FlagParserTests.Parsed("--backup-url", "file:///mnt/backup", "--backup-interval=3s", "--backup-retention", "48h", "--backup-key-file=/keys"));
+        Assert.Equal("/keys", options.Member.ArchiveKeyFile);
         Assert.Equal("/mnt/backup", options.Archive!.Place);
         Assert.Equal((TimeSpan.FromSeconds(3), TimeSpan.FromDays(2)), (options.Member.ArchiveInterval, options.Member.ArchiveRetention));
         Assert.Null(Configuration.Options(FlagParserTests.Parsed()).Archive);

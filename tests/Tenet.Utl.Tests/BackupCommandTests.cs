@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 using System.Text.RegularExpressions;
 using Tenet.Archive;
 using Tenet.Foundation.Files.Simulation;
@@ -20,7 +21,7 @@ public sealed class BackupCommandTests
     public BackupCommandTests()
     {
         _files.CreateDirectory("/archive");
-        DirectoryStore store = new(_files, "/archive");
+        ArchiveObjects archive = new(new DirectoryStore(_files, "/archive"));
 
         // The database as it was first, and then the log in four objects.
         ArchivePoint point = new(0, 1, new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero));
@@ -30,15 +31,14 @@ public sealed class BackupCommandTests
             using var image = empty.Backend.OpenImage();
             byte[] database = new byte[image.Length];
             image.Read(database);
-            ArchiveObject.Write(store, new ObjectName(Cluster, true, 0, point), null, body => body.Write(database), default);
+            archive.Write(new ObjectName(Cluster, ObjectKind.Base, 0, point), new ObjectHeader(), body => body.Write(database), default);
         }
 
-        ArchiveLink? link = null;
         for (ulong first = 1; first <= 100; first += 25)
         {
             ulong last = first + 24;
             point = new ArchivePoint(last, (long)last - 3, point.Time.AddMinutes(1));
-            link = ArchiveObject.Write(store, new ObjectName(Cluster, false, first, point), link, body => Write(first, point, body), default);
+            archive.Write(new ObjectName(Cluster, ObjectKind.Log, first, point), new ObjectHeader(), body => Write(first, point, body), default);
         }
     }
 
@@ -50,6 +50,26 @@ public sealed class BackupCommandTests
         Assert.Equal($"key1\n{new string('v', 100)}\n", (await Run("get", "key1")).Output);
         Assert.Equal("", (await Run("get", "later1", "--at", "40")).Output);
         Assert.Contains("+ later1 = ", (await Run("diff", "later", "--from", "40")).Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Each_command_answers_in_JSON()
+    {
+        Assert.Equal(97, (await Json("list")).GetProperty("timelines")[0].GetProperty("windows")[0].GetProperty("to").GetProperty("revision").GetInt64());
+        Assert.Equal(5, (await Json("verify")).GetProperty("objects").GetInt32());
+        Assert.Equal("key1"u8.ToArray(), (await Json("get", "key1")).GetProperty("kvs")[0].GetProperty("key").GetBytesFromBase64());
+        Assert.False((await Json("diff", "later1", "--from", "40")).GetProperty("changes")[0].TryGetProperty("before", out _));
+        Assert.Equal(Cluster, (await Json("restore", "--data-dir=/new", Token)).GetProperty("parent").GetString());
+
+        async Task<JsonElement> Json(params string[] words) => JsonElement.Parse((await Run([.. words, "-w", "json"])).Output);
+    }
+
+    [Fact]
+    public async Task A_place_without_an_archive_is_not_listed_as_an_empty_one()
+    {
+        _files.CreateDirectory("/empty");
+        ToolRun run = await Run("list", "--backup-url=file:///empty");
+        Assert.Equal((1, "Error: there is no archive at /empty\n"), (run.ExitCode, run.Errors));
     }
 
     [Fact]

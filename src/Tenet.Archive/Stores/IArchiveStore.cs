@@ -3,6 +3,7 @@ namespace Tenet.Archive;
 /// <summary>Holds the objects of an archive: a directory, or a bucket of an object store.</summary>
 /// <remarks>
 /// Names have parts with slashes between them. All methods may wait for the disk or the network, and fail with <see cref="IOException"/>.
+/// Several threads call them at once.
 /// </remarks>
 public interface IArchiveStore
 {

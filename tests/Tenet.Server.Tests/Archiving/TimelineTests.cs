@@ -1,0 +1,88 @@
+using Tenet.Archive;
+using Tenet.Foundation.Files.Simulation;
+using Tenet.Foundation.Logging;
+using Tenet.Foundation.Text;
+using Tenet.Offline.Archives;
+using Tenet.Offline.Output;
+using Tenet.Offline.Snapshots;
+using Tenet.Server.Startup;
+using Tenet.Server.Tests.Support;
+
+namespace Tenet.Server.Tests.Archiving;
+
+/// <summary>Restored clusters go on at the address of the one that they come from.</summary>
+public sealed class TimelineTests : ArchiveTestBase
+{
+    private static readonly Func<MemberOptions, MemberOptions> ShortDays = static options => OftenCopied(options) with { ArchiveRetention = TimeSpan.FromMinutes(3) };
+
+    [Fact]
+    public async Task Old_timelines_expire_and_a_stranger_stays()
+    {
+        using (TestMember stranger = TestMember.Started(
+            new SimFileSystem(), static options => options with { InitialClusterToken = "stranger" }, replace: environment => environment with { Archive = Store }))
+        {
+            PutSpaced(stranger, "stranger");
+        }
+
+        string strange = Catalog().Cluster;
+        TestMember first = Started(Store, ShortDays);
+        PutSpaced(first, "first");
+        first.Dispose();
+        TestMember second = await RestoredAsync(first, "restored-1");
+        PutSpaced(second, "second");
+        second.Dispose();
+        using TestMember third = await RestoredAsync(second, "restored-2");
+        PutSpaced(third, Values(12));
+        Assert.Equal([.. new[] { strange, Id(first), Id(second), Id(third) }.Order()], Clusters());
+
+        third.RunFor(TimeSpan.FromMinutes(4));
+        Assert.Equal([.. new[] { strange, Id(third) }.Order()], Clusters());
+        Assert.Empty(Status(third).Problems);
+    }
+
+    [Fact]
+    public async Task A_restored_cluster_is_the_newest_only_while_the_original_stays_silent()
+    {
+        using TestMember original = Started();
+        PutSpaced(original, "before");
+        using TestMember drill = await RestoredAsync(original, "drill");
+        PutSpaced(drill, "drill");
+        Assert.Equal("k=drill", Keys(default));
+
+        PutSpaced(original, "real");
+        Assert.Contains("choose one with --cluster", Assert.Throws<ArchiveException>(() => Make(default)).Message, StringComparison.Ordinal);
+        original.RunFor(TimeSpan.FromMinutes(11));
+        PutSpaced(original, "later");
+        Assert.Equal("k=later", Keys(default));
+    }
+
+    private static string Id(TestMember member) => HexId.Text(member.Member.Engine.Local.ClusterId);
+
+    private string[] Clusters() => [.. Store.List("", default).Select(static name => name.Split('/')[0]).Distinct()];
+
+    /// <summary>Restores the latest state of a member's cluster to a new disk, and starts it.</summary>
+    private async Task<TestMember> RestoredAsync(TestMember source, string token)
+    {
+        SimFileSystem disk = new();
+        InitialMap map = InitialMap.Of(TestMember.Options.InitialCluster, "n1", token);
+        using ArchiveReader archive = new(Objects, disk, Id(source), NoLog.Instance, default);
+        RestorePlan plan = new(archive, default, HexId.Text(map.ClusterId), members: 1, bump: 1_000);
+        ArchivePoint state = archive.Build(plan.Source, default, "/db", NoProgress.Instance);
+        string url = TestMember.Options.AdvertisePeerUrls[0];
+        await new SnapshotRestore(disk, NoLog.Instance, NoProgress.Instance).RunAsync(new RestoreOptions
+        {
+            Snapshot = "/db",
+            DataDirectory = "/data",
+            Name = "n1",
+            InitialCluster = $"n1={url}",
+            AdvertisePeerUrls = url,
+            InitialClusterToken = token,
+            SkipHashCheck = true,
+            RevisionBump = 1_000,
+            Origin = plan.Confirm(state, source.Clock.GetUtcNow(), NoLog.Instance),
+        });
+        TestMember member = new(disk, ShortDays, clock: new VirtualClock(source.Clock.GetUtcNow()), replace: environment => environment with { Archive = Store });
+        member.Run(member.Member.Ready);
+        return member;
+    }
+}
