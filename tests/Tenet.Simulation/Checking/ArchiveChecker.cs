@@ -20,6 +20,8 @@ internal sealed class ArchiveChecker(SimArchive store, ReferenceState reference,
 {
     private const int Restores = 4;
 
+    private readonly ArchiveObjects _objects = new(store);
+
     private static ByteString AllKeys { get; } = ByteString.CopyFrom(0);
 
     /// <summary>True if the last state of the cluster can be restored.</summary>
@@ -33,12 +35,12 @@ internal sealed class ArchiveChecker(SimArchive store, ReferenceState reference,
         if (Windows().Count > 1 && !store.LacksEntries)
             Fail($"it has a gap of which no member has said anything: {string.Join(", ", Windows())}");
         ArchiveCatalog catalog = Catalog();
-        if (ArchiveExamination.Verify(store, catalog, NoProgress.Instance, default).Problems is [{ } problem, ..])
+        if (ArchiveExamination.Verify(_objects, catalog, NoProgress.Instance, default, isParallel: false).Problems is [{ } problem, ..])
             Fail(problem);
         Compare(reference.Keys.Revision);
         for (int i = 0; i < Restores; i++)
         {
-            ArchiveExamination.Window window = Windows()[random.Next(Windows().Count)];
+            RestoreWindow window = Windows()[random.Next(Windows().Count)];
             Compare(window.From.Revision + random.Next((int)(window.To.Revision - window.From.Revision) + 1));
         }
     }
@@ -46,7 +48,7 @@ internal sealed class ArchiveChecker(SimArchive store, ReferenceState reference,
     private void Compare(long revision)
     {
         SimFileSystem disk = new();
-        new ArchivedDatabase(disk, NoLog.Instance, NoProgress.Instance).Build(store, Cluster, new ArchiveTarget(revision, null), "/db", default);
+        new ArchivedDatabase(disk, NoLog.Instance, NoProgress.Instance) { IsGentle = true }.Build(_objects, Catalog(), new ArchiveTarget(revision, null), "/db", default);
         using Backend backend = Backend.Open(disk, "/db", new BackendOptions());
         Lessor lessor = new(backend, new LessorOptions());
         using MvccStore restored = MvccStore.Restore(backend, lessor, SequentialRunner.Instance);
@@ -62,11 +64,9 @@ internal sealed class ArchiveChecker(SimArchive store, ReferenceState reference,
             Fail($"at revision {revision} it has the leases {string.Join(", ", lessor.Ids())}, the cluster had {string.Join(", ", leases)}");
     }
 
-    private string Cluster => ArchiveCatalog.Clusters(store, default) is [var one] ? one : throw new CheckFailedException(new Violation(CheckerNames.Archive, "it does not have one cluster"));
+    private ArchiveCatalog Catalog() => Timelines.Read(_objects, default).Choose("").Catalog;
 
-    private ArchiveCatalog Catalog() => ArchiveCatalog.Read(store, Cluster, default);
-
-    private IReadOnlyList<ArchiveExamination.Window> Windows() => ArchiveCatalog.Clusters(store, default).Count == 0 ? [] : ArchiveExamination.Windows(Catalog());
+    private IReadOnlyList<RestoreWindow> Windows() => Timelines.Read(_objects, default).All.Count == 0 ? [] : Catalog().Windows();
 
     [DoesNotReturn]
     private static void Fail(string message) => throw new CheckFailedException(new Violation(CheckerNames.Archive, message));

@@ -49,7 +49,7 @@ internal sealed class GapAtNewWriter : PlantedBug
         public void Write(string name, Action<Stream> content, CancellationToken cancellation)
         {
             archive.Write(name, content, cancellation);
-            if (!_hasWritten && ObjectName.Parse(name) is { IsBase: false })
+            if (!_hasWritten && ObjectName.Parse(name) is { Kind: ObjectKind.Log })
             {
                 archive.Delete(name, cancellation);
                 _hasWritten = true;
@@ -67,7 +67,7 @@ internal sealed class LeaseMissingFromBase : PlantedBug
 
     public override void BeforeTurn(Member member, ITurn turn)
     {
-        if (turn.Name != "archive")
+        if (turn.Name != "archive upkeep")
             return;
         using BackendRead read = member.Engine.Data.Backend.OpenRead();
         BackendCursor leases = read.Scan(Bucket.Lease, []);

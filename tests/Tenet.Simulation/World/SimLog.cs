@@ -1,6 +1,6 @@
 using System.Text;
 using Tenet.Foundation.Logging;
-using Tenet.Server.Tasks;
+using Tenet.Server.Archiving;
 
 namespace Tenet.Simulation.Worlds;
 
