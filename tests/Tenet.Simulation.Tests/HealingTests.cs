@@ -57,7 +57,7 @@ public sealed class HealingTests(ITestOutputHelper output)
         Clients = 2,
         ClientPause = TimeSpan.FromMilliseconds(200),
         Imports = [],
-        WithArchive = false,
+        Archive = null,
         Faults = changesMembers ? [FaultKind.Damage, FaultKind.MembershipChange] : [FaultKind.Damage],
     };
 }

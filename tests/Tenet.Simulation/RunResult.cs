@@ -1,3 +1,5 @@
+using Tenet.Simulation.Archives;
+
 namespace Tenet.Simulation;
 
 /// <summary>How one seed's world ended.</summary>
@@ -7,7 +9,8 @@ namespace Tenet.Simulation;
 /// <param name="Report">The seed's fault mix, and after a failure the last events.</param>
 /// <param name="Line">One line about it.</param>
 /// <param name="Healings">The damage in it, and what came of it.</param>
-internal sealed record RunResult(ulong Seed, ulong Hash, Exception? Failure, string Report, string Line, HealingCounts Healings);
+/// <param name="Archive">The faults of its archive, and the restores from it.</param>
+internal sealed record RunResult(ulong Seed, ulong Hash, Exception? Failure, string Report, string Line, HealingCounts Healings, ArchiveCounts Archive);
 
 /// <summary>Damage and healings in some runs.</summary>
 /// <param name="Runs">The runs with damage.</param>

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Tenet.Simulation.Archives;
 using Tenet.Simulation.Checking;
 using Tenet.Simulation.Planted;
 using Tenet.Simulation.Worlds;
@@ -15,7 +16,10 @@ internal static class Runner
                sim --seeds A..B [--parallel P]      runs these, P (2 unless told) at a time
                … --planted NAME                     with one of the planted bugs
                … --damage                           with damage to data in every run, not only in a third
-        The same seed gives the same hash on every run. Exit code 1 if a seed fails, or if too few healings ended among the faults.
+               … --archive                          with an archive in every run
+               … --stories                          stories of an archive instead: rivals, restored clusters, last writes
+        The same seed gives the same hash on every run. Exit code 1 if a seed fails, if too few healings ended among the faults,
+        or if sound archives refuse too many times.
         """;
 
     public static int Main(string[] args)
@@ -26,6 +30,7 @@ internal static class Runner
         int parallel = 2;
         bool trace = false;
         bool verbose = false;
+        bool stories = false;
         Func<PlantedBug>? planted = null;
         Func<WorldPlan, WorldPlan>? change = null;
         while (options.TryDequeue(out string? option))
@@ -47,6 +52,12 @@ internal static class Runner
                 case "--damage":
                     change = static plan => plan.WithDamage();
                     break;
+                case "--archive":
+                    change = static plan => plan with { Archive = ArchivePlan.Draw(plan.Seed) };
+                    break;
+                case "--stories":
+                    stories = true;
+                    break;
                 case "--trace":
                     trace = true;
                     break;
@@ -67,7 +78,8 @@ internal static class Runner
             return 2;
         }
 
-        return RunMany(first, last, trace ? 1 : parallel, verbose, seed => Run(seed, trace ? Console.WriteLine : null, planted, change)) ? 0 : 1;
+        Action<string>? echo = trace ? Console.WriteLine : null;
+        return RunMany(first, last, trace ? 1 : parallel, verbose, seed => stories ? RunStory(seed, echo, planted) : Run(seed, echo, planted, change)) ? 0 : 1;
     }
 
     /// <summary>Runs one seed to its end, whatever that is.</summary>
@@ -76,16 +88,7 @@ internal static class Runner
         var watch = Stopwatch.StartNew();
         WorldPlan plan = WorldPlan.Draw(seed);
         World world = new(change?.Invoke(plan) ?? plan, echo, planted);
-        Exception? failure = null;
-        try
-        {
-            world.Run();
-        }
-        catch (Exception caught)
-        {
-            failure = caught;
-        }
-
+        Exception? failure = FailureOf(world.Run);
         string line = string.Create(
             CultureInfo.InvariantCulture,
             $"seed {seed} hash {world.Trace.Hash:x16} {(failure is null ? "ok" : "FAILED")}: {world.Time.TotalSeconds:F1} s, {world.Trace.Count} events, "
@@ -93,10 +96,50 @@ internal static class Runner
         string report = failure is null ? $"{world.Plan}" : $"{(echo is null ? world.Trace.Last() : "")}{world.Plan}\n{failure}\n{line}\n";
         HealingChecker seen = world.Healings;
         HealingCounts healings = new(world.Plan.HasDamage ? 1 : 0, seen.Strikes, seen.NewDatabases, seen.Replacements, seen.AmongFaults, seen.ByHand, seen.IsStranded ? 1 : 0);
-        return new RunResult(seed, world.Trace.Hash, failure, report, line, healings);
+        return new RunResult(seed, world.Trace.Hash, failure, report, line, healings, CountsOf(world.Archive));
     }
 
-    /// <returns>True if all pass, with enough healings.</returns>
+    /// <summary>Runs the story of one seed to its end, whatever that is.</summary>
+    public static RunResult RunStory(ulong seed, Action<string>? echo = null, Func<PlantedBug>? planted = null)
+    {
+        var watch = Stopwatch.StartNew();
+        ArchiveStory story = new(seed, echo, planted);
+        Exception? failure = FailureOf(story.Run);
+        string line = string.Create(
+            CultureInfo.InvariantCulture,
+            $"story {seed} hash {story.Trace.Hash:x16} {(failure is null ? "ok" : "FAILED")}: {TimeSpan.FromTicks(story.Now).TotalSeconds:F1} s, {story.Trace.Count} events, "
+            + $"in {watch.ElapsedMilliseconds} ms");
+        string report = failure is null ? $"{story.Plan}" : $"{(echo is null ? story.Trace.Last() : "")}{story.Plan}\n{failure}\n{line}\n";
+        return new RunResult(seed, story.Trace.Hash, failure, report, line, default, CountsOf(story.Archive));
+    }
+
+    /// <summary>The caller's context is set aside, so that nothing of a world continues on it.</summary>
+    private static Exception? FailureOf(Action run)
+    {
+        SynchronizationContext? before = SynchronizationContext.Current;
+        SynchronizationContext.SetSynchronizationContext(null);
+        try
+        {
+            run();
+            return null;
+        }
+        catch (Exception failure)
+        {
+            return failure;
+        }
+        finally
+        {
+            SynchronizationContext.SetSynchronizationContext(before);
+        }
+    }
+
+    private static ArchiveCounts CountsOf(SimArchive? archive)
+    {
+        archive?.Counts.Add(ArchiveCounts.Runs);
+        return archive?.Counts ?? new ArchiveCounts();
+    }
+
+    /// <returns>True if all pass, with enough healings and few refused times.</returns>
     private static bool RunMany(ulong first, ulong last, int parallel, bool verbose, Func<ulong, RunResult> run)
     {
         var watch = Stopwatch.StartNew();
@@ -106,6 +149,7 @@ internal static class Runner
         ulong done = 0;
         long told = 0;
         HealingCounts healings = default;
+        ArchiveCounts archives = new();
 
         void Work()
         {
@@ -124,6 +168,7 @@ internal static class Runner
                 {
                     done++;
                     healings = healings.Plus(result.Healings);
+                    archives.Add(result.Archive);
                     if (verbose || result.Failure is not null)
                         Console.WriteLine($"{result.Report}\n{result.Line}");
                     if (result.Failure is not null)
@@ -143,7 +188,9 @@ internal static class Runner
             thread.Join();
         Console.WriteLine($"seeds {first} to {last}: {failed.Count} failed in {watch.Elapsed.TotalSeconds:F0} s{(failed.Count > 0 ? $": {string.Join(' ', failed)}" : "")}");
         Console.WriteLine($"{healings}{(healings.AreTooFew ? ": too few" : "")}");
-        return failed.Count == 0 && !healings.AreTooFew;
+        if (archives[ArchiveCounts.Runs] > 0)
+            Console.WriteLine($"{archives}{(archives.RefuseTooMuch ? ": too many times are refused" : "")}");
+        return failed.Count == 0 && !healings.AreTooFew && !archives.RefuseTooMuch;
     }
 
     /// <summary>The seeds with damage to data come first, because a long run should show its failures early, and most are among them.</summary>

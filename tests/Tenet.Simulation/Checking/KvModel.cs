@@ -98,6 +98,9 @@ internal sealed class KvModel
         return problem;
     }
 
+    /// <summary>Raises the revision without a change, as a restore with a bump does.</summary>
+    public void Skip(long revisions) => _changes.AddRange(Enumerable.Repeat<IReadOnlyList<Event>>([], (int)revisions));
+
     private static bool IsTombstone(KeyValue pair) => pair.Version == 0;
 
     private static string? Contradiction(Event change, KeyValue? before, long revision)

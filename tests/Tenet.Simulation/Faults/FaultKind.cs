@@ -27,4 +27,8 @@ internal enum FaultKind
     LeaderTransfer,
     MembershipChange,
     Damage,
+
+    // These come with an archive, whose plan draws them.
+    ObjectLoss,
+    ClockStep,
 }

@@ -12,7 +12,7 @@ internal sealed class FaultMix(World world, SeededRandom random)
 
     public void Begin()
     {
-        foreach (FaultKind kind in world.Plan.Faults)
+        foreach (FaultKind kind in world.Plan.Faults.Concat(world.Plan.Archive?.Faults ?? []))
             _faults.Add(Make(kind, random.Fork()));
         foreach (Fault fault in _faults)
             fault.Begin();
@@ -74,6 +74,8 @@ internal sealed class FaultMix(World world, SeededRandom random)
         FaultKind.LeaderTransfer => new LeaderTransfer(world, own),
         FaultKind.MembershipChange => new MembershipChange(world, own),
         FaultKind.Damage => new Damage(world, own),
+        FaultKind.ObjectLoss => new ObjectLoss(world, own),
+        FaultKind.ClockStep => new ClockStep(world, own),
         _ => throw new ArgumentOutOfRangeException(nameof(kind)),
     };
 }

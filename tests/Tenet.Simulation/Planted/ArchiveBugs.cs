@@ -1,63 +1,79 @@
 using Tenet.Archive;
 using Tenet.Server;
 using Tenet.Server.Loops;
-using Tenet.Simulation.Worlds;
 using Tenet.State.Backends;
 
 namespace Tenet.Simulation.Planted;
 
-/// <summary>An object of the archive is acknowledged before it is durable, so a power cut takes it back.</summary>
-internal sealed class ArchivedBeforeDurable : PlantedBug
+/// <summary>An object of the archive is acknowledged before it is durable, so a power cut takes it back. A writer that lives on mends that; the last one cannot.</summary>
+internal sealed class ArchivedBeforeDurable : StoreFilter
 {
-    public override MemberEnvironment Decorate(MemberEnvironment environment) =>
-        environment.Archive is SimArchive archive ? environment with { Archive = new Store(archive) } : environment;
-
-    private sealed class Store(SimArchive archive) : IArchiveStore
+    public override void Write(string name, Action<Stream> content, CancellationToken cancellation)
     {
-        public string Place => archive.Place;
-
-        public IReadOnlyList<string> List(string prefix, CancellationToken cancellation) => archive.List(prefix, cancellation);
-
-        public Stream Read(string name, CancellationToken cancellation) => archive.Read(name, cancellation);
-
-        public void Write(string name, Action<Stream> content, CancellationToken cancellation)
-        {
-            archive.Write(name, content, cancellation);
-            archive.LostPower = () => archive.Forget(name);
-        }
-
-        public void Delete(string name, CancellationToken cancellation) => archive.Delete(name, cancellation);
+        base.Write(name, content, cancellation);
+        Archive.LostPower = () => Archive.Store.Delete(name, default);
     }
 }
 
-/// <summary>A new writer continues behind a gap: its first object with entries is missing.</summary>
-internal sealed class GapAtNewWriter : PlantedBug
+/// <summary>A new writer continues behind a gap: its first object with entries is missing, and it believes its memory rather than the store's list.</summary>
+internal sealed class GapAtNewWriter : StoreFilter
 {
-    public override MemberEnvironment Decorate(MemberEnvironment environment) =>
-        environment.Archive is { } archive ? environment with { Archive = new Store(archive) } : environment;
+    private string? _missing;
 
-    private sealed class Store(IArchiveStore archive) : IArchiveStore
+    public override IReadOnlyList<string> List(string prefix, CancellationToken cancellation) =>
+        _missing?.StartsWith(prefix, StringComparison.Ordinal) == true ? [.. base.List(prefix, cancellation).Union([_missing])] : base.List(prefix, cancellation);
+
+    public override void Write(string name, Action<Stream> content, CancellationToken cancellation)
     {
-        private bool _hasWritten;
+        base.Write(name, content, cancellation);
+        if (_missing is null && ObjectName.Parse(name) is { Kind: ObjectKind.Log, First: var first } && Archive.Objects.List("", default).Any(other => other.First < first))
+            Archive.Store.Delete(_missing = name, default);
+    }
+}
 
-        public string Place => archive.Place;
-
-        public IReadOnlyList<string> List(string prefix, CancellationToken cancellation) => archive.List(prefix, cancellation);
-
-        public Stream Read(string name, CancellationToken cancellation) => archive.Read(name, cancellation);
-
-        public void Write(string name, Action<Stream> content, CancellationToken cancellation)
+/// <summary>Entries that are written again have lost their marks but the last, and do not say so.</summary>
+internal sealed class RepairLosesMarks : StoreFilter
+{
+    public override void Write(string name, Action<Stream> content, CancellationToken cancellation)
+    {
+        if (ObjectName.Parse(name) is not { Kind: ObjectKind.Log } parsed || !Archive.Objects.List(parsed.Cluster + "/log/", default).Any(other => other.First > parsed.Last.Index))
         {
-            archive.Write(name, content, cancellation);
-            if (!_hasWritten && ObjectName.Parse(name) is { Kind: ObjectKind.Log })
-            {
-                archive.Delete(name, cancellation);
-                _hasWritten = true;
-            }
+            base.Write(name, content, cancellation);
+            return;
         }
 
-        public void Delete(string name, CancellationToken cancellation) => archive.Delete(name, cancellation);
+        using MemoryStream buffer = new();
+        content(buffer);
+        (ObjectHeader header, List<ArchivedItem> items) = ForgedEntries.Read(parsed, () => Archive.Objects.Open(name, () => new MemoryStream(buffer.ToArray())))!.Value;
+        if (!header.IsMerged)
+            (header, items) = (header with { Untimed = [] }, items.FindAll(item => !item.IsMark || item.Mark.Point.Index == parsed.Last.Index));
+        base.Write(name, target => ForgedEntries.Write(target, parsed, header, Archive.Keys, items), cancellation);
     }
+}
+
+/// <summary>A member that no longer has its role writes nothing more.</summary>
+internal abstract class NoLastWrite : StoreFilter
+{
+    private Member? _member;
+
+    public override void BeforeTurn(Member member, ITurn turn) => _member = member;
+
+    public override void Write(string name, Action<Stream> content, CancellationToken cancellation) =>
+        base.Write(name, _member is not null && IsDone(_member) ? throw new IOException("this member no longer writes") : content, cancellation);
+
+    protected abstract bool IsDone(Member member);
+}
+
+/// <summary>A clean stop archives nothing.</summary>
+internal sealed class NoWriteAtStop : NoLastWrite
+{
+    protected override bool IsDone(Member member) => member.Engine.Local.StoppingToken.IsCancellationRequested;
+}
+
+/// <summary>A leader that has lost its majority archives nothing.</summary>
+internal sealed class NoWriteAfterLead : NoLastWrite
+{
+    protected override bool IsDone(Member member) => !member.Engine.Local.State.IsLeader && !member.Engine.Local.StoppingToken.IsCancellationRequested;
 }
 
 /// <summary>A copy of the database lacks a lease.</summary>

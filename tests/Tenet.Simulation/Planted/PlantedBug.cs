@@ -1,3 +1,4 @@
+using Tenet.Archive;
 using Tenet.Server;
 using Tenet.Server.Loops;
 
@@ -11,6 +12,9 @@ internal abstract class PlantedBug
 {
     /// <summary>Changes what the member is given: its disk, its transport.</summary>
     public virtual MemberEnvironment Decorate(MemberEnvironment environment) => environment;
+
+    /// <summary>Changes what a restore sees of the archive.</summary>
+    public virtual ArchiveObjects ShowToReaders(ArchiveObjects archive) => archive;
 
     /// <summary>The member is about to run a turn.</summary>
     public virtual void BeforeTurn(Member member, ITurn turn)

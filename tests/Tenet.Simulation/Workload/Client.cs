@@ -29,7 +29,8 @@ internal sealed class Client(World world, ClientPort port, SeededRandom random, 
         while (!world.Load.IsStopping)
         {
             await world.Delay(random.NextDouble() * random.NextDouble() * 2 * world.Plan.ClientPause);
-            await ActAsync();
+            if (world.Now >= world.Load.RestsUntil)
+                await ActAsync();
         }
     }
 

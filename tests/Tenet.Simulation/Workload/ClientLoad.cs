@@ -37,6 +37,9 @@ internal sealed class ClientLoad
     /// <summary>Clients finish what they are at and begin nothing new.</summary>
     public bool IsStopping { get; private set; }
 
+    /// <summary>Clients begin nothing before this time, so that the cluster is idle.</summary>
+    public long RestsUntil { get; set; }
+
     public bool IsDone => _running.TrueForAll(static task => task.IsCompleted);
 
     public void Begin() => _world.Clients.Within(() =>

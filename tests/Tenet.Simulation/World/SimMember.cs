@@ -2,6 +2,7 @@ using Tenet.Foundation.Files.Simulation;
 using Tenet.Foundation.Randomness;
 using Tenet.Server;
 using Tenet.Server.Healing;
+using Tenet.Simulation.Archives;
 using Tenet.Simulation.Checking;
 using Tenet.Simulation.Faults;
 
@@ -97,6 +98,8 @@ internal sealed class SimMember
     {
         if (Process is { IsOver: false })
             return;
+        if (Options.ArchiveKeyFile is not null)
+            KeyFile.PutOn(Disk);
         Process = new SimProcess(_world, this, Lives++);
         Clock.Process = Process;
         Disk.Faults = Process.Disk;

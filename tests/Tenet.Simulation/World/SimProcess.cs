@@ -61,6 +61,9 @@ internal sealed class SimProcess
     /// <summary>A sync has failed.</summary>
     public bool SyncFailed { get; set; }
 
+    /// <summary>How long the thread whose turn runs now is held up by the archive afterwards, in ticks.</summary>
+    public long Hang { get; set; }
+
     /// <summary>Begins the start. Completes at once unless the member has others to ask first.</summary>
     public void Start(MemberOptions options) => Run(() => _ = OpenAsync(options));
 

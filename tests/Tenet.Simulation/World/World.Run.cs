@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Foundation.Randomness;
+using Tenet.Simulation.Archives;
 using Tenet.Simulation.Checking;
 using Tenet.Simulation.Faults;
 using Tenet.Simulation.Workload;
@@ -53,12 +54,15 @@ internal sealed partial class World
         SynchronizationContext.SetSynchronizationContext(null);
         try
         {
+            Archive?.IsFaulty = true;
             Found();
             PrepareDamage();
             Load.Begin();
             FaultMix.Begin();
             Phase("faults");
             RunUntil(Now + Plan.FaultPhase.Ticks);
+            if (Archive is not null)
+                new ArchiveChecker(this, Archive.Random.Fork()).Probe(2);
             Heal();
         }
         finally
@@ -236,16 +240,18 @@ internal sealed partial class World
 
     private void CheckArchive()
     {
-        if (Archive is null || Checker is null)
+        if (Archive is null)
             return;
         Phase("archive");
         Archive.IsFaulty = false;
-        ArchiveChecker archive = new(Archive, Checker.Reference, new SeededRandom(Plan.Seed));
-        long end = Now + HealingMax.Ticks;
-        while (Now < end && !archive.IsComplete())
-            RunUntil(Now + TimeSpan.TicksPerSecond);
+        ArchiveChecker archive = new(this, Archive.Random.Fork());
+        RunUntil(Math.Max(Now, Archive.QuietAt) + 2 * ArchivePlan.Interval.Ticks);
+        for (long end = Now + HealingMax.Ticks; Now < end && !archive.Gives(Model!.Keys.Revision);)
+            RunUntil(Now + ArchivePlan.Interval.Ticks);
         Archive.CutPower();
-        archive.Check();
+        archive.Require(Model!.Keys.Revision, "after the faults");
+        archive.RequireWhole();
+        archive.Probe(4);
     }
 
     private void Require(TimeSpan timeout, string what, Func<bool> condition)

@@ -1,6 +1,7 @@
-using System.Globalization;
 using Tenet.Foundation.Randomness;
+using Tenet.Foundation.Text;
 using Tenet.Server;
+using Tenet.Simulation.Archives;
 using Tenet.Simulation.Checking;
 using Tenet.Simulation.Faults;
 using Tenet.Simulation.Planted;
@@ -14,7 +15,7 @@ namespace Tenet.Simulation.Worlds;
 /// </summary>
 internal sealed partial class World
 {
-    private const int EventsKept = 400;
+    public const int EventsKept = 400;
 
     private readonly int _thread = Environment.CurrentManagedThreadId;
     private readonly EventQueue _events = new();
@@ -26,16 +27,24 @@ internal sealed partial class World
     private Exception? _failure;
 
     public World(WorldPlan plan, Action<string>? echo = null, Func<PlantedBug>? planted = null)
+        : this(plan, new Trace(EventsKept, echo), planted, plan.Archive is null ? null : new SimArchive(plan.Archive, new SeededRandom(plan.Seed)), new ArchiveModel())
+    {
+    }
+
+    /// <summary>A world that may share its trace and its archive with others, and whose cluster may have a past.</summary>
+    public World(WorldPlan plan, Trace trace, Func<PlantedBug>? planted, SimArchive? archive, ArchiveModel model)
     {
         Plan = plan;
+        Now = plan.StartsAt;
         _planted = planted;
         if (plan.WithChecks)
             Checker = new ClusterChecker(() => Time, new CheckerOptions { ElectionTimeout = plan.Settings.Options.ElectionTimeout, ClockRateMax = 1 + DriftMaxPerMillion / 1e6 });
         History = Checker?.History ?? new History();
         Healings = new HealingChecker(this);
-        Trace = new Trace(EventsKept, echo);
-        if (plan.WithArchive)
-            Archive = new SimArchive(this, new SeededRandom(plan.Seed));
+        Trace = trace;
+        Archive = archive;
+        Model = archive is null ? null : model;
+        archive?.Models.Add(model);
         _seeds = new SeededRandom(plan.Seed ^ 0x5851f42d4c957f2d);
         _schedule = _seeds.Fork();
         Clients = new SimContext(this);
@@ -88,6 +97,12 @@ internal sealed partial class World
     /// <summary>The archive of the cluster; null if it has none.</summary>
     public SimArchive? Archive { get; }
 
+    /// <summary>What the archive must give back; null without one.</summary>
+    public ArchiveModel? Model { get; }
+
+    /// <summary>No member reaches the archive before this time.</summary>
+    public long ArchiveAwayUntil { get; set; }
+
     /// <summary>Turns that did something.</summary>
     public long Turns { get; private set; }
 
@@ -131,9 +146,12 @@ internal sealed partial class World
         return null;
     }
 
+    /// <summary>A new instance of the planted bug; null if there is none.</summary>
+    public PlantedBug? Plant() => _planted?.Invoke();
+
     public MemberEnvironment EnvironmentOf(SimProcess process)
     {
-        process.Planted = _planted?.Invoke();
+        process.Planted = Plant();
         MemberEnvironment environment = PlainEnvironment(process);
         return process.Planted?.Decorate(environment) ?? environment;
     }
@@ -141,7 +159,7 @@ internal sealed partial class World
     private MemberEnvironment PlainEnvironment(SimProcess process) => new()
     {
         Files = process.Machine.Disk,
-        Archive = Archive,
+        Archive = Archive is null ? null : new ArchivePort(Archive, process),
         Clock = process.Machine.Clock,
         Log = new SimLog(process),
         Random = _seeds.Fork(),
@@ -154,20 +172,22 @@ internal sealed partial class World
         DefragmentStepRecords = Plan.Settings.DefragmentStepRecords,
         ApplyStepEntries = Plan.Settings.ApplyStepEntries,
         EntriesPerCut = (ulong)Plan.Settings.EntriesPerCut,
-        Observer = Checker is null ? null : new LateObserver(Checker, process),
+        Observer = Checker is null && Model is null ? null : new LateObserver(Checker, process),
     };
 
     private void AddMachine()
     {
         int index = _members.Count;
         string name = $"n{index + 1}";
-        SimMember member = new(this, index, _seeds.Fork()) { Options = OptionsOf(index, name), IsWanted = index < Plan.Members };
+        MemberOptions options = OptionsOf(index, name);
+        SimMember member = new(this, index, _seeds.Fork()) { Options = Plan.Archive?.Configure(options) ?? options, IsWanted = index < Plan.Members };
         _members.Add(member);
     }
 
     /// <summary>A member has finished its start.</summary>
     public void MemberOpened(SimMember member)
     {
+        Model?.Cluster = HexId.Text(member.Member!.Engine.Local.ClusterId);
         if (Plan.HasDamage)
             Healings.Opened(member);
         Follow(member.Process!);
@@ -309,6 +329,9 @@ internal sealed partial class World
         bool worked = slot.Process.RunTurn(slot);
         if (slot.Process is { IsOver: false, Planted: { } after })
             after.AfterTurn(slot.Process.Member!, slot.Turn);
+        if (Archive is not null && !slot.Process.IsOver && (slot.Turn.Name is "archive" or "archive upkeep"))
+            FalseAlarms.Check(slot.Process);
+        (long hang, slot.Process.Hang) = (slot.Process.Hang, 0);
         if (!worked)
         {
             // A turn that wants to run and finds nothing to do: time has to pass before it is asked again.
@@ -317,7 +340,7 @@ internal sealed partial class World
         }
 
         Turns++;
-        slot.NotBefore = Now + (slot.WaitsForDisk ? member.DiskTime() : TurnTime(member, slot.Turn.Name));
+        slot.NotBefore = Now + hang + (slot.WaitsForDisk ? member.DiskTime() : TurnTime(member, slot.Turn.Name));
         Trace.Add(Now, TraceKind.Turn, member.Name, slot.Number, slot.Process.Disk.Digest, slot.Turn.Name);
         if (slot.Process is { IsOver: false, Probe: { } probe })
             Checker?.AfterTurn(probe);
@@ -355,11 +378,8 @@ internal sealed partial class World
     {
         Name = name,
         InitialCluster = [.. Enumerable.Range(1, Plan.Members).Select(static number => new InitialMember($"n{number}", [SimMember.UrlOf(number - 1)]))],
-        InitialClusterToken = string.Create(CultureInfo.InvariantCulture, $"world-{Plan.Seed}"),
+        InitialClusterToken = Plan.ClusterToken,
         AdvertisePeerUrls = [SimMember.UrlOf(index)],
         AdvertiseClientUrls = [$"http://10.0.0.{index + 1}:2379"],
-        ArchiveInterval = TimeSpan.FromSeconds(2),
-        ArchiveCopyInterval = TimeSpan.FromSeconds(5 + Plan.Seed % 20),
-        ArchiveRetention = TimeSpan.FromSeconds(Plan.Seed % 3 == 0 ? 30 : 0),
     };
 }

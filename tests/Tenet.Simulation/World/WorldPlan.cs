@@ -1,6 +1,7 @@
 using System.Globalization;
 using Tenet.Foundation.Randomness;
 using Tenet.Server;
+using Tenet.Simulation.Archives;
 using Tenet.Simulation.Faults;
 
 namespace Tenet.Simulation.Worlds;
@@ -42,8 +43,14 @@ internal sealed record WorldPlan
 
     public required int Watchers { get; init; }
 
-    /// <summary>Whether the cluster has an archive.</summary>
-    public bool WithArchive { get; init; }
+    /// <summary>Null if the cluster has no archive.</summary>
+    public ArchivePlan? Archive { get; init; }
+
+    /// <summary>Decides the IDs of the cluster and its members.</summary>
+    public required string ClusterToken { get; init; }
+
+    /// <summary>The time at which the world begins, in ticks. It is later than 0 for one that joins others.</summary>
+    public long StartsAt { get; init; }
 
     /// <summary>How long an empty directory may be a disk that is mounted late. Short, so that replacements begin and end among the faults.</summary>
     public TimeSpan MountTimeout { get; init; } = TimeSpan.FromMinutes(1);
@@ -80,7 +87,8 @@ internal sealed record WorldPlan
             ClientPause = TimeSpan.FromMilliseconds(random.Next(5, 200)),
             Keys = random.Next(2, 9),
             Watchers = random.Next(4),
-            WithArchive = random.Chance(0.3),
+            Archive = random.Chance(0.3) ? ArchivePlan.Draw(seed) : null,
+            ClusterToken = string.Create(CultureInfo.InvariantCulture, $"world-{seed}"),
         };
 
         // Drawn apart, so that a seed means the same in everything else.
@@ -110,7 +118,7 @@ internal sealed record WorldPlan
 
     public override string ToString() => string.Create(
         CultureInfo.InvariantCulture,
-        $"seed {Seed}: {Members} members, {Clients} clients on {Keys} keys, {FaultPhase.TotalSeconds:F0} s, intensity {Intensity:F2}, faults: {string.Join(", ", Faults)}{(WithArchive ? ", with an archive" : "")}; "
+        $"seed {Seed}: {Members} members, {Clients} clients on {Keys} keys, {FaultPhase.TotalSeconds:F0} s, intensity {Intensity:F2}, faults: {string.Join(", ", Faults)}{(Archive is null ? "" : $", with {Archive}")}; "
         + $"imports: {string.Join(", ", Imports.Select(static import => $"{import.Count} at {import.At.TotalSeconds:F1} s"))}; {Settings}; "
         + $"network {Network.DelayMin / 10_000.0:F1}-{Network.DelayMax / 10_000.0:F1} ms, disk {DiskTime.Min / 10_000.0:F1}-{DiskTime.Max / 10_000.0:F1} ms");
 
@@ -138,7 +146,7 @@ internal sealed record WorldPlan
         List<FaultKind> drawn = new();
         foreach (FaultKind kind in Enum.GetValues<FaultKind>())
         {
-            if (kind != FaultKind.Damage && random.Chance(share))
+            if (kind < FaultKind.Damage && random.Chance(share))
                 drawn.Add(kind);
         }
 
