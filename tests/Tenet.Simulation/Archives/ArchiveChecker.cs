@@ -137,9 +137,13 @@ internal sealed class ArchiveChecker(World world, SeededRandom random)
     {
         long earliest = 0;
 
-        // If the first surviving marks come from a wrong clock, nothing tells that they are not simply old.
+        // If the first surviving marks come from a wrong clock, nothing tells that they are not simply old. Only a right mark that is clearly earlier than a time does.
         if (_archive.HasWrongClock)
-            earliest = catalog.Entries.Select(static name => SimClock.TimeOf(name.Last.Time)).FirstOrDefault(time => time >= 0 && time <= world.Now, long.MaxValue);
+        {
+            IEnumerable<long> right = catalog.Entries.Select(static name => SimClock.TimeOf(name.Last.Time)).Where(time => time >= 0 && time <= world.Now);
+            earliest = right.FirstOrDefault(world.Now) + TimeSearch.Skew.Ticks;
+        }
+
         if (!_asksTimes || earliest > world.Now)
             return null;
         long time = random.Chance(0.6) ? _model.TimeOf(SomeIndex(catalog)) + Between(-TimeSpan.TicksPerSecond / 4, TimeSpan.TicksPerSecond / 4) : Between(earliest, world.Now);

@@ -50,25 +50,16 @@ internal sealed partial class World
 
     public void Run()
     {
-        SynchronizationContext? before = SynchronizationContext.Current;
-        SynchronizationContext.SetSynchronizationContext(null);
-        try
-        {
-            Archive?.IsFaulty = true;
-            Found();
-            PrepareDamage();
-            Load.Begin();
-            FaultMix.Begin();
-            Phase("faults");
-            RunUntil(Now + Plan.FaultPhase.Ticks);
-            if (Archive is not null)
-                new ArchiveChecker(this, Archive.Random.Fork()).Probe(2);
-            Heal();
-        }
-        finally
-        {
-            SynchronizationContext.SetSynchronizationContext(before);
-        }
+        Archive?.IsFaulty = true;
+        Found();
+        PrepareDamage();
+        Load.Begin();
+        FaultMix.Begin();
+        Phase("faults");
+        RunUntil(Now + Plan.FaultPhase.Ticks);
+        if (Archive is not null)
+            new ArchiveChecker(this, Archive.Random.Fork()).Probe(2);
+        Heal();
     }
 
     private void Phase(string name) => Trace.Add(Now, TraceKind.Phase, "", 0, 0, name);
