@@ -22,6 +22,9 @@ internal sealed record TimelineOrigin(string Cluster, string Parent, string Root
     /// <summary>The last entry that each other cluster had in the archive when this one began to write. This tells the newer timeline without a clock.</summary>
     public IReadOnlyDictionary<string, ulong> Seen { get; init; } = new Dictionary<string, ulong>();
 
+    /// <summary>The latest time in their names then. It may come from a wrong clock, so only a later one shows that a cluster has lived on.</summary>
+    public DateTimeOffset SeenTime { get; init; } = DateTimeOffset.UnixEpoch;
+
     /// <summary>The name of the object.</summary>
     public static string NameOf(string cluster) => $"{cluster}/timeline/origin";
 
@@ -41,6 +44,7 @@ internal sealed record TimelineOrigin(string Cluster, string Parent, string Root
                 DateTimeOffset.FromUnixTimeMilliseconds(json.GetProperty("restored").GetInt64()))
             {
                 Seen = json.GetProperty("seen").EnumerateObject().DistinctBy(static each => each.Name).ToDictionary(static each => each.Name, static each => each.Value.GetUInt64()),
+                SeenTime = DateTimeOffset.FromUnixTimeMilliseconds(json.TryGetProperty("seenTime", out JsonElement time) ? time.GetInt64() : 0),
             };
         }
         catch (Exception failure) when (PointJson.IsMalformed(failure))
@@ -61,6 +65,7 @@ internal sealed record TimelineOrigin(string Cluster, string Parent, string Root
             PointJson.Write(json, "fork", Fork);
             json.WriteNumber("bump", RevisionBump);
             json.WriteNumber("restored", RestoredAt.ToUnixTimeMilliseconds());
+            json.WriteNumber("seenTime", SeenTime.ToUnixTimeMilliseconds());
             json.WriteStartObject("seen");
             foreach ((string cluster, ulong index) in Seen)
                 json.WriteNumber(cluster, index);

@@ -44,6 +44,9 @@ internal sealed class ArchiveCatalog
     /// <summary>The latest time in any name. An idle cluster still writes a copy each day.</summary>
     public DateTimeOffset LastWritten => _entries.Concat(_bases).Select(static each => each.Last.Time).DefaultIfEmpty().Max();
 
+    /// <summary>The same among the objects with the latest state. A clock that was ahead for a while, and has been corrected, has no part in it.</summary>
+    public DateTimeOffset EndWritten => _entries.Concat(_bases).Select(static each => (each.Last.Index, each.Last.Time)).DefaultIfEmpty().Max().Time;
+
     /// <summary>The ranges of entries that are missing between two objects.</summary>
     public IEnumerable<(ulong First, ulong Last)> Holes => _runs.Zip(_runs.Skip(1), static (before, after) => (before.Last.Index + 1, after.First - 1));
 

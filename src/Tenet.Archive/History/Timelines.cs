@@ -89,8 +89,8 @@ internal sealed class Timelines
     {
         if (_all.Count == 0 || Relatives(_all[0]).Count() < _all.Count - 1)
             return null;
-        List<Timeline> living = [.. _all.Where(each => !IsSuperseded(each)).OrderByDescending(static each => each.Catalog.LastWritten)];
-        return living.Count == 1 || (living.Count > 1 && living[0].Catalog.LastWritten - living[1].Catalog.LastWritten > EndedAfter) ? living[0] : null;
+        List<Timeline> living = [.. _all.Where(each => !IsSuperseded(each)).OrderByDescending(static each => each.Catalog.EndWritten)];
+        return living.Count > 0 && living.Skip(1).All(other => living[0].Catalog.EndWritten - other.Catalog.LastWritten > EndedAfter) ? living[0] : null;
     }
 
     /// <summary>Gets the timeline that has a state: the given one, or for a time or a revision before it began, one from which it comes.</summary>
@@ -134,5 +134,5 @@ internal sealed class Timelines
     /// <summary>True if another timeline began after the last entry of this one. An idle cluster shows by its daily copy that it lives on.</summary>
     private bool IsSuperseded(Timeline timeline) => _all.Exists(other =>
         other.Origin is { } origin && origin.Seen.TryGetValue(timeline.Cluster, out ulong seen) && timeline.Catalog.End.Index <= seen
-        && (other.Catalog.IsEmpty || timeline.Catalog.LastWritten - other.Catalog.LastWritten < EndedAfter));
+        && (other.Catalog.IsEmpty || timeline.Catalog.EndWritten <= origin.SeenTime || timeline.Catalog.EndWritten - other.Catalog.LastWritten < EndedAfter));
 }

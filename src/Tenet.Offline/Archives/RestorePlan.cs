@@ -51,7 +51,7 @@ internal sealed class RestorePlan
     public TimelineOrigin Confirm(ArchivePoint state, DateTimeOffset now, ILog log)
     {
         if (_begun is not null)
-            return _begun.Fork.Index == state.Index ? _begun with { Seen = new Dictionary<string, ulong>() } : throw Taken();
+            return _begun.Fork.Index == state.Index ? _begun with { Seen = new Dictionary<string, ulong>(), SeenTime = DateTimeOffset.UnixEpoch } : throw Taken();
         long highest = _others.Relatives(Source).Append(Source).Max(static each => each.Catalog.End.Revision);
         ulong enough = ((ulong)(highest - state.Revision) / UsualBump + 1) * UsualBump;
         bool goesBack = _bump <= (ulong)(highest - state.Revision);

@@ -196,7 +196,11 @@ internal sealed class ArchiveClaim(ArchiveContext archive)
         if (ReadOrigin() is not { } origin || archive.Objects.Store.List(name, cancellation).Count > 0)
             return;
         IEnumerable<Timeline> others = Timelines.Read(archive.Objects, cancellation).Without(archive.Cluster).All;
-        origin = origin with { Seen = others.ToDictionary(static each => each.Cluster, static each => each.Catalog.End.Index) };
+        origin = origin with
+        {
+            Seen = others.ToDictionary(static each => each.Cluster, static each => each.Catalog.End.Index),
+            SeenTime = others.Select(static each => each.Catalog.LastWritten).Append(DateTimeOffset.UnixEpoch).Max(),
+        };
         archive.Objects.WriteClear(name, origin.ToJson(), cancellation);
         _member.Log.Info("began a new timeline in the archive", archive.Field, new LogField("parent", origin.Parent), new LogField("parent-revision", origin.Fork.Revision));
     }
