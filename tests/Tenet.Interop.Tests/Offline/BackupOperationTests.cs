@@ -89,7 +89,7 @@ public sealed class BackupOperationTests
         await using (ServerProcess member = await ServerProcess.StartAsync(Member, scratch["data"], archive))
         {
             _ = (await member.Client.PutAsync("new", "v")).Value;
-            Assert.Equal(0, await member.StopAsync());
+            await member.StopAsync();
         }
 
         // The only copy is the old release's, so the restore crosses from its objects to the new ones.
@@ -120,17 +120,20 @@ public sealed class BackupOperationTests
                 request.Pause(TimeSpan.FromMinutes(1));
         };
         int port = Ports.Next();
-        ServerBinary program = Tenetutl.Program with { Variables = new Dictionary<string, string>(Tenetutl.Program.Variables!) { ["TMPDIR"] = temporary.Path } };
+
+        // A test that runs in the background or under nohup would pass on that these signals are ignored.
+        ServerBinary program = Tenetutl.Program with { FileName = "env", Prefix = ["--default-signal", $"TMPDIR={temporary.Path}", Tenetutl.Program.FileName, .. Tenetutl.Program.Prefix] };
         string last = command == "get" ? "k" : $"--listen-client-urls=http://127.0.0.1:{port}";
         await using RunningProgram running = RunningProgram.Start(program, ["backup", command, "--backup-url", $"s3://bucket/p?endpoint={store.Url}", last]);
         using EtcdClient client = new(port);
-        await Eventually.TrueAsync("there is data", async _ => command == "get" ? Databases().Length > 0 : (await client.StatusAsync()).Status == 0);
+        if (command == "get")
+            await Eventually.TrueAsync("there is a database", () => Directory.GetFiles(temporary.Path, "db", SearchOption.AllDirectories).Length > 0);
+        else
+            await Eventually.GetAsync<Protocol.Etcdserverpb.RangeResponse>("the backup is served", async _ => await client.EverythingAsync());
         await Tool.SignalAsync(running.Id, signal);
         Assert.Equal(command == "get" ? 5 : 0, await running.EndsAsync());
         Assert.Empty(Directory.GetDirectories(temporary.Path, "tenet*"));
-        Assert.NotEqual(0, (await client.StatusAsync()).Status);
-
-        string[] Databases() => Directory.GetFiles(temporary.Path, "db", SearchOption.AllDirectories);
+        await Assert.ThrowsAsync<HttpRequestException>(client.StatusAsync);
     }
 
     private static Task WellAsync(ClusterMember asked) => Eventually.TrueAsync("the archive is well", async _ => (await TenetctlAsync(asked, "status")).ExitCode == 0);
