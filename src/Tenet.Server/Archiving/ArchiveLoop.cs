@@ -1,4 +1,3 @@
-using Tenet.Archive;
 using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Server.Loops;
@@ -83,9 +82,8 @@ internal sealed class ArchiveLoop(ArchiveContext archive, ArchiveRole role) : IT
         {
             // The last write follows.
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure) when (ArchiveTrouble.IsSurvivable(failure))
         {
-            // Whatever a store throws, the member goes on serving.
             _status.Report(trouble, failure.Message);
             _nextAt = _member.Clock.GetTimestamp() + _period;
         }

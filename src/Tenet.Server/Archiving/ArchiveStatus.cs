@@ -6,65 +6,6 @@ using Tenet.Server.Threads;
 
 namespace Tenet.Server.Archiving;
 
-/// <summary>What can be wrong with an archive. Each is reported and cleared by itself, so one job's success never hides another's failure.</summary>
-/// <param name="Begins">The log line when it begins.</param>
-/// <param name="Ends">The log line when it has ended.</param>
-/// <param name="IsFailure">True if acknowledged writes may not be restorable.</param>
-internal sealed record ArchiveTrouble(string Begins, string Ends, bool IsFailure = true)
-{
-    public static ArchiveTrouble Write { get; } = new("failed to write to the archive; trying again", "writing to the archive again");
-
-    public static ArchiveTrouble Observation { get; } = new("failed to read the archive; trying again", "reading the archive again", IsFailure: false);
-
-    public static ArchiveTrouble Rival { get; } = new("another cluster writes to the archive", "the other cluster's objects are gone from the archive");
-
-    public static ArchiveTrouble Fork { get; } = new("the archive cannot be restored past a fork", "the archive has one history again");
-
-    public static ArchiveTrouble Copy { get; } = new("failed to archive the database; trying again", "archiving the database works again");
-
-    public static ArchiveTrouble Damage { get; } = new("the archive needs a new copy of the database", "the archive has the new copy of the database that it needed");
-
-    public static ArchiveTrouble Proof { get; } = new("failed to restore from the archive", "restoring from the archive works again");
-
-    public static ArchiveTrouble NoProof { get; } = new("cannot try a restore from the archive", "a restore from the archive can be tried again", IsFailure: false);
-
-    public static ArchiveTrouble ReadBack { get; } = new("failed to read the archive back; trying again", "reading the archive back works again", IsFailure: false);
-
-    public static ArchiveTrouble Expiry { get; } = new("failed to delete old objects of the archive", "deleting old objects of the archive works again", IsFailure: false);
-
-    public static ArchiveTrouble Merge { get; } = new("failed to merge small objects of the archive", "merging objects of the archive works again", IsFailure: false);
-}
-
-/// <summary>What a member knows about its archive at one moment. A point that is null is not known.</summary>
-internal sealed record ArchiveFacts
-{
-    /// <summary>True if this member writes the archive.</summary>
-    public bool IsWriter { get; init; }
-
-    /// <summary>True if it has found that the archive has its own history, or none.</summary>
-    public bool IsOwn { get; init; }
-
-    public ArchiveTail? Tail { get; init; }
-
-    /// <summary>When the archive last had all that this member had applied.</summary>
-    public DateTimeOffset? CompleteAt { get; init; }
-
-    /// <summary>The earliest state from which all later ones can be restored.</summary>
-    public ArchivePoint? Oldest { get; init; }
-
-    public ArchivePoint? Copy { get; init; }
-
-    public ArchivePoint? Proof { get; init; }
-
-    public bool IsProving { get; init; }
-
-    /// <summary>An object that another cluster has written.</summary>
-    public ObjectName? Rival { get; init; }
-
-    /// <summary>The latest state that can be restored. Entries are of no use without a copy of the database.</summary>
-    public ArchivePoint? Archived => Oldest is null ? null : Tail?.Last;
-}
-
 /// <summary>The state of the archive, for its loops, the metrics, the log and <c>tenetctl backup status</c>. Any thread.</summary>
 internal sealed class ArchiveStatus
 {

@@ -150,7 +150,7 @@ internal sealed class ArchiveUpkeep : ITurn
             if (_steps.MoveNext())
                 return _steps.Current;
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure) when (ArchiveTrouble.IsSurvivable(failure))
         {
             Guarded(() => job.Failed(failure));
         }
@@ -220,7 +220,7 @@ internal sealed class ArchiveUpkeep : ITurn
             if (evenIfStopping || !_member.StoppingToken.IsCancellationRequested)
                 action();
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure) when (ArchiveTrouble.IsSurvivable(failure))
         {
             _status.Report(ArchiveTrouble.ReadBack, failure.Message);
         }

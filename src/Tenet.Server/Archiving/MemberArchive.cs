@@ -12,6 +12,8 @@ namespace Tenet.Server.Archiving;
 /// <summary>Puts together the parts that write a member's archive (docs/spec/archive.md), and makes the last write when the member stops.</summary>
 internal sealed class MemberArchive
 {
+    private const int LastWriteAttempts = 3;
+
     /// <summary>A store on a network file system may never return. A stop leaves its thread behind after this time.</summary>
     private static readonly TimeSpan TurnEndMax = TimeSpan.FromSeconds(2);
 
@@ -103,7 +105,7 @@ internal sealed class MemberArchive
     {
         try
         {
-            if (_writer.WriteLast(cancellation) is not { } tail)
+            if (WriteLastEntries(cancellation) is not { } tail)
                 return;
 
             // A member may stop before its first copy, or before the first after a gap.
@@ -111,10 +113,27 @@ internal sealed class MemberArchive
                 _copier.CopyLast(tail, cancellation);
             _archive.Member.Log.Info("the archive has all entries that this member has applied", _archive.Field, new LogField("revision", tail.Last.Revision));
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure) when (ArchiveTrouble.IsSurvivable(failure))
         {
             if (!cancellation.IsCancellationRequested)
                 SayLack(failure.Message);
+        }
+    }
+
+    /// <summary>Members that stop together can disturb each other in a directory, so a write that fails at once is tried again.</summary>
+    private ArchiveTail? WriteLastEntries(CancellationToken cancellation)
+    {
+        TimeSpan began = _archive.Member.Now;
+        for (int attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return _writer.WriteLast(cancellation);
+            }
+            catch (IOException) when (attempt < LastWriteAttempts && _archive.Member.Now - began < TurnEndMax)
+            {
+                // Again.
+            }
         }
     }
 

@@ -3,7 +3,6 @@ using Tenet.Foundation.Files.Simulation;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Randomness;
 using Tenet.Offline.Archives;
-using Tenet.Offline.Output;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server.Tests.Cluster;
 using Tenet.Server.Tests.Support;

@@ -1,4 +1,3 @@
-using Tenet.Archive;
 using Tenet.Foundation.Randomness;
 using Tenet.Server.Archiving;
 using Tenet.Server.Tests.Cluster;
@@ -18,6 +17,24 @@ public sealed class WriterTests : ArchiveTestBase
         {
             member.RunFor(intervals * Interval);
             member.Put("k", "last");
+        }
+
+        Assert.Equal("k=last", Keys(default));
+    }
+
+    [Fact]
+    public void A_last_write_that_another_member_disturbs_is_tried_again()
+    {
+        FailingStore store = new(Store);
+        using (TestMember member = Started(store))
+        {
+            member.RunFor(2 * Interval);
+            member.Put("k", "last");
+            store.BeforeChange = _ =>
+            {
+                store.BeforeChange = null;
+                throw new FileNotFoundException("the unfinished file was deleted");
+            };
         }
 
         Assert.Equal("k=last", Keys(default));
