@@ -135,7 +135,7 @@ internal static class Runner
 
     private static ArchiveCounts CountsOf(SimArchive? archive)
     {
-        archive?.Counts.Add(ArchiveCounts.Runs);
+        archive?.Counts.Add(ArchiveEvent.Runs);
         return archive?.Counts ?? new ArchiveCounts();
     }
 
@@ -188,7 +188,7 @@ internal static class Runner
             thread.Join();
         Console.WriteLine($"seeds {first} to {last}: {failed.Count} failed in {watch.Elapsed.TotalSeconds:F0} s{(failed.Count > 0 ? $": {string.Join(' ', failed)}" : "")}");
         Console.WriteLine($"{healings}{(healings.AreTooFew ? ": too few" : "")}");
-        if (archives[ArchiveCounts.Runs] > 0)
+        if (archives[ArchiveEvent.Runs] > 0)
             Console.WriteLine($"{archives}{(archives.RefuseTooMuch ? ": too many times are refused" : "")}");
         return failed.Count == 0 && !healings.AreTooFew && !archives.RefuseTooMuch;
     }

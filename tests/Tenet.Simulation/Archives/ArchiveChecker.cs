@@ -24,7 +24,8 @@ internal sealed class ArchiveChecker(World world, SeededRandom random)
     public void Probe(int count)
     {
         RestoreChecker restores = Look();
-        if (restores.Timelines.Find(_model.Cluster)?.Catalog is not { IsEmpty: false } catalog)
+        ArchiveCatalog catalog = ArchiveCatalog.Read(_archive.Objects, _model.Cluster, default);
+        if (catalog.IsEmpty)
             return;
         Restore(restores, default);
         for (int i = 0; i < count; i++)
@@ -51,9 +52,11 @@ internal sealed class ArchiveChecker(World world, SeededRandom random)
     }
 
     /// <summary>A user who names no cluster must get this one.</summary>
-    public void RequireNewest()
+    /// <param name="mayAsk">True if another cluster lives on beside it, so that the user may be asked to choose.</param>
+    public void RequireNewest(bool mayAsk)
     {
-        if (Look().Timelines.Newest()?.Cluster is var newest && newest != _model.Cluster)
+        string? newest = Look().Timelines.Newest()?.Cluster;
+        if (newest != _model.Cluster && !(mayAsk && newest is null))
             Fail($"the newest timeline is that of {_model.Cluster}, and the archive says {newest ?? "nothing"}");
     }
 
@@ -92,7 +95,7 @@ internal sealed class ArchiveChecker(World world, SeededRandom random)
         world.Trace.Add(world.Now, TraceKind.Client, "restore", (long)(state?.Index ?? 0), 0, $"{RestoreChecker.Text(target)}: {state?.ToString() ?? restores.Refusal}");
         Timeline timeline = restores.Timelines.Holding(restores.Timelines.Choose(_model.Cluster), target);
         bool isOffered = timeline.Catalog.Windows().Any(window => Offers(window, target, timeline.Catalog));
-        _archive.Counts.AddRestores(KindOf(target, isOffered), state is null ? 0 : 1, state is null ? 1 : 0);
+        _archive.Counts.Add(KindOf(target, isOffered), state is null ? 0 : 1, state is null ? 1 : 0);
         if (state is not null || !isOffered || target.Time is not null)
             return state;
         string refusal = $"{RestoreChecker.Text(target)} is in a window, but is refused: {restores.Refusal}";
@@ -111,12 +114,12 @@ internal sealed class ArchiveChecker(World world, SeededRandom random)
         _ => window.To.Index == catalog.End.Index,
     };
 
-    private string KindOf(ArchiveTarget target, bool isOffered) => target switch
+    private RestoreKind KindOf(ArchiveTarget target, bool isOffered) => target switch
     {
-        { Time: not null } => isOffered && IsIntact && !_archive.Plan.HasFaults ? ArchiveCounts.SoundTime : "other time",
-        { Revision: not null } => "revision",
-        { Index: not null } => "index",
-        _ => "latest",
+        { Time: not null } => isOffered && IsIntact && !_archive.Plan.HasFaults ? RestoreKind.SoundTime : RestoreKind.OtherTime,
+        { Revision: not null } => RestoreKind.Revision,
+        { Index: not null } => RestoreKind.Index,
+        _ => RestoreKind.Latest,
     };
 
     private IReadOnlyList<string> Problems(RestoreChecker restores) =>

@@ -2,44 +2,66 @@ using System.Globalization;
 
 namespace Tenet.Simulation.Archives;
 
+/// <summary>What is counted about an archive.</summary>
+internal enum ArchiveEvent
+{
+    Runs,
+    RivalsThatWrote,
+    RestoredClusters,
+    ClockSteps,
+    LostObjects,
+    DamagedObjects,
+    StalledWriters,
+    LateUploads,
+    MergedObjects,
+    Proofs,
+    CleanStops,
+    LostMajorities,
+}
+
+/// <summary>What a restore asks for.</summary>
+internal enum RestoreKind
+{
+    Latest,
+    Revision,
+    Index,
+
+    /// <summary>A time within a window of an archive without faults.</summary>
+    SoundTime,
+
+    OtherTime,
+}
+
 /// <summary>What has befallen the archives of some runs, and how many restores they have given and refused.</summary>
 internal sealed class ArchiveCounts
 {
-    public const string Runs = "runs with an archive";
-    public const string Proofs = "proofs";
-    public const string Rivals = "rivals that wrote";
-    public const string Timelines = "restored clusters";
-
-    /// <summary>The kind of the restores to a time from an archive that has had no fault.</summary>
-    public const string SoundTime = "time without archive faults";
-
     /// <summary>Below this number, chance decides how many times are refused.</summary>
     private const int TimesMin = 500;
 
-    private readonly SortedDictionary<string, int> _events = new(StringComparer.Ordinal);
-    private readonly SortedDictionary<string, (int Given, int Refused)> _restores = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<ArchiveEvent, int> _events = [];
+    private readonly SortedDictionary<RestoreKind, (int Given, int Refused)> _restores = [];
 
-    /// <summary>True if sound archives refuse more than one time in five. Only the times around elections and restarts are in doubt there.</summary>
-    public bool RefuseTooMuch => Restores(SoundTime) is var (given, refused) && given + refused >= TimesMin && 4 * refused > given;
+    /// <summary>True if sound archives refuse more than one time in ten. Only the times around elections and restarts are in doubt there.</summary>
+    public bool RefuseTooMuch => this[RestoreKind.SoundTime] is var (given, refused) && given + refused >= TimesMin && 9 * refused > given;
 
-    public int this[string what] => _events.GetValueOrDefault(what);
+    public int this[ArchiveEvent what] => _events.GetValueOrDefault(what);
 
-    public (int Given, int Refused) Restores(string kind) => _restores.GetValueOrDefault(kind);
+    public (int Given, int Refused) this[RestoreKind kind] => _restores.GetValueOrDefault(kind);
 
-    public void Add(string what, int count = 1) => _events[what] = this[what] + count;
+    public void Add(ArchiveEvent what, int count = 1) => _events[what] = this[what] + count;
 
-    public void AddRestores(string kind, int given, int refused) => _restores[kind] = (Restores(kind).Given + given, Restores(kind).Refused + refused);
+    public void Add(RestoreKind kind, int given, int refused) => _restores[kind] = (this[kind].Given + given, this[kind].Refused + refused);
 
     public void Add(ArchiveCounts other)
     {
-        foreach ((string what, int count) in other._events)
+        foreach ((ArchiveEvent what, int count) in other._events)
             Add(what, count);
-        foreach ((string kind, (int given, int refused)) in other._restores)
-            AddRestores(kind, given, refused);
+        foreach ((RestoreKind kind, (int given, int refused)) in other._restores)
+            Add(kind, given, refused);
     }
 
     public override string ToString() => string.Create(
         CultureInfo.InvariantCulture,
-        $"{string.Join(", ", _events.Select(static each => $"{each.Value} {each.Key}"))}\n"
+        $"archives: {string.Join(", ", _events.Select(static each => $"{each.Key} {each.Value}"))}\n"
         + $"restores given/refused: {string.Join(", ", _restores.Select(static each => $"{each.Key} {each.Value.Given}/{each.Value.Refused}"))}");
 }

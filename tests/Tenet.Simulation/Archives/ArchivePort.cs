@@ -35,7 +35,7 @@ internal sealed class ArchivePort(SimArchive archive, SimProcess process) : IArc
         {
             process.Hang = SomeTime();
             archive.QuietAt = Math.Max(archive.QuietAt, _world.Now + process.Hang);
-            archive.Counts.Add("stalled writers");
+            archive.Counts.Add(ArchiveEvent.StalledWriters);
             Tell($"upload holds up its writer for {TimeSpan.FromTicks(process.Hang).TotalSeconds:F1} s: {name}");
             if (archive.Random.Chance(0.7))
             {
@@ -59,12 +59,12 @@ internal sealed class ArchivePort(SimArchive archive, SimProcess process) : IArc
         _world.Model!.HasWritten = true;
         ObjectName? parsed = ObjectName.Parse(name);
         if (parsed is { Kind: ObjectKind.Proof })
-            archive.Counts.Add(ArchiveCounts.Proofs);
+            archive.Counts.Add(ArchiveEvent.Proofs);
         if (parsed is not { Kind: ObjectKind.Log })
             return;
         using ArchiveObject content = ArchiveObject.Open(new MemoryStream(bytes), name, name, archive.Keys);
         if (content.Header.IsMerged)
-            archive.Counts.Add("merged objects");
+            archive.Counts.Add(ArchiveEvent.MergedObjects);
         else
             _world.Model.Archiving(process.Machine, parsed.First, parsed.Last.Index);
     }

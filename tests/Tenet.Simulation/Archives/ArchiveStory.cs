@@ -43,7 +43,7 @@ internal sealed class ArchiveStory
 
     public void Run()
     {
-        World? cluster = Add(Plan.DrawCluster(1, Now), new ArchiveModel());
+        World cluster = Add(Plan.DrawCluster(1, Now), new ArchiveModel());
         bool isOnlyLine = true;
         for (int generation = 1; ; generation++)
         {
@@ -51,13 +51,11 @@ internal sealed class ArchiveStory
             Live(cluster, meetsRival: isLast && Plan.HasRival);
             if (Archive.IsContested(cluster.Model!.Cluster))
             {
-                Archive.Counts.Add(ArchiveCounts.Rivals);
+                Archive.Counts.Add(ArchiveEvent.RivalsThatWrote);
                 break;
             }
 
-            // The origin of a timeline tells that its parent has ended, unless an upload of the parent has landed since.
-            if (isOnlyLine)
-                _checkers[cluster].RequireNewest();
+            _checkers[cluster].RequireNewest(mayAsk: !isOnlyLine);
 
             // After a drill the parent lives on beside the restored cluster.
             bool livesOn = !isLast && _random.Chance(0.2);
@@ -160,7 +158,7 @@ internal sealed class ArchiveStory
 
         Pass(losesMajority ? 2 * ArchivePlan.Interval : TimeSpan.FromSeconds(0.1));
         Archive.CutPower();
-        Archive.Counts.Add(losesMajority ? "lost majorities" : "clean stops");
+        Archive.Counts.Add(losesMajority ? ArchiveEvent.LostMajorities : ArchiveEvent.CleanStops);
         _checkers[cluster].Require(cluster.HighestRevision, when);
         Kill(cluster);
         _checkers[cluster].Probe(2);
@@ -169,7 +167,7 @@ internal sealed class ArchiveStory
     private World Restore(World parent, int generation, bool parentLives)
     {
         Phase("restore");
-        Archive.Counts.Add(ArchiveCounts.Timelines);
+        Archive.Counts.Add(ArchiveEvent.RestoredClusters);
         WorldPlan plan = Plan.DrawCluster(generation, Now);
         ClusterRestore restore = new(Archive, parent.Model!, plan, _random);
         World restored = Add(plan, restore.Model);

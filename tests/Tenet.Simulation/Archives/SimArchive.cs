@@ -83,7 +83,7 @@ internal sealed class SimArchive(ArchivePlan plan, SeededRandom random)
         {
             Put(name, content);
             HasLandedLate = true;
-            Counts.Add("late uploads");
+            Counts.Add(ArchiveEvent.LateUploads);
         }
 
         _underWay.RemoveAll(upload => upload.At <= now);

@@ -1,4 +1,5 @@
 using Tenet.Foundation.Randomness;
+using Tenet.Simulation.Archives;
 using Tenet.Simulation.Worlds;
 
 namespace Tenet.Simulation.Faults;
@@ -12,7 +13,7 @@ internal sealed class ClockStep(World world, SeededRandom random) : Fault(world,
             return;
         member.Clock.Step = TimeSpan.FromHours(Random.Logarithmic(2, 1_000)) * (Random.Chance(0.6) ? -1 : 1);
         World.Archive!.HasWrongClock = true;
-        World.Archive.Counts.Add("clock steps");
+        World.Archive.Counts.Add(ArchiveEvent.ClockSteps);
         Tell(member, $"wall clock steps by {member.Clock.Step}");
         Later(TimeSpan.FromSeconds(0.2), TimeSpan.FromSeconds(6), () =>
         {

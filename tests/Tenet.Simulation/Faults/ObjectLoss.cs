@@ -29,7 +29,7 @@ internal sealed class ObjectLoss(World world, SeededRandom random) : Fault(world
     private void Harm(SimArchive archive, string name, bool isLost)
     {
         archive.Harmed.Add(name);
-        archive.Counts.Add(isLost ? "lost objects" : "damaged objects");
+        archive.Counts.Add(isLost ? ArchiveEvent.LostObjects : ArchiveEvent.DamagedObjects);
         Tell(null, $"{name} is {(isLost ? "lost" : "damaged")}");
         byte[] content = archive.Get(name);
         if (isLost || content.Length == 0)
