@@ -26,18 +26,33 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     [InlineData(nameof(RemovedLeaderAnswersAlone), 40UL)]
     [InlineData(nameof(ReadBeforeApplied), 443UL)]
     [InlineData(nameof(DoubledProposal), 2UL)]
-    [InlineData(nameof(ArchivedBeforeDurable), 5UL)]
-    [InlineData(nameof(GapAtNewWriter), 5UL)]
-    [InlineData(nameof(LeaseMissingFromBase), 20UL)]
     [Trait("Run", "Long")]
-    public void A_planted_bug_is_found_by_the_checker_whose_business_it_is(string name, ulong first)
+    public void A_planted_bug_is_found_by_the_checker_whose_business_it_is(string name, ulong first) => RequireFound(name, first, static (seed, plant) => Runner.Run(seed, planted: plant));
+
+    /// <param name="name">The bug.</param>
+    /// <param name="first">A seed that was seen to find it; the following ones are tried too.</param>
+    /// <param name="symptom">A part of the violation, so that the bug is found by the harm that it does.</param>
+    [Theory]
+    [InlineData(nameof(HistoriesJoinedByIndex), 1UL, "in the other history")]
+    [InlineData(nameof(TimeTrustedAsOrder), 18UL, "that came later")]
+    [InlineData(nameof(RepairLosesMarks), 13UL, "that was outdated")]
+    [InlineData(nameof(NoWriteAtStop), 3UL, "after a clean stop")]
+    [InlineData(nameof(NoWriteAfterLead), 20UL, "lost its majority")]
+    [InlineData(nameof(ArchivedBeforeDurable), 3UL, "it must have revision")]
+    [InlineData(nameof(GapAtNewWriter), 7UL, "without a reason")]
+    [InlineData(nameof(LeaseMissingFromBase), 7UL, "it has the leases")]
+    [Trait("Run", "Long")]
+    public void A_planted_bug_of_the_archive_is_found(string name, ulong first, string symptom) =>
+        RequireFound(name, first, static (seed, plant) => Runner.RunStory(seed, planted: plant), symptom);
+
+    private void RequireFound(string name, ulong first, Func<ulong, Func<PlantedBug>, RunResult> run, string symptom = "")
     {
         (Func<PlantedBug> plant, string checker) = PlantedBugs.All[name];
         List<string> others = new();
         for (ulong seed = first; seed < first + SeedsMax; seed++)
         {
-            Exception? failure = Runner.Run(seed, planted: plant).Failure;
-            if (failure is CheckFailedException { Violation: { } violation } && violation.Checker == checker)
+            Exception? failure = run(seed, plant).Failure;
+            if (failure is CheckFailedException { Violation: { } violation } && violation.Checker == checker && failure.Message.Contains(symptom, StringComparison.Ordinal))
             {
                 output.WriteLine($"seed {seed} finds {name}");
                 return;
