@@ -1,8 +1,6 @@
 using Google.Protobuf;
 using Tenet.Protocol.Etcdserverpb;
-using Tenet.Foundation.Randomness;
 using Tenet.Simulation.Archives;
-using Tenet.Simulation.Checking;
 using Tenet.Simulation.Faults;
 using Tenet.Simulation.Workload;
 
