@@ -28,12 +28,12 @@ public sealed class HealingTests(ITestOutputHelper output)
     /// <param name="name">The bug.</param>
     /// <param name="first">A seed that was seen to find it; the following ones are tried too.</param>
     [Theory]
-    [InlineData(nameof(EmptyMemberVotes), 5UL)]
-    [InlineData(nameof(PagesTrustedAfterFirstRead), 2UL)]
-    [InlineData(nameof(CopyIsAWitness), 19UL)]
+    [InlineData(nameof(EmptyMemberVotes), 14UL)]
+    [InlineData(nameof(PagesTrustedAfterFirstRead), 3UL)]
+    [InlineData(nameof(CopyIsAWitness), 43UL)]
     [InlineData(nameof(DamagedMemberStops), 1UL)]
     [InlineData(nameof(RemovedMemberReturns), 4UL)]
-    [InlineData(nameof(AccusedCannotCompare), 3UL)]
+    [InlineData(nameof(AccusedCannotCompare), 5UL)]
     public void A_planted_bug_of_the_healing_is_found(string name, ulong first)
     {
         (Func<PlantedBug> plant, string checker) = PlantedBugs.All[name];

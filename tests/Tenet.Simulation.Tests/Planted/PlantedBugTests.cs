@@ -13,13 +13,13 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     /// <param name="name">The bug.</param>
     /// <param name="first">A seed that was seen to find it; the following ones are tried too.</param>
     [Theory]
-    [InlineData(nameof(AcknowledgedBeforeSync), 25UL)]
-    [InlineData(nameof(UnsyncedVote), 68UL)]
+    [InlineData(nameof(AcknowledgedBeforeSync), 31UL)]
+    [InlineData(nameof(UnsyncedVote), 102UL)]
     [InlineData(nameof(AppliedOutOfOrder), 12UL)]
     [InlineData(nameof(LostTombstone), 4UL)]
-    [InlineData(nameof(IndexApartFromData), 16UL)]
+    [InlineData(nameof(IndexApartFromData), 17UL)]
     [InlineData(nameof(WatchGapAfterCatchUp), 6UL)]
-    [InlineData(nameof(LeaseRevokedByDeposedLeader), 19UL)]
+    [InlineData(nameof(LeaseRevokedByDeposedLeader), 27UL)]
     [InlineData(nameof(LeasesThatNeverEnd), 9UL)]
     [InlineData(nameof(ReadWithoutRound), 16UL)]
     [InlineData(nameof(CutBeforeRaftKnows), 30UL)]
