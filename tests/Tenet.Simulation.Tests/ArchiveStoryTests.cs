@@ -15,7 +15,7 @@ public sealed class ArchiveStoryTests(ITestOutputHelper output)
     {
         ArchiveCounts counts = RequireToPass(7, 150);
 
-        Assert.False(counts.RefuseTooMuch, counts.ToString());
+        Assert.False(counts.RefuseTooMuch(areStories: true), counts.ToString());
         Assert.All(Enum.GetValues<ArchiveEvent>(), what => Assert.True(counts[what] > 0, $"no {what}: {counts}"));
         Assert.All(Enum.GetValues<RestoreKind>(), kind => Assert.True(counts[kind].Given > counts[kind].Refused, $"too few of {kind}: {counts}"));
     }

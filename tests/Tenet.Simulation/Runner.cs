@@ -79,7 +79,7 @@ internal static class Runner
         }
 
         Action<string>? echo = trace ? Console.WriteLine : null;
-        return RunMany(first, last, trace ? 1 : parallel, verbose, seed => stories ? RunStory(seed, echo, planted) : Run(seed, echo, planted, change)) ? 0 : 1;
+        return RunMany(first, last, trace ? 1 : parallel, verbose, stories, seed => stories ? RunStory(seed, echo, planted) : Run(seed, echo, planted, change)) ? 0 : 1;
     }
 
     /// <summary>Runs one seed to its end, whatever that is.</summary>
@@ -140,7 +140,7 @@ internal static class Runner
     }
 
     /// <returns>True if all pass, with enough healings and few refused times.</returns>
-    private static bool RunMany(ulong first, ulong last, int parallel, bool verbose, Func<ulong, RunResult> run)
+    private static bool RunMany(ulong first, ulong last, int parallel, bool verbose, bool areStories, Func<ulong, RunResult> run)
     {
         var watch = Stopwatch.StartNew();
         Lock output = new();
@@ -189,8 +189,8 @@ internal static class Runner
         Console.WriteLine($"seeds {first} to {last}: {failed.Count} failed in {watch.Elapsed.TotalSeconds:F0} s{(failed.Count > 0 ? $": {string.Join(' ', failed)}" : "")}");
         Console.WriteLine($"{healings}{(healings.AreTooFew ? ": too few" : "")}");
         if (archives[ArchiveEvent.Runs] > 0)
-            Console.WriteLine($"{archives}{(archives.RefuseTooMuch ? ": too many times are refused" : "")}");
-        return failed.Count == 0 && !healings.AreTooFew && !archives.RefuseTooMuch;
+            Console.WriteLine($"{archives}{(archives.RefuseTooMuch(areStories) ? ": too many times are refused" : "")}");
+        return failed.Count == 0 && !healings.AreTooFew && !archives.RefuseTooMuch(areStories);
     }
 
     /// <summary>The seeds with damage to data come first, because a long run should show its failures early, and most are among them.</summary>

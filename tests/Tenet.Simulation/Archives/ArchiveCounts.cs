@@ -41,12 +41,13 @@ internal sealed class ArchiveCounts
     private readonly SortedDictionary<ArchiveEvent, int> _events = [];
     private readonly SortedDictionary<RestoreKind, (int Given, int Refused)> _restores = [];
 
-    /// <summary>True if sound archives refuse more than one time in ten. Only the times around elections and restarts are in doubt there.</summary>
-    public bool RefuseTooMuch => this[RestoreKind.SoundTime] is var (given, refused) && given + refused >= TimesMin && 9 * refused > given;
-
     public int this[ArchiveEvent what] => _events.GetValueOrDefault(what);
 
     public (int Given, int Refused) this[RestoreKind kind] => _restores.GetValueOrDefault(kind);
+
+    /// <summary>True if sound archives refuse too many times. Those around elections and restarts are in doubt, and whole worlds have far more of both than stories.</summary>
+    public bool RefuseTooMuch(bool areStories) =>
+        this[RestoreKind.SoundTime] is var (given, refused) && given + refused >= TimesMin && refused > (areStories ? 0.1 : 0.4) * (given + refused);
 
     public void Add(ArchiveEvent what, int count = 1) => _events[what] = this[what] + count;
 
