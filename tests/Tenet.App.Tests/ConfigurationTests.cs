@@ -185,6 +185,7 @@ public sealed class ConfigurationTests
         Assert.Equal("/mnt/backup", options.Archive!.Place);
         Assert.Equal((TimeSpan.FromSeconds(3), TimeSpan.FromDays(2)), (options.Member.ArchiveInterval, options.Member.ArchiveRetention));
         Assert.Null(Configuration.Options(FlagParserTests.Parsed()).Archive);
+        Assert.Throws<FlagsRefusedException>(() => Configuration.Options(FlagParserTests.Parsed("--backup-key-file=/keys")));
     }
 
     [Theory]

@@ -16,6 +16,7 @@ public sealed class EncryptedArchiveTests
 
     [Theory]
     [InlineData(Parent, "10 objects, 0 problems\n")]
+    [InlineData("", "15 objects, 0 problems\n")]
     [InlineData(Child, "5 objects, 0 problems\n")]
     public async Task Both_timelines_pass_verification(string cluster, string summary) =>
         Assert.EndsWith(summary, (await Run("verify", "--cluster", cluster)).Output, StringComparison.Ordinal);
@@ -37,7 +38,7 @@ public sealed class EncryptedArchiveTests
     [Theory]
     [InlineData("give --bump-revision 1000000000", "--to-revision=6", "--bump-revision=1000", "--mark-compacted")]
     [InlineData("whose entry 4 is meant", "--to-index=4")]
-    [InlineData("the archive begins later", "--to-time=2026-12-26T23:53:24Z")]
+    [InlineData("the archive begins later for the cluster c1f1", "--to-time=2026-12-26T23:53:24Z")]
     public async Task A_restore_that_is_in_doubt_is_refused(string reason, params string[] words)
     {
         using TemporaryDirectory directory = new();

@@ -117,7 +117,7 @@ internal static class Configuration
     private static IArchiveStore? Archive(FlagValues flags)
     {
         if (flags.Text("backup-url") is not { Length: > 0 } url)
-            return null;
+            return flags.Text("backup-key-file") is { Length: > 0 } ? throw new FlagsRefusedException("--backup-key-file needs --backup-url: without it nothing is archived") : null;
         try
         {
             return ArchiveUrl.Open(url, OsFileSystem.Instance);

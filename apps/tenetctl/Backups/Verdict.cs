@@ -27,14 +27,15 @@ internal sealed record Verdict(string Code, string Text)
         {
             string others = tenets.Length > 0 && configured.Length == 0 ? " The members that answered have no --backup-url." : "";
             return new("cannot_tell", $"cannot tell whether the archive is written: no writer answered, and nothing is known of {string.Join("; ", unknown)}.{others} "
-                + "Check that these members run, and that --endpoints, --user and the flags for TLS reach them");
+                + "Check that these members run, and that --endpoints, --user and the flags for TLS reach them. The user needs the role root");
         }
 
         if (configured.Length > 0)
         {
             string place = PrintedText.Sentence(configured[0].Status!.Place);
             return new("no_writer", $"no member writes the archive {place}, though it is configured on {string.Join(", ", configured.Select(survey.NameOf))}. "
-                + "Check with `tenetctl endpoint status --cluster` that there is a leader, give all members the same --backup-url, and read their logs");
+                + "A new leader begins within --backup-interval, a follower later, and a leader of an older release writes without saying so. "
+                + "If this lasts, check with `tenetctl endpoint status --cluster` that there is a leader, give all members the same --backup-url, and read their logs");
         }
 
         // A proxy in front of the members knows no archive either, but says nothing about them.

@@ -20,7 +20,7 @@ internal sealed class BackupFlags(Command group, IFileSystem files, Flag<string>
 
     public IFileSystem Files => files;
 
-    /// <summary>True for <c>-w json</c>. All other formats give text.</summary>
+    /// <summary>True for <c>-w json</c>. The tool's other formats give text.</summary>
     public bool WantsJson => format.Value == "json";
 
     /// <summary>Prints one JSON object on one line.</summary>
@@ -83,6 +83,7 @@ internal sealed class BackupFlags(Command group, IFileSystem files, Flag<string>
 
     private ArchiveObjects Open()
     {
+        _ = OfflineCommands.Format(format.Value, OfflineCommands.Formats);
         if (_url.Value.Length == 0)
             throw new CommandException(ExitCode.BadArguments, "--backup-url is missing: the address that the members have");
         ArchiveKeys keys = ArchiveKeys.Read(files, _keyFile.Value);

@@ -17,9 +17,7 @@ internal static class BackupListing
     private static int List(Invocation invocation, ArchiveReader archive, bool asJson)
     {
         Timelines timelines = archive.Timelines;
-
-        // Choosing says so if the place has no archive.
-        IReadOnlyList<Timeline> listed = archive.NamedCluster.Length > 0 || timelines.All.Count == 0 ? [timelines.Choose(archive.NamedCluster)] : timelines.All;
+        IReadOnlyList<Timeline> listed = archive.NamedOrAll();
         Timeline? newest = timelines.Newest();
         if (asJson)
             BackupFlags.WriteJson(invocation, json => WriteJson(json, listed, newest));
@@ -36,6 +34,8 @@ internal static class BackupListing
         output.Write(TextTable.Draw(["cluster", "from revision", "of", "to revision", "of", "to index"], rows));
         foreach (TimelineOrigin origin in timelines.Select(static each => each.Origin).OfType<TimelineOrigin>())
             output.Line(TerminalText.Safe($"{origin.Cluster} was restored at {ArchivePoint.Text(origin.RestoredAt)} from {origin.Parent}, {origin.Fork}"));
+        foreach (ArchiveCatalog catalog in timelines.Select(static each => each.Catalog).Where(static each => each.Windows() is [.., var last] && last.To.Index < each.End.Index))
+            output.Line($"{catalog.Cluster} has entries up to {catalog.End}, but some before them are missing");
         if (newest is not null)
             output.Line($"commands follow {newest.Cluster} unless --cluster names another");
     }

@@ -9,32 +9,41 @@ namespace Tenet.Utl.Backups;
 /// <summary><c>backup verify</c>.</summary>
 internal static class BackupVerification
 {
-    public static Command Create(BackupFlags flags) => new("verify", "Reads the whole timeline and checks it")
+    public static Command Create(BackupFlags flags) => new("verify", "Reads the whole archive, or one timeline, and checks it")
     {
         Run = invocation => flags.RunAsync(invocation, (archive, cancellation) =>
         {
-            Timeline timeline = archive.Holding(default);
-            ArchiveFindings found = Examine(invocation, archive, timeline, cancellation);
-            found = found with { Problems = [.. archive.Timelines.Damage, .. found.Problems] };
+            ArchiveFindings found = Examine(invocation, archive, cancellation);
             if (flags.WantsJson)
-                BackupFlags.WriteJson(invocation, json => WriteJson(json, timeline, found));
+                BackupFlags.WriteJson(invocation, json => WriteJson(json, found));
             else
-                WriteText(invocation.Console.Out, archive.Timelines.All.Count > 1 ? timeline : null, found);
+                WriteText(invocation.Console.Out, found);
             return found.Problems.Count == 0 ? ExitCode.Success : ExitCode.Error;
         }),
     };
 
-    private static ArchiveFindings Examine(Invocation invocation, ArchiveReader archive, Timeline timeline, CancellationToken cancellation)
+    private static ArchiveFindings Examine(Invocation invocation, ArchiveReader archive, CancellationToken cancellation)
     {
         IProgressLine progress = ProgressLine.Of(invocation.Console);
         using var line = progress as IDisposable;
-        return ArchiveExamination.Verify(archive.Objects, timeline.Catalog, progress, cancellation);
+        IReadOnlyList<Timeline> timelines = archive.NamedOrAll();
+        ArchiveFindings all = new(0, archive.Timelines.Damage, [], []);
+        foreach (Timeline timeline in timelines)
+        {
+            ArchiveFindings found = ArchiveExamination.Verify(archive.Objects, timeline.Catalog, progress, cancellation);
+            string name = timelines.Count > 1 ? $"cluster {timeline.Cluster}: " : "";
+            all = new ArchiveFindings(
+                all.Objects + found.Objects,
+                [.. all.Problems, .. found.Problems.Select(problem => name + problem)],
+                [.. all.Notes, .. found.Notes.Select(note => name + note)],
+                [.. all.Sides, .. found.Sides]);
+        }
+
+        return all;
     }
 
-    private static void WriteText(OutputWriter output, Timeline? oneOfSeveral, ArchiveFindings found)
+    private static void WriteText(OutputWriter output, ArchiveFindings found)
     {
-        if (oneOfSeveral is not null)
-            output.Line($"the timeline of the cluster {oneOfSeveral.Cluster}; --cluster chooses another");
         foreach (string line in found.Notes.Select(static note => $"note: {note}").Concat(found.Problems))
             output.Line(TerminalText.Safe(line));
         foreach ((int number, IReadOnlyList<ObjectName> side) in found.Sides.Index())
@@ -46,9 +55,8 @@ internal static class BackupVerification
         output.Line($"{found.Objects} objects, {found.Problems.Count} problems");
     }
 
-    private static void WriteJson(Utf8JsonWriter json, Timeline timeline, ArchiveFindings found)
+    private static void WriteJson(Utf8JsonWriter json, ArchiveFindings found)
     {
-        json.WriteString("cluster", timeline.Cluster);
         json.WriteNumber("objects", found.Objects);
         json.WritePropertyName("problems");
         WriteArray(json, found.Problems);

@@ -103,7 +103,7 @@ internal sealed class ArchiveCatalog
             return new ArchiveException("the archive has no copy of the database");
         return _bases.FindLast(copy => !comesBefore(copy.Last)) is { } start
             ? new ArchiveException($"the archive ends earlier, or lacks entries, after {Reach(start)}. Up to there everything can be restored by its revision")
-            : new ArchiveException($"the archive begins later, with {_bases[0].Last}");
+            : new ArchiveException($"the archive begins later for the cluster {Cluster}, with {_bases[0].Last}");
     }
 
     private RestoreWay Way(ObjectName copy, ulong last, long? revision) => new(copy, Covering(copy.Last.Index, last), last, revision);

@@ -81,7 +81,7 @@ internal sealed class Timelines
             throw new ArchiveException($"there is no archive at {_place}");
         if (cluster.Length > 0)
             return Find(cluster) ?? throw new ArchiveException($"the archive does not have the cluster {cluster}, but {string.Join(", ", _all.Select(static each => each.Cluster))}");
-        return Newest() ?? throw new ArchiveException($"the archive has several clusters; choose one with --cluster: {Describe(_all)}");
+        return Newest() ?? throw new ArchiveException($"the archive has several clusters; choose one with --cluster: {Describe(_all.Where(each => !IsSuperseded(each)))}");
     }
 
     /// <summary>Null if there are clusters that have nothing to do with each other, or if two of them are still being written.</summary>
@@ -102,7 +102,8 @@ internal sealed class Timelines
 
     /// <summary>Timelines as messages have them.</summary>
     public static string Describe(IEnumerable<Timeline> timelines) =>
-        string.Join(", ", timelines.Select(static each => each.Catalog.IsEmpty ? each.Cluster : $"{each.Cluster} (up to {each.Catalog.End})"));
+        string.Join(", ", timelines.Select(static each =>
+            $"{each.Cluster} ({(each.Origin is { } origin ? $"restored at {ArchivePoint.Text(origin.RestoredAt)}, " : "")}{(each.Catalog.IsEmpty ? "empty" : $"up to {each.Catalog.End}")})"));
 
     private static bool IsBefore(ArchiveTarget target, TimelineOrigin origin, ArchiveCatalog catalog)
     {

@@ -29,6 +29,10 @@ internal sealed class ArchiveReader(ArchiveObjects archive, IFileSystem files, s
     /// <exception cref="IOException">The store does not answer.</exception>
     public Timelines Timelines => _timelines ??= Timelines.Read(archive, cancellation);
 
+    /// <summary>The timeline that the user has named, or all of them.</summary>
+    /// <exception cref="ArchiveException">There is none.</exception>
+    public IReadOnlyList<Timeline> NamedOrAll() => cluster.Length > 0 || Timelines.All.Count == 0 ? [Timelines.Choose(cluster)] : Timelines.All;
+
     /// <summary>The timeline that has a state.</summary>
     /// <exception cref="ArchiveException">There is none, or there are several and none of them was named.</exception>
     public Timeline Holding(ArchiveTarget target) => Timelines.Holding(Timelines.Choose(cluster), target);

@@ -78,7 +78,7 @@ internal sealed class ArchivedDatabase(IFileSystem files, ILog log, IProgressLin
     {
         try
         {
-            using ArchiveReplay replay = new(archive, way, files, log, IsGentle);
+            using ArchiveReplay replay = new(archive, way, files, IsGentle);
             foreach ((long bytes, ulong? applied) in replay.Run(path, cancellation))
             {
                 // An object does not store the size of its body.

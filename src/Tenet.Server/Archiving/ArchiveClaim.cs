@@ -1,6 +1,5 @@
 using Tenet.Archive;
 using Tenet.Foundation;
-using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Server.Messages;
 
@@ -32,6 +31,7 @@ internal sealed class ArchiveClaim(ArchiveContext archive)
     private int _wideGlancesLeft;
     private TimeSpan? _aheadSince;
     private bool _isForeign;
+    private (ArchivePoint End, ObjectName? First)? _foreignFrom;
 
     /// <summary>True if the archive is known to have this cluster's history, or none.</summary>
     public bool IsConfirmed { get; private set; }
@@ -47,7 +47,7 @@ internal sealed class ArchiveClaim(ArchiveContext archive)
         Forget(keepsDoubt: true);
         ArchiveCatalog catalog = archive.ReadCatalog(cancellation);
         if (catalog.End.Index > _member.State.AppliedIndex)
-            return IsAheadForGood(catalog.End.Index) ? throw Foreign(catalog.End) : false;
+            return IsAheadForGood(catalog.End.Index) ? throw Foreign(catalog, cancellation) : false;
         _aheadSince = null;
         (Likeness likeness, ArchiveTail? tail) = CompareEnd(catalog, cancellation);
 
@@ -55,8 +55,8 @@ internal sealed class ArchiveClaim(ArchiveContext archive)
         if (likeness != Likeness.Unknown || tail is null)
             _isForeign = likeness == Likeness.Different;
         if (_isForeign)
-            throw Foreign(catalog.End);
-        RecordOrigin(cancellation);
+            throw Foreign(catalog, cancellation);
+        new OriginRecorder(archive).Record(cancellation);
         (IsConfirmed, Tail, _watchedFrom) = (true, tail, tail?.Object.First ?? 1);
         _known.UnionWith(catalog.Covering(_watchedFrom, ulong.MaxValue));
         return true;
@@ -189,41 +189,28 @@ internal sealed class ArchiveClaim(ArchiveContext archive)
         }
     }
 
-    /// <summary>A restored cluster says where it comes from before it writes anything else, so that no reader meets it without that.</summary>
-    private void RecordOrigin(CancellationToken cancellation)
+    private IOException Foreign(ArchiveCatalog catalog, CancellationToken cancellation)
     {
-        string name = TimelineOrigin.NameOf(archive.Cluster);
-        if (ReadOrigin() is not { } origin || archive.Objects.Store.List(name, cancellation).Count > 0)
-            return;
-        IEnumerable<Timeline> others = Timelines.Read(archive.Objects, cancellation).Without(archive.Cluster).All;
-        origin = origin with
-        {
-            Seen = others.ToDictionary(static each => each.Cluster, static each => each.Catalog.End.Index),
-            SeenTime = others.Select(static each => each.Catalog.LastWritten).Append(DateTimeOffset.UnixEpoch).Max(),
-        };
-        archive.Objects.WriteClear(name, origin.ToJson(), cancellation);
-        _member.Log.Info("began a new timeline in the archive", archive.Field, new LogField("parent", origin.Parent), new LogField("parent-revision", origin.Fork.Revision));
+        // A copy of this member's disk has the same objects up to the moment at which it was taken.
+        if (_foreignFrom?.End != catalog.End)
+            _foreignFrom = (catalog.End, catalog.Entries.ElementAtOrDefault(CountOwn(catalog.Entries, cancellation)));
+        string advice = _foreignFrom.Value.First is { } first && first != catalog.Entries[0]
+            ? $". If a copy of this cluster has written there, stop it, and move {first} and all objects with later entries out of the archive. Otherwise"
+            : ";";
+        return new IOException($"it has the history of another cluster with the ID {archive.Cluster}, up to {catalog.End}{advice} give this cluster a --backup-url of its own");
     }
 
-    private TimelineOrigin? ReadOrigin()
+    /// <summary>Finds by bisection how many objects come before the first that contradicts this member's log.</summary>
+    private int CountOwn(IReadOnlyList<ObjectName> entries, CancellationToken cancellation)
     {
-        string path = Path.Combine(_member.Options.MemberDirectory, TimelineOrigin.FileName);
-        if (!_member.Environment.Files.FileExists(path))
-            return null;
-        try
+        (int low, int high) = (0, entries.Count);
+        while (low < high)
         {
-            using IFile file = _member.Environment.Files.Open(path, FileOpenMode.Existing, FileAccess.Read);
-            byte[] text = new byte[4096];
-            TimelineOrigin origin = TimelineOrigin.Parse(text.AsMemory(0, file.Read(text, 0)), path);
-            return origin.Cluster == archive.Cluster ? origin : null;
+            int middle = (low + high) / 2;
+            bool isOther = entries[middle].Last.Index > _member.State.AppliedIndex || CompareIfReadable(entries[middle], cancellation).Likeness == Likeness.Different;
+            (low, high) = isOther ? (low, middle) : (middle + 1, high);
         }
-        catch (CorruptionException damage)
-        {
-            _member.Log.Warn("cannot tell the archive from which cluster this one was restored", archive.Field, new LogField("error", damage.Message));
-            return null;
-        }
-    }
 
-    private IOException Foreign(ArchivePoint end) =>
-        new($"it has the history of another cluster with the ID {archive.Cluster}, up to {end}; give this cluster a --backup-url of its own");
+        return low;
+    }
 }

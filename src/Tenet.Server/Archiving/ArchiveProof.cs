@@ -116,7 +116,7 @@ internal sealed class ArchiveProof(ArchiveContext archive, MvccStore live, Proof
     {
         ArchiveCatalog catalog = archive.ReadCatalog(_member.StoppingToken);
         RestoreWay way = catalog.WaysTo(state.Index).FirstOrDefault() ?? throw catalog.Lack(point => point.Index > state.Index);
-        using ArchiveReplay replay = new(archive.Objects, way, _member.Environment.Files, NoLog.Instance, isGentle: true);
+        using ArchiveReplay replay = new(archive.Objects, way, _member.Environment.Files, isGentle: true);
         long steps = 0;
         foreach (ReplayProgress _ in replay.Run(resources.DatabasePath, _member.StoppingToken))
         {

@@ -1,7 +1,6 @@
 using Tenet.Archive;
 using Tenet.Foundation;
 using Tenet.Foundation.Files;
-using Tenet.Foundation.Logging;
 using Tenet.Foundation.Randomness;
 using Tenet.Raft;
 using Tenet.Raft.Wire;
@@ -28,9 +27,8 @@ internal readonly record struct ReplayProgress(long CopiedBytes, ulong? Applied)
 /// <param name="archive">The archive.</param>
 /// <param name="way">What to read.</param>
 /// <param name="files">Where the database is made.</param>
-/// <param name="log">Gets what the opening of the database logs.</param>
 /// <param name="isGentle">True to use one thread, little memory and small steps, beside a member that serves. False to be fast.</param>
-internal sealed class ArchiveReplay(ArchiveObjects archive, RestoreWay way, IFileSystem files, ILog log, bool isGentle) : IDisposable
+internal sealed class ArchiveReplay(ArchiveObjects archive, RestoreWay way, IFileSystem files, bool isGentle) : IDisposable
 {
     private const long SyncBytes = 32 << 20;
     private const int StepEntries = 16;
@@ -136,7 +134,7 @@ internal sealed class ArchiveReplay(ArchiveObjects archive, RestoreWay way, IFil
     private MemberData Open(Backend backend, string path)
     {
         MemberOptions options = new() { Name = "archive", DataDirectory = Path.GetDirectoryName(path) ?? ".", MaxLearners = int.MaxValue, QuotaBackendBytes = -1 };
-        MemberEnvironment environment = new() { Files = files, Log = log, Random = new SeededRandom(0), Parallel = isGentle ? SequentialRunner.Instance : PoolRunner.Instance };
+        MemberEnvironment environment = new() { Files = files, Random = new SeededRandom(0), Parallel = isGentle ? SequentialRunner.Instance : PoolRunner.Instance };
         LocalMember member = new(options, environment, new MemberMetrics(environment.Metrics), memberId: default, clusterId: 0, CancellationToken.None);
         return MemberData.Open(member, backend, tokens: null, watchersWait: static () => { });
     }

@@ -1,6 +1,7 @@
 using Tenet.Archive;
 using Tenet.Foundation.Logging;
 using Tenet.Server.Messages;
+using Tenet.Server.Peers;
 using Tenet.State.Members;
 
 namespace Tenet.Server.Archiving;
@@ -39,6 +40,9 @@ internal sealed class ArchiveRole(ArchiveContext archive, MemberStore members)
     private int _finishesLeft;
     private ulong? _standsInTerm;
     private ulong _archivedIndex;
+    private ulong _askedTerm;
+    private Task<(PeerStanding? Answer, Exception? Failure)>? _leaderStanding;
+    private long _movedAt = long.MinValue;
     private TimeSpan? _standInAt;
     private TimeSpan _backlogUntil = TimeSpan.MinValue;
 
@@ -91,23 +95,51 @@ internal sealed class ArchiveRole(ArchiveContext archive, MemberStore members)
     {
         ulong applied = archive.Marks.Latest.Point.Index;
         if (applied <= _archivedIndex)
+        {
+            if (applied > 0 && IsLeftToEtcd())
+                StandIn();
             return;
+        }
+
         bool isDue = _member.Now >= _standInAt && _member.Now >= _backlogUntil;
         ulong end = ReadEnd(isDue ? ObjectName.PrefixOfEntries(archive.Cluster, 0, ulong.MaxValue) : ObjectName.PrefixOfEntries(archive.Cluster, _archivedIndex + 1, applied), cancellation);
         if (end > _archivedIndex)
         {
             Advance(end);
-            _standInAt = null;
+            (_standInAt, _movedAt) = (null, _member.Clock.GetTimestamp());
         }
         else if (isDue && _member.Healing.Serves)
         {
-            _member.Log.Warn(StandsIn, archive.Field, new LogField("leader", _member.State.Lead));
-            (_standsInTerm, _standInAt) = (_member.State.Term, null);
+            StandIn();
         }
         else
         {
             _standInAt ??= _member.Now + Patience();
         }
+    }
+
+    private void StandIn()
+    {
+        _member.Log.Warn(StandsIn, archive.Field, new LogField("leader", _member.State.Lead));
+        (_standsInTerm, _standInAt, _askedTerm, _leaderStanding) = (_member.State.Term, null, _member.State.Term, null);
+    }
+
+    /// <summary>
+    /// An idle cluster needs its copies and proofs too, and the archive does not show whether anybody makes them. So a follower asks the leader once in a term
+    /// what it is, unless the archive has moved long after the election.
+    /// </summary>
+    private bool IsLeftToEtcd()
+    {
+        (EngineState state, TimeProvider clock) = (_member.State, _member.Clock);
+        if (_askedTerm == state.Term)
+            return _member.Healing.Serves && _leaderStanding is { IsCompletedSuccessfully: true } asked && asked.GetAwaiter().GetResult().Answer?.Kind == PeerKind.Etcd;
+        if (members.Current.Find(state.Lead) is not { } leader || clock.GetElapsedTime(state.LeaderKnownSince) < Patience())
+            return false;
+        bool hasWriter = _movedAt > state.LeaderKnownSince && clock.GetElapsedTime(state.LeaderKnownSince, _movedAt) > PatienceIntervals * _member.Options.ArchiveInterval;
+        _askedTerm = state.Term;
+        _leaderStanding = hasWriter ? null : new PeerQuestions(_member.Environment).FirstAsync(
+            leader.PeerUrls, _member.Options.RequestTimeout, static (client, url, token) => client.GetStandingAsync(url, asker: null, token), failed: null, _member.StoppingToken);
+        return false;
     }
 
     private ulong ReadEnd(string prefix, CancellationToken cancellation)

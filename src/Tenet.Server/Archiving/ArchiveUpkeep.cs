@@ -119,7 +119,23 @@ internal sealed class ArchiveUpkeep : ITurn
     {
         bool isTroubled = _catalog is null || _status.Troubles.Count > 0;
         TimeSpan interval = isTroubled && TroubledInterval < _archive.LookInterval ? TroubledInterval : _archive.LookInterval;
-        return _member.Now - _roundEndedAt >= interval || (_catalog is null ? !_status.Has(ArchiveTrouble.Write) : _copies.IsDue(_catalog));
+        if (_member.Now - _roundEndedAt >= interval)
+            return true;
+        return _catalog is null ? !_status.Has(ArchiveTrouble.Write) : _copies.IsDue(_catalog) || LacksCopy(_catalog);
+    }
+
+    /// <summary>Everything depends on the last copy, so its name is looked for in each period.</summary>
+    private bool LacksCopy(ArchiveCatalog catalog)
+    {
+        try
+        {
+            return _archive.Newest(catalog.Bases) is { } newest && _status.Troubles.Count == 0 && !_archive.Objects.List(newest.ToString(), _member.StoppingToken).Any();
+        }
+        catch (Exception failure) when (ArchiveTrouble.IsSurvivable(failure))
+        {
+            // The writer of entries reports a store that does not answer.
+            return false;
+        }
     }
 
     private void BeginRound()
@@ -168,10 +184,12 @@ internal sealed class ArchiveUpkeep : ITurn
 
     private IEnumerable<TimeSpan> List()
     {
-        ArchiveTail? tail = _status.Facts.Tail;
+        (ArchiveTail? tail, ArchivePoint? known) = (_status.Facts.Tail, _status.Facts.Copy);
         ArchiveCatalog catalog = _catalog = _archive.ReadCatalog(_member.StoppingToken);
+        if (known is { } last && !catalog.Bases.Any(each => each.Last.Index >= last.Index))
+            _status.Report(ArchiveTrouble.Damage, $"its last copy, {last}, has disappeared. tenetutl backup list shows what can still be restored");
         ArchivePoint? copy = _archive.Newest(catalog.Bases)?.Last;
-        RestoreWindow? window = catalog.Windows() is [.., var last] && !(last.To.Index < tail?.Last.Index) ? last : null;
+        RestoreWindow? window = catalog.Windows() is [.., var latest] && !(latest.To.Index < tail?.Last.Index) ? latest : null;
         _status.Update(facts => facts with { Copy = copy, Oldest = window?.From, Proof = _archive.Newest(catalog.Proofs)?.Last });
 
         // A person has removed the rival's objects, or has asked for a copy that they do not reach.

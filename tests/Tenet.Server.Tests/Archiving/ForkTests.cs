@@ -76,6 +76,21 @@ public sealed class ForkTests : ArchiveTestBase
     }
 
     [Fact]
+    public void A_cluster_that_starts_after_a_copy_of_its_disk_has_written_is_told_which_objects_to_move()
+    {
+        using TestMember stopped = Started();
+        PutSpaced(stopped, Values(5));
+        (ObjectName[] drill, _) = Fork(stopped, realPuts: 0);
+        using TestMember original = StartedAfter(stopped, TimeSpan.FromHours(1));
+        PutSpaced(original, "real", "real", "real");
+        Assert.Contains($"move {drill[0]} and all objects with later entries", Assert.Single(Status(original).Problems), StringComparison.Ordinal);
+        foreach (ObjectName name in drill)
+            Store.Delete(name.ToString(), default);
+        original.RunFor(2 * Interval);
+        Assert.Equal("k=real start=x", Keys(default));
+    }
+
+    [Fact]
     public void Two_new_clusters_that_begin_together_are_never_mixed()
     {
         FailingStore store = new(Store);

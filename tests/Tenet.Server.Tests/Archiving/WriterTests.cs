@@ -108,6 +108,31 @@ public sealed class WriterTests : ArchiveTestBase
         Assert.Empty(Verify().Problems);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void An_idle_cluster_has_a_stand_in_only_if_etcd_leads(bool isEtcd)
+    {
+        TestCluster cluster = StartedCluster(number => !isEtcd || number == 1);
+        cluster.Network.Kind = isEtcd ? Peers.PeerKind.Etcd : Peers.PeerKind.Tenet;
+        MoveLeader(cluster, cluster[1]);
+        cluster.RunFor(2 * Interval);
+        MoveLeader(cluster, cluster[0]);
+        cluster.RunFor(9 * Interval);
+        Assert.Equal(cluster[isEtcd ? 1 : 0], Assert.Single(cluster.Members, IsWriter));
+    }
+
+    [Fact]
+    public void Copies_that_disappear_are_noticed_within_an_interval()
+    {
+        using TestMember member = Started();
+        PutSpaced(member, "a", "b");
+        Store.Delete(Assert.Single(Catalog().Bases).ToString(), default);
+        member.RunFor(Interval);
+        Assert.Single(member.Log.Lines, static line => line.Contains("its last copy, revision 2", StringComparison.Ordinal));
+        Assert.Equal("k=b", Keys(default));
+    }
+
     [Fact]
     public void Changes_of_the_leader_and_stops_raise_no_alarm_and_make_no_stand_in()
     {
@@ -209,7 +234,7 @@ public sealed class WriterTests : ArchiveTestBase
         foreach (string name in Store.List("", default))
             Store.Delete(name, default);
         member.RunFor(2 * Interval);
-        Assert.Single(member.Log.Lines, static line => line.Contains("has disappeared", StringComparison.Ordinal));
+        Assert.Single(member.Log.Lines, static line => line.Contains("has disappeared: something else deletes", StringComparison.Ordinal));
         Assert.Equal("k=b", Keys(default));
     }
 
