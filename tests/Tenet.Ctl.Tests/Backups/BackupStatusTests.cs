@@ -96,7 +96,7 @@ public class BackupStatusTests
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync(2);
         cluster[1].Status.Place = "";
-        await AssertVerdictAsync("no_writer", "no member writes the archive s3://bucket/tenet, though it is configured on m2. Check", cluster[1].Url);
+        await AssertVerdictAsync("no_writer", "no member writes the archive s3://bucket/tenet, though it is configured on m2. A new leader begins", cluster[1].Url);
         cluster[2].Status.Place = "";
         await AssertVerdictAsync("not_configured", "no archive is configured: start the members with --backup-url", cluster[1].Url);
         Assert.Equal((1, "", "Error: no archive is configured: start the members with --backup-url\n"), await StatusAsync(cluster[1].Url));
