@@ -104,7 +104,7 @@ public sealed class DirectoryStore(IFileSystem files, string directory) : IArchi
         if (!files.DirectoryExists(path))
             return;
         bool hasDirectories = parent.Count(static letter => letter == '/') < Directories;
-        foreach (string name in files.List(path))
+        foreach (string name in files.List(path, prefix.Length > parent.Length ? prefix[parent.Length..] : ""))
         {
             string full = parent + name;
             if (hasDirectories && files.DirectoryExists(PathOf(full)))

@@ -40,6 +40,9 @@ public interface IFileSystem
     /// <summary>Makes creations, renames and removals in this directory durable.</summary>
     void SyncDirectory(string path);
 
+    /// <summary>The names in a directory that begin with a prefix, in any order. In a large directory that is cheaper than all names.</summary>
+    internal IEnumerable<string> List(string directory, string prefix) => List(directory).Where(name => name.StartsWith(prefix, StringComparison.Ordinal));
+
     /// <summary>The bytes that can still be written in an existing directory; null if the file system does not say.</summary>
     internal long? FreeBytes(string directory) => null;
 }

@@ -1,3 +1,5 @@
+using System.IO.Enumeration;
+
 namespace Tenet.Foundation.Files;
 
 /// <summary>The file system of the machine.</summary>
@@ -35,6 +37,12 @@ public sealed class OsFileSystem : IFileSystem
         FileStream stream = new(path, options);
         return new OsFile(stream.SafeFileHandle, path);
     }
+
+    IEnumerable<string> IFileSystem.List(string directory, string prefix) =>
+        new FileSystemEnumerable<string>(directory, static (ref FileSystemEntry entry) => entry.FileName.ToString(), new EnumerationOptions { AttributesToSkip = 0, IgnoreInaccessible = false })
+        {
+            ShouldIncludePredicate = (ref FileSystemEntry entry) => entry.FileName.StartsWith(prefix, StringComparison.Ordinal),
+        };
 
     long? IFileSystem.FreeBytes(string directory)
     {

@@ -24,6 +24,7 @@ internal sealed class ArchiveClaim(ArchiveContext archive)
     private const int ElectionsToCatchUp = 3;
 
     private readonly LocalMember _member = archive.Member;
+    private readonly ListingPace _pace = new(archive.Member);
 
     // The objects that end at or after _watchedFrom and have been written or compared by this member.
     private readonly HashSet<ObjectName> _known = [];
@@ -85,10 +86,10 @@ internal sealed class ArchiveClaim(ArchiveContext archive)
     /// <exception cref="IOException">The last object is gone, or the store does not answer.</exception>
     public bool Glance(CancellationToken cancellation)
     {
-        if (Tail is not { } tail)
+        if (Tail is not { } tail || _pace.IsResting)
             return false;
         string prefix = ObjectName.PrefixOfEntries(archive.Cluster, _watchedFrom, Math.Max(_member.State.AppliedIndex, tail.Last.Index) + 1);
-        List<ObjectName> listed = [.. archive.Objects.List(prefix, cancellation).Where(name => name.Last.Index >= _watchedFrom)];
+        List<ObjectName> listed = _pace.Run(() => archive.Objects.List(prefix, cancellation).Where(name => name.Last.Index >= _watchedFrom).ToList());
         if (!listed.Contains(tail.Object))
         {
             Forget();

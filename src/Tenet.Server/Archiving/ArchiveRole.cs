@@ -36,6 +36,7 @@ internal sealed class ArchiveRole(ArchiveContext archive, MemberStore members)
     private const int BacklogFactor = 10;
 
     private readonly LocalMember _member = archive.Member;
+    private readonly ListingPace _pace = new(archive.Member);
     private long _leaderSince = long.MinValue;
     private int _finishesLeft;
     private ulong? _standsInTerm;
@@ -101,6 +102,8 @@ internal sealed class ArchiveRole(ArchiveContext archive, MemberStore members)
             return;
         }
 
+        if (_pace.IsResting)
+            return;
         bool isDue = _member.Now >= _standInAt && _member.Now >= _backlogUntil;
         ulong end = ReadEnd(isDue ? ObjectName.PrefixOfEntries(archive.Cluster, 0, ulong.MaxValue) : ObjectName.PrefixOfEntries(archive.Cluster, _archivedIndex + 1, applied), cancellation);
         if (end > _archivedIndex)
@@ -146,7 +149,7 @@ internal sealed class ArchiveRole(ArchiveContext archive, MemberStore members)
     {
         try
         {
-            return archive.Objects.List(prefix, cancellation).Select(static name => name.Last.Index).DefaultIfEmpty().Max();
+            return _pace.Run(() => archive.Objects.List(prefix, cancellation).Select(static name => name.Last.Index).DefaultIfEmpty().Max());
         }
         catch
         {

@@ -20,12 +20,19 @@ internal sealed class FailingStore(IArchiveStore store) : IArchiveStore
     /// <summary>Called with the name before each read.</summary>
     public Action<string>? BeforeRead { get; set; }
 
+    /// <summary>Called with the prefix before each listing.</summary>
+    public Action<string>? BeforeList { get; set; }
+
     /// <summary>Writes of names with this text are refused.</summary>
     public string? RefusesWrite { get; set; }
 
     private IArchiveStore Store => Fails ? throw Failure : store;
 
-    public IReadOnlyList<string> List(string prefix, CancellationToken cancellation) => Store.List(prefix, cancellation);
+    public IReadOnlyList<string> List(string prefix, CancellationToken cancellation)
+    {
+        BeforeList?.Invoke(prefix);
+        return Store.List(prefix, cancellation);
+    }
 
     public Stream Read(string name, CancellationToken cancellation)
     {

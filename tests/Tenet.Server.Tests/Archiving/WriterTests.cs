@@ -227,6 +227,25 @@ public sealed class WriterTests : ArchiveTestBase
     }
 
     [Fact]
+    public void A_store_that_lists_slowly_is_listed_less_often_and_written_as_often()
+    {
+        FailingStore store = new(Store);
+        using TestMember member = Started(store);
+        member.RunFor(2 * Interval);
+        int listings = 0;
+        store.BeforeList = prefix =>
+        {
+            if (!prefix.Contains("/log/", StringComparison.Ordinal))
+                return;
+            listings++;
+            member.Clock.Advance(TimeSpan.FromSeconds(2));
+        };
+        PutSpaced(member, Values(12));
+        Assert.InRange(listings, 2, 4);
+        Assert.Equal(13, Catalog().Entries.Count);
+    }
+
+    [Fact]
     public void An_emptied_store_is_noticed_at_the_next_turn_and_filled_again()
     {
         using TestMember member = Started();
