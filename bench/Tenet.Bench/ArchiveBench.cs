@@ -11,12 +11,13 @@ namespace Tenet.Bench;
 /// </summary>
 internal sealed class ArchiveBench(BenchOptions options, ServerProgram tenet, ServerProgram etcd)
 {
-    private const int PutsPerSecond = 2_000;
     private const string Without = "without archive";
     private const string With = "with archive";
     private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(10);
 
     private readonly ResultTable _table = new([Without, With]);
+
+    private int PutsPerSecond => options.Rate;
 
     public async Task<string> RunAsync()
     {

@@ -30,6 +30,7 @@ internal sealed class BenchOptions
           --keys N         how many keys are stored before the restart (default 3000000)
           --repetitions N  how often the cluster scenarios are run, each time with new members; medians are shown (default 3)
           --megabytes N    how large that database is (default 2048)
+          --rate N         how many puts a second the clusters of the archive scenario take (default 2000)
           --rounds N       how many leaders are killed in all (default 20)
           --tenet FILE     the program that is measured: a native one, or tenet.dll (default artifacts/publish/tenet/tenet)
           --tenetctl FILE  the same for its command line (default artifacts/publish/tenetctl/tenetctl; left out if there is none)
@@ -74,6 +75,9 @@ internal sealed class BenchOptions
     /// <summary>How much is stored before a defragmentation.</summary>
     public long Megabytes => Number("megabytes", Quick ? 200 : 2048);
 
+    /// <summary>The puts a second beside the archive.</summary>
+    public int Rate => Number("rate", 2_000);
+
     /// <summary>The sizes of the overload benchmark.</summary>
     public OverloadScale Overload => new(
         Keys: Number("keys", Quick ? 30_000 : 300_000),
@@ -109,7 +113,7 @@ internal sealed class BenchOptions
                 options._group = arguments[i];
             else if (name is "quick" or "help" or "heap-limit")
                 options._values[name] = "";
-            else if (name is "only" or "servers" or "seconds" or "keys" or "repetitions" or "rounds" or "megabytes" or "tenet" or "tenetctl" or "tenetutl" or "directory"
+            else if (name is "only" or "servers" or "seconds" or "keys" or "repetitions" or "rounds" or "rate" or "megabytes" or "tenet" or "tenetctl" or "tenetutl" or "directory"
                 or "members" or "value-bytes" or "leases" or "limit" && i + 1 < arguments.Length)
                 options._values[name] = arguments[++i];
             else

@@ -375,7 +375,8 @@ public sealed class ArchiveTests : ArchiveTestBase
         }
 
         SeededRandom random = new(5);
-        foreach (string name in Catalog().Entries.Where(each => each.Last.Index > Catalog().Bases[0].Last.Index).Concat(Catalog().Bases).SelectMany(static name => Enumerable.Repeat(name.ToString(), 60)))
+        IEnumerable<ObjectName> needed = Catalog().Entries.Where(each => each.Last.Index > Catalog().Bases[0].Last.Index).Concat(Catalog().Bases);
+        foreach (string name in needed.SelectMany(static name => Enumerable.Repeat(name.ToString(), 60)))
         {
             using (Damage(name, random))
             {
