@@ -307,6 +307,21 @@ public sealed class InvokerTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => watch.WriteAsync(new WatchRequest(), cancelled));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_read_that_is_cancelled_before_the_server_has_answered_is_only_cancelled(bool isDisposed)
+    {
+        await using FakeServer server = await FakeServer.StartAsync(static context => Task.Delay(Timeout.Infinite, context.RequestAborted));
+        await using ClientInvoker invoker = Invoker([], server.Endpoint);
+        await using IDuplexCall<WatchRequest, WatchResponse> watch = invoker.Duplex(WatchMethods.Watch, Limit);
+        await watch.WriteAsync(new WatchRequest());
+        if (isDisposed)
+            await watch.DisposeAsync();
+        CancellationToken cancelled = new(canceled: true);
+        Assert.Equal(cancelled, (await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await watch.ReadAsync(cancelled))).CancellationToken);
+    }
+
     [Fact]
     public async Task A_stream_that_is_refused_before_anything_was_sent_says_why()
     {

@@ -58,7 +58,7 @@ internal sealed class DuplexCall<TRequest, TResponse> : IDuplexCall<TRequest, TR
         {
             throw new CallException(StatusCode.Cancelled, "the call has ended", failure);
         }
-        catch (Exception failure) when (failure is not CallException)
+        catch (Exception failure) when (NeedsTranslation(failure, cancellation))
         {
             throw Translate(failure, cancellation);
         }
@@ -100,7 +100,7 @@ internal sealed class DuplexCall<TRequest, TResponse> : IDuplexCall<TRequest, TR
                 throw status;
             return _reader.EndedInside ? throw CallStatus.UnexpectedEnd() : null;
         }
-        catch (Exception failure) when (failure is not CallException)
+        catch (Exception failure) when (NeedsTranslation(failure, cancellation))
         {
             throw Translate(failure, cancellation);
         }
@@ -147,6 +147,10 @@ internal sealed class DuplexCall<TRequest, TResponse> : IDuplexCall<TRequest, TR
 
     private CancellationTokenRegistration StopWith(CancellationToken cancellation) =>
         cancellation.UnsafeRegister(static stop => ((CancellationTokenSource)stop!).Cancel(), _stop);
+
+    /// <summary>A call that was stopped while it opened has stored that as its failure, without knowing whose token had stopped it.</summary>
+    private static bool NeedsTranslation(Exception failure, CancellationToken cancellation) =>
+        failure is not CallException || cancellation.IsCancellationRequested;
 
     private Exception Translate(Exception failure, CancellationToken cancellation)
     {
