@@ -21,6 +21,10 @@ public sealed class BusyPoolTests
         PeerNode.Join(one, two);
         await Eventually.TrueAsync("they are connected", () => one.Transport.Find(2)!.HasStreams && two.Transport.Find(1)!.HasStreams);
 
+        // Connecting needs the pool. The senders have their streams before the receivers have started their threads.
+        Send(0);
+        await Eventually.TrueAsync("the first messages have arrived", () => HaveArrived(1));
+
         using ManualResetEventSlim free = new();
         using CountdownEvent ended = new(Blockers);
         for (int i = 0; i < Blockers; i++)
@@ -38,15 +42,12 @@ public sealed class BusyPoolTests
             // From here on nothing may be awaited: it would go on in the pool.
             long startedAt = Stopwatch.GetTimestamp();
             for (ulong i = 1; i <= Messages; i++)
-            {
-                one.Transport.Send([new AppendEntries(2, 1, 7, 7, i - 1, [new Entry(7, i, EntryType.Normal, new byte[100])], 0)]);
-                two.Transport.Send([new AppendResponse(1, 2, 7, i)]);
-            }
+                Send(i);
 
             do
             {
                 Thread.Sleep(1);
-                arrived = two.Member.Received.OfType<AppendEntries>().Count() == Messages && one.Member.Received.OfType<AppendResponse>().Count() == Messages;
+                arrived = HaveArrived(1 + Messages);
             }
             while (!arrived && Stopwatch.GetElapsedTime(startedAt) < Limit);
         }
@@ -57,6 +58,14 @@ public sealed class BusyPoolTests
         }
 
         Assert.True(arrived, "messages waited for the thread pool");
+
+        void Send(ulong after)
+        {
+            one.Transport.Send([new AppendEntries(2, 1, 7, 7, after, [new Entry(7, after + 1, EntryType.Normal, new byte[100])], 0)]);
+            two.Transport.Send([new AppendResponse(1, 2, 7, after + 1)]);
+        }
+
+        bool HaveArrived(int count) => two.Member.Received.OfType<AppendEntries>().Count() == count && one.Member.Received.OfType<AppendResponse>().Count() == count;
     }
 
     /// <summary>Takes the process's threads away from all other tests.</summary>
