@@ -3,7 +3,7 @@ using Tenet.Foundation;
 namespace Tenet.Archive;
 
 /// <summary>
-/// Finds the state that was current at a time (docs/spec/archive.md, 6). Clocks jump, so marks are taken in the order of their entries. The time may then lie
+/// Finds the state that was current at a time (docs/spec/archive.md, 8). Clocks jump, so marks are taken in the order of their entries. The time may then lie
 /// between several pairs of them, or between none that can be trusted. There is an answer only if exactly one pair can.
 /// </summary>
 internal sealed class TimeSearch
@@ -12,6 +12,7 @@ internal sealed class TimeSearch
     public static readonly TimeSpan Skew = TimeSpan.FromSeconds(1);
 
     private const int ObjectsMax = 256;
+    private const int FollowingMax = 8;
     private const int NamedMax = 3;
 
     /// <summary>A mark that is further ahead of the reader's clock was made by a wrong one.</summary>
@@ -20,6 +21,8 @@ internal sealed class TimeSearch
     private readonly ArchiveCatalog _catalog;
     private readonly DateTimeOffset _time;
     private readonly SortedDictionary<ulong, Span> _spans = [];
+    private readonly HashSet<ObjectName> _opened = [];
+    private readonly List<Span> _read = [];
 
     private TimeSearch(ArchiveCatalog catalog, DateTimeOffset time)
     {
@@ -43,7 +46,8 @@ internal sealed class TimeSearch
     public static ulong Find(ArchiveObjects archive, ArchiveCatalog catalog, DateTimeOffset time, DateTimeOffset now, CancellationToken cancellation)
     {
         TimeSearch search = new(catalog, time);
-        search.ReadMarks(archive, cancellation);
+        search.ReadMarks(archive, search.Enclosing(), cancellation);
+        search.ReadMarks(archive, search.Following(), cancellation);
         return search.Choose(now);
     }
 
@@ -54,21 +58,29 @@ internal sealed class TimeSearch
         return points.Zip(points.Skip(1)).Where(static pair => pair.First.Time - pair.Second.Time > Skew);
     }
 
-    /// <summary>Names have only the last mark of each object. Reads the objects in which the time may lie.</summary>
-    private void ReadMarks(ArchiveObjects archive, CancellationToken cancellation)
+    /// <summary>The objects in which the time may lie. Names have only the last mark of each object.</summary>
+    private ObjectName[] Enclosing()
     {
         ArchivePoint[] points = [default, .. _spans.Values.Select(static span => span.End)];
-        ObjectName[] objects =
-        [
-            .. points.Zip(points.Skip(1)).Where(pair => MayHoldTime(pair.First, pair.Second)).SelectMany(pair => _catalog.Covering(pair.First.Index + 1, pair.Second.Index)).Distinct(),
-        ];
+        return [.. points.Zip(points.Skip(1)).Where(pair => MayHoldTime(pair.First, pair.Second)).SelectMany(pair => _catalog.Covering(pair.First.Index + 1, pair.Second.Index))];
+    }
+
+    /// <summary>The next objects after untimed marks, which may tell when the keys changed.</summary>
+    private ObjectName[] Following() =>
+    [
+        .. Pairs().SelectMany(pair => UntimedChangeAfter(pair.From) is { } change ? _catalog.Covering(pair.From.Index + 1, change.Index).Take(FollowingMax) : []),
+    ];
+
+    private void ReadMarks(ArchiveObjects archive, ObjectName[] wanted, CancellationToken cancellation)
+    {
+        ObjectName[] objects = [.. wanted.Where(_opened.Add)];
         if (objects.Length > ObjectsMax)
             throw new ArchiveException($"the times in the archive are too disordered to find {ArchivePoint.Text(_time)}; choose the state by its revision");
-        List<Span> read = [.. objects.SelectMany(name => SpansOf(archive, name, cancellation))];
-        List<Span> timed = read.FindAll(static span => span.TimedAfter is not null);
+        _read.AddRange(objects.SelectMany(name => SpansOf(archive, name, cancellation)));
+        List<Span> timed = _read.FindAll(static span => span.TimedAfter is not null);
 
         // One writer may have applied late what another has timed.
-        foreach (Span span in read.Where(static span => span.TimedAfter is null))
+        foreach (Span span in _read.Where(static span => span.TimedAfter is null))
         {
             if (timed.Exists(other => other.TimedAfter < span.End.Index && other.End.Index >= span.End.Index))
                 _spans.Remove(span.End.Index);
@@ -105,7 +117,8 @@ internal sealed class TimeSearch
         }
     }
 
-    private ulong Choose(DateTimeOffset now)
+    /// <summary>The neighbours that enclose the time. The last mark has no next one.</summary>
+    private List<(ArchivePoint From, Span? Next)> Pairs()
     {
         Span[] spans = [.. _spans.Values];
         List<(ArchivePoint From, Span? Next)> pairs = [];
@@ -116,8 +129,15 @@ internal sealed class TimeSearch
                 pairs.Add((spans[i].End, next));
         }
 
+        return pairs;
+    }
+
+    private ulong Choose(DateTimeOffset now)
+    {
+        List<(ArchivePoint From, Span? Next)> pairs = Pairs();
+
         // Only a clock that has jumped back can put a time before the first mark between two later ones.
-        if (pairs.Count == 0 || spans[0].End.Time > _time + Skew)
+        if (pairs.Count == 0 || _spans.Values.First().End.Time > _time + Skew)
             throw _catalog.Lack(static _ => true);
         if (pairs.FindAll(pair => IsTrusted(pair.From, pair.Next, now)) is not [var (from, after)])
         {
@@ -140,7 +160,26 @@ internal sealed class TimeSearch
         // Another mark says that something else happened meanwhile.
         if (_spans.Values.Any(other => other.End.Time - from.Time > Skew && until - other.End.Time > Skew))
             return false;
-        return next is null || (until <= now + AheadMax && (next.TimedAfter <= from.Index || next.End.Revision == from.Revision));
+        return next is null || (until <= now + AheadMax && UntimedChangeAfter(from) is null);
+    }
+
+    /// <summary>
+    /// The next mark with other keys, unless it is known when they changed. An untimed mark with the same keys proves nothing: it may be stamped long after
+    /// the entries that follow it became current.
+    /// </summary>
+    private ArchivePoint? UntimedChangeAfter(ArchivePoint from)
+    {
+        ulong unchanged = from.Index;
+        foreach (Span span in _spans.Values.Where(span => span.End.Index > from.Index))
+        {
+            if (span.End.Revision != from.Revision)
+                return span.TimedAfter <= unchanged ? null : span.End;
+            if (span.TimedAfter is not null)
+                return null;
+            unchanged = span.End.Index;
+        }
+
+        return null;
     }
 
     /// <summary>A mark.</summary>
