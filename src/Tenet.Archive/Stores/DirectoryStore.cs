@@ -156,7 +156,7 @@ public sealed class DirectoryStore(IFileSystem files, string directory) : IArchi
 
         public override void Write(ReadOnlySpan<byte> buffer)
         {
-            file.WriteEvenly(buffer, Position);
+            file.WriteGently(buffer, Position);
             Position += buffer.Length;
         }
 

@@ -15,6 +15,9 @@ internal sealed class ArchiveProof(ArchiveContext archive, MvccStore live, Proof
     private const int HashAttempts = 10;
     private const int StepsPerCheck = 64;
 
+    /// <summary>A compaction cannot end while the live data is hashed.</summary>
+    private static readonly TimeSpan LiveRestsMax = TimeSpan.FromSeconds(10);
+
     private readonly LocalMember _member = archive.Member;
     private readonly ArchiveStatus _status = archive.Status;
     private readonly Backoff _afterFailure = new(archive.Member, archive.LookInterval, archive.Member.Options.ArchiveCopyInterval / 4);
@@ -101,7 +104,7 @@ internal sealed class ArchiveProof(ArchiveContext archive, MvccStore live, Proof
         try
         {
             // For the revision of a compaction the store answers with the hash from before it.
-            Outcome<HashKvResult> outcome = live.HashKv(state.Revision == compacted ? 0 : state.Revision);
+            Outcome<HashKvResult> outcome = live.HashKv(state.Revision == compacted ? 0 : state.Revision, new Pace(_member, LiveRestsMax).Rest);
             bool isOfState = !outcome.IsRefused && outcome.Response.Revision == state.Revision && Math.Max(0, outcome.Response.CompactRevision) == Math.Max(0, compacted);
             return isOfState ? (state, outcome.Response!) : null;
         }
@@ -116,7 +119,8 @@ internal sealed class ArchiveProof(ArchiveContext archive, MvccStore live, Proof
     {
         ArchiveCatalog catalog = archive.ReadCatalog(_member.StoppingToken);
         RestoreWay way = catalog.WaysTo(state.Index).FirstOrDefault() ?? throw catalog.Lack(point => point.Index > state.Index);
-        using ArchiveReplay replay = new(archive.Objects, way, _member.Environment.Files, isGentle: true);
+        Pace pace = new(_member, TimeSpan.MaxValue);
+        using ArchiveReplay replay = new(archive.Objects, way, _member.Environment.Files, isGentle: true) { Runner = pace };
         long steps = 0;
         foreach (ReplayProgress _ in replay.Run(resources.DatabasePath, _member.StoppingToken))
         {
@@ -125,7 +129,7 @@ internal sealed class ArchiveProof(ArchiveContext archive, MvccStore live, Proof
             yield return TimeSpan.Zero;
         }
 
-        HashKvResult found = replay.Data!.Store.HashKv(0).Response!;
+        HashKvResult found = replay.Data!.Store.HashKv(0, pace.Rest).Response!;
         if (!found.Equals(expected))
             throw new ArchiveException($"the restore of entry {state.Index} has the hash {found.Hash} at revision {found.Revision}; the live data has {expected.Hash} at {expected.Revision}");
     }

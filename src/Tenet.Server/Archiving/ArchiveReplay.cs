@@ -41,6 +41,9 @@ internal sealed class ArchiveReplay(ArchiveObjects archive, RestoreWay way, IFil
     /// <summary>The state, once the copy has been written. It can be read until this is disposed.</summary>
     public MemberData? Data { get; private set; }
 
+    /// <summary>Builds the key index.</summary>
+    public IParallelRunner Runner { get; init; } = isGentle ? SequentialRunner.Instance : PoolRunner.Instance;
+
     /// <summary>What is in the database, after the last step.</summary>
     public ArchivePoint Result { get; private set; } = way.Base.Last;
 
@@ -66,7 +69,7 @@ internal sealed class ArchiveReplay(ArchiveObjects archive, RestoreWay way, IFil
         {
             cancellation.ThrowIfCancellationRequested();
             if (isGentle)
-                file.WriteEvenly(piece.AsSpan(0, read), written);
+                file.WriteGently(piece.AsSpan(0, read), written);
             else
                 file.Write(piece.AsSpan(0, read), written);
             if (!isGentle && written / SyncBytes != (written + read) / SyncBytes)
@@ -134,7 +137,7 @@ internal sealed class ArchiveReplay(ArchiveObjects archive, RestoreWay way, IFil
     private MemberData Open(Backend backend, string path)
     {
         MemberOptions options = new() { Name = "archive", DataDirectory = Path.GetDirectoryName(path) ?? ".", MaxLearners = int.MaxValue, QuotaBackendBytes = -1 };
-        MemberEnvironment environment = new() { Files = files, Random = new SeededRandom(0), Parallel = isGentle ? SequentialRunner.Instance : PoolRunner.Instance };
+        MemberEnvironment environment = new() { Files = files, Random = new SeededRandom(0), Parallel = Runner };
         LocalMember member = new(options, environment, new MemberMetrics(environment.Metrics), memberId: default, clusterId: 0, CancellationToken.None);
         return MemberData.Open(member, backend, tokens: null, watchersWait: static () => { });
     }

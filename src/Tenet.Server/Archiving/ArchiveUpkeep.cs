@@ -11,18 +11,10 @@ namespace Tenet.Server.Archiving;
 /// </summary>
 internal sealed class ArchiveUpkeep : ITurn
 {
-    /// <summary>The rest after a turn is this many times its length.</summary>
-    private const int RestFactor = 4;
-
     private const int TurnStepsMax = 64;
 
     /// <summary>The place in a round at which a copy on demand is made.</summary>
     private const int UrgentCopyJob = 2;
-
-    private static readonly TimeSpan TurnMax = TimeSpan.FromMilliseconds(1);
-
-    /// <summary>A long turn has mostly waited for the store.</summary>
-    private static readonly TimeSpan RestMax = TimeSpan.FromMilliseconds(20);
 
     private static readonly TimeSpan TroubledInterval = TimeSpan.FromMinutes(1);
 
@@ -149,10 +141,10 @@ internal sealed class ArchiveUpkeep : ITurn
     {
         TimeSpan began = _member.Now;
         TimeSpan pause = TimeSpan.Zero;
-        for (int steps = 0; IsInRound && pause == TimeSpan.Zero && steps < TurnStepsMax && _member.Now - began < TurnMax; steps++)
+        for (int steps = 0; IsInRound && pause == TimeSpan.Zero && steps < TurnStepsMax && _member.Now - began < Pace.Slice; steps++)
             pause = Step();
         if (IsInRound)
-            return pause + TimeSpan.FromTicks(Math.Min(RestFactor * (_member.Now - began).Ticks, RestMax.Ticks));
+            return pause + Pace.RestAfter(_member.Now - began);
         _roundEndedAt = _member.Now;
         return _archive.Period;
     }

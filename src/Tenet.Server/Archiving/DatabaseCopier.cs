@@ -15,7 +15,11 @@ internal sealed record ArchivedCopy(ArchivePoint Point, long Bytes);
 /// <summary>How to copy the database: as of one commit, with its pages checked, and tied to the chain of the entries.</summary>
 internal sealed class DatabaseCopier(ArchiveContext archive, Backend backend, BackendCommits commits)
 {
+    /// <summary>The database cannot reuse pages during a copy. Once it has grown by this much, the copy takes no more rests.</summary>
+    private const long GrowthMax = 16 << 20;
+
     private static readonly TimeSpan CommitPoll = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan RestsMax = TimeSpan.FromMinutes(1);
 
     private readonly LocalMember _member = archive.Member;
 
@@ -67,13 +71,17 @@ internal sealed class DatabaseCopier(ArchiveContext archive, Backend backend, Ba
         return new ArchivedCopy(name.Last, image.Length);
     }
 
-    private static void Copy(BackendImage image, Stream body, CancellationToken cancellation)
+    private void Copy(BackendImage image, Stream body, CancellationToken cancellation)
     {
+        Pace pace = new(_member, RestsMax);
+        long sizeMax = Size + GrowthMax;
         byte[] piece = new byte[64 * 1024];
         while (image.Read(piece) is var read and > 0)
         {
             cancellation.ThrowIfCancellationRequested();
             body.Write(piece, 0, read);
+            if (Size < sizeMax)
+                pace.Rest();
         }
     }
 

@@ -9,6 +9,9 @@ internal sealed class EntryCopier(ArchiveContext archive)
     /// <summary>What has piled up goes into several objects, so that a failure does not undo all of it.</summary>
     private const ulong EntriesMax = 250_000;
 
+    /// <summary>The rests of a write take at most this share of a period, so that it ends within the interval.</summary>
+    private const double RestShare = 0.05;
+
     /// <summary>Begins a new chain with the latest entry. The next writer compares that with its log.</summary>
     /// <returns>Null if the log does not have it.</returns>
     public ArchiveTail? Begin(CancellationToken cancellation)
@@ -48,6 +51,7 @@ internal sealed class EntryCopier(ArchiveContext archive)
     {
         ObjectName name = new(archive.Cluster, ObjectKind.Log, first, marks[^1].Point);
         EntryRange? entries = archive.OwnLog.Find(first, name.Last.Index);
-        return entries is null ? null : new ArchiveTail(name, OwnLog.Write(archive.Objects, name, header, entries, marks, cancellation));
+        Pace pace = new(archive.Member, archive.Period * RestShare);
+        return entries is null ? null : new ArchiveTail(name, OwnLog.Write(archive.Objects, name, header, entries, marks, pace, cancellation));
     }
 }

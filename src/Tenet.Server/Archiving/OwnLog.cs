@@ -56,10 +56,10 @@ internal sealed class OwnLog(LocalMember member)
 
     /// <summary>Writes entries and their marks as an object.</summary>
     /// <returns>The chain after them.</returns>
-    public static ChainHash Write(ArchiveObjects archive, ObjectName name, ObjectHeader header, EntryRange entries, IReadOnlyList<ArchiveMark> marks, CancellationToken cancellation)
+    public static ChainHash Write(ArchiveObjects archive, ObjectName name, ObjectHeader header, EntryRange entries, IReadOnlyList<ArchiveMark> marks, Pace pace, CancellationToken cancellation)
     {
         ChainHash end = header.Chain!;
-        archive.Write(name, header with { Untimed = ObjectHeader.UntimedOf(marks) }, body => end = Copy(header.Chain!, entries, marks, body, cancellation), cancellation);
+        archive.Write(name, header with { Untimed = ObjectHeader.UntimedOf(marks) }, body => end = Copy(header.Chain!, entries, marks, body, pace, cancellation), cancellation);
         return end;
     }
 
@@ -97,7 +97,7 @@ internal sealed class OwnLog(LocalMember member)
         return own.Data.IsEmpty ? Likeness.Blank : Likeness.Same;
     }
 
-    private static ChainHash Copy(ChainHash start, EntryRange entries, IReadOnlyList<ArchiveMark> marks, Stream target, CancellationToken cancellation)
+    private static ChainHash Copy(ChainHash start, EntryRange entries, IReadOnlyList<ArchiveMark> marks, Stream target, Pace pace, CancellationToken cancellation)
     {
         using BinaryWriter body = new(target, System.Text.Encoding.UTF8, leaveOpen: true);
         using EntryChain chain = new(start);
@@ -105,6 +105,7 @@ internal sealed class OwnLog(LocalMember member)
         foreach ((ulong index, ReadOnlyMemory<byte> data) in entries.Read())
         {
             cancellation.ThrowIfCancellationRequested();
+            pace.Rest();
             EntriesObject.WriteEntry(body, data.Span);
             chain.Add(RaftCodec.ReadEntry(data));
             if (index == marks[mark].Point.Index)

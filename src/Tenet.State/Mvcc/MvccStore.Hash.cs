@@ -11,7 +11,10 @@ public sealed partial class MvccStore
     /// Computes the hash of the history up to a revision (0: the current one). Any thread. The hash of a finished compaction comes from the
     /// cache.
     /// </summary>
-    public Outcome<HashKvResult> HashKv(long revision)
+    public Outcome<HashKvResult> HashKv(long revision) => HashKv(revision, rest: null);
+
+    /// <summary>The same, with a call after each record, outside the store's locks.</summary>
+    internal Outcome<HashKvResult> HashKv(long revision, Action? rest)
     {
         if (revision != 0 && _hashes.Find(revision) is { } cached)
             return cached;
@@ -39,7 +42,7 @@ public sealed partial class MvccStore
 
         try
         {
-            return HashHistory(index, read, compact, revision);
+            return HashHistory(index, read, compact, revision, rest);
         }
         finally
         {
@@ -48,7 +51,7 @@ public sealed partial class MvccStore
         }
     }
 
-    private HashKvResult HashHistory(KeyIndex index, BackendRead read, long compact, long revision)
+    private HashKvResult HashHistory(KeyIndex index, BackendRead read, long compact, long revision, Action? rest)
     {
         // In the compacted range, the records that are still live at the revision are hashed. If there is none, etcd hashes all records left there,
         // which are those that the finished compaction keeps: a running compaction must not affect the hash.
@@ -65,6 +68,7 @@ public sealed partial class MvccStore
             bool isDropped = at.Main <= compact && !CountsAsKept(index, ReadUserKey(cursor.Value, at), at, keptAt);
             hash = hash.Add(cursor.Key, cursor.Value, at, tombstone, compact, isDropped);
             ofCompaction = ofCompaction?.Add(cursor.Key, cursor.Value, at, tombstone, compact, isDropped: true);
+            rest?.Invoke();
         }
 
         return HashKvResult.Of(hash.Value, compact, revision) with { Equivalent = ofCompaction?.Value };
