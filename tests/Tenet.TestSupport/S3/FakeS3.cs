@@ -60,7 +60,7 @@ internal sealed class FakeS3 : IDisposable
         _certificate?.Dispose();
     }
 
-    private static string Tag(byte[] content) => $"ETag: \"{Convert.ToHexStringLower(MD5.HashData(content))}\"";
+    private static string Tag(byte[] content) => $"ETag: \"{Convert.ToHexString(MD5.HashData(content)).ToLowerInvariant()}\"";
 
     private void Accept(CancellationToken stop)
     {
