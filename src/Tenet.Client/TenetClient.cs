@@ -55,6 +55,12 @@ public sealed class TenetClient : IAsyncDisposable, IDisposable
         Auth = new Auth(invoker, limited);
     }
 
+    /// <summary>
+    /// Raised once when the client finds that its cluster was restored or replaced. Revisions and values that were read before may be wrong
+    /// now. Watches end with <see cref="HistoryChangedException"/>, and leases and locks are lost. Handlers run on the thread pool.
+    /// </summary>
+    public event Action<HistoryChange>? HistoryChanged;
+
     /// <summary>Makes calls with etcd's own protobuf messages, for everything that the typed properties do not offer.</summary>
     public ClientInvoker Invoker => _invoker;
 

@@ -4,9 +4,10 @@ namespace Tenet.Client.Calls;
 
 /// <summary>
 /// A call ended with a status other than OK. <see cref="Exception.Message"/> is the server's text, unchanged, because clients of etcd
-/// recognise errors by it.
+/// recognise errors by it. A client throws derived types for the failures that programs handle, such as <see cref="UnavailableException"/>
+/// and <see cref="OutcomeUnknownException"/>.
 /// </summary>
-public sealed class CallException(StatusCode code, string message, Exception? inner = null) : Exception(message, inner)
+public class CallException(StatusCode code, string message, Exception? inner = null) : Exception(message, inner)
 {
     /// <summary>The gRPC status code. UNAVAILABLE also means that an endpoint could not be reached.</summary>
     public StatusCode Code { get; } = code;

@@ -6,7 +6,7 @@ namespace Tenet.Client;
 /// </summary>
 /// <param name="compactRevision">The first revision that can still be watched.</param>
 /// <param name="wantedRevision">The revision from which the watch would have continued.</param>
-public sealed class CompactedException(long compactRevision, long wantedRevision)
+public class CompactedException(long compactRevision, long wantedRevision)
     : Exception($"revision {wantedRevision} was compacted; the first that can be watched is {compactRevision}")
 {
     /// <summary>The first revision that can still be watched.</summary>

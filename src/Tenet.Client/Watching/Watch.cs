@@ -75,6 +75,35 @@ public sealed class Watch
         }
     }
 
+    /// <summary>Yields all keys of a range, then its changes. After a compaction it yields all keys again.</summary>
+    public async IAsyncEnumerable<WatchBatch> FollowAsync(KeyRange range, [EnumeratorCancellation] CancellationToken cancellation = default)
+    {
+        while (true)
+        {
+            RangeResult now = await new Kv(_invoker, CallOptions.None).RangeAsync(range, null, cancellation).ConfigureAwait(false);
+            yield return new WatchBatch(now.Revision, [.. now.Items.Select(static item => new WatchEvent(WatchEventKind.Put, item, null))]) { IsSnapshot = true };
+            IAsyncEnumerator<WatchBatch> batches = BatchesAsync(range, new() { StartRevision = now.Revision + 1 }, cancellation).GetAsyncEnumerator(cancellation);
+            await using (batches.ConfigureAwait(false))
+            {
+                while (await NextWithoutGapAsync(batches).ConfigureAwait(false) is { } batch)
+                    yield return batch;
+            }
+        }
+    }
+
+    /// <summary>Gets the next batch; null if the range must be read again.</summary>
+    internal static async ValueTask<WatchBatch?> NextWithoutGapAsync(IAsyncEnumerator<WatchBatch> batches)
+    {
+        try
+        {
+            return await batches.MoveNextAsync().ConfigureAwait(false) ? batches.Current : null;
+        }
+        catch (CompactedException)
+        {
+            return null;
+        }
+    }
+
     private static WatchRequest Create(KeyRange range, WatchOptions options, long next)
     {
         WatchCreateRequest create = new()
