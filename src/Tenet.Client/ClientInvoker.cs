@@ -14,7 +14,7 @@ using Tenet.Protocol.Etcdserverpb;
 namespace Tenet.Client;
 
 /// <summary>
-/// Makes calls to a cluster with the credentials of one user, at any endpoint that can be reached. A request that was not sent is tried at
+/// Makes calls to a cluster with the credentials of one user, at any endpoint that is ready. A request that was not sent is tried at
 /// another endpoint until its deadline. A request that may have been executed is repeated only if it is a read. Without a deadline, a call
 /// waits until an endpoint can be reached.
 /// </summary>
@@ -24,6 +24,7 @@ public sealed partial class ClientInvoker : ICallInvoker, IAsyncDisposable
     private readonly Action<FailedAttempt>? _attemptFailed;
     private readonly ChannelOptions _channels;
     private readonly ILogger _log;
+    private readonly EndpointProbes _probes;
     private readonly ClientInvoker? _parent;
     private readonly ConcurrentDictionary<string, ClientInvoker> _single = new();
     private volatile bool _disposed;
@@ -38,25 +39,29 @@ public sealed partial class ClientInvoker : ICallInvoker, IAsyncDisposable
         options.Check();
         _log = log ?? NullLogger.Instance;
         _channels = options.ToChannelOptions(_log);
-        Pool = new EndpointPool(options.Endpoints, _channels, _log);
         Credentials = new Credentials(options.User, options.Password, options.Token);
+        Service = new ServiceCheck(Credentials, options);
+        _probes = new EndpointProbes(Service, Time);
+        Pool = new EndpointPool([.. options.Endpoints.Select(endpoint => new RoutedEndpoint(new Channel(endpoint, _channels), _log))], _probes, _channels, _log);
         Keys = new PrefixedMessages(options.Prefix ?? "");
         if (EndpointSource.IsNeeded(options))
             Pool.Source = new EndpointSource(this, options, _log);
         _attemptFailed = options.AttemptFailed;
         CallOptions limit = new() { Timeout = options.CallTimeout };
-        _authenticate = (request, cancellation) => RunAsync(AuthMethods.Authenticate, request, limit, cancellation);
+        _authenticate = (request, cancellation) => RunAsync(AuthMethods.Authenticate, request, limit with { RequiresLeader = Pool.Count > 1 }, cancellation);
     }
 
     private ClientInvoker(ClientInvoker parent, EndpointPool pool, PrefixedMessages keys)
     {
         (_parent, _channels, _log, _attemptFailed, _authenticate) = (parent, parent._channels, parent._log, parent._attemptFailed, parent._authenticate);
-        (Pool, Credentials, Keys) = (pool, parent.Credentials, keys);
+        (Pool, Credentials, Keys, Service, _probes) = (pool, parent.Credentials, keys, parent.Service, parent._probes);
     }
 
     internal EndpointPool Pool { get; }
 
     internal Credentials Credentials { get; }
+
+    internal ServiceCheck Service { get; }
 
     /// <summary>The prefix of all keys.</summary>
     internal PrefixedMessages Keys { get; }
@@ -74,7 +79,7 @@ public sealed partial class ClientInvoker : ICallInvoker, IAsyncDisposable
     {
         RoutedEndpoint place = parent.Pool.All.FirstOrDefault(known => known.Channel.Endpoint == endpoint)
             ?? new RoutedEndpoint(new Channel(endpoint, parent._channels), parent._log);
-        return new ClientInvoker(parent, new EndpointPool(place, parent._channels), parent.Keys);
+        return new ClientInvoker(parent, new EndpointPool([place], parent._probes, parent._channels, parent._log), parent.Keys);
     }, this);
 
     /// <summary>Returns an invoker with the same connections whose keys have this prefix.</summary>
@@ -109,10 +114,10 @@ public sealed partial class ClientInvoker : ICallInvoker, IAsyncDisposable
         where TRequest : class
         where TResponse : class
     {
-        (IAsyncEnumerator<TResponse> responses, bool any) = await FirstResponseAsync(method, Keys.Add(request), options, cancellation).ConfigureAwait(false);
+        (IAsyncEnumerator<TResponse> responses, bool any) = await RouteAsync(method, Keys.Add(request), options, FirstResponseAsync, cancellation).ConfigureAwait(false);
         try
         {
-            for (bool more = any; more; more = await responses.MoveNextAsync().ConfigureAwait(false))
+            for (bool more = any; more; more = await NextResponseAsync(responses).ConfigureAwait(false))
             {
                 Keys.Strip(responses.Current);
                 yield return responses.Current;
@@ -137,11 +142,18 @@ public sealed partial class ClientInvoker : ICallInvoker, IAsyncDisposable
         if (_parent is not null)
             return;
         _disposed = true;
+        _probes.Stop();
         if (Pool.Source is { } source)
             await source.DisposeAsync().ConfigureAwait(false);
         foreach (RoutedEndpoint endpoint in Pool.All.Union(_single.Values.SelectMany(static single => single.Pool.All)))
             await endpoint.DisposeAsync().ConfigureAwait(false);
-        Credentials.Dispose();
+        Pool.History?.Dispose();
+    }
+
+    internal void ThrowIfDisposed()
+    {
+        if (IsDisposed)
+            throw FailureKinds.Disposed();
     }
 
     internal void Report(FailedAttempt attempt)
@@ -158,7 +170,7 @@ public sealed partial class ClientInvoker : ICallInvoker, IAsyncDisposable
         => new(this, method, options, cancellation);
 
     /// <summary>Completes when there are endpoints, and gets the user's token.</summary>
-    internal ValueTask<string?> TokenAsync(string path, CallOptions options, CancellationToken cancellation)
+    private ValueTask<string?> TokenAsync(string path, CallOptions options, CancellationToken cancellation)
     {
         Task ready = ReadyAsync(options, cancellation);
         if (!ready.IsCompletedSuccessfully)
@@ -180,7 +192,7 @@ public sealed partial class ClientInvoker : ICallInvoker, IAsyncDisposable
         }
         catch (TimeoutException)
         {
-            throw CallStatus.DeadlineExceeded(Pool.Source?.Problem);
+            throw FailureKinds.Typed(CallStatus.DeadlineExceeded(Pool.Source?.Problem));
         }
     }
 
@@ -192,7 +204,7 @@ public sealed partial class ClientInvoker : ICallInvoker, IAsyncDisposable
 
     private async Task<string?> AskForTokenAsync(TimeSpan limit, CancellationToken cancellation)
     {
-        while (true)
+        for (int failures = 0; ; failures++)
         {
             try
             {
@@ -200,11 +212,13 @@ public sealed partial class ClientInvoker : ICallInvoker, IAsyncDisposable
             }
             catch (TimeoutException failure)
             {
-                throw CallStatus.DeadlineExceeded(failure);
+                throw CallStatus.DeadlineExceeded((Exception?)Pool.Problem ?? failure);
             }
-            catch (CallException failure) when (failure.Code == StatusCode.DeadlineExceeded && limit == Timeout.InfiniteTimeSpan && Credentials.HasLoggedIn)
+            catch (UnavailableException failure) when (limit == Timeout.InfiniteTimeSpan && Credentials.HasLoggedIn)
             {
                 // A call without a deadline outlasts an outage. Only the first login fails after the call timeout, as in Go's client.
+                if (failure.Code != StatusCode.DeadlineExceeded)
+                    await StreamEnds.PauseAsync(failures, Time, cancellation).ConfigureAwait(false);
             }
         }
     }
@@ -245,57 +259,39 @@ public sealed partial class ClientInvoker : ICallInvoker, IAsyncDisposable
         }
     }
 
-    private async Task<TResponse> RunAsync<TRequest, TResponse>(ClientMethod<TRequest, TResponse> method, TRequest request, CallOptions options, CancellationToken cancellation)
+    private Task<TResponse> RunAsync<TRequest, TResponse>(ClientMethod<TRequest, TResponse> method, TRequest request, CallOptions options, CancellationToken cancellation)
+        where TRequest : class
+        where TResponse : class
+        => RouteAsync(method, request, options, static (method, request, attempt) => attempt.Channel.UnaryAsync(method, request, attempt.Options, attempt.Token, attempt.Cancellation), cancellation);
+
+    /// <summary>Gets the first response. Until then the call may move to another endpoint; afterwards it stays where it is.</summary>
+    private static async Task<(IAsyncEnumerator<TResponse> Responses, bool Any)> FirstResponseAsync<TRequest, TResponse>(
+        ClientMethod<TRequest, TResponse> method, TRequest request, Attempt attempt)
         where TRequest : class
         where TResponse : class
     {
-        Repetition? repetition = null;
-        CallOptions attempt = options;
-        long startedAt = Time.Milliseconds();
-        while (true)
+        IAsyncEnumerator<TResponse> responses = attempt.Channel
+            .ServerStreamAsync(method, request, attempt.Options, attempt.Token, attempt.Cancellation).GetAsyncEnumerator(attempt.Cancellation);
+        try
         {
-            string? token = await TokenAsync(method.Path, attempt, cancellation).ConfigureAwait(false);
-            RoutedEndpoint endpoint = Pool.Next();
-            try
-            {
-                TResponse response = await endpoint.Channel.UnaryAsync(method, request, attempt, token, cancellation).ConfigureAwait(false);
-                endpoint.Succeeded();
-                return response;
-            }
-            catch (CallException failure)
-            {
-                repetition ??= new Repetition(this, method.Path, options, startedAt);
-                attempt = await repetition.AfterAsync(failure, endpoint, token, cancellation).ConfigureAwait(false);
-            }
+            return (responses, await responses.MoveNextAsync().ConfigureAwait(false));
+        }
+        catch
+        {
+            await responses.DisposeAsync().ConfigureAwait(false);
+            throw;
         }
     }
 
-    /// <summary>Gets the first response. Until then the call may move to another endpoint; afterwards it stays where it is.</summary>
-    private async Task<(IAsyncEnumerator<TResponse> Responses, bool Any)> FirstResponseAsync<TRequest, TResponse>(
-        ClientMethod<TRequest, TResponse> method, TRequest request, CallOptions options, CancellationToken cancellation)
-        where TRequest : class
-        where TResponse : class
+    private static async ValueTask<bool> NextResponseAsync<TResponse>(IAsyncEnumerator<TResponse> responses)
     {
-        Repetition? repetition = null;
-        CallOptions attempt = options;
-        long startedAt = Time.Milliseconds();
-        while (true)
+        try
         {
-            string? token = await TokenAsync(method.Path, attempt, cancellation).ConfigureAwait(false);
-            RoutedEndpoint endpoint = Pool.Next();
-            IAsyncEnumerator<TResponse> responses = endpoint.Channel.ServerStreamAsync(method, request, attempt, token, cancellation).GetAsyncEnumerator(cancellation);
-            try
-            {
-                bool any = await responses.MoveNextAsync().ConfigureAwait(false);
-                endpoint.Succeeded();
-                return (responses, any);
-            }
-            catch (CallException failure)
-            {
-                await responses.DisposeAsync().ConfigureAwait(false);
-                repetition ??= new Repetition(this, method.Path, options, startedAt);
-                attempt = await repetition.AfterAsync(failure, endpoint, token, cancellation).ConfigureAwait(false);
-            }
+            return await responses.MoveNextAsync().ConfigureAwait(false);
+        }
+        catch (CallException failure)
+        {
+            throw FailureKinds.Typed(failure);
         }
     }
 }

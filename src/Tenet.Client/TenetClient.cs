@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Tenet.Client.Calls;
 using Tenet.Client.Prefixes;
+using Tenet.Client.Routing;
 
 namespace Tenet.Client;
 
@@ -11,6 +12,7 @@ namespace Tenet.Client;
 public sealed class TenetClient : IAsyncDisposable, IDisposable
 {
     private readonly ClientInvoker _invoker;
+    private readonly ClusterHistory _history;
     private readonly KeepAliveLoop _renewals;
     private readonly TenetClientOptions _options;
     private readonly ILogger _log;
@@ -41,15 +43,16 @@ public sealed class TenetClient : IAsyncDisposable, IDisposable
     private TenetClient(ClientInvoker invoker, TenetClientOptions options, ILogger log, KeepAliveLoop? renewals)
     {
         (_invoker, _options, _log, _isView) = (invoker, options, log, renewals is not null);
-        _renewals = renewals ?? new KeepAliveLoop(invoker, log);
-        CallOptions limited = new() { Timeout = options.CallTimeout };
+        _history = invoker.Pool.History ??= new ClusterHistory(invoker.Pool, invoker.Service, log);
+        _renewals = renewals ?? new KeepAliveLoop(invoker, _history, log);
+        CallOptions limited = new() { Timeout = options.CallTimeout, RequiresLeader = true };
         Kv = new Kv(invoker, limited);
-        WaitingKv = new Kv(invoker, CallOptions.None);
-        Watch = new Watch(invoker, log);
-        Leases = new Leases(invoker, limited, _renewals);
-        KeyQueue queue = new(this, invoker, log);
+        WaitingKv = new Kv(invoker, CallOptions.Waiting);
+        Watch = new Watch(invoker, _history, log);
+        Leases = new Leases(invoker, limited, _history, _renewals);
+        KeyQueue queue = new(this, options.CallTimeout, log);
         Locks = new Locks(queue);
-        Elections = new Elections(queue, this);
+        Elections = new Elections(queue, this, _history);
         Cluster = new Cluster(invoker, limited);
         Maintenance = new Maintenance(invoker, limited);
         Auth = new Auth(invoker, limited);
@@ -59,7 +62,11 @@ public sealed class TenetClient : IAsyncDisposable, IDisposable
     /// Raised once when the client finds that its cluster was restored or replaced. Revisions and values that were read before may be wrong
     /// now. Watches end with <see cref="HistoryChangedException"/>, and leases and locks are lost. Handlers run on the thread pool.
     /// </summary>
-    public event Action<HistoryChange>? HistoryChanged;
+    public event Action<HistoryChange>? HistoryChanged
+    {
+        add => _history.Changed += value;
+        remove => _history.Changed -= value;
+    }
 
     /// <summary>Makes calls with etcd's own protobuf messages, for everything that the typed properties do not offer.</summary>
     public ClientInvoker Invoker => _invoker;
@@ -109,13 +116,18 @@ public sealed class TenetClient : IAsyncDisposable, IDisposable
         return new(_invoker.Below(new PrefixedMessages(_invoker.Keys.Prefix + prefix)), _options, _log, _renewals);
     }
 
-    /// <summary>Closes all connections. Leases are not revoked: they expire when their time to live has passed.</summary>
+    /// <summary>
+    /// Closes all connections. Watches and waiting calls end with <see cref="ClientDisposedException"/>. Leases and locks are reported as lost,
+    /// but not revoked: they expire when their time to live has passed.
+    /// </summary>
     public async ValueTask DisposeAsync()
     {
         if (_isView || Interlocked.Exchange(ref _disposed, 1) != 0)
             return;
-        await _renewals.DisposeAsync().ConfigureAwait(false);
+
+        // In this order, so that whoever notices a lost lease finds the client disposed.
         await _invoker.DisposeAsync().ConfigureAwait(false);
+        _renewals.Dispose();
     }
 
     /// <summary>Does the same as <see cref="DisposeAsync"/>, for containers and programs that dispose synchronously.</summary>

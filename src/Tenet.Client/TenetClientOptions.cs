@@ -8,6 +8,9 @@ namespace Tenet.Client;
 /// <summary>Endpoints, credentials and time limits of a <see cref="TenetClient"/>.</summary>
 public sealed class TenetClientOptions
 {
+    /// <summary>Timers accept no longer time.</summary>
+    private const int DaysMax = 49;
+
     /// <summary>
     /// The members' client URLs: <c>host:port</c>, <c>http://…</c>, <c>https://…</c> or <c>unix:path</c>. Calls are distributed over them.
     /// </summary>
@@ -69,7 +72,10 @@ public sealed class TenetClientOptions
     /// </summary>
     public SslClientAuthenticationOptions? Tls { get; set; }
 
-    /// <summary>The time limit for opening a connection. Infinite leaves it to the operating system.</summary>
+    /// <summary>
+    /// The time limit for opening a connection, up to the server's first frame; infinite for none. With several endpoints, one that does not
+    /// answer a probe within this time is left.
+    /// </summary>
     public TimeSpan DialTimeout { get; set; } = TimeSpan.FromSeconds(2);
 
     /// <summary>
@@ -94,6 +100,12 @@ public sealed class TenetClientOptions
 
     /// <summary>The maximum size of a message to receive, in bytes.</summary>
     public int ReceiveBytesMax { get; set; } = int.MaxValue;
+
+    /// <summary>
+    /// True to let the code after an <c>await</c> of a call run on the thread that reads the connection, instead of the thread pool. That saves
+    /// CPU time, but a caller that blocks there delays the answers of all others by up to 100 ms.
+    /// </summary>
+    public bool InlineContinuations { get; set; }
 
     /// <summary>Opens the connection to an endpoint (the argument) instead of a socket. For members in the same process.</summary>
     public Func<string, CancellationToken, ValueTask<Stream>>? Connect { get; set; }
@@ -153,6 +165,7 @@ public sealed class TenetClientOptions
             SendBytesMax = SendBytesMax,
             ReceiveBytesMax = ReceiveBytesMax,
             Connect = Connect,
+            InlineContinuations = InlineContinuations,
             Time = TimeProvider,
         };
     }
@@ -190,10 +203,21 @@ public sealed class TenetClientOptions
             yield return KeyOf(nameof(KeepAliveTime)) + "the keep-alive time must be a second or more, or infinite";
         if (KeepAliveTimeout < TimeSpan.FromSeconds(1) && KeepAliveTimeout != Timeout.InfiniteTimeSpan)
             yield return KeyOf(nameof(KeepAliveTimeout)) + "the keep-alive timeout must be a second or more, or infinite";
+        foreach (string name in TooLongTimes())
+            yield return KeyOf(name) + $"{name} must be at most {DaysMax} days";
         if (SendBytesMax <= 0 || ReceiveBytesMax <= 0)
             yield return "message limits must be positive";
         if (TimeProvider is null)
             yield return "TimeProvider must not be null; the default is TimeProvider.System";
+    }
+
+    private IEnumerable<string> TooLongTimes()
+    {
+        (string Name, TimeSpan Value)[] times =
+        [
+            (nameof(DialTimeout), DialTimeout), (nameof(CallTimeout), CallTimeout), (nameof(AutoSyncInterval), AutoSyncInterval),
+        ];
+        return times.Where(static time => time.Value > TimeSpan.FromDays(DaysMax)).Select(static time => time.Name);
     }
 
     /// <summary>The start of a message about an option: its key in the configuration, if it may come from there.</summary>

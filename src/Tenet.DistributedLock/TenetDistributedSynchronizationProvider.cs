@@ -11,7 +11,6 @@ namespace Tenet.DistributedLock;
 public sealed class TenetDistributedSynchronizationProvider : IDistributedLockProvider, IDistributedReaderWriterLockProvider, IDistributedSemaphoreProvider
 {
     private readonly Locks _locks;
-    private readonly TimeProvider _time;
     private readonly LockOptions _options;
 
     /// <param name="client">The cluster.</param>
@@ -22,7 +21,6 @@ public sealed class TenetDistributedSynchronizationProvider : IDistributedLockPr
     {
         ArgumentNullException.ThrowIfNull(client);
         _locks = client.Locks;
-        _time = client.TimeProvider;
         _options = options ?? new LockOptions { TimeToLive = TimeSpan.FromSeconds(20) };
     }
 
@@ -30,10 +28,7 @@ public sealed class TenetDistributedSynchronizationProvider : IDistributedLockPr
     public IDistributedLock CreateLock(string name)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return new CountedLock(name, maxCount: 1, new Acquisition(
-            _time,
-            stop => _locks.AcquireAsync(name, _options, stop),
-            stop => _locks.TryAcquireAsync(name, _options, stop)));
+        return new CountedLock(name, maxCount: 1, new Acquisition(_options, (options, stop) => _locks.TryAcquireAsync(name, options, stop)));
     }
 
     /// <inheritdoc/>
@@ -42,8 +37,8 @@ public sealed class TenetDistributedSynchronizationProvider : IDistributedLockPr
         ArgumentNullException.ThrowIfNull(name);
         return new ReaderWriterLock(
             name,
-            new Acquisition(_time, stop => _locks.AcquireReadAsync(name, _options, stop), stop => _locks.TryAcquireReadAsync(name, _options, stop)),
-            new Acquisition(_time, stop => _locks.AcquireWriteAsync(name, _options, stop), stop => _locks.TryAcquireWriteAsync(name, _options, stop)));
+            new Acquisition(_options, (options, stop) => _locks.TryAcquireReadAsync(name, options, stop)),
+            new Acquisition(_options, (options, stop) => _locks.TryAcquireWriteAsync(name, options, stop)));
     }
 
     /// <inheritdoc/>
@@ -51,9 +46,6 @@ public sealed class TenetDistributedSynchronizationProvider : IDistributedLockPr
     {
         ArgumentNullException.ThrowIfNull(name);
         ArgumentOutOfRangeException.ThrowIfLessThan(maxCount, 1);
-        return new CountedLock(name, maxCount, new Acquisition(
-            _time,
-            stop => _locks.AcquireSemaphoreAsync(name, maxCount, _options, stop),
-            stop => _locks.TryAcquireSemaphoreAsync(name, maxCount, _options, stop)));
+        return new CountedLock(name, maxCount, new Acquisition(_options, (options, stop) => _locks.TryAcquireSemaphoreAsync(name, maxCount, options, stop)));
     }
 }

@@ -68,6 +68,8 @@ internal sealed class ServerLink
         Endpoints = [.. _servers.Select(static server => server.PlainUrl)],
         // TLS is done below the client, so that each server's certificate is verified against its own name.
         Connect = _tls is null ? null : (endpoint, cancellation) => ConnectAsync(_known[endpoint], SslApplicationProtocol.Http2, cancellation),
+        // The proxy never blocks after a call.
+        InlineContinuations = true,
         DialTimeout = options.DialTimeout,
         KeepAliveTime = options.KeepAliveTime,
         KeepAliveTimeout = options.KeepAliveTimeout,

@@ -185,6 +185,8 @@ internal sealed class Session : IAsyncDisposable
             User = user.User,
             Password = user.Password,
             Token = user.Token,
+            // The load of `check perf` should cost this process little CPU time.
+            InlineContinuations = true,
             DialTimeout = dialTimeout,
             CallTimeout = dialTimeout,
             KeepAliveTime = flags.KeepAliveTime.Value < PingPauseMin ? PingPauseMin : flags.KeepAliveTime.Value,

@@ -34,6 +34,10 @@ internal static class MakeMirrorCommand
             {
                 throw session.ToCommandException(exception);
             }
+            catch (HistoryChangedException exception)
+            {
+                throw new CommandException(ExitCode.Error, $"{exception.Change}; empty the destination and start the mirror again", exception);
+            }
             catch (CompactedException exception)
             {
                 throw new CommandException(ExitCode.Error, EtcdErrors.Compacted.Message, exception);

@@ -10,15 +10,18 @@ namespace Tenet.Client.Calls;
 /// <summary>Converts a response, or the failure to get one, into a gRPC status. Texts are the same as in Go's implementation.</summary>
 internal static class CallStatus
 {
+    /// <summary>The text for a call of a disposed client.</summary>
+    public const string Closing = "grpc: the client connection is closing";
+
     /// <summary>HTTP/2's ENHANCE_YOUR_CALM.</summary>
     private const long EnhanceYourCalm = 11;
 
     /// <summary>
-    /// Creates the exception for a call that exceeded its deadline. If no endpoint could be reached, it contains the reason.
+    /// Creates the exception for a call that exceeded its deadline. If no endpoint could take it, it contains the reason.
     /// </summary>
     public static CallException DeadlineExceeded(Exception? inner = null) => new(
         StatusCode.DeadlineExceeded,
-        inner is CallException { NeverSent: true } unreached ? $"{EtcdErrors.ContextDeadlineExceeded.Message}: {unreached.Message}" : EtcdErrors.ContextDeadlineExceeded.Message,
+        inner is CallException { Code: not StatusCode.DeadlineExceeded } unreached ? $"{EtcdErrors.ContextDeadlineExceeded.Message}: {unreached.Message}" : EtcdErrors.ContextDeadlineExceeded.Message,
         inner);
 
     /// <summary>Throws as soon as the headers show that a response is not gRPC.</summary>
@@ -56,15 +59,13 @@ internal static class CallStatus
     /// <param name="advice">What the user should check if the server closes connections without a reason.</param>
     public static CallException FromFailure(Exception failure, bool wasSent, string advice)
     {
-        if (failure is HttpRequestException { InnerException: DialException dial })
+        if ((failure as DialException ?? failure.InnerException as DialException) is { } dial)
             return NotConnected($"transport: Error while dialing: {dial.Message}", failure);
         if (failure is HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError or HttpRequestError.VersionNegotiationError }
             or HttpRequestException { InnerException: AuthenticationException } or AuthenticationException)
             return NotConnected($"transport: authentication handshake failed: {FailureText.Of(failure)}", failure);
         if (failure is OperationCanceledException { InnerException: TimeoutException })
             return NotConnected("transport: authentication handshake failed: context deadline exceeded", failure);
-        if (failure is ObjectDisposedException)
-            return new CallException(StatusCode.Cancelled, "grpc: the client connection is closing", failure) { NeverSent = !wasSent };
         HttpProtocolException? protocol = failure as HttpProtocolException ?? failure.InnerException as HttpProtocolException;
         if (protocol is not null && EndsConnection(protocol))
         {
@@ -77,7 +78,7 @@ internal static class CallStatus
         if (protocol is not null && FromReset(protocol.ErrorCode) is { } code)
             return new CallException(code, string.Create(CultureInfo.InvariantCulture, $"stream terminated by RST_STREAM with error code: {ResetName(protocol.ErrorCode)}"), failure);
         string why = FailureText.Of(failure);
-        if (!why.Contains("tls:", StringComparison.Ordinal))
+        if (!why.Contains("tls:", StringComparison.Ordinal) && failure.GetBaseException() is not TimeoutException)
             why += advice;
         return wasSent
             ? new CallException(StatusCode.Unavailable, $"error reading from server: {why}", failure)

@@ -6,6 +6,7 @@ using System.Net.Security;
 using System.Runtime.CompilerServices;
 using Tenet.Client.Calls.Http2;
 using Tenet.Foundation.Certificates.Verification;
+using Tenet.Protocol.Errors;
 using Tenet.Protocol.Framing;
 
 namespace Tenet.Client.Calls;
@@ -24,6 +25,8 @@ public sealed partial class Channel : ICallInvoker, IAsyncDisposable, IDisposabl
     private readonly SocketsHttpHandler _handler;
     private readonly HttpMessageInvoker _http;
     private readonly DirectConnection _direct;
+    private readonly ChannelConnections _connections;
+    private readonly Dialer _dialer;
     private readonly RequestHeads _heads;
     private readonly string _advice;
     private volatile bool _hasAnswered;
@@ -41,10 +44,14 @@ public sealed partial class Channel : ICallInvoker, IAsyncDisposable, IDisposabl
         _address = EndpointAddress.Parse(endpoint, _options.Tls is not null);
         // HttpClient takes the name to verify from the request's authority; gRPC takes the authority from that name.
         _root = _address.Root.Scheme == Uri.UriSchemeHttps && _options.Tls?.TargetHost is { Length: > 0 } name ? new Uri($"https://{name}") : _address.Root;
-        Dialer dialer = new(_address, _options);
+        SslClientAuthenticationOptions tls = Completed(_options.Tls ?? ServerCertificate.VerifiedBy(CertificateVerifier.OfSystem, new()));
+        _dialer = new Dialer(_address, _options, tls);
+        _connections = new ChannelConnections(Time);
         _handler = new SocketsHttpHandler
         {
-            ConnectCallback = (_, cancellation) => dialer.ConnectAsync(cancellation),
+            ConnectCallback = (_, cancellation) => _dialer.ConnectAsync(cancellation),
+            PlaintextStreamFilter = (context, _) => new(new GreetedConnection(context.PlaintextStream, _connections, _options)),
+            SslOptions = tls,
             ConnectTimeout = _options.DialTimeout,
             PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,
             // A second connection is opened only if the server limits the streams of one.
@@ -58,10 +65,9 @@ public sealed partial class Channel : ICallInvoker, IAsyncDisposable, IDisposabl
             // The trace context is added to each request below, without a span for the transport.
             ActivityHeadersPropagator = null,
         };
-        _handler.SslOptions = Completed(_options.Tls ?? ServerCertificate.VerifiedBy(CertificateVerifier.OfSystem, new()));
         _advice = AdviceFor(_root, _options.Tls);
         _http = new HttpMessageInvoker(_handler);
-        _direct = new DirectConnection(dialer, _root, _options, _handler.SslOptions);
+        _direct = new DirectConnection(_dialer, _options, _connections.Heard);
         _heads = new RequestHeads(_root);
     }
 
@@ -94,6 +100,9 @@ public sealed partial class Channel : ICallInvoker, IAsyncDisposable, IDisposabl
     /// <summary>True if small calls have a connection of their own now.</summary>
     internal bool HasDirectConnection => _direct.IsOpen;
 
+    /// <summary>Creates a channel to the same endpoint that works without the thread pool. The caller disposes it.</summary>
+    internal BlockingChannel CreateBlocking() => new(_dialer, new RequestHeads(_root), _options);
+
     /// <summary>Creates a channel to the same endpoint that pings half as often; null for a channel that never pings.</summary>
     internal Channel? WithFewerPings() =>
         KeepAliveTime == Timeout.InfiniteTimeSpan ? null : new Channel(Endpoint, _options with { KeepAliveTime = 2 * KeepAliveTime });
@@ -105,9 +114,10 @@ public sealed partial class Channel : ICallInvoker, IAsyncDisposable, IDisposabl
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>Closes the connection. Calls in progress fail.</summary>
+    /// <summary>Closes the connections. Calls and streams in progress fail.</summary>
     public void Dispose()
     {
+        _connections.Dispose();
         _http.Dispose();
         _direct.Dispose();
     }
@@ -122,10 +132,12 @@ public sealed partial class Channel : ICallInvoker, IAsyncDisposable, IDisposabl
         bool wasSent = false;
         MessageContent? content = null;
         using CallDeadline? deadline = Bound(options) is { } limit ? CallDeadline.Rent(limit, Time, cancellation) : null;
+        bool requiresLeader = options.RequiresLeader && RequestKinds.IsLinearizable(request);
+        Interlocked.Increment(ref _openCalls);
         try
         {
             CancellationToken stop = deadline?.Token ?? cancellation;
-            if (options.Metadata.Count == 0 && _direct.Get()?.TryStart(_heads.For(method.Path, Bound(options), token), frame.AsSpan(0, length), bytesMax) is { } exchange)
+            if (options.Metadata.Count == 0 && _direct.Get()?.TryStart(_heads.For(method.Path, Bound(options), token, requiresLeader), frame.AsSpan(0, length), bytesMax) is { } exchange)
             {
                 try
                 {
@@ -143,6 +155,8 @@ public sealed partial class Channel : ICallInvoker, IAsyncDisposable, IDisposabl
 
             content = new MessageContent(frame, length);
             HttpRequestMessage message = Compose(method.Path, content, options, token);
+            if (requiresLeader)
+                message.Headers.TryAddWithoutValidation(CallMetadata.RequireLeader.Key, CallMetadata.RequireLeader.Value);
             using HttpResponseMessage response = await _http.SendAsync(message, stop).ConfigureAwait(false);
             CheckHead(response);
             using MessageReader reader = new(await response.Content.ReadAsStreamAsync(stop).ConfigureAwait(false), bytesMax);
@@ -162,6 +176,10 @@ public sealed partial class Channel : ICallInvoker, IAsyncDisposable, IDisposabl
         catch (Exception failure) when (failure is not CallException)
         {
             throw Failed(failure, wasSent || content is { WasSent: true });
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _openCalls);
         }
     }
 
@@ -195,7 +213,12 @@ public sealed partial class Channel : ICallInvoker, IAsyncDisposable, IDisposabl
     }
 
     /// <summary>Creates the exception for a failure of the transport.</summary>
-    internal CallException Failed(Exception failure, bool wasSent) => CallStatus.FromFailure(failure, wasSent, _hasAnswered ? "" : _advice);
+    internal CallException Failed(Exception failure, bool wasSent)
+    {
+        if (_connections.Disposed.IsCancellationRequested)
+            return new CallException(StatusCode.Cancelled, CallStatus.Closing, failure) { NeverSent = !wasSent };
+        return CallStatus.FromFailure(failure, wasSent, _hasAnswered ? "" : _advice);
+    }
 
     /// <summary>Checks the headers of a response and throws if it is not gRPC.</summary>
     internal void CheckHead(HttpResponseMessage response)

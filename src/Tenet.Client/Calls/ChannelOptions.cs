@@ -34,6 +34,9 @@ public sealed record ChannelOptions
     /// </summary>
     public Func<string, CancellationToken, ValueTask<Stream>>? Connect { get; init; }
 
+    /// <inheritdoc cref="TenetClientOptions.InlineContinuations"/>
+    public bool InlineContinuations { get; init; }
+
     /// <summary>The clock for deadlines and timers.</summary>
     internal TimeProvider Time { get; init; } = TimeProvider.System;
 

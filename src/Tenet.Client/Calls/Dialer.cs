@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
 using Tenet.Client.Calls.Http2;
 using Tenet.Foundation.Certificates;
@@ -7,7 +8,7 @@ using Tenet.Foundation.Net;
 namespace Tenet.Client.Calls;
 
 /// <summary>Opens the connection below HTTP/2. Errors have the same texts as in Go programs.</summary>
-internal sealed class Dialer(EndpointAddress address, ChannelOptions options)
+internal sealed class Dialer(EndpointAddress address, ChannelOptions options, SslClientAuthenticationOptions tls)
 {
     private const string TimedOut = "i/o timeout";
 
@@ -47,15 +48,73 @@ internal sealed class Dialer(EndpointAddress address, ChannelOptions options)
     public bool CanBlock => _reached is not null;
 
     /// <summary>Opens another connection to the address of the last one, for a dedicated thread whose reads may block.</summary>
-    public async ValueTask<Stream> ConnectAgainAsync(CancellationToken cancellation) => _reached is { } reached
-        ? await SecureAsync(BlockingConnection.Open(reached, cancellation), cancellation).ConfigureAwait(false)
-        : await ConnectAsync(cancellation).ConfigureAwait(false);
-
-    private async ValueTask<Stream> SecureAsync(Stream connection, CancellationToken cancellation)
+    public async ValueTask<Stream> ConnectAgainAsync(CancellationToken cancellation)
     {
-        return options.TlsFiles is { } files && address.Root.Scheme == Uri.UriSchemeHttps
-            ? await files.SecureAsync(connection, options.Tls?.TargetHost is { Length: > 0 } name ? name : address.Root.IdnHost, cancellation).ConfigureAwait(false)
-            : connection;
+        Stream connection = _reached is { } reached ? BlockingConnection.Open(reached, writesBlock: false, cancellation) : await OpenAsync(cancellation).ConfigureAwait(false);
+        return await SecureAlwaysAsync(connection, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Opens a connection on this thread alone, unless there is a custom <see cref="ChannelOptions.Connect"/>. Its reads and writes block.</summary>
+    /// <param name="failures">How many attempts in a row have failed. Each begins with another address of the host, because one may never answer.</param>
+    /// <param name="limit">Closes the connection.</param>
+    public async Task<Stream> ConnectBlockingAsync(int failures, CancellationToken limit)
+    {
+        Stream connection = options.Connect is { } connect ? await CustomAsync(connect, limit).ConfigureAwait(false) : OpenBlocking(failures, limit);
+        return await SecureAlwaysAsync(connection, limit).ConfigureAwait(false);
+    }
+
+    private string ServerName => options.Tls?.TargetHost is { Length: > 0 } name ? name : address.Root.IdnHost;
+
+    /// <summary>
+    /// Not the name in the request, which may be the certificate's. A dot at the end, as DNS writes it, would prevent a match in /etc/hosts.
+    /// </summary>
+    private string Host => address.Root.IdnHost.TrimEnd('.');
+
+    private BlockingConnection OpenBlocking(int failures, CancellationToken limit)
+    {
+        try
+        {
+            return BlockingConnection.Open(AddressAfter(failures), writesBlock: true, limit);
+        }
+        catch (SocketException failure)
+        {
+            throw new DialException($"dial {address.Text}: {FailureText.Of(failure)}", failure);
+        }
+    }
+
+    private EndPoint AddressAfter(int failures)
+    {
+        if (address.SocketPath is { } path)
+            return new UnixDomainSocketEndPoint(path);
+
+        // Every other attempt goes to the address that has answered last, in case DNS is down too.
+        EndPoint? reached = _reached;
+        if (reached is not null && failures % 2 == 0)
+            return reached;
+        IPAddress[] all = IPAddress.TryParse(Host, out IPAddress? literal) ? [literal] : Dns.GetHostAddresses(Host);
+        int turn = reached is null ? failures : failures / 2;
+        return all.Length > 0 ? new IPEndPoint(all[turn % all.Length], address.Root.Port) : throw new SocketException((int)SocketError.HostNotFound);
+    }
+
+    private async ValueTask<Stream> SecureAsync(Stream connection, CancellationToken cancellation) => options.TlsFiles is { } files && address.Root.Scheme == Uri.UriSchemeHttps
+        ? await files.SecureAsync(connection, ServerName, cancellation).ConfigureAwait(false)
+        : connection;
+
+    /// <summary>Also does the handshake that HttpClient would do for its own connections.</summary>
+    private async ValueTask<Stream> SecureAlwaysAsync(Stream connection, CancellationToken cancellation)
+    {
+        Stream stream = await SecureAsync(connection, cancellation).ConfigureAwait(false);
+        if (address.Root.Scheme != Uri.UriSchemeHttps || stream is SslStream)
+            return stream;
+        try
+        {
+            return await TlsHandshake.RunAsync(stream, tls, ServerName, cancellation).ConfigureAwait(false);
+        }
+        catch
+        {
+            await stream.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
     }
 
     /// <summary>Connects. HttpClient cancels only after the same dial timeout, so a cancellation is always reported as a timeout.</summary>
@@ -68,9 +127,7 @@ internal sealed class Dialer(EndpointAddress address, ChannelOptions options)
         if (address.SocketPath is { } path)
             return await UnixAsync(path, limit.Token).ConfigureAwait(false);
 
-        // Not the name in the request, which may be the certificate's. A dot at the end, as DNS writes it, would prevent a match in
-        // /etc/hosts.
-        (string host, int port) = (address.Root.IdnHost.TrimEnd('.'), address.Root.Port);
+        (string host, int port) = (Host, address.Root.Port);
         IPAddress[] addresses = await ResolveAsync(host, limit.Token).ConfigureAwait(false);
         try
         {

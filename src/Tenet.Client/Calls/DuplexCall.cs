@@ -38,6 +38,7 @@ internal sealed class DuplexCall<TRequest, TResponse> : IDuplexCall<TRequest, TR
             _deadline = new CancellationTokenSource(limit > TimeSpan.Zero ? limit : TimeSpan.Zero, limits.Time);
         _callerLink = StopWith(cancellation);
         _ = StopWith(_deadline?.Token ?? CancellationToken.None);
+        channel.CountStreams(1);
         _response = OpenAsync(http, message);
     }
 
@@ -111,6 +112,7 @@ internal sealed class DuplexCall<TRequest, TResponse> : IDuplexCall<TRequest, TR
         if (_disposed)
             return;
         _disposed = true;
+        _channel.CountStreams(-1);
         await _stop.CancelAsync().ConfigureAwait(false);
         _content.Fail(new CallException(StatusCode.Cancelled, "context canceled"));
         await ((Task)_response).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

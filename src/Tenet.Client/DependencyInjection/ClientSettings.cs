@@ -22,6 +22,7 @@ internal static class ClientSettings
         [nameof(TenetClientOptions.KeepAliveTime)] = static (options, value) => options.KeepAliveTime = Time(value),
         [nameof(TenetClientOptions.KeepAliveTimeout)] = static (options, value) => options.KeepAliveTimeout = Time(value),
         [nameof(TenetClientOptions.KeepAliveWithoutCalls)] = static (options, value) => options.KeepAliveWithoutCalls = bool.Parse(value),
+        [nameof(TenetClientOptions.InlineContinuations)] = static (options, value) => options.InlineContinuations = bool.Parse(value),
         [nameof(TenetClientOptions.SendBytesMax)] = static (options, value) => options.SendBytesMax = int.Parse(value, CultureInfo.InvariantCulture),
         [nameof(TenetClientOptions.ReceiveBytesMax)] = static (options, value) => options.ReceiveBytesMax = int.Parse(value, CultureInfo.InvariantCulture),
         [nameof(TenetClientOptions.DiscoverySrv)] = static (options, value) => options.DiscoverySrv = value,
@@ -105,7 +106,14 @@ internal static class ClientSettings
     /// <summary>Splits a comma-separated value into a list that the program can modify.</summary>
     private static List<string> Listed(string value) => [.. value.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)];
 
-    private static TimeSpan Time(string value) => TimeSpan.TryParse(value, CultureInfo.InvariantCulture, out TimeSpan time)
-        ? time
-        : throw new FormatException($"'{value}' is not a time such as 00:00:10");
+    private static TimeSpan Time(string value)
+    {
+        if (!TimeSpan.TryParse(value, CultureInfo.InvariantCulture, out TimeSpan time))
+            throw new FormatException($"'{value}' is not a time such as 00:00:10");
+
+        // .NET reads a bare number as days.
+        if (time != TimeSpan.Zero && !value.Contains(':', StringComparison.Ordinal))
+            throw new FormatException($"'{value}' has no unit; write hours, minutes and seconds, such as 00:00:10");
+        return time;
+    }
 }

@@ -2,22 +2,24 @@ using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
+using Tenet.Client.Routing;
+using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 
 namespace Tenet.Client;
 
 /// <summary>
 /// Reads, writes and deletes keys. The bytes of keys and values are not copied: do not change them until the call has completed. A write is
-/// not repeated if it may have been executed, for example because the connection broke: the call then fails with UNAVAILABLE.
+/// not repeated if it may have been executed, for example because the connection broke: the call then throws <see cref="OutcomeUnknownException"/>.
 /// </summary>
 public sealed class Kv
 {
     private const int PageKeys = 1000;
 
-    private readonly ICallInvoker _invoker;
+    private readonly ClientInvoker _invoker;
     private readonly CallOptions _options;
 
-    internal Kv(ICallInvoker invoker, CallOptions options) => (_invoker, _options) = (invoker, options);
+    internal Kv(ClientInvoker invoker, CallOptions options) => (_invoker, _options) = (invoker, options);
 
     /// <summary>Gets a key; null if it does not exist.</summary>
     public Task<KeyValue?> GetAsync(string key, RangeOptions? options = null, CancellationToken cancellation = default) =>
@@ -39,14 +41,18 @@ public sealed class Kv
     /// <see cref="RangeOptions.Limit"/> is the size of a page. Pages need the order of keys, ascending or descending: with another
     /// <see cref="RangeOptions.Sort"/> all keys come in one response.
     /// </remarks>
-    /// <exception cref="CallException">For example OUT_OF_RANGE: the revision was compacted during the scan.</exception>
+    /// <exception cref="RevisionCompactedException">The revision was compacted, or the cluster restored, during the scan.</exception>
     public async IAsyncEnumerable<KeyValue> ScanAsync(KeyRange range, RangeOptions? options = null, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
         RangeOptions page = options ?? RangeOptions.Default;
         page = page with { Limit = page.Sort is not (null or SortBy.Key) ? 0 : page.Limit == 0 ? PageKeys : page.Limit };
+        Epoch? epoch = null;
         while (true)
         {
             RangeResponse response = await _invoker.UnaryAsync(KvMethods.Range, page.ToRequest(range), _options, cancellation).ConfigureAwait(false);
+            epoch ??= _invoker.Pool.History!.Current;
+            if (epoch.HasEnded)
+                throw new RevisionCompactedException(StatusCode.OutOfRange, $"{epoch.End}; start the scan again");
             foreach (Protocol.Mvccpb.KeyValue item in response.Kvs)
                 yield return new KeyValue(item);
             if (!response.More || response.Kvs.Count == 0)

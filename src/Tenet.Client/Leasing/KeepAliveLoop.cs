@@ -1,184 +1,144 @@
 using Microsoft.Extensions.Logging;
 using Tenet.Client.Calls;
-using Tenet.Client.Calls.Methods;
 using Tenet.Client.Routing;
-using Tenet.Protocol.Errors;
-using Tenet.Protocol.Etcdserverpb;
 
 namespace Tenet.Client;
 
 /// <summary>
-/// Renews all leases of a client over one stream, each after a third of its time to live. If the stream breaks, or a renewal is not
-/// answered within another third, it opens a stream at another endpoint. Runs only while there are leases.
+/// Decides when and where the leases of a client are renewed: each after a third of its TTL, together with those that are nearly due. It has
+/// a thread while there are leases, and so has each <see cref="RenewalRound"/>. A blocked thread pool therefore costs no lease.
 /// </summary>
-internal sealed class KeepAliveLoop(ClientInvoker invoker, ILogger log) : IAsyncDisposable
+/// <remarks>A late renewal is also sent to the next endpoint, while the first round goes on waiting. Either answer counts.</remarks>
+internal sealed class KeepAliveLoop : IDisposable
 {
-    private const long LookMillisecondsMax = 10_000;
+    private const int RoundsMax = 64;
+    private const long SleepMillisecondsMax = 10_000;
+    private const long HedgeMillisecondsMax = 2000;
+    private const long HedgedRoundMillisecondsMax = 10_000;
 
-    private readonly CallOptions _options = new() { Metadata = [CallMetadata.RequireLeader] };
-    private readonly CancellationTokenSource _stop = new();
-    private readonly SemaphoreSlim _changed = new(0);
+    private readonly ClientInvoker _invoker;
+    private readonly ILogger _log;
+    private readonly object _monitor = new();
     private readonly Dictionary<long, KeptLease> _leases = [];
-    private readonly Lock _lock = new();
-    private Task _running = Task.CompletedTask;
+    private long _wakeAt = long.MaxValue;
+    private bool _isWoken;
     private bool _runs;
+    private bool _isDisposed;
+
+    public KeepAliveLoop(ClientInvoker invoker, ClusterHistory history, ILogger log)
+    {
+        (_invoker, _log) = (invoker, log);
+        history.EpochEnded += Wake;
+    }
 
     /// <summary>Starts to keep a lease alive.</summary>
     /// <exception cref="InvalidOperationException">The lease is kept alive already.</exception>
-    public KeptLease Keep(long id, TimeSpan timeToLive, long askedAt, Leases leases)
+    public KeptLease Keep(LeaseOrigin origin, Leases leases)
     {
-        KeptLease lease;
-        lock (_lock)
+        lock (_monitor)
         {
-            if (_leases.ContainsKey(id))
-                throw new InvalidOperationException($"lease {id:x} is kept alive already");
-            lease = new KeptLease(id, timeToLive, askedAt, this, leases, invoker.Time, log);
-            _leases.Add(id, lease);
+            if (_isDisposed)
+                throw FailureKinds.Disposed();
+            if (_leases.ContainsKey(origin.Grant.Id))
+                throw new InvalidOperationException($"lease {origin.Grant.Id:x} is kept alive already");
+            KeptLease lease = new(origin, this, leases, _invoker.Time, _log);
+            _leases.Add(lease.Id, lease);
             if (!_runs)
-            {
-                _runs = true;
-                _running = Task.Run(RunAsync);
-            }
+                new Thread(Run) { IsBackground = true, Name = "Tenet renewals" }.UnsafeStart();
+            _runs = true;
+            if (lease.NextCheck < _wakeAt || lease.Epoch.HasEnded)
+                Wake();
+            return lease;
         }
-
-        _changed.Release();
-        return lease;
     }
 
     public void Forget(KeptLease lease)
     {
-        lock (_lock)
+        lock (_monitor)
         {
             if (_leases.TryGetValue(lease.Id, out KeptLease? known) && known == lease)
                 _leases.Remove(lease.Id);
         }
-
-        _changed.Release();
     }
 
-    public async ValueTask DisposeAsync()
+    public void Dispose()
     {
-        await _stop.CancelAsync().ConfigureAwait(false);
-        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        foreach (KeptLease lease in Snapshot())
+        KeptLease[] leases;
+        lock (_monitor)
+            (_isDisposed, leases) = (true, [.. _leases.Values]);
+        foreach (KeptLease lease in leases)
             lease.Lose("the client was closed");
-        _stop.Dispose();
+        Wake();
     }
 
-    private async Task RunAsync()
+    private void Wake()
     {
-        for (int failures = 0; ; failures++)
+        lock (_monitor)
         {
-            lock (_lock)
-            {
-                if (_leases.Count == 0 || _stop.IsCancellationRequested)
-                {
-                    _runs = false;
-                    return;
-                }
-            }
-
-            RoutedDuplexCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call = invoker.Open(LeaseMethods.LeaseKeepAlive, _options, _stop.Token);
-            try
-            {
-                if (await RenewOverAsync(call).ConfigureAwait(false))
-                    failures = 0;
-            }
-            catch (CallException end)
-            {
-                log.LogDebug("the stream of lease renewals ended: {Reason}", end.Message);
-            }
-            catch (OperationCanceledException)
-            {
-                log.LogDebug("the stream of lease renewals is replaced");
-            }
-            finally
-            {
-                await call.DisposeAsync().ConfigureAwait(false);
-            }
-
-            await ((Task)StreamEnds.PauseAsync(failures, invoker.Time, _stop.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _isWoken = true;
+            Monitor.Pulse(_monitor);
         }
     }
 
-    /// <summary>
-    /// Renews leases over one stream until it ends, is replaced, or is no longer needed. Returns true if any renewal was answered.
-    /// </summary>
-    private async Task<bool> RenewOverAsync(RoutedDuplexCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call)
+    private void Run()
     {
-        long now = invoker.Time.Milliseconds();
-        foreach (KeptLease lease in Snapshot())
-            lease.StreamReopened(now);
-        using CancellationTokenSource over = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
-        Task<bool> reading = ReadAsync(call);
-        Task<bool> writing = WriteAsync(call, over.Token);
-        // If the stream accepts no more renewals, the reader gets the reason.
-        if (await Task.WhenAny(reading, writing).ConfigureAwait(false) == writing && !writing.IsFaulted && await writing.ConfigureAwait(false))
-            await reading.ConfigureAwait(false);
-        await over.CancelAsync().ConfigureAwait(false);
-        // Ends the other task too.
-        await call.DisposeAsync().ConfigureAwait(false);
-        await ((Task)writing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return await reading.ConfigureAwait(false);
-    }
-
-    private async Task<bool> ReadAsync(RoutedDuplexCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call)
-    {
-        bool any = false;
-        while (await call.ReadAsync(CancellationToken.None).ConfigureAwait(false) is { } answer)
+        using RenewalEndpoints endpoints = new(_invoker.Pool);
+        List<RenewalRound> rounds = [];
+        while (LeasesOrStop() is { } leases)
         {
-            any = true;
-            KeptLease? lease;
-            lock (_lock)
-                _leases.TryGetValue(answer.ID, out lease);
-            lease?.Answered(answer.TTL);
+            long now = _invoker.Time.Milliseconds();
+            foreach (KeptLease lease in leases.Where(static lease => lease.Epoch.HasEnded))
+                lease.Lose($"{lease.Epoch.End}");
+            rounds.RemoveAll(round => round.TryFinish(now));
+            if (leases.Any(lease => lease.NextCheck <= now))
+                StartRounds([.. leases.Where(lease => lease.IsNearlyDue(now))], endpoints, rounds, now);
+            IEnumerable<long> renewals = rounds.Count < RoundsMax ? leases.Select(static lease => lease.NextCheck) : [];
+            SleepUntil(renewals.Concat(rounds.Select(static round => round.Deadline)).Append(now + SleepMillisecondsMax).Min());
         }
 
-        return any;
+        rounds.ForEach(static round => round.Dispose());
     }
 
-    /// <summary>Sends renewals. Returns true if it ends because the call has ended.</summary>
-    private async Task<bool> WriteAsync(RoutedDuplexCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call, CancellationToken over)
+    private KeptLease[]? LeasesOrStop()
     {
-        while (true)
+        lock (_monitor)
         {
-            KeptLease[] leases = Snapshot();
-            if (leases.Length == 0)
-                return false;
-            long now = invoker.Time.Milliseconds();
-            long look = now + LookMillisecondsMax;
+            (_isWoken, _wakeAt, _runs) = (false, long.MaxValue, _leases.Count > 0);
+            return _runs ? [.. _leases.Values] : null;
+        }
+    }
+
+    private void StartRounds(KeptLease[] due, RenewalEndpoints endpoints, List<RenewalRound> rounds, long now)
+    {
+        (RoutedEndpoint endpoint, BlockingChannel channel) = endpoints.Choose(due);
+        bool hedges = _invoker.Pool.Count > 1;
+
+        // A refusal ends the stream, so leases that were refused before go last.
+        foreach (KeptLease[] leases in due.OrderBy(static lease => lease.WasRefused).Chunk(RenewalRound.LeasesMax).Take(RoundsMax - rounds.Count))
+        {
+            long third = leases.Min(static lease => lease.Third);
+            long deadline = now + (hedges ? Math.Min(third, HedgedRoundMillisecondsMax) : third);
+            long repeatAt = hedges ? now + Math.Min(third / 3, HedgeMillisecondsMax) : deadline;
             foreach (KeptLease lease in leases)
-            {
-                if (lease.IsOverdue(now))
-                {
-                    call.RecordEnd(new CallException(StatusCode.Unavailable, "a renewal was not answered in time"));
-                    return false;
-                }
-
-                if (lease.TrySend(now) && !await call.TryWriteAsync(new LeaseKeepAliveRequest { ID = lease.Id }, over).ConfigureAwait(false))
-                    return true;
-                look = Math.Min(look, lease.NextCheck);
-            }
-
-            await WaitForChangeAsync(look, over).ConfigureAwait(false);
+                lease.Sent(endpoint, now, repeatAt);
+            RenewalRound round = new(_invoker, endpoint, channel, leases, _log) { SentAt = now, Deadline = deadline };
+            rounds.Add(round);
+            round.Start(Wake);
         }
     }
 
-    /// <summary>Waits until a lease is added or removed, or until this time. It may return early.</summary>
-    private async Task WaitForChangeAsync(long until, CancellationToken over)
+    private void SleepUntil(long until)
     {
-        TimeSpan left = TimeSpan.FromMilliseconds(Math.Max(1, until - invoker.Time.Milliseconds()));
-        using ITimer timer = invoker.Time.CreateTimer(static changed => ((SemaphoreSlim)changed!).Release(), _changed, left, Timeout.InfiniteTimeSpan);
-        over.ThrowIfCancellationRequested();
+        TimeProvider time = _invoker.Time;
+        TimeSpan left = TimeSpan.FromMilliseconds(Math.Max(1, until - time.Milliseconds()));
 
-        // If the clock jumped before the timer was set, the timer is late.
-        if (invoker.Time.Milliseconds() < until)
-            await _changed.WaitAsync(over).ConfigureAwait(false);
-    }
-
-    private KeptLease[] Snapshot()
-    {
-        lock (_lock)
-            return [.. _leases.Values];
+        // The monitor sleeps in real time. Another clock may jump, and only its own timer notices that.
+        using ITimer? timer = time == TimeProvider.System ? null : time.CreateTimer(_ => Wake(), null, left, Timeout.InfiniteTimeSpan);
+        lock (_monitor)
+        {
+            _wakeAt = until;
+            if (!_isWoken && time.Milliseconds() < until)
+                Monitor.Wait(_monitor, left);
+        }
     }
 }

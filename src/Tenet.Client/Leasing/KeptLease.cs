@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Tenet.Client.Calls;
 using Tenet.Client.Observability;
+using Tenet.Client.Routing;
 
 namespace Tenet.Client;
 
@@ -12,8 +13,6 @@ namespace Tenet.Client;
 /// </summary>
 public sealed class KeptLease : IAsyncDisposable
 {
-    private const long NothingSent = -1;
-
     private readonly KeepAliveLoop _loop;
     private readonly Leases _leases;
     private readonly TimeProvider _time;
@@ -21,19 +20,24 @@ public sealed class KeptLease : IAsyncDisposable
     private readonly ILogger _log;
     private readonly CancellationTokenSource _lost = new();
     private readonly Lock _lock = new();
+    private readonly bool _isOwn;
     private long _deadline;
-    private long _sentAt = NothingSent;
+    private long _sentAt;
+    private long _repeatAt;
+    private int _failures;
+    private string? _lastFailure;
+    private int _released;
     private int _ended;
 
-    internal KeptLease(long id, TimeSpan timeToLive, long askedAt, KeepAliveLoop loop, Leases leases, TimeProvider time, ILogger log)
+    internal KeptLease(LeaseOrigin origin, KeepAliveLoop loop, Leases leases, TimeProvider time, ILogger log)
     {
-        (Id, TimeToLive, _loop, _leases, _time, _log) = (id, timeToLive, loop, leases, time, log);
+        (Id, Epoch, _isOwn, _loop, _leases, _time, _log) = (origin.Grant.Id, origin.Epoch, origin.IsOwn, loop, leases, time, log);
         Lost = _lost.Token;
 
         // LeaseAlarms sleeps in real time. Another clock may jump, and only its own timer notices that.
         if (time != TimeProvider.System)
             _timer = time.CreateTimer(static lease => ((KeptLease)lease!).ExpireIfDue(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        Renew(askedAt, timeToLive);
+        Renew(origin.AskedAt, origin.Grant.TimeToLive);
     }
 
     /// <summary>The lease ID.</summary>
@@ -42,14 +46,37 @@ public sealed class KeptLease : IAsyncDisposable
     /// <summary>The time to live without renewal.</summary>
     public TimeSpan TimeToLive { get; private set; }
 
-    /// <summary>Cancelled when the lease is lost or about to expire, and when it is released.</summary>
+    /// <summary>Cancelled when the lease is lost or about to expire, when the cluster was restored, and when it is released.</summary>
     public CancellationToken Lost { get; }
 
     /// <summary>True if the lease certainly exists at this moment.</summary>
-    public bool IsHeld => Volatile.Read(ref _ended) == 0 && _time.Milliseconds() < Interlocked.Read(ref _deadline);
+    public bool IsHeld => Volatile.Read(ref _ended) == 0 && !Epoch.HasEnded && _time.Milliseconds() < Interlocked.Read(ref _deadline);
 
     /// <summary>The time of the next renewal, in <see cref="ClockReading.Milliseconds"/>.</summary>
     internal long NextRenewal { get; private set; }
+
+    /// <summary>When a renewal must be sent: the next one, or the last one again.</summary>
+    internal long NextCheck
+    {
+        get
+        {
+            lock (_lock)
+                return UnansweredAt is null ? NextRenewal : _repeatAt;
+        }
+    }
+
+    /// <summary>Where the last renewal was sent; null if it was answered.</summary>
+    internal RoutedEndpoint? UnansweredAt { get; private set; }
+
+    /// <summary>True if the user has lacked the permission to renew it since the last answer.</summary>
+    internal bool WasRefused { get; private set; }
+
+    /// <summary>Why the lease was lost; null while it is held, and if it was released.</summary>
+    internal string? LossReason { get; private set; }
+
+    internal Epoch Epoch { get; }
+
+    internal long Third => (long)TimeToLive.TotalMilliseconds / 3;
 
     /// <summary>Returns the ID, for logs and debuggers.</summary>
     public override string ToString() => $"lease {Id:x}";
@@ -57,72 +84,57 @@ public sealed class KeptLease : IAsyncDisposable
     /// <summary>Stops the renewals without revoking the lease. It expires unless another client keeps it alive.</summary>
     public async Task AbandonAsync()
     {
+        Volatile.Write(ref _released, 1);
         if (TryEnd())
-        {
-            await _lost.CancelAsync().ConfigureAwait(false);
-            _lost.Dispose();
-        }
+            await CancelLostAsync().ConfigureAwait(false);
     }
 
     /// <summary>Cancels <see cref="Lost"/>, then revokes the lease. If no member can be reached, the lease expires by itself.</summary>
     public async ValueTask DisposeAsync()
     {
-        if (Volatile.Read(ref _ended) != 0)
+        if (Interlocked.Exchange(ref _released, 1) != 0)
             return;
-        await AbandonAsync().ConfigureAwait(false);
-        // After that time it has expired by itself.
-        using CancellationTokenSource limit = new(TimeToLive, _time);
-        try
+        if (TryEnd())
         {
-            await _leases.RevokeAsync(Id, limit.Token).ConfigureAwait(false);
+            await CancelLostAsync().ConfigureAwait(false);
+            if (_isOwn || !Epoch.HasEnded)
+                await RevokeAsync(options: null).ConfigureAwait(false);
         }
-        catch (Exception failure) when (failure is CallException or OperationCanceledException)
+        else if (_isOwn)
         {
-            _log.LogDebug("lease {Lease} was not revoked: {Reason}", Id.ToString("x", null), failure.Message);
+            // A restore or an election may have given the lost lease a whole new TTL, for which others would wait.
+            _ = RevokeAsync(CallOptions.Waiting);
         }
     }
 
-    /// <summary>True if a renewal is due now. It then counts as sent.</summary>
-    internal bool TrySend(long now)
+    /// <summary>True if the lease should be part of a round of renewals that starts now.</summary>
+    internal bool IsNearlyDue(long now)
+    {
+        lock (_lock)
+            return Volatile.Read(ref _ended) == 0 && now >= (UnansweredAt is null ? NextRenewal - (Third / 8) : _repeatAt);
+    }
+
+    /// <summary>Records a renewal, and when the next one follows if it gets no answer.</summary>
+    internal void Sent(RoutedEndpoint endpoint, long now, long repeatAt)
+    {
+        lock (_lock)
+            (UnansweredAt, _sentAt, _repeatAt) = (endpoint, now, repeatAt);
+    }
+
+    /// <summary>Records that the renewal of this time has failed. If it was the last one, the next follows after a short pause.</summary>
+    internal void Failed(long sentAt, string reason, bool wasRefused)
     {
         lock (_lock)
         {
-            if (_sentAt != NothingSent || now < NextRenewal)
-                return false;
-            _sentAt = now;
-            return true;
+            if (sentAt != _sentAt || UnansweredAt is null)
+                return;
+            (_lastFailure, WasRefused) = (reason, WasRefused || wasRefused);
+            _repeatAt = Math.Min(_repeatAt, _time.Milliseconds() + (long)StreamEnds.Pause(_failures++).TotalMilliseconds);
         }
     }
 
-    /// <summary>True if a renewal has waited for its answer so long that another stream should be tried.</summary>
-    internal bool IsOverdue(long now)
-    {
-        lock (_lock)
-            return _sentAt != NothingSent && now - _sentAt > Third;
-    }
-
-    /// <summary>The time at which the loop must check this lease again: for the next renewal, or for the answer to the last one.</summary>
-    internal long NextCheck
-    {
-        get
-        {
-            lock (_lock)
-                return _sentAt == NothingSent ? NextRenewal : _sentAt + Third + 1;
-        }
-    }
-
-    /// <summary>Discards the state of the old stream: its renewals are not answered on the new one.</summary>
-    internal void StreamReopened(long now)
-    {
-        lock (_lock)
-        {
-            if (_sentAt != NothingSent)
-                (_sentAt, NextRenewal) = (NothingSent, now);
-        }
-    }
-
-    /// <summary>Processes the answer to the last renewal.</summary>
-    internal void Answered(long timeToLiveSeconds)
+    /// <summary>Processes the answer to the renewal of this time.</summary>
+    internal void Answered(long sentAt, long timeToLiveSeconds)
     {
         if (timeToLiveSeconds <= 0)
         {
@@ -132,20 +144,21 @@ public sealed class KeptLease : IAsyncDisposable
 
         lock (_lock)
         {
-            if (_sentAt != NothingSent)
-                Renew(_sentAt, TimeSpan.FromSeconds(timeToLiveSeconds));
-            _sentAt = NothingSent;
+            // Answers of different endpoints come in any order.
+            if (sentAt + Third <= NextRenewal)
+                return;
+            (UnansweredAt, _lastFailure, WasRefused, _failures) = (null, null, false, 0);
+            Renew(sentAt, TimeSpan.FromSeconds(timeToLiveSeconds));
         }
     }
 
+    /// <summary>Ends the lease. The owner's callbacks get a thread of their own: the pool may be blocked, and so may they.</summary>
     internal void Lose(string reason)
     {
         if (!TryEnd())
             return;
-        ClientTelemetry.LeaseLost();
-        // The token is cancelled at once. Its callbacks run on another thread, and their exceptions are ignored.
-        _ = _lost.CancelAsync();
-        LogLoss(reason);
+        new Thread(() => ReportLoss(reason)) { IsBackground = true, Name = "Tenet lost lease" }.UnsafeStart();
+        SpinWait.SpinUntil(() => Lost.IsCancellationRequested);
     }
 
     /// <summary>True if the deadline has passed. Otherwise the alarm rang too early, and it is set again.</summary>
@@ -160,27 +173,54 @@ public sealed class KeptLease : IAsyncDisposable
         }
     }
 
-    /// <summary>Ends the lease at its deadline. Runs the callbacks of <see cref="Lost"/> on this thread, because linked tokens are cancelled by them.</summary>
+    /// <summary>Ends the lease at its deadline.</summary>
     internal void Expire()
     {
-        if (!TryEnd())
-            return;
-        ClientTelemetry.LeaseLost();
-        try
-        {
-            _lost.Cancel();
-        }
-        catch (AggregateException)
-        {
-            // Exceptions of the owner's callbacks are ignored, as above.
-        }
-
-        LogLoss("no renewal was answered in time");
+        if (TryEnd())
+            ReportLoss("no renewal was answered in time" + (_lastFailure is { } reason ? $": {reason}" : ""));
     }
 
-    private long Third => (long)TimeToLive.TotalMilliseconds / 3;
+    /// <summary>Runs the callbacks of <see cref="Lost"/> on this thread, because linked tokens are cancelled by them.</summary>
+    private void ReportLoss(string reason)
+    {
+        LossReason = reason;
+        RunOwnersCode(ClientTelemetry.LeaseLost);
+        RunOwnersCode(_lost.Cancel);
+        RunOwnersCode(() => _log.LogWarning("lease {Lease} is lost: {Reason}", Id.ToString("x", null), reason));
+    }
 
-    private void LogLoss(string reason) => _log.LogWarning("lease {Lease} is lost: {Reason}", Id.ToString("x", null), reason);
+    private static void RunOwnersCode(Action action)
+    {
+        try
+        {
+            action();
+        }
+        catch (Exception)
+        {
+            // On this thread, an exception of the owner's callback or logger would end the process.
+        }
+    }
+
+    private async Task CancelLostAsync()
+    {
+        // An exception of the owner's callback must not keep the lease from being revoked.
+        await _lost.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _lost.Dispose();
+    }
+
+    private async Task RevokeAsync(CallOptions? options)
+    {
+        // After that time it has expired by itself. Timers accept no more than 49 days.
+        using CancellationTokenSource limit = new(TimeSpan.FromMilliseconds(Math.Min(TimeToLive.TotalMilliseconds, int.MaxValue)), _time);
+        try
+        {
+            await _leases.RevokeAsync(Id, options, limit.Token).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is CallException or OperationCanceledException)
+        {
+            _log.LogDebug("lease {Lease} was not revoked: {Reason}", Id.ToString("x", null), failure.Message);
+        }
+    }
 
     private void Renew(long sentAt, TimeSpan timeToLive)
     {

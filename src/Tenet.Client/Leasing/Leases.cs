@@ -13,9 +13,10 @@ public sealed class Leases
 
     private readonly ClientInvoker _invoker;
     private readonly CallOptions _options;
+    private readonly ClusterHistory _history;
     private readonly KeepAliveLoop _loop;
 
-    internal Leases(ClientInvoker invoker, CallOptions options, KeepAliveLoop loop) => (_invoker, _options, _loop) = (invoker, options, loop);
+    internal Leases(ClientInvoker invoker, CallOptions options, ClusterHistory history, KeepAliveLoop loop) => (_invoker, _options, _history, _loop) = (invoker, options, history, loop);
 
     /// <summary>Grants a lease without keeping it alive.</summary>
     /// <param name="timeToLive">The time to live. It is rounded up to whole seconds and to the minimum of the cluster.</param>
@@ -31,13 +32,17 @@ public sealed class Leases
     {
         for (int attempt = 1; ; attempt++)
         {
-            // The server cannot have started the time to live before this moment.
+            Epoch epoch = _history.Current;
             long askedAt = _invoker.Time.Milliseconds();
             LeaseGrant grant = await GrantAsync(timeToLive, 0, options, cancellation).ConfigureAwait(false);
 
-            // After an outage that moment is so long ago that the lease would count as lost. Then it is left to expire, and another one is used.
-            if (attempt == GrantsMax || _invoker.Time.Milliseconds() - askedAt < grant.TimeToLive.TotalMilliseconds / 2)
-                return _loop.Keep(grant.Id, grant.TimeToLive, askedAt, this);
+            // The lease may be of either history.
+            if (epoch.HasEnded)
+                continue;
+
+            // After an outage the request was so long ago that the lease would count as lost. Then it is left to expire, and another one is used.
+            if (attempt >= GrantsMax || _invoker.Time.Milliseconds() - askedAt < grant.TimeToLive.TotalMilliseconds / 2)
+                return _loop.Keep(new LeaseOrigin(grant, askedAt, epoch, IsOwn: true), this);
         }
     }
 
@@ -50,7 +55,7 @@ public sealed class Leases
     {
         long askedAt = _invoker.Time.Milliseconds();
         TimeSpan timeToLive = await KeepAliveOnceAsync(leaseId, cancellation).ConfigureAwait(false);
-        return _loop.Keep(leaseId, timeToLive, askedAt, this);
+        return _loop.Keep(new LeaseOrigin(new LeaseGrant(leaseId, timeToLive), askedAt, _history.Current, IsOwn: false), this);
     }
 
     /// <summary>Renews a lease once and returns its time to live.</summary>
@@ -63,8 +68,11 @@ public sealed class Leases
             try
             {
                 await call.TryWriteAsync(new LeaseKeepAliveRequest { ID = leaseId }, cancellation).ConfigureAwait(false);
-                if (await call.ReadAsync(cancellation).ConfigureAwait(false) is { } answer)
-                    return answer.TTL > 0 ? TimeSpan.FromSeconds(answer.TTL) : throw new CallException(EtcdErrors.LeaseNotFound.Code, EtcdErrors.LeaseNotFound.Message);
+                if (await call.ReadAsync(cancellation).ConfigureAwait(false) is not { } answer)
+                    throw FailureKinds.Typed(CallStatus.UnexpectedEnd());
+                if (!_history.Current.TryRecord(answer.Header, floor: 0))
+                    await _history.ExamineAsync(call.Endpoint).WaitAsync(cancellation).ConfigureAwait(false);
+                return answer.TTL > 0 ? TimeSpan.FromSeconds(answer.TTL) : throw new CallException(EtcdErrors.LeaseNotFound.Code, EtcdErrors.LeaseNotFound.Message);
             }
             catch (CallException end) when (StreamEnds.MayReopen(end, _invoker) && failures < 100)
             {
@@ -79,8 +87,10 @@ public sealed class Leases
 
     /// <summary>Revokes a lease, which deletes its keys.</summary>
     /// <exception cref="CallException">NOT_FOUND: the lease does not exist.</exception>
-    public Task RevokeAsync(long leaseId, CancellationToken cancellation = default) =>
-        _invoker.UnaryAsync(LeaseMethods.LeaseRevoke, new LeaseRevokeRequest { ID = leaseId }, _options, cancellation);
+    public Task RevokeAsync(long leaseId, CancellationToken cancellation = default) => RevokeAsync(leaseId, null, cancellation);
+
+    internal Task RevokeAsync(long leaseId, CallOptions? options, CancellationToken cancellation) =>
+        _invoker.UnaryAsync(LeaseMethods.LeaseRevoke, new LeaseRevokeRequest { ID = leaseId }, options ?? _options, cancellation);
 
     /// <summary>Gets the state of a lease; null if it does not exist.</summary>
     /// <param name="leaseId">The lease ID.</param>

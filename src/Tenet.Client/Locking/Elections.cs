@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
+using Tenet.Client.Routing;
 
 namespace Tenet.Client;
 
@@ -9,12 +10,11 @@ namespace Tenet.Client;
 /// </summary>
 public sealed class Elections
 {
-    private static readonly RangeOptions Oldest = new() { Sort = SortBy.CreateRevision, Limit = 1 };
-
     private readonly KeyQueue _queue;
     private readonly TenetClient _client;
+    private readonly ClusterHistory _history;
 
-    internal Elections(KeyQueue queue, TenetClient client) => (_queue, _client) = (queue, client);
+    internal Elections(KeyQueue queue, TenetClient client, ClusterHistory history) => (_queue, _client, _history) = (queue, client, history);
 
     /// <summary>Waits until this candidate is the leader. Cancelling withdraws the candidate.</summary>
     /// <param name="name">The name of the election.</param>
@@ -31,10 +31,11 @@ public sealed class Elections
 
     /// <summary>Gets the leader's key and value; null if there is no leader.</summary>
     public async Task<KeyValue?> LeaderAsync(string name, CancellationToken cancellation = default) =>
-        await KeyQueue.ReadAsync(_client.Kv, QueueRule.Exclusive(name), Oldest, cancellation).ConfigureAwait(false) is { Keys: [var leader, ..] } ? leader : null;
+        (await new QueueReader(_client.Kv, QueueRule.Exclusive(name), cancellation).OldestAsync().ConfigureAwait(false)).Key;
 
     /// <summary>
-    /// Yields the current leader, then each change: a new leader, or a new value of the same leader. Runs until it is cancelled.
+    /// Yields the current leader, then each change: a new leader, or a new value of the same leader. Runs until it is cancelled,
+    /// through outages, compactions and restores.
     /// </summary>
     public async IAsyncEnumerable<KeyValue> ObserveAsync(string name, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
@@ -42,8 +43,10 @@ public sealed class Elections
         KeyValue? told = null;
         while (true)
         {
-            (IReadOnlyList<KeyValue> keys, long revision) = await KeyQueue.ReadAsync(_client.WaitingKv, candidates, Oldest, cancellation).ConfigureAwait(false);
-            KeyValue? leader = keys.Count > 0 ? keys[0] : null;
+            Epoch epoch = _history.Current;
+            (KeyValue? leader, long revision) = await new QueueReader(_client.WaitingKv, candidates, cancellation).OldestAsync().ConfigureAwait(false);
+            if (epoch.HasEnded)
+                continue;
             if (leader is not null && !(leader.ModRevision == told?.ModRevision && leader.Key.Span.SequenceEqual(told.Key.Span)))
             {
                 told = leader;
@@ -51,13 +54,15 @@ public sealed class Elections
             }
 
             IAsyncEnumerator<WatchEvent> changes = _client.Watch
-                .EventsAsync(candidates.Ahead, new WatchOptions { StartRevision = revision + 1 }, cancellation).GetAsyncEnumerator(cancellation);
+                .EventsAsync(candidates.Ahead, new WatchOptions { StartRevision = revision + 1, Epoch = epoch }, cancellation).GetAsyncEnumerator(cancellation);
             try
             {
-                while (await NextAsync(changes).ConfigureAwait(false) is { } change)
+                while (await Watch.NextWithoutGapAsync(changes).ConfigureAwait(false) is { } change)
                 {
                     bool isLeader = leader is not null && change.Item.Key.Span.SequenceEqual(leader.Key.Span);
-                    if (leader is null || (isLeader && change.Kind == WatchEventKind.Delete))
+                    if (leader is null && candidates.Counts(change.Item))
+                        break;
+                    if (isLeader && change.Kind == WatchEventKind.Delete)
                         break;
                     if (isLeader)
                     {
@@ -70,19 +75,6 @@ public sealed class Elections
             {
                 await changes.DisposeAsync().ConfigureAwait(false);
             }
-        }
-    }
-
-    /// <summary>Gets the next change; null if the watch must start again because its revision was compacted.</summary>
-    private static async ValueTask<WatchEvent?> NextAsync(IAsyncEnumerator<WatchEvent> changes)
-    {
-        try
-        {
-            return await changes.MoveNextAsync().ConfigureAwait(false) ? changes.Current : null;
-        }
-        catch (CompactedException)
-        {
-            return null;
         }
     }
 

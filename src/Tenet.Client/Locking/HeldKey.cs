@@ -10,11 +10,13 @@ namespace Tenet.Client;
 /// </summary>
 internal sealed class HeldKey : IAsyncDisposable
 {
+    private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
+
     private readonly KeptLease _lease;
     private readonly TenetClient _client;
     private readonly ILogger _log;
     private readonly CancellationTokenSource _lost;
-    private readonly CancellationTokenSource _guardStop = new();
+    private readonly CancellationTokenSource _guardStop;
     private readonly Task _guard;
     private int _disposed;
 
@@ -27,6 +29,7 @@ internal sealed class HeldKey : IAsyncDisposable
     public HeldKey(ByteString key, long createRevision, long asOf, KeptLease lease, TenetClient client, ILogger log)
     {
         (Key, CreateRevision, _lease, _client, _log) = (key, createRevision, lease, client, log);
+        _guardStop = CancellationTokenSource.CreateLinkedTokenSource(lease.Lost);
         _lost = CancellationTokenSource.CreateLinkedTokenSource(lease.Lost);
         Lost = _lost.Token;
         _guard = GuardAsync(asOf + 1);
@@ -52,26 +55,40 @@ internal sealed class HeldKey : IAsyncDisposable
         await _guard.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         // Cancels Lost, then revokes the lease, which deletes the key.
         await _lease.DisposeAsync().ConfigureAwait(false);
+
+        // The callbacks of a lost lease may not have reached this source yet.
+        await _lost.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _lost.Dispose();
         _guardStop.Dispose();
     }
 
     private async Task GuardAsync(long from)
     {
-        try
-        {
-            long? next = from;
-            while (next is { } revision)
-                next = await WatchAsync(revision).ConfigureAwait(false);
-            Lose("somebody deleted its key, or wrote it without its lease");
+        await WaitForDeletionAsync(from).ConfigureAwait(false);
+        Lose("somebody deleted its key, or wrote it without its lease");
 
-            // Deletes a key that was overwritten without its lease: conditions would still treat it as held, and Go's clients would wait for it forever.
-            await _client.Kv.Txn().If(Condition).Then(Operation.Delete(KeyRange.Single(Key.Memory))).CommitAsync(CancellationToken.None).ConfigureAwait(false);
-        }
-        catch (CallException failure)
+        // Deletes a key that was overwritten without its lease: conditions would still treat it as held, and Go's clients would wait for it forever.
+        Task deletion = _client.Kv.Txn().If(Condition).Then(Operation.Delete(KeyRange.Single(Key.Memory))).CommitAsync(CancellationToken.None);
+        await deletion.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task WaitForDeletionAsync(long from)
+    {
+        bool hasWarned = false;
+        for (long? next = from; next is { } revision;)
         {
-            // The lease still reports a loss.
-            _log.LogWarning("{Key} is no longer watched: {Reason}", Key.ToStringUtf8(), failure.Message);
+            try
+            {
+                next = await WatchAsync(revision).ConfigureAwait(false);
+            }
+            catch (CallException failure)
+            {
+                // The lease still reports a loss, and a permission may come back.
+                if (!hasWarned && failure is not ClientDisposedException)
+                    _log.LogWarning("{Key} is no longer watched: {Reason}", Key.ToStringUtf8(), failure.Message);
+                hasWarned = true;
+                await Task.Delay(s_pause, _client.TimeProvider, _guardStop.Token).ConfigureAwait(false);
+            }
         }
     }
 
@@ -79,7 +96,8 @@ internal sealed class HeldKey : IAsyncDisposable
     private async Task<long?> WatchAsync(long from)
     {
         KeyRange key = KeyRange.Single(Key.Memory);
-        IAsyncEnumerator<WatchEvent> changes = _client.Watch.EventsAsync(key, new WatchOptions { StartRevision = from }, _guardStop.Token).GetAsyncEnumerator(_guardStop.Token);
+        IAsyncEnumerator<WatchEvent> changes = _client.Watch.EventsAsync(key, new WatchOptions { StartRevision = from, Epoch = _lease.Epoch }, _guardStop.Token)
+            .GetAsyncEnumerator(_guardStop.Token);
         try
         {
             while (await changes.MoveNextAsync().ConfigureAwait(false) && changes.Current.Item.LeaseId == LeaseId)
@@ -88,6 +106,11 @@ internal sealed class HeldKey : IAsyncDisposable
             }
 
             return null;
+        }
+        catch (HistoryChangedException)
+        {
+            // The lease reports this loss. The key stays until the holder has stopped its work.
+            throw new OperationCanceledException();
         }
         catch (CompactedException)
         {

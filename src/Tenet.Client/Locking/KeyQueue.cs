@@ -10,39 +10,73 @@ namespace Tenet.Client;
 /// The queue of clients that wait for a lock or an election. Each has a key with its lease, and the order of creation is the order of the
 /// queue. <see cref="QueueRule"/> defines which keys a client waits for.
 /// </summary>
-internal sealed class KeyQueue(TenetClient client, ClientInvoker invoker, ILogger log)
+internal sealed class KeyQueue(TenetClient client, TimeSpan callTimeout, ILogger log)
 {
     /// <summary>How long a client that gives up waits until its key is deleted. After that it is deleted in the background.</summary>
     private static readonly TimeSpan s_leaveLimit = TimeSpan.FromSeconds(1);
 
     private static readonly RangeOptions s_count = new() { CountOnly = true };
 
-    /// <summary>Reads keys of a queue.</summary>
-    public static async Task<(IReadOnlyList<KeyValue> Keys, long Revision)> ReadAsync(Kv kv, QueueRule rule, RangeOptions options, CancellationToken cancellation)
-    {
-        RangeResult found = await kv.RangeAsync(rule.Ahead, options, cancellation).ConfigureAwait(false);
-        // Keys that are not part of this queue used up the limit.
-        if (found.More && !found.Items.All(rule.Counts))
-            found = await kv.RangeAsync(rule.Ahead, options with { Limit = 0 }, cancellation).ConfigureAwait(false);
-        return ([.. found.Items.Where(rule.Counts)], found.Revision);
-    }
+    /// <summary>How long the cluster may take for its last answer after a timeout. It covers an election, or leaving a frozen member.</summary>
+    private static readonly TimeSpan s_answerLimit = TimeSpan.FromSeconds(5);
 
     /// <summary>Adds a key to the queue and returns when it has its turn.</summary>
-    public async Task<HeldKey> EnterAsync(QueueRule rule, ByteString value, LockOptions options, CancellationToken cancellation)
-    {
-        KeptLease lease = await client.Leases.HoldAsync(options.TimeToLive, CallOptions.None, cancellation).ConfigureAwait(false);
-        return (await HoldWithAsync(lease, rule, token => WaitForTurnAsync(rule, value, lease, token), cancellation).ConfigureAwait(false))!;
-    }
+    public async Task<HeldKey> EnterAsync(QueueRule rule, ByteString value, LockOptions options, CancellationToken cancellation) =>
+        (await QueueAsync(rule, value, options, timeout: CancellationToken.None, cancellation).ConfigureAwait(false))!;
 
-    /// <summary>
-    /// Adds a key to the queue if it has its turn at once; returns null otherwise. Then it has changed nothing, so it never delays others.
-    /// </summary>
+    /// <summary>Gets a turn within <see cref="LockOptions.TryTimeout"/>; null only if the cluster has said that others are ahead.</summary>
     public async Task<HeldKey?> TryEnterAsync(QueueRule rule, ByteString value, LockOptions options, CancellationToken cancellation)
     {
+        using CancellationTokenSource timeout = new(options.TryTimeout, client.TimeProvider);
+        using CancellationTokenSource deadline = new(DeadlineOf(options.TryTimeout), client.TimeProvider);
+        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation, deadline.Token);
+        while (true)
+        {
+            try
+            {
+                return options.TryTimeout == TimeSpan.Zero
+                    ? await EnterIfFreeAsync(rule, value, options, limit.Token).ConfigureAwait(false)
+                    : await QueueAsync(rule, value, options, timeout.Token, limit.Token).ConfigureAwait(false);
+            }
+            catch (OwnershipLostException lost)
+            {
+                log.LogDebug("{Reason}; queueing again", lost.Message);
+            }
+            catch (OperationCanceledException)
+            {
+                cancellation.ThrowIfCancellationRequested();
+                throw FailureKinds.Typed(CallStatus.DeadlineExceeded(client.Invoker.Pool.Problem));
+            }
+        }
+    }
+
+    private TimeSpan DeadlineOf(TimeSpan timeout)
+    {
+        if (timeout == Timeout.InfiniteTimeSpan)
+            return timeout;
+        if (timeout == TimeSpan.Zero)
+            return callTimeout;
+        bool isShort = callTimeout != Timeout.InfiniteTimeSpan && callTimeout < s_answerLimit;
+        return timeout + (isShort ? callTimeout : s_answerLimit);
+    }
+
+    private async Task<HeldKey?> QueueAsync(QueueRule rule, ByteString value, LockOptions options, CancellationToken timeout, CancellationToken cancellation)
+    {
+        KeptLease lease = await client.Leases.HoldAsync(options.TimeToLive, CallOptions.Waiting, cancellation).ConfigureAwait(false);
+        return await HoldWithAsync(lease, rule, token => WaitForTurnAsync(rule, value, lease, timeout, token), cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Adds a key only if it has its turn at once, so it never delays others.</summary>
+    private async Task<HeldKey?> EnterIfFreeAsync(QueueRule rule, ByteString value, LockOptions options, CancellationToken cancellation)
+    {
+        Epoch epoch = client.Invoker.Pool.History!.Current;
         if (await FindFreeAsync(rule, cancellation).ConfigureAwait(false) is not { } free)
             return null;
         KeptLease lease = await client.Leases.HoldAsync(options.TimeToLive, cancellation).ConfigureAwait(false);
-        return await HoldWithAsync(lease, rule, token => TakeFreeAsync(rule, value, lease, free, token), cancellation).ConfigureAwait(false);
+
+        // A revision from before a restore proves nothing. With 0 the range must be empty, or it is read again.
+        long asOf = lease.Epoch == epoch ? free : 0;
+        return await HoldWithAsync(lease, rule, token => TakeFreeAsync(rule, value, lease, asOf, token), cancellation).ConfigureAwait(false);
     }
 
     private async Task<HeldKey?> HoldWithAsync(KeptLease lease, QueueRule rule, Func<CancellationToken, Task<HeldKey?>> take, CancellationToken cancellation)
@@ -56,28 +90,45 @@ internal sealed class KeyQueue(TenetClient client, ClientInvoker invoker, ILogge
         }
         catch (OperationCanceledException failure) when (lease.Lost.IsCancellationRequested && !cancellation.IsCancellationRequested)
         {
-            throw new OwnershipLostException($"the lease was lost while waiting for {rule.Name}", failure);
+            throw LeaseLost(lease, rule, failure);
+        }
+        catch (CallException refusal) when (refusal.Message == EtcdErrors.LeaseNotFound.Message)
+        {
+            throw LeaseLost(lease, rule, refusal);
         }
         finally
         {
             // Revoking the lease removes the key from the queue.
             if (held is null)
-                await ((Task)lease.DisposeAsync().AsTask().WaitAsync(s_leaveLimit, invoker.Time, CancellationToken.None)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await ((Task)lease.DisposeAsync().AsTask().WaitAsync(s_leaveLimit, client.TimeProvider, CancellationToken.None)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    private async Task<HeldKey?> WaitForTurnAsync(QueueRule rule, ByteString value, KeptLease lease, CancellationToken cancellation)
+    private Exception LeaseLost(KeptLease lease, QueueRule rule, Exception? cause)
+    {
+        if (client.Invoker.IsDisposed)
+            return FailureKinds.Disposed(cause);
+        string reason = lease.Epoch.End?.ToString() ?? lease.LossReason ?? "it has expired";
+        return new OwnershipLostException($"the lease was lost while waiting for {rule.Name}: {reason}", cause);
+    }
+
+    /// <summary>The answers that gave a key its turn count only if its lease has lasted until now, in one history.</summary>
+    private HeldKey Hold(QueueRule rule, KeptLease lease, long created, long asOf) =>
+        lease.IsHeld ? new HeldKey(rule.KeyOf(lease.Id), created, asOf, lease, client, log) : throw LeaseLost(lease, rule, null);
+
+    private async Task<HeldKey?> WaitForTurnAsync(QueueRule rule, ByteString value, KeptLease lease, CancellationToken timeout, CancellationToken cancellation)
     {
         ByteString key = rule.KeyOf(lease.Id);
         TxnResult entered = await PutOnceAsync(rule, key, value, lease.Id, [], cancellation).ConfigureAwait(false);
         long created = CreateRevision(entered) ?? throw new OwnershipLostException($"the key of {rule.Name} vanished");
         if (entered.Succeeded && entered.Results[0].Range.Count < rule.Places)
-            return new HeldKey(key, created, entered.Revision, lease, client, log);
-        await WaitForOlderAsync(rule, created, cancellation).ConfigureAwait(false);
+            return Hold(rule, lease, created, entered.Revision);
+        if (!await WaitForOlderAsync(rule, created, timeout, cancellation).ConfigureAwait(false))
+            return null;
         RangeResult own = await client.WaitingKv.RangeAsync(KeyRange.Single(key.Memory), null, cancellation).ConfigureAwait(false);
         if (own.Items.Count == 0 || own.Items[0].CreateRevision != created)
-            throw new OwnershipLostException($"the key of {rule.Name} was deleted while it waited");
-        return new HeldKey(key, created, own.Revision, lease, client, log);
+            throw lease.IsHeld ? new OwnershipLostException($"the key of {rule.Name} was deleted while it waited") : LeaseLost(lease, rule, null);
+        return Hold(rule, lease, created, own.Revision);
     }
 
     private async Task<HeldKey?> TakeFreeAsync(QueueRule rule, ByteString value, KeptLease lease, long free, CancellationToken cancellation)
@@ -88,7 +139,7 @@ internal sealed class KeyQueue(TenetClient client, ClientInvoker invoker, ILogge
             Condition stillFree = Condition.CreateRevision(rule.Ahead, Comparison.Less, revision + 1);
             TxnResult entered = await PutOnceAsync(rule, key, value, lease.Id, [stillFree], cancellation).ConfigureAwait(false);
             if (CreateRevision(entered) is { } created)
-                return new HeldKey(key, created, entered.Revision, lease, client, log);
+                return Hold(rule, lease, created, entered.Revision);
         }
 
         return null;
@@ -100,7 +151,7 @@ internal sealed class KeyQueue(TenetClient client, ClientInvoker invoker, ILogge
         RangeResult count = await client.Kv.RangeAsync(rule.Ahead, s_count, cancellation).ConfigureAwait(false);
         if (count.Count < rule.Places)
             return count.Revision;
-        (IReadOnlyList<KeyValue> keys, long revision) = await ReadAsync(client.Kv, rule, Ordered(rule), cancellation).ConfigureAwait(false);
+        (IReadOnlyList<KeyValue> keys, long revision) = await new QueueReader(client.Kv, rule, cancellation).NewestAsync().ConfigureAwait(false);
         return keys.Count < rule.Places ? revision : null;
     }
 
@@ -120,33 +171,36 @@ internal sealed class KeyQueue(TenetClient client, ClientInvoker invoker, ILogge
                     .Else(Operation.Get(key.Memory))
                     .CommitAsync(cancellation).ConfigureAwait(false);
             }
-            catch (CallException failure) when (StreamEnds.MayReopen(failure, invoker) || failure.Code == StatusCode.DeadlineExceeded)
+            catch (CallException failure) when (failure is UnavailableException or OutcomeUnknownException)
             {
-                await StreamEnds.PauseAsync(failures, invoker.Time, cancellation).ConfigureAwait(false);
+                await StreamEnds.PauseAsync(failures, client.TimeProvider, cancellation).ConfigureAwait(false);
             }
         }
     }
 
     private static long? CreateRevision(TxnResult entered) => entered.Succeeded ? entered.Revision : entered.Results[0].Value?.CreateRevision;
 
-    /// <summary>Waits until few enough keys are older.</summary>
-    private async Task WaitForOlderAsync(QueueRule rule, long created, CancellationToken cancellation)
+    /// <summary>Waits until few enough keys are older. False if a read after the timeout still finds too many.</summary>
+    private async Task<bool> WaitForOlderAsync(QueueRule rule, long created, CancellationToken timeout, CancellationToken cancellation)
     {
+        using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(timeout, cancellation);
         while (true)
         {
-            RangeOptions before = Ordered(rule) with { MaxCreateRevision = created - 1 };
-            (IReadOnlyList<KeyValue> older, long revision) = await ReadAsync(client.WaitingKv, rule, before, cancellation).ConfigureAwait(false);
+            (IReadOnlyList<KeyValue> older, long revision) = await new QueueReader(client.WaitingKv, rule, cancellation).NewestAsync(before: created).ConfigureAwait(false);
             if (older.Count < rule.Places)
-                return;
-            await DeletedAsync(rule, older, revision + 1, cancellation).ConfigureAwait(false);
+                return true;
+            if (timeout.IsCancellationRequested)
+                return false;
+            try
+            {
+                await DeletedAsync(rule, older, revision + 1, either.Token).ConfigureAwait(false);
+            }
+            catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+            {
+                // A quiet watch does not show that the cluster is still there. One more read does.
+            }
         }
     }
-
-    /// <summary>
-    /// The options for reading the newest keys first. With one place, a single older key is enough to wait for. Values are read too, because members
-    /// may leave out the lease otherwise.
-    /// </summary>
-    private static RangeOptions Ordered(QueueRule rule) => new() { Sort = SortBy.CreateRevision, Descending = true, Limit = rule.Places == 1 ? 1 : 0 };
 
     /// <summary>Waits until enough of these keys are deleted to free a place.</summary>
     private async Task DeletedAsync(QueueRule rule, IReadOnlyList<KeyValue> keys, long from, CancellationToken cancellation)

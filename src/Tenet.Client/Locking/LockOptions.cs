@@ -10,4 +10,11 @@ public sealed record LockOptions
     /// is alive.
     /// </summary>
     public TimeSpan TimeToLive { get; init; } = TimeSpan.FromSeconds(60);
+
+    /// <summary>
+    /// How long <see cref="Locks.TryAcquireAsync"/> and the other Try methods wait in the queue; it may be infinite. They return null only if the
+    /// cluster says after this time that the lock is taken. If it says nothing within five more seconds, or within the call timeout if that is
+    /// shorter, they throw <see cref="UnavailableException"/>. A waiter that loses its place, in an outage or a restore, queues again.
+    /// </summary>
+    public TimeSpan TryTimeout { get; init; }
 }

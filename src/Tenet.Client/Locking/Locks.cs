@@ -18,7 +18,8 @@ public sealed class Locks
     public Task<HeldLock> AcquireAsync(string name, LockOptions? options = null, CancellationToken cancellation = default) =>
         EnterAsync(QueueRule.Exclusive(name), options, cancellation);
 
-    /// <summary>Takes a lock if it is free; returns null if it is not.</summary>
+    /// <summary>Takes a lock if it is free within <see cref="LockOptions.TryTimeout"/>; returns null if the cluster says that it is not.</summary>
+    /// <exception cref="UnavailableException">The cluster did not answer, so the lock may be free or taken.</exception>
     public Task<HeldLock?> TryAcquireAsync(string name, LockOptions? options = null, CancellationToken cancellation = default) =>
         TryEnterAsync(QueueRule.Exclusive(name), options, cancellation);
 

@@ -18,6 +18,7 @@ internal static class ClientTelemetry
     private static readonly Counter<long> Failures = Meter.CreateCounter<long>("tenet.client.attempt.failures", "{attempt}", "Attempts at calls that failed.");
     private static readonly Counter<long> WatchResumptions = Meter.CreateCounter<long>("tenet.client.watch.resumptions", "{resumption}", "Watches that went on over another stream.");
     private static readonly Counter<long> LeaseLosses = Meter.CreateCounter<long>("tenet.client.lease.losses", "{lease}", "Leases that were kept alive and lost.");
+    private static readonly Counter<long> HistoryChanges = Meter.CreateCounter<long>("tenet.client.history.changes", "{change}", "Times that the cluster was found restored or replaced.");
 
     /// <summary>True if there is a listener for calls.</summary>
     public static bool CallsAreObserved => Calls.Enabled || Activities.HasListeners();
@@ -49,6 +50,8 @@ internal static class ClientTelemetry
         Failures.Add(1, new KeyValuePair<string, object?>("rpc.method", attempt.Method), new KeyValuePair<string, object?>("rpc.grpc.status_code", (int)attempt.Error.Code));
 
     public static void WatchResumed() => WatchResumptions.Add(1);
+
+    public static void HistoryChanged() => HistoryChanges.Add(1);
 
     public static void LeaseLost() => LeaseLosses.Add(1);
 }

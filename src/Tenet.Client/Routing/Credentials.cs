@@ -1,3 +1,4 @@
+using System.Threading.Channels;
 using Tenet.Client.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
@@ -5,12 +6,13 @@ using Tenet.Protocol.Etcdserverpb;
 namespace Tenet.Client.Routing;
 
 /// <summary>The authentication token of the client's user. It is requested once and kept until a member refuses it.</summary>
-internal sealed class Credentials(string? user, string? password, string? fixedToken) : IDisposable
+internal sealed class Credentials(string? user, string? password, string? fixedToken)
 {
     // No token is sent while the cluster has authentication disabled.
     private const string None = "";
 
-    private readonly SemaphoreSlim _asking = new(1);
+    /// <summary>Has an item while a call logs in. Unlike a semaphore it needs no disposal, which would strand the calls that wait.</summary>
+    private readonly Channel<bool> _asking = System.Threading.Channels.Channel.CreateBounded<bool>(1);
     private volatile string? _token = !string.IsNullOrEmpty(fixedToken) ? fixedToken : string.IsNullOrEmpty(user) ? None : null;
     private volatile bool _hasLoggedIn;
 
@@ -19,6 +21,8 @@ internal sealed class Credentials(string? user, string? password, string? fixedT
 
     /// <summary>True if a member has answered a login.</summary>
     public bool HasLoggedIn => _hasLoggedIn;
+
+    public AuthenticateRequest Login => new() { Name = user, Password = password };
 
     /// <summary>Gets the token; <see langword="false"/> if it must be requested from a member first.</summary>
     public bool TryGet(out string? token)
@@ -33,14 +37,14 @@ internal sealed class Credentials(string? user, string? password, string? fixedT
     /// <summary>Requests a token, unless another call has done so in the meantime.</summary>
     public async Task<string?> AskAsync(Func<AuthenticateRequest, CancellationToken, Task<AuthenticateResponse>> authenticate, CancellationToken cancellation)
     {
-        await _asking.WaitAsync(cancellation).ConfigureAwait(false);
+        await _asking.Writer.WriteAsync(true, cancellation).ConfigureAwait(false);
         try
         {
             if (TryGet(out string? known))
                 return known;
             try
             {
-                _token = (await authenticate(new AuthenticateRequest { Name = user, Password = password }, cancellation).ConfigureAwait(false)).Token;
+                _token = (await authenticate(Login, cancellation).ConfigureAwait(false)).Token;
             }
             catch (CallException refusal) when (refusal.Message == EtcdErrors.AuthNotEnabled.Message)
             {
@@ -52,9 +56,12 @@ internal sealed class Credentials(string? user, string? password, string? fixedT
         }
         finally
         {
-            _asking.Release();
+            _asking.Reader.TryRead(out _);
         }
     }
+
+    /// <summary>Takes the token of a login that could not wait for <see cref="AskAsync"/>; null if authentication is disabled.</summary>
+    public void Accept(string? token) => Interlocked.CompareExchange(ref _token, token ?? None, null);
 
     /// <summary>True if a call that was refused with this text had no effect, and may pass when it is sent again.</summary>
     public bool IsRefusal(string text)
@@ -71,6 +78,4 @@ internal sealed class Credentials(string? user, string? password, string? fixedT
         if (CanRefresh)
             Interlocked.CompareExchange(ref _token, null, refused ?? None);
     }
-
-    public void Dispose() => _asking.Dispose();
 }

@@ -1,14 +1,20 @@
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 using Tenet.Client.Calls;
 
 namespace Tenet.Client.Routing;
 
-/// <summary>The endpoints of a cluster, used in turn. A failed endpoint is not used for a while.</summary>
+/// <summary>
+/// The endpoints of a cluster. Calls go in turn to those that are ready: connected, heard within the last second, without a failure, and
+/// part of the cluster that the client follows. <see cref="EndpointProbes"/> makes the others ready again.
+/// </summary>
 internal sealed class EndpointPool
 {
+    /// <summary>An endpoint that has sent nothing for longer may be frozen.</summary>
+    public const long QuietMillisecondsMax = 1000;
+
     private readonly ChannelOptions _options;
-    private readonly ILogger _log = NullLogger.Instance;
+    private readonly ILogger _log;
+    private readonly EndpointProbes _probes;
     private readonly Lock _replacing = new();
     private volatile RoutedEndpoint[] _asked;
 
@@ -16,19 +22,12 @@ internal sealed class EndpointPool
     private volatile RoutedEndpoint[] _all;
     private uint _next;
 
-    public EndpointPool(IEnumerable<string> endpoints, ChannelOptions options, ILogger log)
+    public EndpointPool(RoutedEndpoint[] endpoints, EndpointProbes probes, ChannelOptions options, ILogger log)
     {
-        (_options, _log) = (options, log);
-        _all = _asked = [.. endpoints.Select(endpoint => new RoutedEndpoint(new Channel(endpoint, options), log))];
+        (_probes, _options, _log) = (probes, options, log);
+        _all = _asked = endpoints;
         // Clients that start at the same time should not all begin with the first endpoint.
         _next = (uint)Random.Shared.Next(_asked.Length);
-    }
-
-    /// <summary>Creates a pool with one endpoint.</summary>
-    public EndpointPool(RoutedEndpoint only, ChannelOptions options)
-    {
-        _options = options;
-        _all = _asked = [only];
     }
 
     public int Count => _asked.Length;
@@ -36,14 +35,26 @@ internal sealed class EndpointPool
     /// <summary>Keeps the endpoints up to date; null if they are not updated automatically.</summary>
     public EndpointSource? Source { get; set; }
 
+    /// <summary>The history that calls follow; null if they take the answers of any cluster.</summary>
+    public ClusterHistory? History { get; set; }
+
     /// <summary>True if no endpoint has answered since its last failure.</summary>
     public bool IsUnreachable => _asked.All(static one => one.IsFailing);
 
-    /// <summary>The endpoints that calls use now.</summary>
+    /// <summary>Why an endpoint cannot be used; null if none has failed. A member's own answer says more than a failed connection.</summary>
+    public CallException? Problem => _asked.Select(static one => one.LastFailure).OfType<CallException>().MinBy(static failure => failure.NeverSent);
+
+    /// <summary>The names of the endpoints that calls use now.</summary>
     public IReadOnlyList<string> Endpoints => [.. _asked.Select(static one => one.Channel.Endpoint)];
+
+    /// <summary>The endpoints that calls use now.</summary>
+    public IReadOnlyList<RoutedEndpoint> InUse => _asked;
 
     /// <summary>All endpoints that were ever used.</summary>
     public IReadOnlyList<RoutedEndpoint> All => _all;
+
+    /// <summary>Completes when it is worth looking for an endpoint again.</summary>
+    public Task Changed => _probes.Changed;
 
     /// <summary>Replaces the endpoints. Known endpoints keep their connections.</summary>
     /// <exception cref="FormatException">An endpoint is malformed. Nothing has changed.</exception>
@@ -56,33 +67,57 @@ internal sealed class EndpointPool
             _all = [.. _all.Union(asked)];
             _asked = asked;
         }
+
+        _probes.WakeCallers();
     }
 
-    /// <summary>Gets the next endpoint that is not pausing after a failure; if all are, the one whose pause ends first.</summary>
-    public RoutedEndpoint Next()
+    /// <summary>Gets the next endpoint that can take a call; null if the call must wait. Starts probes of those that it passes over.</summary>
+    /// <param name="since">When the call began to look. An endpoint that was heard since then stays good, however late the call gets a thread.</param>
+    public RoutedEndpoint? TryNext(long since)
     {
         RoutedEndpoint[] asked = _asked;
         uint start = Interlocked.Increment(ref _next);
-        long now = _options.Time.Milliseconds();
-        RoutedEndpoint soonest = asked[start % (uint)asked.Length];
+        RoutedEndpoint? lastResort = null;
+        bool expectsBetter = false;
         for (uint i = 0; i < (uint)asked.Length; i++)
         {
             RoutedEndpoint candidate = asked[(start + i) % (uint)asked.Length];
-            if (candidate.RestsUntil <= now)
+            bool isOpen = candidate.IsOpen && !IsForeign(candidate);
+            if (isOpen && (asked.Length == 1 || candidate.IsSound(since - QuietMillisecondsMax)))
                 return candidate;
-            if (candidate.RestsUntil < soonest.RestsUntil)
-                soonest = candidate;
+            expectsBetter |= !candidate.IsFailing;
+            if (isOpen && !candidate.IsSilent)
+                lastResort ??= candidate;
+            _probes.StartIfDue(candidate, this);
         }
 
-        return soonest;
+        // All have failed. A member that still speaks can answer serializable reads, and can say what is wrong.
+        return expectsBetter ? null : lastResort;
     }
 
-    /// <summary>The time until an endpoint is available again.</summary>
+    /// <summary>Connects without waiting for the end of a pause: a new call should find at once that an outage is over.</summary>
+    public void ConnectNow()
+    {
+        foreach (RoutedEndpoint endpoint in _asked.Where(static one => !one.Channel.IsConnected))
+            _probes.Start(endpoint, this);
+    }
+
+    /// <summary>True if the endpoint has last answered for another cluster than the one that the client follows.</summary>
+    public bool IsForeign(RoutedEndpoint endpoint) => History is { } history && history.Current.IsOther(endpoint.ClusterId);
+
+    /// <summary>Records a failure, and looks for other endpoints if none can be reached.</summary>
+    public void Failed(RoutedEndpoint endpoint, CallException how)
+    {
+        endpoint.Failed(how);
+        if (how.NeverSent && IsUnreachable)
+            Source?.ReportUnreachable();
+    }
+
+    /// <summary>The time until the next probe may start; infinite if all endpoints are being probed.</summary>
     public TimeSpan RestOfAll()
     {
-        long soonest = long.MaxValue;
-        foreach (RoutedEndpoint endpoint in _asked)
-            soonest = Math.Min(soonest, endpoint.RestsUntil);
+        if (_asked.Where(static one => !one.IsProbed).Min(static one => (long?)one.RestsUntil) is not { } soonest)
+            return Timeout.InfiniteTimeSpan;
         long now = _options.Time.Milliseconds();
         return soonest <= now ? TimeSpan.Zero : TimeSpan.FromMilliseconds(soonest - now);
     }

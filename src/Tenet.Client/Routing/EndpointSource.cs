@@ -59,7 +59,9 @@ internal sealed class EndpointSource : IAsyncDisposable
         await _stop.CancelAsync().ConfigureAwait(false);
         if (_running.IsValueCreated)
             await _running.Value.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _ready.TrySetCanceled(_stop.Token);
+
+        // Waiting calls go on and find the client disposed.
+        _ready.TrySetResult();
     }
 
     private async Task RunAsync()

@@ -1,118 +1,164 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Runtime.ExceptionServices;
 using Tenet.Client.Calls;
 using Tenet.Protocol.Errors;
 
 namespace Tenet.Client.Routing;
 
-/// <summary>Decides after a failed attempt of a call whether another attempt follows, and when. Created only after a failure.</summary>
-internal sealed class Repetition(ClientInvoker invoker, string path, CallOptions options, long startedAt)
+/// <summary>Decides whether a call gets another attempt, and when. Created only if a call fails or has to wait for an endpoint.</summary>
+internal sealed class Repetition(ClientInvoker invoker, string path, object? request, CallOptions options, long startedAt)
 {
     private const int AttemptsMax = 100;
     private const double PauseMilliseconds = 25;
 
     private int _attempts;
-    private CallException? _lastConnectionError;
+    private int _refusals;
+    private bool _mayHaveRun;
+    private string? _lastEndpoint;
 
-    /// <summary>
-    /// Completes when the next attempt is due, with its options. Throws the caller's exception if there is no further attempt.
-    /// </summary>
+    /// <summary>Why the request has not reached a member that can execute it.</summary>
+    private CallException? _obstacle;
+
+    /// <summary>True if an attempt may have changed the cluster.</summary>
+    public bool MayHaveWritten => _mayHaveRun && RepeatableMethods.Writes(path, request);
+
+    /// <summary>The options for an attempt that starts now. Throws if the deadline has passed.</summary>
+    public CallOptions Remaining()
+    {
+        if (Left() is not { } left)
+            return options;
+        return left > TimeSpan.Zero ? options with { Timeout = left } : throw TimedOut();
+    }
+
+    /// <summary>Waits until an endpoint can take the call, or until the deadline.</summary>
+    public async Task<RoutedEndpoint> WaitForEndpointAsync(CancellationToken cancellation)
+    {
+        EndpointPool pool = invoker.Pool;
+        long since = invoker.Time.Milliseconds();
+        if (_lastEndpoint is null)
+            pool.ConnectNow();
+        while (true)
+        {
+            // Taken first, so that no change between the look and the wait is missed.
+            Task changed = pool.Changed;
+            cancellation.ThrowIfCancellationRequested();
+            invoker.ThrowIfDisposed();
+            if (pool.TryNext(since) is { } endpoint)
+                return endpoint;
+            if (Left() <= TimeSpan.Zero)
+            {
+                _obstacle = pool.Problem ?? _obstacle;
+                throw TimedOut();
+            }
+
+            await changed.WaitAsync(Bounded(pool.RestOfAll()), invoker.Time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Completes when the next attempt is due. Throws the caller's exception if there is no further attempt.</summary>
     /// <param name="failure">The failure of the attempt.</param>
     /// <param name="endpoint">The endpoint that was called.</param>
     /// <param name="token">The token that was sent.</param>
     /// <param name="cancellation">The caller's cancellation.</param>
-    public async Task<CallOptions> AfterAsync(CallException failure, RoutedEndpoint endpoint, string? token, CancellationToken cancellation)
+    public Task AfterAsync(CallException failure, RoutedEndpoint endpoint, string? token, CancellationToken cancellation)
     {
+        _lastEndpoint = endpoint.Channel.Endpoint;
+        _mayHaveRun |= FailureKinds.MayHaveRun(failure);
+        invoker.ThrowIfDisposed();
+
         // A caller that sets a limit for one call expects this, so it is not reported.
         if (failure.IsTooLarge && options.ReceiveBytesMax < int.MaxValue)
             ExceptionDispatchInfo.Throw(failure);
-        if (failure.Code == StatusCode.Unavailable)
-            endpoint.Failed(failure);
-        else if (failure.Code == StatusCode.DeadlineExceeded)
-            endpoint.RecordTimeout(invoker.Time.Milliseconds() - startedAt, failure);
-        if (failure is { Code: StatusCode.Unavailable, NeverSent: true })
+        RecordAt(endpoint, failure);
+        if (IsObstacle(failure))
         {
-            _lastConnectionError = failure;
-            if (invoker.Pool is { Source: { } source, IsUnreachable: true })
-                source.ReportUnreachable();
-            // Waits for an endpoint that can be reached, until the caller's deadline.
-            await PauseAsync(invoker.Pool.RestOfAll(), endpoint, cancellation).ConfigureAwait(false);
-            return Remaining(endpoint);
+            _obstacle = failure;
+            return PauseAfterRefusalAsync(cancellation);
         }
 
         // The client's own timer, which may be a little early by the clock.
-        if (failure is { Code: StatusCode.DeadlineExceeded, InnerException: not null } && _lastConnectionError is not null)
-            TimedOut(endpoint);
+        if (failure is { Code: StatusCode.DeadlineExceeded, InnerException: not null } && _obstacle is not null)
+            throw TimedOut();
 
-        invoker.Report(new FailedAttempt(path, endpoint.Channel.Endpoint, _attempts++, failure));
-        if (_attempts < AttemptsMax)
+        invoker.Report(new FailedAttempt(path, _lastEndpoint, _attempts++, failure));
+        if (invoker.Credentials.IsRefusal(failure.Message) && _attempts < AttemptsMax)
         {
-            if (invoker.Credentials.IsRefusal(failure.Message))
-            {
-                invoker.Credentials.Forget(token);
-                return Remaining(endpoint);
-            }
-
-            if (failure.Message == EtcdErrors.NotSupportedForLearner.Message && invoker.Pool.Count > 1 && _attempts < 2 * invoker.Pool.Count)
-            {
-                // Other callers advance the pool too, so without a pause the next attempt could meet the learner again.
-                endpoint.Failed(failure);
-                return Remaining(endpoint);
-            }
-
-            if (MayPass(failure) && RepeatableMethods.Contains(path))
-            {
-                int quorum = (invoker.Pool.Count / 2) + 1;
-                if (_attempts % quorum == 0)
-                    await PauseAsync(TimeSpan.FromMilliseconds(PauseMilliseconds * (0.9 + (0.2 * Random.Shared.NextDouble()))), endpoint, cancellation).ConfigureAwait(false);
-                return Remaining(endpoint);
-            }
+            invoker.Credentials.Forget(token);
+            return Task.CompletedTask;
         }
 
-        ExceptionDispatchInfo.Throw(failure);
-        return options;
+        if (IsLearner(failure) && _attempts < 2 * invoker.Pool.Count)
+            return Task.CompletedTask;
+        if (!MayRepeat(failure))
+            ExceptionDispatchInfo.Throw(failure);
+        int quorum = (invoker.Pool.Count / 2) + 1;
+        return _attempts % quorum == 0 ? PauseAsync(PauseMilliseconds, cancellation) : Task.CompletedTask;
     }
 
-    /// <summary>
-    /// True if the next attempt may succeed because the condition is temporary. A member without a leader fails writes after its own time
-    /// limit, not the caller's.
-    /// </summary>
-    private static bool MayPass(CallException failure) => failure.Code == StatusCode.Unavailable || failure is { Code: StatusCode.DeadlineExceeded, InnerException: null };
-
-    private async Task PauseAsync(TimeSpan pause, RoutedEndpoint endpoint, CancellationToken cancellation)
+    private void RecordAt(RoutedEndpoint endpoint, CallException failure)
     {
-        if (pause > TimeSpan.Zero)
-        {
-            TimeSpan wait = Left() is { } left && left < pause ? left : pause;
-            await Task.Delay(wait > TimeSpan.Zero ? wait : TimeSpan.Zero, invoker.Time, cancellation).ConfigureAwait(false);
-        }
-
-        if (Left() is { } rest && rest <= TimeSpan.Zero)
-            TimedOut(endpoint);
+        if (failure.Code == StatusCode.Unavailable || IsLearner(failure))
+            invoker.Pool.Failed(endpoint, failure);
+        else if (failure.Code == StatusCode.DeadlineExceeded)
+            endpoint.RecordTimeout(invoker.Time.Milliseconds() - startedAt, failure);
     }
 
-    private CallOptions Remaining(RoutedEndpoint endpoint)
+    private bool IsLearner(CallException failure) => failure.Message == EtcdErrors.NotSupportedForLearner.Message && invoker.Pool.Count > 1;
+
+    /// <summary>True if the request was certainly not executed, and any call may try again until its deadline.</summary>
+    private bool IsObstacle(CallException failure) =>
+        failure is { Code: StatusCode.Unavailable, NeverSent: true }
+        || (options.RequiresLeader && failure.Message == EtcdErrors.NoLeader.Message)
+        || (options.Waits && FailureKinds.IsNotStarted(failure) && failure.Message != EtcdErrors.NotSupportedForLearner.Message);
+
+    private bool MayRepeat(CallException failure)
     {
-        if (Left() is not { } left)
-            return options;
-        if (left <= TimeSpan.Zero)
-            TimedOut(endpoint);
-        return options with { Timeout = left };
+        if (!RepeatableMethods.Contains(path, request))
+            return false;
+        if (options.Waits)
+            return FailureKinds.MayHaveRun(failure);
+
+        // A member without a leader fails calls after its own time limit, not the caller's.
+        bool mayPass = failure.Code == StatusCode.Unavailable || failure is { Code: StatusCode.DeadlineExceeded, InnerException: null };
+        return mayPass && _attempts < AttemptsMax;
+    }
+
+    /// <summary>Tries each endpoint once without a pause. After that the pause grows to 200 ms, which an election outlasts anyway.</summary>
+    private Task PauseAfterRefusalAsync(CancellationToken cancellation)
+    {
+        int surplus = ++_refusals - invoker.Pool.Count;
+        return surplus <= 0 ? Task.CompletedTask : PauseAsync(PauseMilliseconds * Math.Min(surplus, 8), cancellation);
+    }
+
+    private async Task PauseAsync(double milliseconds, CancellationToken cancellation)
+    {
+        TimeSpan pause = TimeSpan.FromMilliseconds(milliseconds * (0.9 + (0.2 * Random.Shared.NextDouble())));
+        await Task.Delay(Bounded(pause), invoker.Time, cancellation).ConfigureAwait(false);
+
+        // An attempt just before the deadline could only turn a certain refusal into an unknown outcome.
+        if (Left() < pause)
+            throw TimedOut();
+    }
+
+    /// <summary>Shortens a wait, which may be infinite, so that it ends with the deadline.</summary>
+    private TimeSpan Bounded(TimeSpan wait)
+    {
+        if (Left() is not { } left || (wait != Timeout.InfiniteTimeSpan && wait < left))
+            return wait;
+        return left > TimeSpan.Zero ? left : TimeSpan.Zero;
     }
 
     private TimeSpan? Left() => options.Timeout is { } timeout && timeout != Timeout.InfiniteTimeSpan
         ? timeout - TimeSpan.FromMilliseconds(invoker.Time.Milliseconds() - startedAt)
         : null;
 
-    [DoesNotReturn]
-    private void TimedOut(RoutedEndpoint endpoint)
+    private CallException TimedOut()
     {
-        if (_lastConnectionError is { } last)
-        {
-            CallException attempt = new(StatusCode.DeadlineExceeded, $"latest balancer error: last connection error: {last.Message}", last);
-            invoker.Report(new FailedAttempt(path, endpoint.Channel.Endpoint, _attempts, attempt));
-        }
-
-        throw CallStatus.DeadlineExceeded(_lastConnectionError);
+        CallException timeout = CallStatus.DeadlineExceeded(_obstacle);
+        CallException attempt = _obstacle is { NeverSent: true }
+            ? new(StatusCode.DeadlineExceeded, $"latest balancer error: last connection error: {_obstacle.Message}", _obstacle)
+            : timeout;
+        if (_obstacle is not null || _attempts == 0)
+            invoker.Report(new FailedAttempt(path, _lastEndpoint ?? invoker.Pool.Endpoints[0], _attempts, attempt));
+        return timeout;
     }
 }

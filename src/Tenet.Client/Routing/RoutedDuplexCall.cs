@@ -22,8 +22,11 @@ internal sealed class RoutedDuplexCall<TRequest, TResponse> : IDuplexCall<TReque
     {
         _invoker = invoker;
         _stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        _opening = OpenAsync(method, options, cancellation);
+        _opening = invoker.RouteAsync(method, null, options, (method, _, attempt) => OpenAsync(method, attempt, cancellation), _stop.Token);
     }
+
+    /// <summary>The endpoint of the call, once it is open.</summary>
+    public RoutedEndpoint Endpoint => _endpoint!;
 
     public async Task WriteAsync(TRequest request, CancellationToken cancellation = default)
     {
@@ -35,7 +38,7 @@ internal sealed class RoutedDuplexCall<TRequest, TResponse> : IDuplexCall<TReque
         catch (CallException failure)
         {
             RecordEnd(failure);
-            throw;
+            throw FailureKinds.Typed(failure);
         }
     }
 
@@ -59,7 +62,7 @@ internal sealed class RoutedDuplexCall<TRequest, TResponse> : IDuplexCall<TReque
         catch (CallException failure)
         {
             RecordEnd(failure);
-            throw;
+            throw FailureKinds.Typed(failure);
         }
     }
 
@@ -74,32 +77,19 @@ internal sealed class RoutedDuplexCall<TRequest, TResponse> : IDuplexCall<TReque
         _stop.Dispose();
     }
 
-    private async Task<DuplexCall<TRequest, TResponse>> OpenAsync(ClientMethod<TRequest, TResponse> method, CallOptions options, CancellationToken cancellation)
+    private async Task<DuplexCall<TRequest, TResponse>> OpenAsync(ClientMethod<TRequest, TResponse> method, ClientInvoker.Attempt attempt, CancellationToken cancellation)
     {
-        Repetition? repetition = null;
-        CallOptions attempt = options;
-        long startedAt = _invoker.Time.Milliseconds();
-        while (true)
+        (_endpoint, _token) = (attempt.Endpoint, attempt.Token);
+        DuplexCall<TRequest, TResponse> call = attempt.Channel.Duplex(method, attempt.Options, attempt.Token, cancellation);
+        try
         {
-            _token = await _invoker.TokenAsync(method.Path, attempt, _stop.Token).ConfigureAwait(false);
-            _endpoint = _invoker.Pool.Next();
-            DuplexCall<TRequest, TResponse> call = _endpoint.Channel.Duplex(method, attempt, _token, cancellation);
-            try
-            {
-                await call.Opened.WaitAsync(_stop.Token).ConfigureAwait(false);
-                return call;
-            }
-            catch (CallException failure)
-            {
-                await call.DisposeAsync().ConfigureAwait(false);
-                repetition ??= new Repetition(_invoker, method.Path, options, startedAt);
-                attempt = await repetition.AfterAsync(failure, _endpoint, _token, _stop.Token).ConfigureAwait(false);
-            }
-            catch
-            {
-                await call.DisposeAsync().ConfigureAwait(false);
-                throw;
-            }
+            await call.Opened.WaitAsync(attempt.Cancellation).ConfigureAwait(false);
+            return call;
+        }
+        catch
+        {
+            await call.DisposeAsync().ConfigureAwait(false);
+            throw;
         }
     }
 

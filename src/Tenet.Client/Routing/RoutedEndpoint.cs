@@ -15,6 +15,8 @@ internal sealed class RoutedEndpoint(Channel channel, ILogger log) : IAsyncDispo
     /// </summary>
     private const long MillisecondsBetweenSlowings = 1000;
 
+    private const int NoProbe = 0, Checking = 1, Connecting = 2;
+
     private readonly Lock _replacing = new();
     private readonly List<Channel> _channels = [channel];
     private volatile Channel _channel = channel;
@@ -22,23 +24,55 @@ internal sealed class RoutedEndpoint(Channel channel, ILogger log) : IAsyncDispo
     private long _slowedAt = long.MinValue / 2;
     private int _failures;
     private long _restsUntil = long.MinValue;
+    private long _silentAfter = long.MinValue;
+    private ulong _clusterId;
+    private int _probe = NoProbe;
 
     /// <summary>The channel for the next call.</summary>
     public Channel Channel => _channel;
 
-    /// <summary>The time until which the endpoint pauses after a failure, in <see cref="ClockReading.Milliseconds"/>.</summary>
+    /// <summary>The time before which a failed endpoint is not probed, in <see cref="ClockReading.Milliseconds"/>.</summary>
     public long RestsUntil => Volatile.Read(ref _restsUntil);
 
     /// <summary>True if it has not answered since its last failure.</summary>
     public bool IsFailing => Volatile.Read(ref _failures) > 0;
 
+    /// <summary>The last failure; null if it has answered since.</summary>
+    public CallException? LastFailure { get; private set; }
+
+    /// <summary>The cluster ID in its last answer; 0 if none is known.</summary>
+    public ulong ClusterId
+    {
+        get => Volatile.Read(ref _clusterId);
+        set => Volatile.Write(ref _clusterId, value);
+    }
+
+    /// <summary>True if it has a connection, and the probe that opened it has ended.</summary>
+    public bool IsOpen => _channel.IsConnected && Volatile.Read(ref _probe) != Connecting;
+
+    public bool IsProbed => Volatile.Read(ref _probe) != NoProbe;
+
+    /// <summary>True if it has sent nothing since it left a probe unanswered.</summary>
+    public bool IsSilent => _channel.LastHeard == Volatile.Read(ref _silentAfter);
+
     private long Now => _channel.Time.Milliseconds();
+
+    /// <summary>True if it has no failure, and has sent something since this time.</summary>
+    public bool IsSound(long heardSince) => !IsFailing && _channel.LastHeard >= heardSince;
+
+    public bool TryBeginProbe(bool connects) => Interlocked.CompareExchange(ref _probe, connects ? Connecting : Checking, NoProbe) == NoProbe;
+
+    public void EndProbe() => Volatile.Write(ref _probe, NoProbe);
+
+    /// <summary>Records that nothing has arrived after this value of <see cref="Channel.LastHeard"/>.</summary>
+    public void RecordSilence(long lastHeard) => Volatile.Write(ref _silentAfter, lastHeard);
 
     public void Succeeded()
     {
         if (Volatile.Read(ref _failures) == 0 || Interlocked.Exchange(ref _failures, 0) == 0)
             return;
         Volatile.Write(ref _restsUntil, long.MinValue);
+        LastFailure = null;
         log.LogInformation("{Endpoint} answers again", Channel.Endpoint);
     }
 
@@ -79,6 +113,7 @@ internal sealed class RoutedEndpoint(Channel channel, ILogger log) : IAsyncDispo
 
     private void Rest(long first, long longest, CallException how)
     {
+        LastFailure = how;
         int failures = Interlocked.Increment(ref _failures);
         Volatile.Write(ref _restsUntil, Now + Math.Min(first << (Math.Min(failures, 10) - 1), longest));
         if (failures == 1)

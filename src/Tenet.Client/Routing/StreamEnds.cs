@@ -17,9 +17,11 @@ internal static class StreamEnds
          || invoker.Credentials.IsRefusal(end.Message));
 
     /// <summary>Waits before a stream is opened again. The wait grows with each failure in a row.</summary>
-    public static Task PauseAsync(int failures, TimeProvider time, CancellationToken cancellation)
+    public static Task PauseAsync(int failures, TimeProvider time, CancellationToken cancellation) => Task.Delay(Pause(failures), time, cancellation);
+
+    public static TimeSpan Pause(int failures)
     {
         TimeSpan pause = PauseMin * (1 << Math.Min(failures, 10));
-        return Task.Delay(pause < PauseMax ? pause : PauseMax, time, cancellation);
+        return pause < PauseMax ? pause : PauseMax;
     }
 }

@@ -88,6 +88,14 @@ public sealed class Condition
         return condition;
     }
 
+    /// <summary>True if no key of the range has a lease.</summary>
+    internal static Condition NoLeases(KeyRange range)
+    {
+        Condition condition = new(range, Comparison.Equal, Compare.Types.CompareTarget.Lease);
+        condition.Message.Lease = 0;
+        return condition;
+    }
+
     private static Condition Value(KeyRange range, Comparison comparison, ByteString value)
     {
         Condition condition = new(range, comparison, Compare.Types.CompareTarget.Value);

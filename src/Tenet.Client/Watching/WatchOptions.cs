@@ -1,3 +1,6 @@
+using Tenet.Client.Routing;
+using Tenet.Protocol.Etcdserverpb;
+
 namespace Tenet.Client;
 
 /// <summary>Options of a watch.</summary>
@@ -21,4 +24,29 @@ public sealed record WatchOptions
 
     /// <summary>True to skip deletions.</summary>
     public bool WithoutDeletes { get; init; }
+
+    /// <summary>The history that <see cref="StartRevision"/> belongs to; null for the current one.</summary>
+    internal Epoch? Epoch { get; init; }
+
+    /// <summary>The newest change that the reader knows from before <see cref="StartRevision"/>.</summary>
+    internal WatchEvent? NewestKnown { get; init; }
+
+    internal WatchRequest ToRequest(KeyRange range, long next)
+    {
+        WatchCreateRequest create = new()
+        {
+            Key = range.Key,
+            RangeEnd = range.End,
+            StartRevision = next,
+            // Always on: notifications move the position of the watch beyond revisions that may be compacted.
+            ProgressNotify = true,
+            PrevKv = Previous,
+            Fragment = true,
+        };
+        if (WithoutPuts)
+            create.Filters.Add(WatchCreateRequest.Types.FilterType.Noput);
+        if (WithoutDeletes)
+            create.Filters.Add(WatchCreateRequest.Types.FilterType.Nodelete);
+        return new WatchRequest { CreateRequest = create };
+    }
 }

@@ -5,19 +5,24 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;
+using Tenet.Client.Calls.Methods;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Framing;
+using Tenet.Protocol.Health;
 
 namespace Tenet.Client.Tests.Servers;
 
-/// <summary>Answers calls as a test wants it.</summary>
+/// <summary>Answers calls as a test wants it, and health checks by itself.</summary>
 internal sealed class FakeServer : IAsyncDisposable
 {
     private readonly WebApplication _application;
+    private int _healthChecks;
 
     private FakeServer(WebApplication application, string endpoint) => (_application, Endpoint) = (application, endpoint);
 
     public string Endpoint { get; }
+
+    public int HealthChecks => Volatile.Read(ref _healthChecks);
 
     public static async Task<FakeServer> StartAsync(Func<HttpContext, Task> answer, string? socketPath = null)
     {
@@ -32,9 +37,10 @@ internal sealed class FakeServer : IAsyncDisposable
                 kestrel.ListenUnixSocket(socketPath, listen => listen.Protocols = HttpProtocols.Http2);
         });
         WebApplication application = builder.Build();
-        application.Run(context => answer(context));
+        FakeServer server = new(application, socketPath is null ? $"127.0.0.1:{port}" : $"unix:{socketPath}");
+        application.Run(context => IsProbe(context) ? server.ProbedAsync(context) : answer(context));
         await application.StartAsync();
-        return new FakeServer(application, socketPath is null ? $"127.0.0.1:{port}" : $"unix:{socketPath}");
+        return server;
     }
 
     /// <summary>Answers with a status alone.</summary>
@@ -59,4 +65,12 @@ internal sealed class FakeServer : IAsyncDisposable
     }
 
     public async ValueTask DisposeAsync() => await _application.DisposeAsync();
+
+    private static bool IsProbe(HttpContext context) => context.Request.Path == HealthMethods.Check.Path;
+
+    private Task ProbedAsync(HttpContext context)
+    {
+        Interlocked.Increment(ref _healthChecks);
+        return AnswerAsync(context, new HealthCheckResponse());
+    }
 }

@@ -18,7 +18,7 @@ internal static class VirtualTime
     {
         long rest = invoker.Pool.All[0].RestsUntil;
         Task running = call();
-        await Eventually.TrueAsync("the attempt has failed", () => running.IsCompleted || invoker.Pool.All[0].RestsUntil != rest);
+        await Eventually.TrueAsync("the attempt has failed", () => running.IsCompleted || (invoker.Pool.All[0].RestsUntil != rest && !invoker.Pool.All[0].IsProbed));
         if (!running.IsCompleted)
         {
             await clock.WaitForTimerAsync(invoker.Pool.RestOfAll());

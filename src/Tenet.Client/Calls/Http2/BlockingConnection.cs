@@ -16,8 +16,10 @@ internal sealed class BlockingConnection : SequentialStream
     private readonly Socket _socket;
     private readonly NetworkStream _stream;
     private readonly CancellationTokenRegistration _limit;
+    private readonly bool _writesBlock;
 
-    private BlockingConnection(Socket socket, CancellationTokenRegistration limit) => (_socket, _stream, _limit) = (socket, new NetworkStream(socket, ownsSocket: true), limit);
+    private BlockingConnection(Socket socket, bool writesBlock, CancellationTokenRegistration limit) =>
+        (_socket, _stream, _writesBlock, _limit) = (socket, new NetworkStream(socket, ownsSocket: true), writesBlock, limit);
 
     public override bool CanRead => true;
 
@@ -25,16 +27,17 @@ internal sealed class BlockingConnection : SequentialStream
 
     /// <summary>Connects synchronously. Calling an asynchronous method of the socket would make all later reads slower.</summary>
     /// <param name="endPoint">Where to connect.</param>
+    /// <param name="writesBlock">True if writes must not use the thread pool, even if they have to wait.</param>
     /// <param name="limit">Closes the connection when it is cancelled, even after this call: nothing else ends a blocking operation.</param>
     /// <exception cref="SocketException">There is no answer.</exception>
-    public static BlockingConnection Open(EndPoint endPoint, CancellationToken limit)
+    public static BlockingConnection Open(EndPoint endPoint, bool writesBlock, CancellationToken limit)
     {
         Socket socket = endPoint is IPEndPoint ? Dialer.TcpSocket(endPoint.AddressFamily) : new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Unspecified);
         CancellationTokenRegistration registration = limit.UnsafeRegister(static socket => ((Socket)socket!).Dispose(), socket);
         try
         {
             socket.Connect(endPoint);
-            return new BlockingConnection(socket, registration);
+            return new BlockingConnection(socket, writesBlock, registration);
         }
         catch
         {
@@ -66,7 +69,7 @@ internal sealed class BlockingConnection : SequentialStream
     {
         try
         {
-            if (buffer.Length > BytesAtOnceMax || !_socket.Poll(TimeSpan.Zero, SelectMode.SelectWrite))
+            if (!_writesBlock && MayBlock(buffer.Length))
                 return new(Task.Run(() => _stream.Write(buffer.Span), CancellationToken.None));
             _stream.Write(buffer.Span);
             return default;
@@ -83,4 +86,6 @@ internal sealed class BlockingConnection : SequentialStream
         _stream.Dispose();
         base.Dispose(disposing);
     }
+
+    private bool MayBlock(int bytes) => bytes > BytesAtOnceMax || !_socket.Poll(TimeSpan.Zero, SelectMode.SelectWrite);
 }

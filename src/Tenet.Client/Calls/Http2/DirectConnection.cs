@@ -1,12 +1,10 @@
-using System.Net.Security;
-
 namespace Tenet.Client.Calls.Http2;
 
 /// <summary>
 /// Opens a <see cref="UnaryConnection"/> for a client that makes many calls, and again after it has ended. Until it is open, and whenever it cannot be
 /// opened, calls go through HttpClient, which also reports the errors.
 /// </summary>
-internal sealed class DirectConnection(Dialer dialer, Uri root, ChannelOptions options, SslClientAuthenticationOptions tls) : IDisposable
+internal sealed class DirectConnection(Dialer dialer, ChannelOptions options, Action heard) : IDisposable
 {
     /// <summary>A program that makes fewer calls has no use for a second connection.</summary>
     private const int CallsBefore = 100;
@@ -27,6 +25,8 @@ internal sealed class DirectConnection(Dialer dialer, Uri root, ChannelOptions o
         return null;
     }
 
+    public void Abort(IOException reason) => _connection?.Abort(reason);
+
     public void Dispose()
     {
         _isDisposed = true;
@@ -40,9 +40,7 @@ internal sealed class DirectConnection(Dialer dialer, Uri root, ChannelOptions o
         try
         {
             stream = await dialer.ConnectAgainAsync(limit.Token).ConfigureAwait(false);
-            if (root.Scheme == Uri.UriSchemeHttps && stream is not SslStream)
-                stream = await SecuredAsync(stream, limit.Token).ConfigureAwait(false);
-            UnaryConnection connection = new(stream, options, dialer.CanBlock, opened =>
+            UnaryConnection connection = new(stream, options, dialer.CanBlock && options.InlineContinuations, opened =>
             {
 #pragma warning disable RS0030 // Stops the timer; starts none.
                 limit.CancelAfter(Timeout.InfiniteTimeSpan);
@@ -54,6 +52,7 @@ internal sealed class DirectConnection(Dialer dialer, Uri root, ChannelOptions o
                 if (_isDisposed)
                     opened.Dispose();
             });
+            connection.Heard = heard;
             using (limit.Token.UnsafeRegister(static connection => ((UnaryConnection)connection!).Dispose(), connection))
                 await connection.RunAsync().ConfigureAwait(false);
         }
@@ -66,31 +65,5 @@ internal sealed class DirectConnection(Dialer dialer, Uri root, ChannelOptions o
         {
             Volatile.Write(ref _calls, 0);
         }
-    }
-
-    private async Task<Stream> SecuredAsync(Stream stream, CancellationToken cancellation)
-    {
-        SslStream secured = new(stream);
-        await secured.AuthenticateAsClientAsync(
-            new SslClientAuthenticationOptions
-            {
-                AllowRenegotiation = tls.AllowRenegotiation,
-                AllowTlsResume = tls.AllowTlsResume,
-                ApplicationProtocols = [SslApplicationProtocol.Http2],
-                CertificateChainPolicy = tls.CertificateChainPolicy,
-                CertificateRevocationCheckMode = tls.CertificateRevocationCheckMode,
-                CipherSuitesPolicy = tls.CipherSuitesPolicy,
-                ClientCertificateContext = tls.ClientCertificateContext,
-                ClientCertificates = tls.ClientCertificates,
-                EnabledSslProtocols = tls.EnabledSslProtocols,
-                EncryptionPolicy = tls.EncryptionPolicy,
-                LocalCertificateSelectionCallback = tls.LocalCertificateSelectionCallback,
-                RemoteCertificateValidationCallback = tls.RemoteCertificateValidationCallback,
-                TargetHost = root.IdnHost,
-            },
-            cancellation).ConfigureAwait(false);
-        if (secured.NegotiatedApplicationProtocol != SslApplicationProtocol.Http2)
-            throw new IOException("the server does not speak HTTP/2");
-        return secured;
     }
 }

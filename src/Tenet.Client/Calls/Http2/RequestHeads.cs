@@ -9,11 +9,12 @@ internal sealed class RequestHeads(Uri root)
 {
     private readonly ConcurrentDictionary<string, Head> _heads = new(StringComparer.Ordinal);
 
-    public byte[] For(string path, TimeSpan? timeout, string? token)
+    public byte[] For(string path, TimeSpan? timeout, string? token, bool requiresLeader = false)
     {
         if (!_heads.TryGetValue(path, out Head? head) || head.Timeout != timeout || head.Token != token)
             _heads[path] = head = new Head(timeout, token, [.. Fields(path, timeout, token)]);
-        return TraceContext.Current is { } trace ? [.. head.Block, .. Field("traceparent", trace.Parent), .. trace.State is null ? [] : Field("tracestate", trace.State)] : head.Block;
+        byte[] block = requiresLeader ? head.WithLeader : head.Block;
+        return TraceContext.Current is { } trace ? [.. block, .. Field("traceparent", trace.Parent), .. trace.State is null ? [] : Field("tracestate", trace.State)] : block;
     }
 
     private List<byte> Fields(string path, TimeSpan? timeout, string? token)
@@ -52,5 +53,8 @@ internal sealed class RequestHeads(Uri root)
         return [.. length, (byte)rest, .. bytes];
     }
 
-    private sealed record Head(TimeSpan? Timeout, string? Token, byte[] Block);
+    private sealed record Head(TimeSpan? Timeout, string? Token, byte[] Block)
+    {
+        public byte[] WithLeader { get; } = [.. Block, .. Field(CallMetadata.RequireLeader.Key, CallMetadata.RequireLeader.Value)];
+    }
 }

@@ -1,7 +1,8 @@
 namespace Tenet.Client.Calls.Http2;
 
 /// <content>
-/// Chooses the thread on which callers continue after their calls. While the reader thread has spare time, they continue on it one after another, and
+/// Chooses the thread on which callers continue after their calls. That is the pool, unless <see cref="ChannelOptions.InlineContinuations"/>
+/// is set. Then they continue on the reader thread one after another while it has spare time, and
 /// their next requests are sent together. This avoids waking a pool thread, which would also spin for more work afterwards. If the callers keep the
 /// reader thread busy, they continue on the pool.
 /// </content>

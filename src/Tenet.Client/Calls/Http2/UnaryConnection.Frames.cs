@@ -91,6 +91,7 @@ internal sealed partial class UnaryConnection
                     throw new EndOfStreamException();
                 waited = RealTime.GetTimestamp() - began;
                 Interlocked.Increment(ref _reads);
+                Heard?.Invoke();
                 _inputBytes += read;
                 int taken = Take(_input.AsSpan(0, _inputBytes));
                 _inputBytes -= taken;

@@ -40,26 +40,31 @@ internal sealed partial class UnaryConnection : IThreadPoolWorkItem, IDisposable
 
     /// <param name="stream">A new connection to the server.</param>
     /// <param name="options">Settings of the connection.</param>
-    /// <param name="hasThread">True if reads block, so that there is a thread for them.</param>
+    /// <param name="runsCallers">True if callers may continue on the thread that reads. Reads must block then.</param>
     /// <param name="opened">Called when the server has sent its settings. Calls can start from then on.</param>
-    public UnaryConnection(Stream stream, ChannelOptions options, bool hasThread, Action<UnaryConnection> opened)
+    public UnaryConnection(Stream stream, ChannelOptions options, bool runsCallers, Action<UnaryConnection> opened)
     {
         (_stream, _opened, _time) = (stream, opened, options.Time);
         (_pingTimeout, _pingsWithoutCalls) = (options.KeepAliveTimeout, options.KeepAliveWithoutCalls);
         if (options.KeepAliveTime != Timeout.InfiniteTimeSpan)
             _pings = _time.CreateTimer(static connection => ((UnaryConnection)connection!).Ping(), this, options.KeepAliveTime / QuietTicksMax, options.KeepAliveTime / QuietTicksMax);
-        if (hasThread)
+        if (runsCallers)
             _watch = RealTime.CreateTimer(static connection => ((UnaryConnection)connection!).Watch(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>True until the server or the network ends the connection.</summary>
     public bool IsOpen => !Volatile.Read(ref _isClosing);
 
+    /// <summary>Called whenever bytes have arrived.</summary>
+    public Action? Heard { get; set; }
+
     /// <summary>Sends a request, or returns null if it would have to wait.</summary>
     /// <param name="head">Its header block.</param>
     /// <param name="body">Its whole body.</param>
     /// <param name="bytesMax">The maximum size of the response's message.</param>
-    public UnaryExchange? TryStart(ReadOnlySpan<byte> head, ReadOnlySpan<byte> body, int bytesMax)
+    /// <param name="reader">Gets the response as it arrives, for a caller that must not depend on the thread pool.</param>
+    /// <param name="staysOpen">True if the request ends only with <see cref="EndRequest"/> or <see cref="Release"/>.</param>
+    public UnaryExchange? TryStart(ReadOnlySpan<byte> head, ReadOnlySpan<byte> body, int bytesMax, BlockingBody? reader = null, bool staysOpen = false)
     {
         UnaryExchange exchange;
         bool writes = false, alone = false;
@@ -68,7 +73,7 @@ internal sealed partial class UnaryConnection : IThreadPoolWorkItem, IDisposable
             if (_isClosing || body.Length > Math.Min(FrameBytesMax, Math.Min(_window, _windowOfStream)) || head.Length > FrameBytesMax
                 || _exchanges.Count >= _exchangesMax || _outputBytes > WaitingBytesMax)
                 return null;
-            exchange = new UnaryExchange(this, _nextStream, bytesMax);
+            exchange = new UnaryExchange(this, _nextStream, bytesMax, reader) { IsSending = staysOpen };
             _nextStream += 2;
 
             // That was the last stream ID: later calls need another connection.
@@ -76,9 +81,9 @@ internal sealed partial class UnaryConnection : IThreadPoolWorkItem, IDisposable
             _window -= body.Length;
             _exchanges.Add(exchange.Stream, exchange);
             Append(FrameType.Headers, EndHeaders, exchange.Stream, head);
-            Append(FrameType.Data, EndStream, exchange.Stream, body);
+            Append(FrameType.Data, staysOpen ? default : EndStream, exchange.Stream, body);
             if (_reader != Environment.CurrentManagedThreadId)
-                (writes, alone) = (BeginsToWrite(), _exchanges.Count == 1);
+                (writes, alone) = (BeginsToWrite(), _exchanges.Count == 1 || reader is not null);
         }
 
         // On the reader thread, requests are sent after all callers there have run. On other threads a lone request is sent at once; otherwise the
@@ -99,8 +104,7 @@ internal sealed partial class UnaryConnection : IThreadPoolWorkItem, IDisposable
         {
             if (!_exchanges.Remove(exchange.Stream))
                 return;
-            Span<byte> code = [0, 0, 0, (byte)Http2Error.Cancel];
-            Append(FrameType.ResetStream, 0, exchange.Stream, code);
+            Reset(exchange);
         }
 
         Write();
@@ -109,6 +113,35 @@ internal sealed partial class UnaryConnection : IThreadPoolWorkItem, IDisposable
         else
             exchange.Fail(failure);
     }
+
+    /// <summary>Ends a request that has stayed open.</summary>
+    public void EndRequest(UnaryExchange exchange)
+    {
+        lock (_lock)
+        {
+            if (!exchange.IsSending || !_exchanges.ContainsKey(exchange.Stream))
+                return;
+            exchange.IsSending = false;
+            Append(FrameType.Data, EndStream, exchange.Stream, []);
+        }
+
+        Write();
+    }
+
+    /// <summary>Closes whichever direction of an exchange is still open. Nobody may wait for it.</summary>
+    public void Release(UnaryExchange exchange)
+    {
+        lock (_lock)
+        {
+            if (_exchanges.Remove(exchange.Stream) || exchange.IsSending)
+                Reset(exchange);
+        }
+
+        Write();
+    }
+
+    /// <summary>Closes the connection. Its calls fail with this reason.</summary>
+    public void Abort(IOException reason) => End(reason);
 
     public void Dispose() => End(new ObjectDisposedException(nameof(UnaryConnection)));
 
@@ -156,6 +189,13 @@ internal sealed partial class UnaryConnection : IThreadPoolWorkItem, IDisposable
         {
             End(failure);
         }
+    }
+
+    /// <summary>Called under the lock.</summary>
+    private void Reset(UnaryExchange exchange)
+    {
+        exchange.IsSending = false;
+        Append(FrameType.ResetStream, 0, exchange.Stream, [0, 0, 0, (byte)Http2Error.Cancel]);
     }
 
     /// <summary>Adds a frame to the output buffer. Called under the lock.</summary>

@@ -4,7 +4,7 @@ using System.Threading.Tasks.Sources;
 namespace Tenet.Client.Calls.Http2;
 
 /// <summary>One call of a <see cref="UnaryConnection"/>, from its request to the end of its response.</summary>
-internal sealed class UnaryExchange(UnaryConnection connection, int stream, int bytesMax) : IValueTaskSource
+internal sealed class UnaryExchange(UnaryConnection connection, int stream, int bytesMax, BlockingBody? reader) : IValueTaskSource
 {
     // Continuations run on the pool: the thread that reads the connection must not wait for callers.
     private ManualResetValueTaskSourceCore<bool> _end = new() { RunContinuationsAsynchronously = true };
@@ -28,6 +28,9 @@ internal sealed class UnaryExchange(UnaryConnection connection, int stream, int 
     /// <summary>True once the headers of the response have come.</summary>
     public bool HasHead { get; set; }
 
+    /// <summary>True while the request has not ended.</summary>
+    public bool IsSending { get; set; }
+
     /// <summary>Completes when the whole response has arrived, or fails with the error that ended the call.</summary>
     public ValueTask EndAsync() => new(this, _end.Version);
 
@@ -36,6 +39,13 @@ internal sealed class UnaryExchange(UnaryConnection connection, int stream, int 
 
     public void Append(ReadOnlySpan<byte> data)
     {
+        if (reader is not null)
+        {
+            BodyBytes += data.Length;
+            reader.Add(data);
+            return;
+        }
+
         if (BodyBytes + data.Length > Body.Length)
         {
             byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(BodyBytes + data.Length, (int)Math.Min(2L * Body.Length, Array.MaxLength)));
@@ -56,9 +66,17 @@ internal sealed class UnaryExchange(UnaryConnection connection, int stream, int 
         _end.SetResult(true);
     }
 
-    public void Succeed() => _end.SetResult(true);
+    public void Succeed()
+    {
+        reader?.End(failure: null);
+        _end.SetResult(true);
+    }
 
-    public void Fail(Exception failure) => _end.SetException(failure);
+    public void Fail(Exception failure)
+    {
+        reader?.End(failure);
+        _end.SetException(failure);
+    }
 
     void IValueTaskSource.GetResult(short token) => _end.GetResult(token);
 

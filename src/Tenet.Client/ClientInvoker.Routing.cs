@@ -1,0 +1,74 @@
+using Tenet.Client.Calls;
+using Tenet.Client.Routing;
+
+namespace Tenet.Client;
+
+/// <content>The loop of attempts that every kind of call goes through.</content>
+public sealed partial class ClientInvoker
+{
+    /// <summary>Makes attempts at ready endpoints until one succeeds. The exception has the type of its <see cref="FailureKinds">kind</see>.</summary>
+    /// <param name="method">The method.</param>
+    /// <param name="request">The request; null for a duplex call.</param>
+    /// <param name="options">The options of the whole call.</param>
+    /// <param name="make">Makes one attempt.</param>
+    /// <param name="cancellation">The caller's cancellation.</param>
+    internal async Task<TResult> RouteAsync<TRequest, TResponse, TResult>(
+        ClientMethod<TRequest, TResponse> method,
+        TRequest? request,
+        CallOptions options,
+        Func<ClientMethod<TRequest, TResponse>, TRequest, Attempt, Task<TResult>> make,
+        CancellationToken cancellation)
+        where TRequest : class
+        where TResponse : class
+    {
+        Repetition? repetition = null;
+        long startedAt = Time.Milliseconds();
+        try
+        {
+            while (true)
+            {
+                ThrowIfDisposed();
+                ValueTask<string?> login = TokenAsync(method.Path, repetition?.Remaining() ?? options, cancellation);
+                if (!login.IsCompleted)
+                    repetition ??= new(this, method.Path, request, options, startedAt);
+                string? token = await login.ConfigureAwait(false);
+                RoutedEndpoint? endpoint = repetition is null ? Pool.TryNext(startedAt) : null;
+                if (endpoint is null)
+                {
+                    repetition ??= new(this, method.Path, request, options, startedAt);
+                    endpoint = await repetition.WaitForEndpointAsync(cancellation).ConfigureAwait(false);
+                }
+
+                CallOptions remaining = repetition?.Remaining() ?? options;
+                Epoch? epoch = Pool.History?.Current;
+                long floor = epoch?.Revision ?? 0;
+                try
+                {
+                    TResult result = await make(method, request!, new Attempt(endpoint, remaining, token, cancellation)).ConfigureAwait(false);
+                    if (epoch is not null)
+                        await Pool.History!.CheckAsync(endpoint, request, result, (epoch, floor)).WaitAsync(cancellation).ConfigureAwait(false);
+
+                    // A duplex call is open before the server has answered.
+                    if (request is not null)
+                        endpoint.Succeeded();
+                    return result;
+                }
+                catch (CallException failure)
+                {
+                    repetition ??= new(this, method.Path, request, options, startedAt);
+                    await repetition.AfterAsync(failure, endpoint, token, cancellation).ConfigureAwait(false);
+                }
+            }
+        }
+        catch (CallException failure)
+        {
+            throw FailureKinds.Typed(failure, repetition is { MayHaveWritten: true });
+        }
+    }
+
+    /// <summary>Where and how one attempt is made.</summary>
+    internal readonly record struct Attempt(RoutedEndpoint Endpoint, CallOptions Options, string? Token, CancellationToken Cancellation)
+    {
+        public Channel Channel => Endpoint.Channel;
+    }
+}

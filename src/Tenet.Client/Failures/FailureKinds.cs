@@ -1,0 +1,67 @@
+using Tenet.Client.Calls;
+using Tenet.Protocol.Errors;
+
+namespace Tenet.Client;
+
+/// <summary>Gives a failure the type by which callers tell it from others. Code and text stay etcd's.</summary>
+internal static class FailureKinds
+{
+    /// <summary>Temporary refusals that a member gives before it proposes anything.</summary>
+    private static readonly HashSet<string> s_notStarted =
+    [
+        EtcdErrors.NoLeader.Message, EtcdErrors.TooManyRequests.Message, EtcdErrors.NotCapable.Message, EtcdErrors.UnhealthyCluster.Message,
+        EtcdErrors.NotSupportedForLearner.Message, "raft proposal dropped",
+    ];
+
+    /// <summary>Interruptions that etcd sends with the code UNKNOWN.</summary>
+    private static readonly HashSet<string> s_interrupted = [EtcdErrors.ContextDeadlineExceeded.Message, "context canceled", "raft: stopped"];
+
+    private static readonly HashSet<string> s_denied =
+    [
+        EtcdErrors.AuthFailed.Message, EtcdErrors.UserNameIsEmpty.Message, EtcdErrors.AuthOldRevision.Message, EtcdErrors.NoPasswordUser.Message,
+        EtcdErrors.PermissionDenied.Message, EtcdErrors.InvalidAuthToken.Message,
+    ];
+
+    public static ClientDisposedException Disposed(Exception? inner = null) => new(StatusCode.Cancelled, CallStatus.Closing, inner);
+
+    /// <summary>True if the failure leaves open whether the member has executed the request.</summary>
+    public static bool MayHaveRun(CallException failure) => !failure.NeverSent && !s_notStarted.Contains(failure.Message) && IsTemporary(failure);
+
+    /// <summary>True if the member has not executed the request, and may do so later.</summary>
+    public static bool IsNotStarted(CallException failure) => s_notStarted.Contains(failure.Message);
+
+    public static bool IsDenied(CallException failure) => failure.Code is StatusCode.PermissionDenied or StatusCode.Unauthenticated || s_denied.Contains(failure.Message);
+
+    /// <summary>True if the failure is a state of the network or the member, and no answer to the request.</summary>
+    public static bool IsTemporary(CallException failure) =>
+        failure.Code is StatusCode.Unavailable or StatusCode.DeadlineExceeded or StatusCode.Cancelled or StatusCode.Internal
+        || s_notStarted.Contains(failure.Message)
+        || s_interrupted.Contains(failure.Message);
+
+    /// <param name="failure">The failure that ends a call.</param>
+    /// <param name="mayHaveWritten">True if any attempt of the call may have changed the cluster.</param>
+    public static CallException Typed(CallException failure, bool mayHaveWritten = false)
+    {
+        (StatusCode code, string text, Exception? inner, bool neverSent) = (failure.Code, failure.Message, failure.InnerException, failure.NeverSent);
+        if (mayHaveWritten && IsTemporary(failure))
+            return new OutcomeUnknownException(code, text, inner);
+        if (text == CallStatus.Closing)
+            return new ClientDisposedException(code, text, inner) { NeverSent = neverSent };
+        if (IsTemporary(failure))
+            return new UnavailableException(code, text, inner) { NeverSent = neverSent };
+        if (IsDenied(failure))
+            return new AccessDeniedException(code, text, inner);
+        if (text == EtcdErrors.Compacted.Message)
+            return new RevisionCompactedException(code, text, inner);
+        if (text == EtcdErrors.NoSpace.Message)
+            return new NoSpaceException(code, text, inner);
+        if (IsTooLarge(failure))
+            return new TooLargeException(code, text, inner) { NeverSent = neverSent, IsTooLarge = failure.IsTooLarge };
+        return failure;
+    }
+
+    private static bool IsTooLarge(CallException failure) =>
+        failure.Message == EtcdErrors.RequestTooLarge.Message
+        || failure.Message == EtcdErrors.TooManyOps.Message
+        || (failure.Code == StatusCode.ResourceExhausted && failure.Message.Contains("larger than max", StringComparison.Ordinal));
+}
