@@ -26,17 +26,17 @@ public sealed class AuthTests
         Assert.Null(await alice.Kv.GetAsync("open/a"));
         await nobody.Auth.EnableAsync();
 
-        CallException anonymous = await Assert.ThrowsAsync<CallException>(() => nobody.Kv.GetAsync("open/a"));
+        CallException anonymous = await Assert.ThrowsAsync<AccessDeniedException>(() => nobody.Kv.GetAsync("open/a"));
         Assert.Equal(EtcdErrors.UserNameIsEmpty.Message, anonymous.Message);
         long first = (await root.Kv.PutAsync("open/a", "1")).Revision;
         await using IAsyncEnumerator<WatchEvent> events = alice.Watch
             .EventsAsync(KeyRange.Prefix("open/"), new WatchOptions { StartRevision = first }).GetAsyncEnumerator();
         Assert.True(await events.MoveNextAsync());
         Assert.Equal("1", (await alice.Kv.GetAsync("open/a"))!.ValueText);
-        CallException denied = await Assert.ThrowsAsync<CallException>(() => alice.Kv.PutAsync("open/a", "2"));
+        CallException denied = await Assert.ThrowsAsync<AccessDeniedException>(() => alice.Kv.PutAsync("open/a", "2"));
         Assert.Equal((StatusCode.PermissionDenied, EtcdErrors.PermissionDenied.Message), (denied.Code, denied.Message));
         await using IAsyncEnumerator<WatchEvent> secret = alice.Watch.EventsAsync(KeyRange.Single("secret")).GetAsyncEnumerator();
-        Assert.Equal(EtcdErrors.PermissionDenied.Message, (await Assert.ThrowsAsync<CallException>(async () => await secret.MoveNextAsync())).Message);
+        Assert.Equal(EtcdErrors.PermissionDenied.Message, (await Assert.ThrowsAsync<AccessDeniedException>(async () => await secret.MoveNextAsync())).Message);
 
         // After a restart no simple token is known; after a change of the rules every token is old.
         ValueTask<bool> next = events.MoveNextAsync();
@@ -50,7 +50,7 @@ public sealed class AuthTests
         Assert.Equal(["other", "reader"], (await root.Auth.RolesAsync()).Order());
 
         await using TenetClient wrong = server.Client(options => (options.User, options.Password) = ("alice", "guessed"));
-        CallException refused = await Assert.ThrowsAsync<CallException>(() => wrong.Kv.GetAsync("open/a"));
+        CallException refused = await Assert.ThrowsAsync<AccessDeniedException>(() => wrong.Kv.GetAsync("open/a"));
         Assert.Equal(EtcdErrors.AuthFailed.Message, refused.Message);
     }
 }

@@ -35,6 +35,27 @@ public sealed class BlockedPoolTests
         });
     }
 
+    /// <summary>The member is another process. The renewals have to connect and log in while the pool is blocked.</summary>
+    [Theory]
+    [OnEtcd]
+    public async Task Leases_are_renewed_while_the_thread_pool_is_blocked(ServerKind kind)
+    {
+        await using TestServer server = await TestServer.StartAsync(kind);
+        await server.EnableUsersAsync("app/");
+        VirtualClock clock = new();
+        await using TenetClient client = server.Client(clock, static options => options.User = options.Password = "app");
+        KeptLease lease = await client.Leases.HoldAsync(TimeSpan.FromHours(3));
+        client.Invoker.Credentials.TryGet(out string? token);
+        client.Invoker.Credentials.Forget(token);
+        Assert.True(WhilePoolIsBlocked(() => Enumerable.Range(0, 4).All(_ =>
+        {
+            long due = lease.NextRenewal;
+            clock.Advance(TimeSpan.FromHours(1));
+            return SpinWait.SpinUntil(() => lease.NextRenewal != due, Eventually.Limit);
+        })));
+        Assert.True(lease.IsHeld);
+    }
+
     private static bool WhilePoolIsBlocked(Func<bool> work)
     {
         ThreadPool.GetMinThreads(out int threads, out _);

@@ -38,7 +38,7 @@ public sealed class CutAnswerTests
             await Task.WhenAll(Enumerable.Range(0, afterManyCalls ? 100 : 1).Select(_ => client.Kv.PutAsync("many", "calls")));
             return client.Invoker.Pool.All.Any(static place => place.Channel.HasDirectConnection) == afterManyCalls;
         });
-        AssertCut(await Assert.ThrowsAsync<CallException>(() => client.Invoker.UnaryAsync(KvMethods.DeleteRange, new DeleteRangeRequest(), CallOptions.None)));
+        AssertCut(await Assert.ThrowsAsync<OutcomeUnknownException>(() => client.Invoker.UnaryAsync(KvMethods.DeleteRange, new DeleteRangeRequest(), CallOptions.None)));
         Assert.Equal(1, deletions);
     }
 
@@ -67,7 +67,7 @@ public sealed class CutAnswerTests
         });
         await using TenetClient client = new(new TenetClientOptions { Endpoints = [server.Endpoint] });
         List<RangeStreamResponse> chunks = [];
-        AssertCut(await Assert.ThrowsAsync<CallException>(async () =>
+        AssertCut(await Assert.ThrowsAsync<UnavailableException>(async () =>
         {
             await foreach (RangeStreamResponse response in client.Invoker.ServerStreamAsync(KvMethods.RangeStream, new RangeRequest(), CallOptions.None))
                 chunks.Add(response);

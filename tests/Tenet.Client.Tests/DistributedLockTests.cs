@@ -65,7 +65,6 @@ public sealed class DistributedLockTests(SharedServers servers)
             link.Block();
             Task<IDistributedSynchronizationHandle?> trying = locks.TryAcquireLockAsync($"dl/quick{i}", s_short).AsTask();
             _clock.Advance(s_short);
-            await _clock.WaitForTimerAsync(TimeSpan.FromSeconds(1));
             link.Unblock();
             await using IDistributedSynchronizationHandle? held = await trying.WaitAsync(Eventually.Limit);
             Assert.NotNull(held);

@@ -96,7 +96,7 @@ public sealed class EndpointSourceTests(SharedServers servers)
             Task call = client.Kv.GetAsync("a");
             await Eventually.TrueAsync("the lookup has failed", () => client.Invoker.Pool.Source!.Problem is not null);
             _clock.Advance(TimeSpan.FromHours(1));
-            CallException failure = await Assert.ThrowsAsync<CallException>(() => call.WaitAsync(Eventually.Limit));
+            CallException failure = await Assert.ThrowsAsync<UnavailableException>(() => call.WaitAsync(Eventually.Limit));
             Assert.Equal(StatusCode.DeadlineExceeded, failure.Code);
             return failure.Message;
         }

@@ -54,6 +54,8 @@ public sealed class HostRegistrationTests
     [Theory]
     [InlineData("Tenet:Client:etcd:User", "app", "at least one endpoint is needed: set ConnectionStrings:etcd or Tenet:Client:etcd:Endpoints")]
     [InlineData("Tenet:Client:etcd:CallTimeout", "soon", "Tenet:Client:etcd:CallTimeout: 'soon' is not a time such as 00:00:10")]
+    [InlineData("Tenet:Client:etcd:CallTimeout", "5", "Tenet:Client:etcd:CallTimeout: '5' has no unit")]
+    [InlineData("Tenet:Client:etcd:CallTimeout", "60.00:00:00", "CallTimeout must be at most 49 days")]
     [InlineData("Tenet:Client:etcd:Tls:CertFile", "a.pem", "Tenet:Client:etcd:Tls: there is no such setting; there are Endpoints, ")]
     [InlineData("Tenet:Client:etcd:User", "app", "Tenet:Client:etcd:Password: a user needs a password")]
     [InlineData("Tenet:Client:etcd:DialTimeout", "-00:00:02", "Tenet:Client:etcd:DialTimeout: the dial timeout must be positive or infinite")]
@@ -117,6 +119,7 @@ public sealed class HostRegistrationTests
                 CertFile = client.CertFile,
                 KeyFile = client.KeyFile,
                 TrustedCaFile = authority.File,
+                InlineContinuations = true,
             });
             await Eventually.TrueAsync("callers continue on the connection's own thread, which is none of the pool", _ => Task.Run(async () =>
             {
@@ -164,11 +167,11 @@ public sealed class HostRegistrationTests
                     TrustedCaFile = trusted,
                 }.On(clock),
                 log);
-            Assert.Contains("x509: certificate signed by unknown authority", (await Assert.ThrowsAsync<CallException>(() => clock.TimeOutAsync(running.Invoker, () => running.Kv.GetAsync("a")))).Message);
+            Assert.Contains("x509: certificate signed by unknown authority", (await Assert.ThrowsAsync<UnavailableException>(() => clock.TimeOutAsync(running.Invoker, () => running.Kv.GetAsync("a")))).Message);
 
             File.Copy(authority.File, trusted, overwrite: true);
             File.Copy(renewed.CertFile, client.CertFile, overwrite: true);
-            Assert.Contains("x509: certificate signed by unknown authority", (await Assert.ThrowsAsync<CallException>(() => clock.TimeOutAsync(running.Invoker, () => running.Kv.GetAsync("a")))).Message);
+            Assert.Contains("x509: certificate signed by unknown authority", (await Assert.ThrowsAsync<UnavailableException>(() => clock.TimeOutAsync(running.Invoker, () => running.Kv.GetAsync("a")))).Message);
             Assert.Contains("Warning: renewed certificate files cannot be used, the earlier certificates stay in use: tls: private key does not match public key", log.Told);
 
             File.Copy(renewed.KeyFile, client.KeyFile, overwrite: true);

@@ -23,7 +23,7 @@ public sealed class InvokerTests
         await using FakeServer server = await FakeServer.StartAsync(RefuseTwiceAsync);
         List<FailedAttempt> failed = [];
         await using ClientInvoker invoker = Invoker(failed, server.Endpoint);
-        CallException failure = await Assert.ThrowsAsync<CallException>(() => invoker.UnaryAsync(KvMethods.Put, Put, Limit).WaitAsync(Eventually.Limit));
+        CallException failure = await Assert.ThrowsAsync<OutcomeUnknownException>(() => invoker.UnaryAsync(KvMethods.Put, Put, Limit).WaitAsync(Eventually.Limit));
         Assert.Equal((StatusCode.Unavailable, "etcdserver: request timed out"), (failure.Code, failure.Message));
         Assert.Equal(1, _calls);
         Assert.Equal((0, "/etcdserverpb.KV/Put", server.Endpoint), (failed[0].Attempt, failed[0].Method, failed[0].Endpoint));
@@ -56,7 +56,7 @@ public sealed class InvokerTests
             _calls = 0;
             Task call = invoker.UnaryAsync(method, new TRequest(), CallOptions.None);
             await _clock.AdvanceUntilAsync("the call has ended", () => call.IsCompleted);
-            await Assert.ThrowsAsync<CallException>(() => call);
+            await Assert.ThrowsAsync<OutcomeUnknownException>(() => call);
             Assert.Equal((method.Path, 1), (method.Path, _calls));
         }
     }
@@ -85,7 +85,7 @@ public sealed class InvokerTests
             return Task.CompletedTask;
         });
         await using ClientInvoker invoker = Invoker([], server.Endpoint);
-        CallException failure = await Assert.ThrowsAsync<CallException>(() => invoker.UnaryAsync(KvMethods.Put, Put, Limit).WaitAsync(Eventually.Limit));
+        CallException failure = await Assert.ThrowsAsync<OutcomeUnknownException>(() => invoker.UnaryAsync(KvMethods.Put, Put, Limit).WaitAsync(Eventually.Limit));
         Assert.False(failure.NeverSent);
         Assert.Equal(1, _calls);
     }
@@ -106,7 +106,7 @@ public sealed class InvokerTests
         List<FailedAttempt> failed = [];
         int port = Ports.Next();
         await using ClientInvoker invoker = Invoker(failed, $"127.0.0.1:{port}");
-        CallException failure = await Assert.ThrowsAsync<CallException>(() => _clock.TimeOutAsync(invoker, () => invoker.UnaryAsync(KvMethods.Range, Range, Limit)));
+        CallException failure = await Assert.ThrowsAsync<UnavailableException>(() => _clock.TimeOutAsync(invoker, () => invoker.UnaryAsync(KvMethods.Range, Range, Limit)));
         string refused = $"connection error: desc = \"transport: Error while dialing: dial tcp 127.0.0.1:{port}: connect: connection refused\"";
         Assert.Equal((StatusCode.DeadlineExceeded, $"context deadline exceeded: {refused}"), (failure.Code, failure.Message));
         Assert.Equal($"latest balancer error: last connection error: {refused}", Assert.Single(failed).Error.Message);
@@ -144,8 +144,8 @@ public sealed class InvokerTests
         }
         while (call.IsCompletedSuccessfully);
         _clock.Advance(TimeSpan.FromSeconds(2));
-        Assert.Equal(StatusCode.DeadlineExceeded, (await Assert.ThrowsAsync<CallException>(() => call.WaitAsync(Eventually.Limit))).Code);
-        Assert.Equal(TimeSpan.FromSeconds(4), invoker.At(first.Endpoint).Pool.RestOfAll());
+        Assert.Equal(StatusCode.DeadlineExceeded, (await Assert.ThrowsAsync<OutcomeUnknownException>(() => call.WaitAsync(Eventually.Limit))).Code);
+        Assert.Equal(4000, invoker.Pool.All[0].RestsUntil - _clock.Milliseconds());
         for (int i = 0; i < 6; i++)
             await invoker.UnaryAsync(KvMethods.Put, Put, Limit);
         Assert.Equal(1, silent);
@@ -156,7 +156,7 @@ public sealed class InvokerTests
     {
         await using FakeServer server = await FakeServer.StartAsync(context => Task.Delay(Timeout.Infinite, context.RequestAborted));
         await using ClientInvoker invoker = new(new TenetClientOptions { Endpoints = [server.Endpoint], User = "root", Password = "secret", CallTimeout = Timeout.InfiniteTimeSpan });
-        CallException failure = await Assert.ThrowsAsync<CallException>(
+        CallException failure = await Assert.ThrowsAsync<UnavailableException>(
             () => invoker.UnaryAsync(KvMethods.Put, Put, new CallOptions { Timeout = TimeSpan.FromMilliseconds(100) }));
         Assert.Equal((StatusCode.DeadlineExceeded, "context deadline exceeded"), (failure.Code, failure.Message));
     }
@@ -180,7 +180,7 @@ public sealed class InvokerTests
         Assert.Equal(4, _calls);
         Assert.True(learner > 0);
         await using ClientInvoker alone = Invoker([], first.Endpoint);
-        Assert.Equal(EtcdErrors.NotSupportedForLearner.Message, (await Assert.ThrowsAsync<CallException>(() => alone.UnaryAsync(KvMethods.Put, Put, Limit))).Message);
+        Assert.Equal(EtcdErrors.NotSupportedForLearner.Message, (await Assert.ThrowsAsync<UnavailableException>(() => alone.UnaryAsync(KvMethods.Put, Put, Limit))).Message);
     }
 
     [Fact]
@@ -270,7 +270,7 @@ public sealed class InvokerTests
             return FakeServer.RefuseAsync(context, EtcdErrors.InvalidAuthToken);
         });
         await using ClientInvoker invoker = new(new TenetClientOptions { Endpoints = [server.Endpoint], Token = "made elsewhere" });
-        CallException failure = await Assert.ThrowsAsync<CallException>(() => invoker.UnaryAsync(KvMethods.Put, Put, Limit));
+        CallException failure = await Assert.ThrowsAsync<AccessDeniedException>(() => invoker.UnaryAsync(KvMethods.Put, Put, Limit));
         Assert.Equal(StatusCode.Unauthenticated, failure.Code);
         Assert.Equal(1, _calls);
     }
@@ -328,8 +328,8 @@ public sealed class InvokerTests
         await using FakeServer server = await FakeServer.StartAsync(context => FakeServer.RefuseAsync(context, EtcdErrors.PermissionDenied));
         await using TenetClient client = new(server.Endpoint);
         await using IAsyncEnumerator<WatchEvent> watch = client.Watch.EventsAsync(KeyRange.All).GetAsyncEnumerator();
-        Assert.Equal(EtcdErrors.PermissionDenied.Message, (await Assert.ThrowsAsync<CallException>(async () => await watch.MoveNextAsync())).Message);
-        Assert.Equal(EtcdErrors.PermissionDenied.Message, (await Assert.ThrowsAsync<CallException>(() => client.Leases.KeepAliveOnceAsync(1))).Message);
+        Assert.Equal(EtcdErrors.PermissionDenied.Message, (await Assert.ThrowsAsync<AccessDeniedException>(async () => await watch.MoveNextAsync())).Message);
+        Assert.Equal(EtcdErrors.PermissionDenied.Message, (await Assert.ThrowsAsync<AccessDeniedException>(() => client.Leases.KeepAliveOnceAsync(1))).Message);
     }
 
     [Fact]

@@ -86,7 +86,7 @@ public sealed class ManyCallsTests
         if (byDeadline)
         {
             await clock.ElapseAsync(timeout);
-            Assert.Equal(StatusCode.DeadlineExceeded, (await Assert.ThrowsAsync<CallException>(() => call)).Code);
+            Assert.Equal(StatusCode.DeadlineExceeded, (await Assert.ThrowsAsync<UnavailableException>(() => call)).Code);
         }
         else
         {
@@ -129,7 +129,7 @@ public sealed class ManyCallsTests
     public async Task Callers_that_block_or_work_do_not_stop_other_calls(int callers)
     {
         await using TestServer server = await TestServer.StartAsync(ServerKind.Tenet);
-        await using TenetClient client = server.Client(static options => options.CallTimeout = TimeSpan.FromSeconds(60));
+        await using TenetClient client = server.Client(static options => (options.CallTimeout, options.InlineContinuations) = (TimeSpan.FromSeconds(60), true));
         await client.Kv.PutAsync("k", "v");
         await Task.WhenAll(Enumerable.Range(0, callers).Select(caller => Task.Run(async () =>
         {
@@ -144,6 +144,24 @@ public sealed class ManyCallsTests
                 if ((i + caller) % 50 == 9)
                     Thread.SpinWait(100_000);
                 Assert.Equal(key, (await client.Kv.GetAsync(key))!.ValueText);
+            }
+        })));
+    }
+
+    [Fact]
+    public async Task Callers_continue_on_the_pool_and_never_wait_for_each_other()
+    {
+        await using TestServer server = await TestServer.StartAsync(ServerKind.Tenet);
+        await using TenetClient client = Client(server, ServerKind.Tenet);
+        await MakeManyAsync(client);
+        using Barrier both = new(2);
+        await Task.WhenAll(Enumerable.Range(0, 2).Select(_ => Task.Run(async () =>
+        {
+            for (int i = 0; i < 300; i++)
+            {
+                await client.Kv.GetAsync("many");
+                Assert.True(Thread.CurrentThread.IsThreadPoolThread);
+                Assert.True(both.SignalAndWait(Eventually.Limit));
             }
         })));
     }

@@ -26,7 +26,7 @@ public sealed class WaitingTests
         Task[] limited = [client.Locks.TryAcquireAsync("job"), client.Elections.LeaderAsync("office")];
         _clock.Advance(TimeSpan.FromDays(1));
         foreach (Task task in limited)
-            Assert.Equal(StatusCode.DeadlineExceeded, (await Assert.ThrowsAsync<CallException>(() => task.WaitAsync(Eventually.Limit))).Code);
+            Assert.Equal(StatusCode.DeadlineExceeded, (await Assert.ThrowsAsync<UnavailableException>(() => task.WaitAsync(Eventually.Limit))).Code);
 
         Assert.All(waiting, static task => Assert.False(task.IsCompleted, task.Exception?.ToString()));
         await stop.CancelAsync();

@@ -21,6 +21,9 @@ internal sealed class VirtualClock(DateTimeOffset? start = null) : TimeProvider
         }
     }
 
+    /// <summary>Called with the due time of each new timer.</summary>
+    public Action<TimeSpan>? TimerCreated { get; set; }
+
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
     public override long GetTimestamp() => Interlocked.Read(ref _ticks);
@@ -33,6 +36,7 @@ internal sealed class VirtualClock(DateTimeOffset? start = null) : TimeProvider
         timer.Change(dueTime, period);
         lock (_lock)
             _timers.Add(timer);
+        TimerCreated?.Invoke(dueTime);
         return timer;
     }
 

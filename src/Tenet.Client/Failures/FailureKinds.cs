@@ -53,7 +53,7 @@ internal static class FailureKinds
             return new AccessDeniedException(code, text, inner);
         if (text == EtcdErrors.Compacted.Message)
             return new RevisionCompactedException(code, text, inner);
-        if (text == EtcdErrors.NoSpace.Message)
+        if (text == EtcdErrors.NoSpace.Message || IsExhausted(failure, "memory limit"))
             return new NoSpaceException(code, text, inner);
         if (IsTooLarge(failure))
             return new TooLargeException(code, text, inner) { NeverSent = neverSent, IsTooLarge = failure.IsTooLarge };
@@ -63,5 +63,10 @@ internal static class FailureKinds
     private static bool IsTooLarge(CallException failure) =>
         failure.Message == EtcdErrors.RequestTooLarge.Message
         || failure.Message == EtcdErrors.TooManyOps.Message
-        || (failure.Code == StatusCode.ResourceExhausted && failure.Message.Contains("larger than max", StringComparison.Ordinal));
+        || IsExhausted(failure, "larger than max")
+        || IsExhausted(failure, "fit into the memory")
+        || IsExhausted(failure, "this proxy can hold");
+
+    /// <summary>gRPC's and Tenet's own limits share one code, and their texts have numbers and advice.</summary>
+    private static bool IsExhausted(CallException failure, string words) => failure.Code == StatusCode.ResourceExhausted && failure.Message.Contains(words, StringComparison.Ordinal);
 }

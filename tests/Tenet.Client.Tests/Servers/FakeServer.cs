@@ -56,12 +56,18 @@ internal sealed class FakeServer : IAsyncDisposable
     public static async Task AnswerAsync(HttpContext context, IMessage message)
     {
         await context.Request.BodyReader.ReadAsync();
-        context.Response.ContentType = "application/grpc";
+        await SendAsync(context, message);
+        context.Response.AppendTrailer("grpc-status", "0");
+    }
+
+    /// <summary>Sends one message of a stream.</summary>
+    public static async Task SendAsync(HttpContext context, IMessage message)
+    {
+        context.Response.ContentType ??= "application/grpc";
         byte[] frame = new byte[MessageFrame.HeaderBytes + message.CalculateSize()];
         MessageFrame.WriteHeader(frame, compressed: false, frame.Length - MessageFrame.HeaderBytes);
         message.WriteTo(frame.AsSpan(MessageFrame.HeaderBytes));
         await context.Response.BodyWriter.WriteAsync(frame);
-        context.Response.AppendTrailer("grpc-status", "0");
     }
 
     public async ValueTask DisposeAsync() => await _application.DisposeAsync();

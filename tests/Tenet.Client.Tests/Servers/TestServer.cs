@@ -21,6 +21,8 @@ internal abstract class TestServer : IAsyncDisposable
 
     protected string DataDirectory => Path.Combine(_scratch, "data");
 
+    private string BackupDirectory => Path.Combine(_scratch, "backup");
+
     public static async Task<TestServer> StartAsync(ServerKind kind)
     {
 #if NET10_0_OR_GREATER
@@ -53,6 +55,47 @@ internal abstract class TestServer : IAsyncDisposable
         options.On(clock);
         configure?.Invoke(options);
     });
+
+    /// <summary>Creates a client for a user of <see cref="EnableUsersAsync"/>.</summary>
+    public TenetClient ClientOf(string user) => Client(options => options.User = options.Password = user);
+
+    /// <summary>Enables authentication with the users root and app, whose passwords are their names. App may use one prefix.</summary>
+    public async Task EnableUsersAsync(string prefix)
+    {
+        await using TenetClient client = Client();
+        foreach (string name in (string[])["root", "app"])
+        {
+            await client.Auth.AddRoleAsync(name);
+            await client.Auth.AddUserAsync(name, name);
+            await client.Auth.GrantRoleAsync(name, name);
+        }
+
+        await client.Auth.GrantPermissionAsync("app", Protocol.Authpb.Permission.Types.Type.Readwrite, KeyRange.Prefix(prefix));
+        await client.Auth.EnableAsync();
+    }
+
+    /// <summary>Copies the data directory during a restart.</summary>
+    public async Task BackUpAsync()
+    {
+        await StopAsync();
+        foreach (string file in Directory.GetFiles(DataDirectory, "*", SearchOption.AllDirectories).Where(static file => !file.EndsWith(".tmp", StringComparison.Ordinal)))
+        {
+            string copy = Path.Combine(BackupDirectory, Path.GetRelativePath(DataDirectory, file));
+            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
+            File.Copy(file, copy);
+        }
+
+        await StartAsync();
+    }
+
+    /// <summary>Goes back to that copy: the cluster ID stays, and the revision falls.</summary>
+    public async Task RestoreAsync()
+    {
+        await StopAsync();
+        Directory.Delete(DataDirectory, recursive: true);
+        Directory.Move(BackupDirectory, DataDirectory);
+        await StartAsync();
+    }
 
     public abstract Task StartAsync();
 
