@@ -6,7 +6,7 @@ namespace Tenet.Extensions.Configuration;
 internal static class SettingsFile
 {
     /// <summary>Replaces the file. A crash or a power cut leaves the old one or the new one.</summary>
-    public static void Write(string path, IReadOnlyDictionary<string, string> values)
+    public static void Write(string path, IEnumerable<(string Key, string Value)> values)
     {
         string next = $"{path}.{Environment.ProcessId}";
         FileStreamOptions options = new() { Mode = FileMode.Create, Access = FileAccess.Write };
@@ -28,13 +28,16 @@ internal static class SettingsFile
 
     /// <exception cref="IOException">There is no such file, or it cannot be read.</exception>
     /// <exception cref="JsonException">The file is damaged.</exception>
-    public static SortedDictionary<string, string> Read(string path)
+    /// <exception cref="InvalidDataException">The file belongs to another prefix.</exception>
+    public static SortedDictionary<string, string> Read(string path, string prefix)
     {
         using FileStream file = File.OpenRead(path);
         using JsonDocument document = JsonDocument.Parse(file);
         SortedDictionary<string, string> values = new(StringComparer.Ordinal);
         foreach (JsonProperty property in document.RootElement.EnumerateObject())
             values[property.Name] = property.Value.GetString() ?? "";
+        if (values.Keys.FirstOrDefault(key => !key.StartsWith(prefix, StringComparison.Ordinal)) is { } other)
+            throw new InvalidDataException($"{path} has settings of another prefix: '{other}' is not below '{prefix}'. Give each prefix a file of its own");
         return values;
     }
 }

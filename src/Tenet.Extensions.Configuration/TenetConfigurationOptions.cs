@@ -12,7 +12,7 @@ public sealed class TenetConfigurationOptions
     /// <summary>True if the application may start while the cluster does not answer; the settings are added when it does.</summary>
     public bool Optional { get; set; }
 
-    /// <summary>The time to wait for the first settings.</summary>
+    /// <summary>The time to wait for the settings at the start, and in a reload.</summary>
     public TimeSpan LoadTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
@@ -23,7 +23,7 @@ public sealed class TenetConfigurationOptions
 
     /// <summary>
     /// Called when settings could not be read or followed, and when a value does not match the <see cref="Format"/>. The last good settings
-    /// stay, and another attempt follows.
+    /// stay, and another attempt follows. Without a callback, each failure is a line on standard error.
     /// </summary>
     public Action<Exception>? Failed { get; set; }
 }

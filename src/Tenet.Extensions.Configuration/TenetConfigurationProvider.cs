@@ -4,185 +4,214 @@ using Tenet.Client;
 namespace Tenet.Extensions.Configuration;
 
 /// <summary>
-/// Settings that follow a prefix. They are read once, and watched from that revision on, so no change is missed. Changes of one transaction
-/// become visible together. While the cluster does not answer, the last settings stay.
+/// Settings that follow a prefix. Changes of one transaction become visible together. While the cluster does not answer, the last settings
+/// stay.
 /// </summary>
-internal sealed class TenetConfigurationProvider(TenetClient client, bool ownsClient, string prefix, TenetConfigurationOptions options) : ConfigurationProvider, IDisposable
+internal sealed class TenetConfigurationProvider : ConfigurationProvider, IDisposable
 {
-    private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
+    private readonly TenetClient? _ownClient;
+    private readonly string _prefix;
+    private readonly TenetConfigurationOptions _options;
+    private readonly FailureReports _reports;
+    private readonly SettingsKeys _keys;
 
+    // Cancelled but never disposed, so that Dispose need not wait for a load that uses it.
     private readonly CancellationTokenSource _stopping = new();
-    private readonly KeyRange _range = KeyRange.Prefix(prefix);
-    private readonly ValueReader _reader = new(options);
-    private SortedDictionary<string, string> _values = new(StringComparer.Ordinal);
-    private Task? _following;
 
-    /// <summary>Reads the settings. A configuration is read before anything runs, so this waits.</summary>
-    /// <exception cref="InvalidOperationException">The cluster does not answer, or a value is malformed, and the settings are not optional.</exception>
+    // Guards the fields below. A load holds it while it reads, so that nothing newer is shown before its result.
+    private readonly Lock _lock = new();
+    private readonly List<Action> _callbacks = [];
+    private Settings _settings;
+    private CancellationTokenSource? _follower;
+    private bool _isCached;
+
+    public TenetConfigurationProvider(TenetClient client, bool ownsClient, string prefix, TenetConfigurationOptions options)
+    {
+        (_prefix, _options) = (prefix, options);
+        _ownClient = ownsClient ? client : null;
+        _reports = new FailureReports(prefix, options);
+        _keys = new SettingsKeys(client, prefix, _reports);
+        _settings = new Settings(prefix, new ValueReader(options));
+    }
+
+    /// <summary>Reads the settings and waits for them. Only the first load throws; a later one reports its failure and keeps the settings.</summary>
+    /// <exception cref="InvalidOperationException">The keys cannot be read, and the settings are neither optional nor cached.</exception>
+    /// <exception cref="FormatException">A value is malformed, and the settings are neither optional nor cached.</exception>
     public override void Load()
     {
-        if (_following is not null)
-            return;
-        long? revision = null;
         try
         {
-            revision = Task.Run(LoadAsync).GetAwaiter().GetResult();
+            Update(LoadAndFollow, _stopping.Token);
         }
-        catch (Exception failure)
+        catch (Exception)
         {
-            if (!TryRestore() && !options.Optional)
-                throw new InvalidOperationException($"the settings below '{prefix}' cannot be read: {failure.Message}", failure);
-            options.Failed?.Invoke(failure);
+            // A configuration does not dispose a provider that failed to load.
+            CloseOwnClient();
+            throw;
         }
-
-        _following = FollowAsync(revision, _stopping.Token);
     }
 
     /// <summary>Stops following. The last settings stay.</summary>
     public void Dispose()
     {
-        if (_stopping.IsCancellationRequested)
-            return;
         _stopping.Cancel();
-        _stopping.Dispose();
-        // Not awaited: the caller may be inside a change callback, which the task waits for.
-        if (ownsClient)
-            _ = CloseAsync();
+        CloseOwnClient();
     }
 
-    private async Task CloseAsync()
-    {
-        if (_following is not null)
-            await _following.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await client.DisposeAsync().ConfigureAwait(false);
-    }
+    // Not awaited: the caller may be a change callback on one of the client's threads.
+    private void CloseOwnClient() => _ = _ownClient?.DisposeAsync().AsTask();
 
-    private async Task<long> LoadAsync()
+    /// <summary>Makes a change under the lock. The application's callbacks run afterwards, because they may call <see cref="Load"/>.</summary>
+    private void Update(Action change, CancellationToken stop)
     {
-        using CancellationTokenSource timeout = new(options.LoadTimeout, client.TimeProvider);
-        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token, timeout.Token);
+        Action[] callbacks = [];
         try
         {
-            return await ReadAsync(limit.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (!_stopping.IsCancellationRequested)
-        {
-            throw new TimeoutException($"no answer within {options.LoadTimeout.TotalSeconds} s");
-        }
-    }
-
-    private async Task<long> ReadAsync(CancellationToken stop)
-    {
-        RangeResult read = await client.Kv.RangeAsync(_range, cancellation: stop).ConfigureAwait(false);
-        SortedDictionary<string, string> values = new(StringComparer.Ordinal);
-        foreach (KeyValue item in read.Items)
-            values[item.KeyText] = item.ValueText;
-        Show(values);
-        Keep();
-        return read.Revision;
-    }
-
-    private async Task FollowAsync(long? revision, CancellationToken stop)
-    {
-        while (!stop.IsCancellationRequested)
-        {
-            try
+            lock (_lock)
             {
-                if (revision is null)
+                try
                 {
-                    revision = await ReadAsync(stop).ConfigureAwait(false);
-                    OnReload();
+                    if (!stop.IsCancellationRequested)
+                        change();
                 }
-
-                await foreach (WatchBatch batch in client.Watch.BatchesAsync(_range, new WatchOptions { StartRevision = revision.Value + 1 }, stop).ConfigureAwait(false))
+                finally
                 {
-                    // Advances first: a malformed batch is not read again, and the next one may correct it.
-                    revision = batch.Revision;
-                    Apply(batch);
+                    callbacks = [.. _callbacks];
+                    _callbacks.Clear();
                 }
             }
-            catch (CompactedException)
-            {
-                // The changes in between are gone, but the present state can be read.
-                revision = null;
-            }
-            catch (OperationCanceledException) when (stop.IsCancellationRequested)
-            {
-                return;
-            }
-            catch (Exception failure)
-            {
-                options.Failed?.Invoke(failure);
-                await Task.Delay(s_pause, client.TimeProvider, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
         }
-    }
-
-    private void Apply(WatchBatch batch)
-    {
-        if (batch.Events.Count == 0)
-            return;
-        SortedDictionary<string, string> values = new(_values, StringComparer.Ordinal);
-        foreach (WatchEvent change in batch.Events)
+        finally
         {
-            if (change.Kind == WatchEventKind.Delete)
-                values.Remove(change.Item.KeyText);
-            else
-                values[change.Item.KeyText] = change.Item.ValueText;
+            foreach (Action callback in callbacks)
+                callback();
         }
-
-        // Stored even if a value is malformed: the change that corrects it may touch only that key.
-        _values = values;
-        Show(values);
-        Keep();
-        OnReload();
     }
 
-    /// <summary>Loads the settings from the cache file of the last run. Returns false if there are none that can be used.</summary>
-    private bool TryRestore()
+    private void LoadAndFollow()
     {
-        if (options.CacheFile is null || !File.Exists(options.CacheFile))
-            return false;
+        bool isFirst = _follower is null;
+        Dictionary<string, string> values;
         try
         {
-            SortedDictionary<string, string> kept = SettingsFile.Read(options.CacheFile);
-            if (kept.Keys.FirstOrDefault(key => !key.StartsWith(prefix, StringComparison.Ordinal)) is { } other)
-                throw new InvalidDataException($"{options.CacheFile} has settings of another prefix: '{other}' is not below '{prefix}'. Give each prefix a file of its own");
-            Show(kept);
-            return true;
+            values = Task.Run(() => _keys.ReadAsync(_options.LoadTimeout, _stopping.Token)).GetAwaiter().GetResult();
         }
         catch (Exception failure)
         {
-            options.Failed?.Invoke(failure);
-            return false;
+            if (isFirst)
+                StartWithoutCluster(failure);
+            else if (!_stopping.IsCancellationRequested)
+                Report("were not read again", failure);
+            return;
         }
+
+        Accept(isFirst ? FirstSettings(values) : _settings.Next(values));
+        Follow(null);
     }
 
-    private void Keep()
+    private Settings FirstSettings(Dictionary<string, string> values)
     {
-        if (options.CacheFile is null)
-            return;
+        Settings first = _settings.Next(values);
+        if (first.Malformed is not [var malformed, ..])
+            return first;
+        if (ReadCache() is { } cached)
+            return cached.Next(values);
+        return _options.Optional ? first : throw new FormatException(CannotBeRead(malformed), malformed);
+    }
+
+    private void StartWithoutCluster(Exception failure)
+    {
+        Settings? cached = ReadCache();
+        if (cached is null && !_options.Optional)
+            throw new InvalidOperationException(CannotBeRead(failure), failure);
+        Report(cached is null ? "are not loaded yet" : "come from the cache file", failure);
+        Show(cached ?? _settings);
+        Follow(failure);
+    }
+
+    private string CannotBeRead(Exception cause) => $"the settings below '{_prefix}' cannot be read: {cause.Message}";
+
+    /// <summary>
+    /// Replaces the follower, which may hold changes that are older than what was just read. Revisions cannot tell, because a restore sets them
+    /// back.
+    /// </summary>
+    private void Follow(Exception? reported)
+    {
+        _follower?.Cancel();
+        _follower?.Dispose();
+        _follower = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
+        CancellationToken stop = _follower.Token;
+        _ = Task.Run(() => _keys.FollowAsync(Changed, reported, stop), stop);
+
+        void Changed(IReadOnlyDictionary<string, string> values) => Update(() => Accept(_settings.Next(values)), stop);
+    }
+
+    private void Accept(Settings next)
+    {
+        _isCached &= next.GoodValues.SequenceEqual(_settings.GoodValues);
+        Show(next);
+        WriteCache();
+    }
+
+    private void Show(Settings next)
+    {
+        foreach (FormatException problem in next.ProblemsSince(_settings))
+            Report("leave out a value", problem);
+        if (!next.IsSameAs(_settings))
+        {
+            // One assignment, so that readers never see a part of a transaction.
+            Data = new Dictionary<string, string?>(next.ByName, StringComparer.OrdinalIgnoreCase);
+            _callbacks.Add(Announce);
+        }
+
+        _settings = next;
+    }
+
+    private void Announce()
+    {
         try
         {
-            SettingsFile.Write(options.CacheFile, _values);
+            OnReload();
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        catch (Exception failure)
         {
-            options.Failed?.Invoke(failure);
+            _reports.Report("changed, and a change callback threw", failure);
         }
     }
 
-    /// <summary>Readers see the settings from before or after a batch, never some of it.</summary>
-    private void Show(SortedDictionary<string, string> values)
-    {
-        Dictionary<string, string?> settings = new(StringComparer.OrdinalIgnoreCase);
-        foreach ((string key, string value) in values)
-        {
-            foreach ((string name, string? setting) in _reader.Read(key[prefix.Length..], value))
-                settings[name] = setting;
-        }
+    private void Report(string effect, Exception failure) => _callbacks.Add(() => _reports.Report(effect, failure));
 
-        _values = values;
-        Data = settings;
+    /// <summary>Gets the settings of the last run; null if there are none that can be used.</summary>
+    private Settings? ReadCache()
+    {
+        if (!File.Exists(_options.CacheFile))
+            return null;
+        try
+        {
+            Settings cached = _settings.Next(SettingsFile.Read(_options.CacheFile, _prefix));
+            return cached.Malformed is [var malformed, ..] ? throw malformed : cached;
+        }
+        catch (Exception failure)
+        {
+            Report("cannot be read from the cache file", failure);
+            return null;
+        }
+    }
+
+    private void WriteCache()
+    {
+        if (_isCached || _options.CacheFile is null)
+            return;
+
+        // Set also if the write fails: the next change tries again.
+        _isCached = true;
+        try
+        {
+            SettingsFile.Write(_options.CacheFile, _settings.GoodValues);
+        }
+        catch (Exception failure)
+        {
+            Report("were not written to the cache file", failure);
+        }
     }
 }

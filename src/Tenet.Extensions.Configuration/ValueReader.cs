@@ -13,12 +13,15 @@ internal sealed class ValueReader(TenetConfigurationOptions options)
     private const int YamlDepthMax = 64;
     private const int YamlNodesMax = 1_000_000;
 
+    /// <summary>Gets the name of the setting or section for a key without the prefix.</summary>
+    public string NameOf(string key) => string.Join(ConfigurationPath.KeyDelimiter, key.Split(options.Separator, StringSplitOptions.RemoveEmptyEntries));
+
     /// <param name="key">The key without the prefix.</param>
     /// <param name="value">Its value.</param>
     /// <exception cref="FormatException">The value does not match the format.</exception>
     public IEnumerable<KeyValuePair<string, string?>> Read(string key, string value)
     {
-        string name = string.Join(ConfigurationPath.KeyDelimiter, key.Split(options.Separator, StringSplitOptions.RemoveEmptyEntries));
+        string name = NameOf(key);
         try
         {
             return options.Format switch
@@ -28,7 +31,7 @@ internal sealed class ValueReader(TenetConfigurationOptions options)
                 _ => [new(name, value)],
             };
         }
-        catch (Exception failure) when (failure is JsonException or FormatException or YamlException or InvalidDataException)
+        catch (Exception failure) when (failure is JsonException or FormatException or YamlException or InvalidDataException or InvalidOperationException or ArgumentException)
         {
             throw new FormatException($"the value of '{key}' is not {options.Format.ToString().ToUpperInvariant()}: {failure.Message}", failure);
         }
@@ -42,8 +45,10 @@ internal sealed class ValueReader(TenetConfigurationOptions options)
     {
         using MemoryStream stream = new(Encoding.UTF8.GetBytes(value));
         IConfigurationRoot root = new ConfigurationBuilder().AddJsonStream(stream).Build();
-        // Sections have no value of their own.
-        return root.AsEnumerable().Where(setting => setting.Value is not null);
+        IConfigurationProvider parsed = root.Providers.Single();
+
+        // A section and a null look alike in the list, but only a null hides the value of a lower source.
+        return root.AsEnumerable().Where(setting => parsed.TryGet(setting.Key, out _));
     }
 
     private static IEnumerable<(string Name, string? Value)> Yaml(string value)

@@ -1,0 +1,26 @@
+namespace Tenet.Extensions.Configuration;
+
+/// <summary>Tells the application about failures. Without a callback they go to standard error, because settings are read before a logger exists.</summary>
+internal sealed class FailureReports(string prefix, TenetConfigurationOptions options)
+{
+    /// <param name="effect">What the failure means, as the rest of a sentence that begins with "the settings".</param>
+    /// <param name="failure">The cause.</param>
+    public void Report(string effect, Exception failure)
+    {
+        string line = $"Tenet: the settings below '{prefix}' {effect}: {failure.Message}";
+        if (options.Failed is not { } failed)
+        {
+            Console.Error.WriteLine(line);
+            return;
+        }
+
+        try
+        {
+            failed(failure);
+        }
+        catch (Exception thrown)
+        {
+            Console.Error.WriteLine($"{line}; the Failed callback threw {thrown}");
+        }
+    }
+}
