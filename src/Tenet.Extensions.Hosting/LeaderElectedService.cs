@@ -22,7 +22,16 @@ public abstract partial class LeaderElectedService(TenetClient client, string el
     /// <summary>The time until another instance takes over if this process dies without resigning.</summary>
     protected virtual TimeSpan TimeToLive => TimeSpan.FromSeconds(10);
 
-    /// <summary>The work. <paramref name="term"/> is cancelled before the lease can expire and another instance begin. Returning resigns.</summary>
+    /// <summary>
+    /// The time from a return of <see cref="LeadAsync"/> until this instance is a candidate again; 1 s by default, and
+    /// <see cref="Timeout.InfiniteTimeSpan"/> for never. Other instances may lead meanwhile.
+    /// </summary>
+    protected virtual TimeSpan PauseAfterReturn => s_pause;
+
+    /// <summary>
+    /// The work. <paramref name="term"/> is cancelled before the lease can expire and another instance begin. Returning resigns, and the work
+    /// runs again: at once in an instance that waits, or here after <see cref="PauseAfterReturn"/>.
+    /// </summary>
     /// <param name="leadership">The leadership, for conditions of writes and for fencing.</param>
     /// <param name="term">Cancelled when leadership is lost or the service stops.</param>
     protected abstract Task LeadAsync(Leadership leadership, CancellationToken term);
@@ -34,20 +43,10 @@ public abstract partial class LeaderElectedService(TenetClient client, string el
         {
             try
             {
-                await using Leadership leadership = await client.Elections
-                    .CampaignAsync(election, Candidate, new LockOptions { TimeToLive = TimeToLive }, stoppingToken).ConfigureAwait(false);
-                using CancellationTokenSource term = CancellationTokenSource.CreateLinkedTokenSource(leadership.Lost, stoppingToken);
-                LogBegun(Candidate, election);
-                try
-                {
-                    await LeadAsync(leadership, term.Token).ConfigureAwait(false);
-                }
-                catch (OperationCanceledException) when (leadership.Lost.IsCancellationRequested)
-                {
-                    // The term is over. Any other cancellation, such as the timeout of a request, is a failure of the work.
-                }
-
-                LogEnded(Candidate, election);
+                if (await CampaignAsync(stoppingToken).ConfigureAwait(false) is not { } leadership)
+                    return;
+                TimeSpan pause = await LeadAndResignAsync(leadership, stoppingToken).ConfigureAwait(false);
+                await Task.Delay(pause, client.TimeProvider, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
             {
@@ -61,6 +60,46 @@ public abstract partial class LeaderElectedService(TenetClient client, string el
             }
         }
     }
+
+    /// <summary>Waits for the leadership; null if the client is disposed. Only this call can tell, because the work may use other clients.</summary>
+    private async Task<Leadership?> CampaignAsync(CancellationToken stop)
+    {
+        try
+        {
+            return await client.Elections.CampaignAsync(election, Candidate, new LockOptions { TimeToLive = TimeToLive }, stop).ConfigureAwait(false);
+        }
+        catch (ClientDisposedException)
+        {
+            LogDisposed(Candidate, election);
+            return null;
+        }
+    }
+
+    /// <summary>Runs the work for one term. Returns the pause before the next campaign.</summary>
+    private async Task<TimeSpan> LeadAndResignAsync(Leadership leadership, CancellationToken stop)
+    {
+        await using (leadership.ConfigureAwait(false))
+        {
+            using CancellationTokenSource term = CancellationTokenSource.CreateLinkedTokenSource(leadership.Lost, stop);
+            LogBegun(Candidate, election);
+            try
+            {
+                await LeadAsync(leadership, term.Token).ConfigureAwait(false);
+            }
+            catch (Exception end) when (end is OperationCanceledException or ClientDisposedException && leadership.Lost.IsCancellationRequested)
+            {
+                // The term is over. Any other cancellation, such as the timeout of a request, is a failure of the work.
+            }
+
+            LogEnded(Candidate, election);
+
+            // Work that returns because its term was cut short is not done.
+            return leadership.Lost.IsCancellationRequested ? TimeSpan.Zero : PauseAfterReturn;
+        }
+    }
+
+    [LoggerMessage(LogLevel.Warning, "{Candidate} leaves {Election}, because the client was disposed")]
+    private partial void LogDisposed(string candidate, string election);
 
     [LoggerMessage(LogLevel.Information, "{Candidate} leads {Election}")]
     private partial void LogBegun(string candidate, string election);
