@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Threading.Channels;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.Extensions.DependencyInjection;
@@ -23,7 +24,7 @@ public sealed class HostingExtensionsTests(SharedServers servers)
         KeyValue first = await FoundAsync(client, before: 0);
         Assert.Equal("http://10.0.0.5:8080", first.ValueText);
         await client.Leases.RevokeAsync(first.LeaseId);
-        clock.Advance(timeToLive / 3);
+        await clock.ElapseAsync(TimeSpan.FromSeconds(1));
         await FoundAsync(client, before: first.CreateRevision);
         await host.StopAsync();
         Assert.Null(await client.Kv.GetAsync("services/stock/http://10.0.0.5:8080"));
@@ -64,6 +65,58 @@ public sealed class HostingExtensionsTests(SharedServers servers)
         Assert.Single(log.Told, static line => line.Contains("one failed in jobs/test", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData(null)]
+    [InlineData(7)]
+    public async Task Work_that_returns_resigns_and_runs_again_after_the_pause(int? seconds)
+    {
+        VirtualClock clock = new();
+        TimeSpan? pause = seconds * TimeSpan.FromSeconds(1);
+        await using TenetClient owner = await servers.ClientAsync(ServerKind.Tenet, clock);
+        TenetClient client = owner.WithPrefix($"pause{seconds}/");
+        Channel<(string Host, TaskCompletionSource End)> terms = Channel.CreateUnbounded<(string, TaskCompletionSource)>();
+        using IHost host = await StartAsync(client, services => services.AddSingleton<IHostedService>(_ => new Worker(client, new RecordedLines(), "one", terms.Writer, pause)));
+        (await terms.Reader.ReadAsync()).End.SetResult();
+        await clock.WaitForTimerAsync(pause ?? TimeSpan.FromSeconds(1));
+        Assert.Equal(0, (await client.Kv.RangeAsync(KeyRange.Prefix("jobs/test/"))).Count);
+        Assert.Equal(0, terms.Reader.Count);
+        clock.Advance(pause ?? TimeSpan.FromSeconds(1));
+        await Eventually.TrueAsync("the work runs again", () => terms.Reader.Count == 1);
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task A_disposed_client_ends_the_leader_and_the_candidate_with_a_log_line()
+    {
+        await using TenetClient owner = await servers.ClientAsync(ServerKind.Tenet);
+        TenetClient client = owner.WithPrefix("disposed/");
+        Channel<(string Host, TaskCompletionSource End)> terms = Channel.CreateUnbounded<(string, TaskCompletionSource)>();
+        RecordedLines log = new();
+        using Worker one = new(client, log, "one", terms.Writer), two = new(client, log, "two", terms.Writer);
+        await one.StartAsync(CancellationToken.None);
+        await terms.Reader.ReadAsync();
+        await two.StartAsync(CancellationToken.None);
+        await Eventually.TrueAsync("two is a candidate", async _ => (await client.Kv.RangeAsync(KeyRange.Prefix("jobs/test/"))).Count == 2);
+        await owner.DisposeAsync();
+        await Task.WhenAll(one.ExecuteTask!, two.ExecuteTask!).WaitAsync(Eventually.Limit);
+        Assert.Equal(
+            ["Warning: one leaves jobs/test, because the client was disposed", "Warning: two leaves jobs/test, because the client was disposed"],
+            log.Told.Where(static line => !line.StartsWith("Information", StringComparison.Ordinal)).Order());
+    }
+
+    [Fact]
+    public async Task Data_protection_makes_no_new_key_if_it_cannot_read_the_keys()
+    {
+        await using TestServer server = await TestServer.StartAsync(ServerKind.Tenet);
+        await using TenetClient root = await LimitedUser.AddAsync(server, Protocol.Authpb.Permission.Types.Type.Write, "protection/");
+        await root.Auth.GrantRoleAsync(LimitedUser.Name, LimitedUser.Name);
+        await using TenetClient client = server.Client(LimitedUser.LogIn);
+        using IHost host = await StartAsync(client, static services => services.AddDataProtection().PersistKeysToTenet("protection/"));
+        CryptographicException failure = Assert.Throws<CryptographicException>(() => host.Services.GetDataProtector("cookie").Protect("user 7"));
+        Assert.Contains(nameof(AccessDeniedException), failure.ToString());
+        Assert.Equal(0, (await root.Kv.RangeAsync(KeyRange.Prefix("protection/"))).Count);
+    }
+
     [Fact]
     public async Task Two_hosts_share_their_data_protection_keys()
     {
@@ -91,10 +144,12 @@ public sealed class HostingExtensionsTests(SharedServers servers)
     private static Task<KeyValue> FoundAsync(TenetClient client, long before) => Eventually.GetAsync("the instance is registered", async _ =>
         await client.Kv.GetAsync("services/stock/http://10.0.0.5:8080") is { } found && found.CreateRevision > before ? found : null);
 
-    private sealed class Worker(TenetClient client, ILogger log, string name, ChannelWriter<(string, TaskCompletionSource)> terms)
+    private sealed class Worker(TenetClient client, ILogger log, string name, ChannelWriter<(string, TaskCompletionSource)> terms, TimeSpan? pause = null)
         : LeaderElectedService(client, "jobs/test", log, name)
     {
         protected override TimeSpan TimeToLive => TimeSpan.FromHours(1);
+
+        protected override TimeSpan PauseAfterReturn => pause ?? base.PauseAfterReturn;
 
         protected override async Task LeadAsync(Leadership leadership, CancellationToken term)
         {
