@@ -9,6 +9,9 @@ internal static class ServiceKeys
 {
     public static string Membership(ClusterOptions options, string clusterId) => $"{Root(options)}/membership/{Escaped(clusterId)}/";
 
+    /// <summary>Outside the prefix of the rows, because the first release of this package reads every key there as a row.</summary>
+    public static string Heartbeats(ClusterOptions options, string clusterId) => $"{Root(options)}/heartbeats/{Escaped(clusterId)}/";
+
     public static string Reminders(ClusterOptions options) => $"{Root(options)}/reminders/";
 
     public static string Directory(ClusterOptions options, string name) => $"{Root(options)}/directory/{Escaped(options.ClusterId)}/{Escaped(name)}/";

@@ -10,8 +10,18 @@ namespace Tenet.Orleans;
 [JsonSerializable(typeof(MembershipEntry))]
 [JsonSerializable(typeof(GrainAddress))]
 [JsonSerializable(typeof(ReminderEntry))]
+[JsonSerializable(typeof(DateTime))]
 internal sealed partial class StoredValues : JsonSerializerContext
 {
-    public static T Read<T>(KeyValue item, JsonTypeInfo<T> type) =>
-        JsonSerializer.Deserialize(item.Value.Span, type) ?? throw new JsonException($"the value of {item.KeyText} is null");
+    public static T Read<T>(KeyValue item, JsonTypeInfo<T> type)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(item.Value.Span, type) ?? throw new JsonException("it is null");
+        }
+        catch (Exception failure) when (failure is JsonException or FormatException)
+        {
+            throw new OrleansException($"the value of {item.KeyText} is not a {typeof(T).Name}; correct or delete it: {failure.Message}");
+        }
+    }
 }

@@ -15,7 +15,7 @@ internal sealed class TenetGatewayListProvider(TenetMembershipTable table, IOpti
 
     public async Task<IList<Uri>> GetGateways() =>
     [
-        .. (await table.ReadAll().ConfigureAwait(false)).Members
+        .. (await table.ReadWithoutHeartbeatsAsync().ConfigureAwait(false)).Members
             .Select(static member => member.Item1)
             .Where(static silo => silo.Status == SiloStatus.Active && silo.ProxyPort != 0)
             .Select(static silo => SiloAddress.New(silo.SiloAddress.Endpoint.Address, silo.ProxyPort, silo.SiloAddress.Generation).ToGatewayUri()),

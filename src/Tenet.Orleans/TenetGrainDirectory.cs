@@ -12,7 +12,7 @@ internal sealed class TenetGrainDirectory(TenetClient client, ClusterOptions opt
 
     public Task<GrainAddress?> Register(GrainAddress address) => Register(address, null);
 
-    public async Task<GrainAddress?> Register(GrainAddress address, GrainAddress? previousAddress)
+    public Task<GrainAddress?> Register(GrainAddress address, GrainAddress? previousAddress) => Failures.TranslateAsync<GrainAddress?>("writing", KeyOf(address.GrainId), async () =>
     {
         string key = KeyOf(address.GrainId);
         string value = JsonSerializer.Serialize(address, StoredValues.Default.GrainAddress);
@@ -27,18 +27,19 @@ internal sealed class TenetGrainDirectory(TenetClient client, ClusterOptions opt
                 return registered;
             free = stored is null ? Condition.Missing(key) : Condition.Unchanged(stored);
         }
-    }
+    });
 
-    public async Task Unregister(GrainAddress address)
+    public Task Unregister(GrainAddress address) => Failures.TranslateAsync("deleting", KeyOf(address.GrainId), async () =>
     {
         if (await client.Kv.GetAsync(KeyOf(address.GrainId)).ConfigureAwait(false) is { } stored && Read(stored).Matches(address))
             await client.DeleteUnchangedAsync([stored]).ConfigureAwait(false);
-    }
+    });
 
-    public async Task<GrainAddress?> Lookup(GrainId grainId) => await client.Kv.GetAsync(KeyOf(grainId)).ConfigureAwait(false) is { } stored ? Read(stored) : null;
+    public Task<GrainAddress?> Lookup(GrainId grainId) => Failures.TranslateAsync("reading", KeyOf(grainId), async () =>
+        await client.Kv.GetAsync(KeyOf(grainId)).ConfigureAwait(false) is { } stored ? Read(stored) : null);
 
     /// <summary>Removes the entries of dead silos. Otherwise an entry would be replaced only if its grain is called again.</summary>
-    public async Task UnregisterSilos(List<SiloAddress> siloAddresses)
+    public Task UnregisterSilos(List<SiloAddress> siloAddresses) => Failures.TranslateAsync("cleaning up", _prefix, async () =>
     {
         List<KeyValue> left = [];
         await foreach (KeyValue item in client.Kv.ScanAsync(KeyRange.Prefix(_prefix)).ConfigureAwait(false))
@@ -48,7 +49,7 @@ internal sealed class TenetGrainDirectory(TenetClient client, ClusterOptions opt
         }
 
         await client.DeleteUnchangedAsync(left).ConfigureAwait(false);
-    }
+    });
 
     private static GrainAddress Read(KeyValue item) => StoredValues.Read(item, StoredValues.Default.GrainAddress);
 

@@ -11,7 +11,7 @@ internal sealed class TenetGrainStorage(TenetClient client, ClusterOptions optio
 {
     private readonly string _prefix = ServiceKeys.Storage(options, name);
 
-    public async Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
+    public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) => Failures.TranslateAsync("reading", KeyOf(stateName, grainId), async () =>
     {
         KeyValue? stored = await client.Kv.GetAsync(KeyOf(stateName, grainId)).ConfigureAwait(false);
         if (stored is null)
@@ -23,22 +23,22 @@ internal sealed class TenetGrainStorage(TenetClient client, ClusterOptions optio
         grainState.State = serializer.Deserialize<T>(new BinaryData(stored.Value));
         grainState.ETag = ServiceKeys.ETag(stored.ModRevision);
         grainState.RecordExists = true;
-    }
+    });
 
-    public async Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
+    public Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) => Failures.TranslateAsync("writing", KeyOf(stateName, grainId), async () =>
     {
         ReadOnlyMemory<byte> value = serializer.Serialize(grainState.State).ToMemory();
         string key = KeyOf(stateName, grainId);
         grainState.ETag = await ChangeAsync(key, grainState.ETag, Operation.Put(Encoding.UTF8.GetBytes(key), value)).ConfigureAwait(false);
         grainState.RecordExists = true;
-    }
+    });
 
-    public async Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
+    public Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) => Failures.TranslateAsync("deleting", KeyOf(stateName, grainId), async () =>
     {
         string key = KeyOf(stateName, grainId);
         await ChangeAsync(key, grainState.ETag, Operation.Delete(key)).ConfigureAwait(false);
         Clear(grainState);
-    }
+    });
 
     private void Clear<T>(IGrainState<T> grainState)
     {

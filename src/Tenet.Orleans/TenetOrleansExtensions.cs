@@ -120,7 +120,7 @@ public static class TenetOrleansExtensions
 
     private static void AddMembershipTable(IServiceCollection services, string? serviceKey)
     {
-        services.TryAddSingleton(provider => new TenetMembershipTable(Client(provider, serviceKey), provider.GetRequiredService<IOptions<ClusterOptions>>()));
+        services.TryAddSingleton(provider => new TenetMembershipTable(Client(provider, serviceKey), provider.GetRequiredService<IOptions<ClusterOptions>>(), new RestoreGuard(provider)));
         services.AddSingleton<IMembershipTable>(static provider => provider.GetRequiredService<TenetMembershipTable>());
     }
 

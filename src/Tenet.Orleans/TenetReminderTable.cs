@@ -26,25 +26,25 @@ internal sealed class TenetReminderTable(TenetClient client, IOptions<ClusterOpt
         return begin < end ? ReadAsync(KeyRange.Between(afterBegin, afterEnd)) : ReadAsync(KeyRange.Between(afterBegin, last), KeyRange.Between(first, afterEnd));
     }
 
-    public async Task<ReminderEntry?> ReadRow(GrainId grainId, string reminderName) =>
-        await client.Kv.GetAsync(KeyOf(grainId, reminderName)).ConfigureAwait(false) is { } found ? Read(found) : null;
+    public Task<ReminderEntry?> ReadRow(GrainId grainId, string reminderName) => Failures.TranslateAsync("reading", KeyOf(grainId, reminderName), async () =>
+        await client.Kv.GetAsync(KeyOf(grainId, reminderName)).ConfigureAwait(false) is { } found ? Read(found) : null);
 
-    public async Task<string?> UpsertRow(ReminderEntry entry)
+    public Task<string?> UpsertRow(ReminderEntry entry) => Failures.TranslateAsync<string?>("writing", KeyOf(entry.GrainId, entry.ReminderName), async () =>
     {
         ReminderEntry stored = new() { GrainId = entry.GrainId, ReminderName = entry.ReminderName, StartAt = entry.StartAt, Period = entry.Period };
         string value = JsonSerializer.Serialize(stored, StoredValues.Default.ReminderEntry);
         PutResult result = await client.RepeatedAsync(() => client.Kv.PutAsync(KeyOf(entry.GrainId, entry.ReminderName), value)).ConfigureAwait(false);
         return ServiceKeys.ETag(result.Revision);
-    }
+    });
 
-    public async Task<bool> RemoveRow(GrainId grainId, string reminderName, string eTag)
+    public Task<bool> RemoveRow(GrainId grainId, string reminderName, string eTag) => Failures.TranslateAsync("deleting", KeyOf(grainId, reminderName), async () =>
     {
         string key = KeyOf(grainId, reminderName);
         TxnResult result = await client.Kv.Txn().If(Condition.Exists(key), ServiceKeys.HasETag(key, eTag)).Then(Operation.Delete(key)).CommitAsync().ConfigureAwait(false);
         return result.Succeeded;
-    }
+    });
 
-    public Task TestOnlyClearTable() => client.Kv.DeleteAsync(KeyRange.Prefix(_prefix));
+    public Task TestOnlyClearTable() => Failures.TranslateAsync("deleting", _prefix, () => client.Kv.DeleteAsync(KeyRange.Prefix(_prefix)));
 
     private static ReminderEntry Read(KeyValue item)
     {
@@ -60,7 +60,7 @@ internal sealed class TenetReminderTable(TenetClient client, IOptions<ClusterOpt
     /// <summary>The first key after all keys with this hash: '0' follows '/'.</summary>
     private string AfterHash(uint hash) => $"{_prefix}{Hash(hash)}0";
 
-    private async Task<ReminderTableData> ReadAsync(params KeyRange[] ranges)
+    private Task<ReminderTableData> ReadAsync(params KeyRange[] ranges) => Failures.TranslateAsync("reading", _prefix, async () =>
     {
         List<ReminderEntry> found = [];
         foreach (KeyRange range in ranges)
@@ -70,5 +70,5 @@ internal sealed class TenetReminderTable(TenetClient client, IOptions<ClusterOpt
         }
 
         return new ReminderTableData(found);
-    }
+    });
 }

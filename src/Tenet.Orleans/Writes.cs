@@ -19,6 +19,7 @@ internal static class Writes
     public static async Task<T> RepeatedAsync<T>(this TenetClient client, Func<Task<T>> write)
     {
         long since = client.TimeProvider.GetTimestamp();
+        bool mayBeApplied = false;
         while (true)
         {
             try
@@ -27,7 +28,13 @@ internal static class Writes
             }
             catch (CallException failure) when (failure.Code == StatusCode.Unavailable && client.TimeProvider.GetElapsedTime(since) < s_limit)
             {
+                mayBeApplied |= failure is OutcomeUnknownException;
                 await Task.Delay(s_pause, client.TimeProvider).ConfigureAwait(false);
+            }
+            catch (CallException failure) when (mayBeApplied)
+            {
+                // The last failure alone would say that nothing was written.
+                throw new OutcomeUnknownException(failure.Code, failure.Message, failure);
             }
         }
     }

@@ -110,7 +110,7 @@ public sealed class MembershipTableTests(SharedServers servers)
     [Theory]
     [InlineData(ServerKind.Tenet)]
     [OnEtcd]
-    public async Task Old_silos_are_cleaned_up_unless_they_are_active(ServerKind kind)
+    public async Task Old_silos_are_cleaned_up_only_if_they_are_dead(ServerKind kind)
     {
         await using TenetClient client = await servers.ClientAsync(kind);
         TenetMembershipTable table = Table(client);
@@ -132,8 +132,50 @@ public sealed class MembershipTableTests(SharedServers servers)
         await table.CleanupDefunctSiloEntries(DateTimeOffset.UtcNow.AddDays(-7));
 
         MembershipTableData left = await table.ReadAll();
-        Assert.Equal([SiloStatus.Active, SiloStatus.Dead], left.Members.Select(static member => member.Item1.Status));
+        Assert.Equal(Enum.GetValues<SiloStatus>(), left.Members.Select(static member => member.Item1.Status).Order());
+        Assert.NotNull(left.TryGet(silos[^1].SiloAddress));
         Assert.Equal(version, left.Version);
+    }
+
+    [Fact]
+    public async Task A_dead_silo_is_kept_until_its_last_vote_and_heartbeat_are_old()
+    {
+        await using TenetClient client = await servers.ClientAsync(ServerKind.Tenet);
+        string service = Guid.NewGuid().ToString("N");
+        TenetMembershipTable table = Table(client, service);
+        DateTime now = DateTime.UtcNow;
+        MembershipEntry voted = Silo(SiloStatus.Dead, now.AddDays(-10)), beating = Silo(SiloStatus.Dead, now.AddDays(-10));
+        voted.AddSuspector(beating.SiloAddress, now);
+        await table.InsertRow(voted, (await table.ReadAll()).Version.Next());
+        await table.InsertRow(beating, (await table.ReadAll()).Version.Next());
+        await table.UpdateIAmAlive(new MembershipEntry { SiloAddress = beating.SiloAddress, IAmAliveTime = now });
+
+        await table.CleanupDefunctSiloEntries(now);
+        MembershipTableData kept = await table.ReadAll();
+        Assert.Equal(2, kept.Members.Count);
+
+        await table.CleanupDefunctSiloEntries(now.AddTicks(1));
+        Assert.False(await table.UpdateRow(voted, kept.TryGet(voted.SiloAddress)!.Item2, kept.Version.Next()), "a row that was removed");
+        await Assert.ThrowsAsync<OrleansException>(() => table.UpdateIAmAlive(beating));
+        Assert.EndsWith("/version", Assert.Single((await client.Kv.RangeAsync(KeyRange.Prefix($"orleans/{service}/"))).Items).KeyText, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(ServerKind.Tenet)]
+    [OnEtcd]
+    public async Task A_heartbeat_leaves_the_etags_of_an_earlier_read_usable(ServerKind kind)
+    {
+        await using TenetClient client = await servers.ClientAsync(kind);
+        TenetMembershipTable table = Table(client);
+        MembershipEntry silo = Silo(SiloStatus.Active);
+        await table.InsertRow(silo, (await table.ReadAll()).Version.Next());
+        MembershipTableData read = await table.ReadAll();
+        silo.IAmAliveTime = silo.IAmAliveTime.AddSeconds(30);
+
+        await table.UpdateIAmAlive(silo);
+
+        Assert.True(await table.UpdateRow(read.Members[0].Item1, read.Members[0].Item2, read.Version.Next()));
+        Assert.Equal(silo.IAmAliveTime, (await table.ReadAll()).Members[0].Item1.IAmAliveTime);
     }
 
     [Fact]
@@ -175,11 +217,16 @@ public sealed class MembershipTableTests(SharedServers servers)
         MembershipEntry silo = Silo(SiloStatus.Active);
         await table.InsertRow(silo, (await table.ReadAll()).Version.Next());
 
-        RangeResult all = await client.Kv.RangeAsync(KeyRange.Prefix($"orleans/{service}/"));
+        RangeResult all = await client.Kv.RangeAsync(KeyRange.Prefix($"orleans/{service}/membership/"));
 
         Assert.Equal([$"orleans/{service}/membership/prod/10.0.0.7:11111@{silo.SiloAddress.Generation}", $"orleans/{service}/membership/prod/version"], all.Items.Select(static item => item.KeyText));
         Assert.StartsWith($$"""{"SiloAddress":"10.0.0.7:11111@{{silo.SiloAddress.Generation}}","Status":"Active","ProxyPort":30000,""", all.Items[0].ValueText, StringComparison.Ordinal);
         Assert.Equal("1", all.Items[1].ValueText);
+        silo.IAmAliveTime = new DateTime(2026, 3, 1, 12, 0, 30, DateTimeKind.Utc);
+        await table.UpdateIAmAlive(silo);
+        Assert.Equal("\"2026-03-01T12:00:30Z\"", (await client.Kv.GetAsync($"orleans/{service}/heartbeats/prod/10.0.0.7:11111@{silo.SiloAddress.Generation}"))!.ValueText);
+        await table.DeleteMembershipTableEntries("prod");
+        Assert.Empty((await client.Kv.RangeAsync(KeyRange.Prefix($"orleans/{service}/"))).Items);
     }
 
     private static TenetMembershipTable Table(TenetClient client, string? service = null, string cluster = "test") =>

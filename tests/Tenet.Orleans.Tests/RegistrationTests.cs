@@ -47,6 +47,7 @@ public sealed class RegistrationTests
         Assert.Collection(
             keys,
             static key => Assert.Equal("orleans/shop/directory/prod/tenet/counter/ann", key),
+            static key => Assert.StartsWith("orleans/shop/heartbeats/prod/127.0.0.1:", key, StringComparison.Ordinal),
             static key => Assert.StartsWith("orleans/shop/membership/prod/127.0.0.1:", key, StringComparison.Ordinal),
             static key => Assert.Equal("orleans/shop/membership/prod/version", key),
             static key => Assert.Matches("^orleans/shop/reminders/[0-9A-F]{8}/counter/ann/count$", key),

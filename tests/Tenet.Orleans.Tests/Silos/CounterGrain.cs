@@ -9,6 +9,9 @@ public interface ICounterGrain : IGrainWithStringKey
     /// <summary>Adds one.</summary>
     Task<int> AddAsync();
 
+    /// <summary>Stores a note of this many characters.</summary>
+    Task NoteAsync(int length);
+
     /// <summary>The silo where it is active.</summary>
     Task<SiloAddress> WhereAsync();
 
@@ -23,6 +26,8 @@ public interface ICounterGrain : IGrainWithStringKey
 public sealed class Count
 {
     public int Value { get; set; }
+
+    public string? Note { get; set; }
 }
 
 /// <summary>It is placed at random. By default Orleans looks at the load, and may put all grains on one silo.</summary>
@@ -37,6 +42,12 @@ public sealed class CounterGrain([PersistentState("count")] IPersistentState<Cou
         count.State.Value++;
         await count.WriteStateAsync();
         return count.State.Value;
+    }
+
+    public Task NoteAsync(int length)
+    {
+        count.State.Note = new string('x', length);
+        return count.WriteStateAsync();
     }
 
     public Task<SiloAddress> WhereAsync() => Task.FromResult(silo.SiloAddress);

@@ -22,6 +22,12 @@ internal sealed class TestSilo : IAsyncDisposable
 
     public SiloAddress Address => _host.Services.GetRequiredService<ILocalSiloDetails>().SiloAddress;
 
+    /// <summary>Why Orleans would have ended the process; null if it would not.</summary>
+    public string? FatalError => ((FatalErrors)Service<IFatalErrorHandler>()).First;
+
+    public T Service<T>(string? key = null)
+        where T : notnull => _host.Services.GetRequiredKeyedService<T>(key);
+
     /// <summary>What this silo knows of another one.</summary>
     public SiloStatus StatusOf(SiloAddress silo) => _host.Services.GetRequiredService<ISiloStatusOracle>().GetApproximateSiloStatus(silo);
 
@@ -59,8 +65,10 @@ internal sealed class TestSilo : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _host.StopAsync();
+        string? fatal = FatalError;
         _host.Dispose();
         await _client.DisposeAsync();
+        Assert.Null(fatal);
     }
 
     private static async Task<TestSilo> StartAsync(TenetClient client, Action<HostApplicationBuilder> configure)
@@ -71,8 +79,18 @@ internal sealed class TestSilo : IAsyncDisposable
             builder.Logging.AddSimpleConsole();
         builder.Services.AddSingleton(client);
         configure(builder);
+        builder.Services.AddSingleton<IFatalErrorHandler, FatalErrors>();
         TestSilo started = new(builder.Build(), client);
         await started._host.StartAsync();
         return started;
+    }
+
+    private sealed class FatalErrors : IFatalErrorHandler
+    {
+        public string? First { get; private set; }
+
+        public bool IsUnexpected(Exception exception) => true;
+
+        public void OnFatalException(object? sender, string? context, Exception? exception) => First ??= $"{context}: {exception}";
     }
 }
