@@ -10,6 +10,8 @@ internal static class Document
     public static MetadataReference[] Libraries { get; } =
         [.. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator).Select(static path => MetadataReference.CreateFromFile(path))];
 
+    public static IEnumerable<string> All => ["README.md", .. In("apps"), .. In("docs"), .. In("packaging"), .. In("src")];
+
     /// <summary>Returns the blocks that are marked with this language.</summary>
     public static string[] Blocks(string document, string language) =>
     [
@@ -24,6 +26,9 @@ internal static class Document
         int to = Array.FindIndex(lines, from + 1, static line => line.StartsWith("## ", StringComparison.Ordinal));
         return Blocks(to < 0 ? lines[from..] : lines[from..to]);
     }
+
+    private static IEnumerable<string> In(string folder) =>
+        Directory.EnumerateFiles(Path.Combine(SourceTree.Root, folder), "*.md", SearchOption.AllDirectories).Select(static path => Path.GetRelativePath(SourceTree.Root, path));
 
     private static IEnumerable<(string Language, string Text)> Blocks(string[] lines)
     {

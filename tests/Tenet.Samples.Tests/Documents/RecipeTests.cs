@@ -1,6 +1,5 @@
 using System.Reflection;
 using Microsoft.CodeAnalysis;
-using Microsoft.CodeAnalysis.CSharp;
 using Tenet.Hosting;
 using Tenet.Server;
 using Tenet.Transport.Tls;
@@ -12,26 +11,6 @@ public sealed class RecipeTests : IDisposable
 {
     private const string Page = "docs/recipes.md";
     private const int LinesMax = 20;
-
-    /// <summary>What .NET's SDKs add to each program, and a console that can be read.</summary>
-    private const string Around = """
-        global using System;
-        global using System.Collections.Generic;
-        global using System.IO;
-        global using System.Linq;
-        global using System.Threading;
-        global using System.Threading.Tasks;
-        global using Microsoft.Extensions.Configuration;
-        global using Microsoft.Extensions.DependencyInjection;
-        global using Microsoft.Extensions.Hosting;
-        global using Microsoft.Extensions.Logging;
-
-        public static class Console
-        {
-            public static readonly List<string> Lines = [];
-            public static void WriteLine(object? value) => Lines.Add($"{value}");
-        }
-        """;
 
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(60);
 
@@ -48,7 +27,7 @@ public sealed class RecipeTests : IDisposable
     [Fact]
     public async Task A_leader_is_killed_in_a_test()
     {
-        Assembly tests = Compile(Assert.Single(Blocks("A test that kills the leader")).Text, OutputKind.DynamicallyLinkedLibrary);
+        Assembly tests = Example.Load(Assert.Single(Blocks("A test that kills the leader")).Text, OutputKind.DynamicallyLinkedLibrary);
         Type type = tests.GetType("StockTests")!;
         MethodInfo test = Assert.Single(type.GetMethods(), static method => method.IsDefined(typeof(FactAttribute)));
         await ((Task)test.Invoke(Activator.CreateInstance(type), null)!).WaitAsync(s_limit);
@@ -89,21 +68,6 @@ public sealed class RecipeTests : IDisposable
     private async Task<List<string>> ExecuteAsync(string program)
     {
         Assert.InRange(program.Split('\n').Count(static line => line.Length > 0 && !line.StartsWith("#:", StringComparison.Ordinal)), 1, LinesMax);
-        Assembly assembly = Compile(program.Replace("\"certs", $"\"{_directory.Path}/certs", StringComparison.Ordinal), OutputKind.ConsoleApplication);
-        await Task.Run(() => assembly.EntryPoint!.Invoke(null, [Array.Empty<string>()])).WaitAsync(s_limit);
-        return (List<string>)assembly.GetType("Console")!.GetField("Lines")!.GetValue(null)!;
-    }
-
-    private static Assembly Compile(string program, OutputKind kind)
-    {
-        string code = string.Join('\n', program.Split('\n').Select(static line => line.StartsWith("#:", StringComparison.Ordinal) ? "" : line));
-        CSharpCompilation compilation = CSharpCompilation.Create(
-            $"Recipe-{Guid.NewGuid()}",
-            [CSharpSyntaxTree.ParseText(code), CSharpSyntaxTree.ParseText(Around)],
-            Document.Libraries,
-            new CSharpCompilationOptions(kind, nullableContextOptions: NullableContextOptions.Enable));
-        using MemoryStream assembly = new();
-        Assert.Empty(compilation.Emit(assembly).Diagnostics.Where(static found => found.Severity >= DiagnosticSeverity.Warning).Select(static found => found.ToString()));
-        return Assembly.Load(assembly.ToArray());
+        return await Example.RunAsync(program.Replace("\"certs", $"\"{_directory.Path}/certs", StringComparison.Ordinal));
     }
 }

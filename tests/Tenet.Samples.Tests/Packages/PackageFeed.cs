@@ -56,15 +56,19 @@ public sealed class PackageFeed : IAsyncLifetime
     }
 
     /// <summary>Builds a program and runs it; returns what it printed.</summary>
-    public async Task<string> RunProgramAsync(string name, string source, params string[] arguments)
+    public async Task<string> RunProgramAsync(string name, string source, params string[] arguments) =>
+        await RunAsync("dotnet", ["run", "--no-build", await BuildAsync(name, source), "--", .. arguments]);
+
+    /// <summary>Builds a program, which must give no warning; returns its file.</summary>
+    public async Task<string> BuildAsync(string name, string source)
     {
         // The web SDK takes all files below a program for its content, so the packages must not be there.
         Directory.CreateDirectory(_directory[name]);
         string file = $"{name}/{name}.cs";
         await File.WriteAllTextAsync(_directory[file], source.Replace($"@{Released}", $"@{Version}", StringComparison.Ordinal));
         string built = await RunAsync("dotnet", "build", file);
-        Assert.DoesNotContain("warning", built, StringComparison.OrdinalIgnoreCase);
-        return await RunAsync("dotnet", ["run", "--no-build", file, "--", .. arguments]);
+        Assert.False(built.Contains("warning", StringComparison.OrdinalIgnoreCase), built);
+        return file;
     }
 
     /// <summary>Runs the tests of a project that refers to xunit and one of the packages; returns the summary.</summary>

@@ -21,8 +21,33 @@ public sealed class PackageTests(PackageFeed feed) : IClassFixture<PackageFeed>
         Assert.EndsWith(parts[1].Replace("// ", "", StringComparison.Ordinal).Trim(), output, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task The_first_example_runs_as_it_is_printed() =>
+        Assert.Equal("greeting = hello\nPut greeting = hello", await feed.RunProgramAsync("first", With("Tenet.Hosting", Document.Blocks("README.md", "csharp")[0])));
+
+    [Theory]
+    [InlineData("Tenet.Client")]
+    [InlineData("Tenet.DistributedLock")]
+    [InlineData("Tenet.Extensions.Configuration")]
+    [InlineData("Tenet.Extensions.Hosting")]
+    [InlineData("Tenet.Orleans")]
+    [InlineData("Tenet.Proxy")]
+    public Task The_readme_of_a_package_compiles_with_that_package_alone(string package) =>
+        feed.BuildAsync("readme", With(package, $"return;\n{Snippets.Source(Document.Blocks($"src/{package}/README.md", "csharp"))}"));
+
+    [Fact]
+    public Task The_readme_for_Aspire_compiles_in_an_app_host() => feed.BuildAsync("aspire", With("Tenet.Aspire.Hosting", $$"""
+        #:sdk Aspire.AppHost.Sdk@13.6.5
+        #:property NoWarn=ASPIRE010;NU1603
+        {{Document.Blocks("src/Tenet.Aspire.Hosting/README.md", "csharp").Single()}}
+        namespace Projects { sealed class Shop : IProjectMetadata { public string ProjectPath => "shop"; } }
+        """));
+
     [Theory]
     [InlineData("Settings that follow keys")]
+    [InlineData("A lock, and writes that only its holder can make")]
+    [InlineData("A service that works in one process at a time")]
+    [InlineData("A queue")]
     [InlineData("Find instances of a service")]
     public async Task A_recipe_runs_as_the_page_says(string recipe)
     {
@@ -38,4 +63,6 @@ public sealed class PackageTests(PackageFeed feed) : IClassFixture<PackageFeed>
         string tests = Document.Below("docs/recipes.md", "A test that kills the leader").Single().Text;
         Assert.Contains("Passed: 1", await feed.RunTestsAsync("Tenet.Testing", tests), StringComparison.Ordinal);
     }
+
+    private static string With(string package, string source) => $"#:package {package}@{PackageFeed.Released}\n{source}";
 }
