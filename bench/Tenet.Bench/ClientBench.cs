@@ -30,12 +30,15 @@ internal sealed class ClientBench(BenchOptions options, ServerProgram program)
             string endpoint = string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{server.Port}");
             using EtcdClient theirs = new(endpoint, configureChannelOptions: static channel => channel.Credentials = ChannelCredentials.Insecure);
             await using TenetClient ours = new(endpoint);
+            await using TenetClient inline = new(new TenetClientOptions { Endpoints = [endpoint], InlineContinuations = true });
             (string Name, string Client, Func<string, Task> Call)[] loads =
             [
                 ("put", Theirs, key => theirs.PutAsync(key, Value)),
                 ("put", Ours, key => ours.Kv.PutAsync(key, Value)),
                 ("get", Theirs, key => theirs.GetAsync(key)),
                 ("get", Ours, key => ours.Kv.GetAsync(key)),
+                ("put, inline", Ours, key => inline.Kv.PutAsync(key, Value)),
+                ("get, inline", Ours, key => inline.Kv.GetAsync(key)),
             ];
             foreach ((_, _, Func<string, Task> call) in loads)
                 await RunAsync(call, Callers[^1], _scale.WarmUp);
@@ -48,7 +51,7 @@ internal sealed class ClientBench(BenchOptions options, ServerProgram program)
                         Costs costs = await RunAsync(call, callers, _scale.Measured / Turns);
                         string row = string.Create(CultureInfo.InvariantCulture, $"{name}, {callers} callers");
                         _table.Add(client, row, "/s", costs.Rate, 0, true);
-                        _table.Add(client, $"{row}: calls for each second of the client's processor time", "/s", costs.ForEachSecond, 2, true);
+                        _table.Add(client, $"{row}: calls for each second of the client's processor time", "/s", costs.ForEachSecond, callers > 1 ? 2 : 0, true);
                         _table.Add(client, $"{row}: allocated in the client for each", "B", costs.Bytes, 1, false);
                     }
                 }
