@@ -21,6 +21,9 @@ public sealed partial class ClientInvoker
         where TRequest : class
         where TResponse : class
     {
+        // A client's raw calls also avoid a member that is cut off. A proxy has no history, and passes on only what its callers ask for.
+        if (options is { RequiresLeader: false, Metadata.Count: 0 } && Pool is { History: not null, Count: > 1 } && RequestKinds.IsLinearizable(request))
+            options = options with { RequiresLeader = true };
         Repetition? repetition = null;
         long startedAt = Time.Milliseconds();
         try

@@ -48,7 +48,7 @@ public sealed partial class ClientInvoker : ICallInvoker, IAsyncDisposable
             Pool.Source = new EndpointSource(this, options, _log);
         _attemptFailed = options.AttemptFailed;
         CallOptions limit = new() { Timeout = options.CallTimeout };
-        _authenticate = (request, cancellation) => RunAsync(AuthMethods.Authenticate, request, limit with { RequiresLeader = Pool.Count > 1 }, cancellation);
+        _authenticate = (request, cancellation) => RunAsync(AuthMethods.Authenticate, request, limit, cancellation);
     }
 
     private ClientInvoker(ClientInvoker parent, EndpointPool pool, PrefixedMessages keys)

@@ -89,15 +89,17 @@ public sealed class ReadinessTests(SharedServers servers)
         await write.WaitAsync(Eventually.Limit);
     }
 
-    [Fact]
-    public async Task A_member_without_a_leader_costs_no_write()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_member_without_a_leader_costs_no_write(bool isRawCall)
     {
         await using FakeServer cutOff = await FakeServer.StartAsync(static context =>
             FakeServer.RefuseAsync(context, context.Request.Headers["hasleader"] == "true" ? EtcdErrors.NoLeader : EtcdErrors.Timeout));
         await using TenetClient client = Client(cutOff.Endpoint, (await servers.GetAsync(ServerKind.Tenet)).Endpoint);
         await Eventually.TrueAsync("the client has met the member", async _ =>
         {
-            await PutSomeAsync(client);
+            await (isRawCall ? client.Invoker.UnaryAsync(KvMethods.Put, new PutRequest { Key = Bytes.Of("ready") }, CallOptions.None) : PutSomeAsync(client));
             return client.Invoker.Pool.Problem?.Message == EtcdErrors.NoLeader.Message;
         });
     }
