@@ -1,5 +1,6 @@
 using Tenet.Client.Calls;
 using Tenet.Client.Routing;
+using Tenet.Protocol.Etcdserverpb;
 
 namespace Tenet.Client;
 
@@ -21,9 +22,8 @@ public sealed partial class ClientInvoker
         where TRequest : class
         where TResponse : class
     {
-        // A client's raw calls also avoid a member that is cut off. A proxy has no history, and passes on only what its callers ask for.
-        if (options is { RequiresLeader: false, Metadata.Count: 0 } && Pool is { History: not null, Count: > 1 } && RequestKinds.IsLinearizable(request))
-            options = options with { RequiresLeader = true };
+        if (RequiresLeader(request, options) != options.RequiresLeader)
+            options = options with { RequiresLeader = !options.RequiresLeader };
         Repetition? repetition = null;
         long startedAt = Time.Milliseconds();
         try
@@ -40,6 +40,10 @@ public sealed partial class ClientInvoker
                 {
                     repetition ??= new(this, method.Path, request, options, startedAt);
                     endpoint = await repetition.WaitForEndpointAsync(cancellation).ConfigureAwait(false);
+
+                    // A probe may have dropped the token meanwhile.
+                    if (token is not null && !Credentials.TryGet(out token))
+                        continue;
                 }
 
                 CallOptions remaining = repetition?.Remaining() ?? options;
@@ -67,6 +71,16 @@ public sealed partial class ClientInvoker
         {
             throw FailureKinds.Typed(failure, repetition is { MayHaveWritten: true });
         }
+    }
+
+    private bool RequiresLeader(object? request, CallOptions options)
+    {
+        // A proxy follows no history, and passes on only what its callers ask for.
+        if (Pool.History is null || options.Metadata.Count > 0 || !RequestKinds.IsLinearizable(request))
+            return false;
+
+        // With one endpoint a read has nowhere else to go, and the header would keep a leasing proxy from using its cache.
+        return Pool.Count > 1 || (options.RequiresLeader && request is not RangeRequest);
     }
 
     /// <summary>Where and how one attempt is made.</summary>

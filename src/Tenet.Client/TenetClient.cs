@@ -43,7 +43,7 @@ public sealed class TenetClient : IAsyncDisposable, IDisposable
     private TenetClient(ClientInvoker invoker, TenetClientOptions options, ILogger log, KeepAliveLoop? renewals)
     {
         (_invoker, _options, _log, _isView) = (invoker, options, log, renewals is not null);
-        _history = invoker.Pool.History ??= new ClusterHistory(invoker.Pool, invoker.Service, log);
+        _history = invoker.Pool.History ??= new ClusterHistory(invoker.Pool, invoker.Service, invoker.Time, log);
         _renewals = renewals ?? new KeepAliveLoop(invoker, _history, log);
         CallOptions limited = new() { Timeout = options.CallTimeout, RequiresLeader = true };
         Kv = new Kv(invoker, limited);

@@ -14,6 +14,7 @@ public sealed class FailureKindTests(SharedServers servers)
     [Theory]
     [InlineData(StatusCode.Unavailable, "etcdserver: request timed out", typeof(OutcomeUnknownException))]
     [InlineData(StatusCode.Unavailable, "etcdserver: leader changed", typeof(OutcomeUnknownException))]
+    [InlineData(StatusCode.Unknown, "etcdserver: request timed out", typeof(OutcomeUnknownException))]
     [InlineData(StatusCode.Unknown, "context deadline exceeded", typeof(OutcomeUnknownException))]
     [InlineData(StatusCode.Unknown, "etcdserver: too many requests", typeof(UnavailableException))]
     [InlineData(StatusCode.OutOfRange, "etcdserver: mvcc: required revision has been compacted", typeof(RevisionCompactedException))]
@@ -64,6 +65,16 @@ public sealed class FailureKindTests(SharedServers servers)
         await server.StopAsync();
         await _clock.AdvanceUntilAsync("the waiter has given up", () => waiting.IsCompleted);
         await Assert.ThrowsAsync<UnavailableException>(() => waiting);
+    }
+
+    [Fact]
+    public async Task A_lock_can_be_released_by_the_callback_of_its_loss()
+    {
+        await using TenetClient client = await servers.ClientAsync(ServerKind.Tenet, _clock);
+        HeldLock held = await client.Locks.AcquireAsync("released-when-lost");
+        using CancellationTokenRegistration releasing = held.Lost.Register(() => Task.Run(() => held.DisposeAsync().AsTask()).Wait(2 * Eventually.Limit));
+        await Task.Run(() => _clock.Advance(TimeSpan.FromHours(1))).WaitAsync(Eventually.Limit);
+        Assert.False(held.IsHeld);
     }
 
     [Theory]

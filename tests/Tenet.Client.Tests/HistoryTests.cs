@@ -72,17 +72,69 @@ public sealed class HistoryTests
         await using TestServer server = await TestServer.StartAsync(kind);
         await server.EnableUsersAsync("app/");
         await server.BackUpAsync();
+
+        // The token of the next login names an index that the restored member is far from.
+        await using (TenetClient root = server.ClientOf("root"))
+            await Task.WhenAll(Enumerable.Range(0, 100).Select(_ => root.Leases.GrantAsync(TimeSpan.FromHours(1))));
         await using TenetClient client = Recorded(server.ClientOf("app"));
         await client.Kv.PutAsync("app/color", "mistake");
         await server.RestoreAsync();
-        await Eventually.TrueAsync("the handler is told", async _ => await client.Kv.GetAsync("app/color") is null && !_changes.IsEmpty);
+        await Eventually.TrueAsync("the handler is told", async _ => await client.WaitingKv.GetAsync("app/color").WaitAsync(Eventually.Limit) is null && !_changes.IsEmpty);
         Assert.Equal((2, 1), (Assert.Single(_changes).OldRevision, _changes.Single().NewRevision));
     }
 
-    [Fact]
-    public async Task A_member_that_lags_is_no_restore()
+    [Theory]
+    [OnTenet]
+    [OnEtcd]
+    public async Task A_change_that_the_restored_cluster_made_below_the_watchs_position_is_not_missed(ServerKind kind)
     {
-        await using FakeServer lagging = await FakeServer.StartAsync(static async context =>
+        await using TestServer server = await TestServer.StartAsync(kind);
+        await PutAsync(server, "color", "old");
+        await server.BackUpAsync();
+        await PutAsync(server, "other", "traffic", times: 5);
+        BlockableLink link = new();
+        await using TenetClient client = server.Client(options => options.Connect = link.Over(null));
+        await using IAsyncEnumerator<WatchBatch> copy = client.Watch.FollowAsync(KeyRange.Single("color")).GetAsyncEnumerator();
+        Assert.Equal((true, "old"), Summary(await NextAsync(copy)));
+
+        link.Block();
+        Task<WatchBatch> next = NextAsync(copy);
+        await server.RestoreAsync();
+        await PutAsync(server, "color", "new");
+        await PutAsync(server, "other", "traffic", times: 10);
+        link.Unblock();
+        Assert.Equal((true, "new"), Summary(await next));
+    }
+
+    [Theory]
+    [OnTenet]
+    [OnEtcd]
+    public async Task Restarts_between_changes_of_every_kind_are_no_restore(ServerKind kind)
+    {
+        await using TestServer server = await TestServer.StartAsync(kind);
+        await PutAsync(server, "app/first", "");
+        await using TenetClient client = server.Client();
+        await using IAsyncEnumerator<WatchBatch> copy = client.Watch.FollowAsync(KeyRange.Prefix("app/")).GetAsyncEnumerator();
+        await NextAsync(copy);
+        Operation[][] changes = [[Operation.Put("app/a", ""), Operation.Put("app/b", ""), Operation.Put("app/first", "x")], [Operation.Delete("app/a")], [Operation.Put("app/a", "")]];
+        foreach (Operation[] change in changes)
+        {
+            await server.StopAsync();
+            await server.StartAsync();
+            await using TenetClient writer = server.Client();
+            await writer.Kv.Txn().Then(change).CommitAsync();
+            WatchBatch batch = await NextAsync(copy);
+            Assert.Equal((false, change.Length), (batch.IsSnapshot, batch.Events.Count));
+        }
+    }
+
+    /// <summary>The watch is created at a member that lags, or by a proxy that shares it with a watch of the future.</summary>
+    [Theory]
+    [InlineData(5)]
+    [InlineData(999)]
+    public async Task An_odd_revision_that_no_linearizable_read_confirms_is_no_restore(long created)
+    {
+        await using FakeServer lagging = await FakeServer.StartAsync(async context =>
         {
             if (context.Request.Path != WatchMethods.Watch.Path)
             {
@@ -90,7 +142,7 @@ public sealed class HistoryTests
                 return;
             }
 
-            await FakeServer.SendAsync(context, new WatchResponse { Header = new() { ClusterId = 1, Revision = 5 }, Created = true });
+            await FakeServer.SendAsync(context, new WatchResponse { Header = new() { ClusterId = 1, Revision = created }, Created = true });
             await FakeServer.AnswerAsync(context, new WatchResponse { Events = { new Protocol.Mvccpb.Event { Kv = new() { ModRevision = 101 } } } });
         });
         await using TenetClient client = new(lagging.Endpoint);
@@ -98,6 +150,7 @@ public sealed class HistoryTests
         Assert.Equal(5, (await client.Kv.RangeAsync(KeyRange.All, new RangeOptions { Serializable = true })).Revision);
         await using IAsyncEnumerator<WatchEvent> watch = client.Watch.EventsAsync(KeyRange.All, new WatchOptions { StartRevision = 101 }).GetAsyncEnumerator();
         Assert.Equal(101, (await NextAsync(watch)).Item.ModRevision);
+        await client.Kv.PutAsync("key", "");
         Assert.Null(client.Invoker.Pool.History!.Current.Start);
     }
 
@@ -127,6 +180,8 @@ public sealed class HistoryTests
                 reads.Add(client.WaitingKv.RangeAsync(KeyRange.All));
                 return followed == 2 ? client.Invoker.Pool.History!.Current.Start is not null : client.Invoker.Pool.All[^1].IsFailing;
             });
+            if (clusters == "12")
+                await AssertStaysAwayWhileOthersAreDownAsync(client);
             Volatile.Write(ref now, clusters.Replace('0', '1'));
             if (followed == 2)
                 reads.Clear();
@@ -135,6 +190,12 @@ public sealed class HistoryTests
         }
 
         await Task.WhenAll(members.Select(static member => member.DisposeAsync().AsTask()));
+
+        async Task AssertStaysAwayWhileOthersAreDownAsync(TenetClient client)
+        {
+            Volatile.Write(ref now, "02");
+            await Assert.ThrowsAsync<Calls.CallException>(() => client.Invoker.Pool.History!.ExamineAsync(client.Invoker.Pool.All[1]));
+        }
     }
 
     private static (bool IsSnapshot, string Value) Summary(WatchBatch batch) => (batch.IsSnapshot, Assert.Single(batch.Events).Item.ValueText);

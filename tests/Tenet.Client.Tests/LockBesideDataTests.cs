@@ -11,13 +11,16 @@ public sealed class LockBesideDataTests(SharedServers servers)
     [OnEtcd]
     public async Task Locks_and_elections_do_not_download_the_data_below_their_name(ServerKind kind)
     {
-        await using TenetClient client = (await servers.GetAsync(kind)).Client(static options => options.ReceiveBytesMax = 50_000);
+        VirtualClock clock = new();
+        await using TenetClient client = (await servers.GetAsync(kind)).Client(clock, static options => options.ReceiveBytesMax = 50_000);
         await WriteAsync("before");
         Assert.Null(await client.Elections.LeaderAsync("beside"));
         Leadership first = await client.Elections.CampaignAsync("beside", "first");
         await WriteAsync("after");
         Assert.Null(await client.Locks.TryAcquireAsync("beside"));
-        Assert.Null(await client.Locks.TryAcquireAsync("beside", new LockOptions { TryTimeout = TimeSpan.FromMilliseconds(1) }));
+        Task<HeldLock?> queued = client.Locks.TryAcquireAsync("beside", new LockOptions { TryTimeout = TimeSpan.FromSeconds(1) });
+        clock.Advance(TimeSpan.FromSeconds(1));
+        Assert.Null(await queued.WaitAsync(Eventually.Limit));
         Task<Leadership> second = client.Elections.CampaignAsync("beside", "second");
         Assert.Equal("first", (await client.Elections.LeaderAsync("beside"))!.ValueText);
         await first.DisposeAsync();

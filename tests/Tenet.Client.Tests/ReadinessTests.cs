@@ -142,8 +142,11 @@ public sealed class ReadinessTests(SharedServers servers)
             (options.DialTimeout, options.CallTimeout, options.KeepAliveTime) = (TimeSpan.FromSeconds(20), TimeSpan.FromHours(1), Timeout.InfiniteTimeSpan);
             options.Connect = (endpoint, cancellation) => _links[endpoint].Over(null)(server.Endpoint, cancellation);
         });
-        await client.Kv.GetAsync("ready");
-        await Eventually.TrueAsync("both endpoints are ready", () => client.Invoker.Pool.All.All(static one => one.IsOpen));
+        await Eventually.TrueAsync("both endpoints are ready", async _ =>
+        {
+            await client.Kv.GetAsync("ready");
+            return client.Invoker.Pool.All.All(static one => one is { IsOpen: true, IsProbed: false, ClusterId: not 0 });
+        });
         return client;
     }
 

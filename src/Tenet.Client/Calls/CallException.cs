@@ -17,4 +17,7 @@ public class CallException(StatusCode code, string message, Exception? inner = n
 
     /// <summary>True if the client has refused a response for its size.</summary>
     internal bool IsTooLarge { get; init; }
+
+    /// <summary>True if this process has disposed the channel. A proxy that stops sends the same text.</summary>
+    internal bool IsDisposal { get; init; }
 }

@@ -18,6 +18,9 @@ public sealed partial class Channel
     /// <inheritdoc cref="Http2.ChannelConnections.LastHeard"/>
     internal long LastHeard => _connections.LastHeard;
 
+    /// <inheritdoc cref="Http2.ChannelConnections.ConnectedAt"/>
+    internal long ConnectedAt => _connections.ConnectedAt;
+
     internal bool HasOpenCalls => Volatile.Read(ref _openCalls) > 0;
 
     internal bool HasOpenStreams => Volatile.Read(ref _openStreams) > 0;

@@ -132,12 +132,11 @@ public sealed partial class Channel : ICallInvoker, IAsyncDisposable, IDisposabl
         bool wasSent = false;
         MessageContent? content = null;
         using CallDeadline? deadline = Bound(options) is { } limit ? CallDeadline.Rent(limit, Time, cancellation) : null;
-        bool requiresLeader = options.RequiresLeader && RequestKinds.IsLinearizable(request);
         Interlocked.Increment(ref _openCalls);
         try
         {
             CancellationToken stop = deadline?.Token ?? cancellation;
-            if (options.Metadata.Count == 0 && _direct.Get()?.TryStart(_heads.For(method.Path, Bound(options), token, requiresLeader), frame.AsSpan(0, length), bytesMax) is { } exchange)
+            if (options.Metadata.Count == 0 && _direct.Get()?.TryStart(_heads.For(method.Path, Bound(options), token, options.RequiresLeader), frame.AsSpan(0, length), bytesMax) is { } exchange)
             {
                 try
                 {
@@ -155,7 +154,7 @@ public sealed partial class Channel : ICallInvoker, IAsyncDisposable, IDisposabl
 
             content = new MessageContent(frame, length);
             HttpRequestMessage message = Compose(method.Path, content, options, token);
-            if (requiresLeader)
+            if (options.RequiresLeader)
                 message.Headers.TryAddWithoutValidation(CallMetadata.RequireLeader.Key, CallMetadata.RequireLeader.Value);
             using HttpResponseMessage response = await _http.SendAsync(message, stop).ConfigureAwait(false);
             CheckHead(response);
@@ -216,7 +215,7 @@ public sealed partial class Channel : ICallInvoker, IAsyncDisposable, IDisposabl
     internal CallException Failed(Exception failure, bool wasSent)
     {
         if (_connections.Disposed.IsCancellationRequested)
-            return new CallException(StatusCode.Cancelled, CallStatus.Closing, failure) { NeverSent = !wasSent };
+            return new CallException(StatusCode.Cancelled, CallStatus.Closing, failure) { NeverSent = !wasSent, IsDisposal = true };
         return CallStatus.FromFailure(failure, wasSent, _hasAnswered ? "" : _advice);
     }
 

@@ -14,6 +14,7 @@ internal sealed class Dialer(EndpointAddress address, ChannelOptions options, Ss
 
     private volatile EndPoint? _reached;
     private volatile bool _hasConnected;
+    private volatile Task<IPAddress[]>? _lookup;
 
     private readonly HostDialer _hosts = new(TcpSocket);
 
@@ -91,9 +92,20 @@ internal sealed class Dialer(EndpointAddress address, ChannelOptions options, Ss
         EndPoint? reached = _reached;
         if (reached is not null && failures % 2 == 0)
             return reached;
-        IPAddress[] all = IPAddress.TryParse(Host, out IPAddress? literal) ? [literal] : Dns.GetHostAddresses(Host);
+        IPAddress[] all = IPAddress.TryParse(Host, out IPAddress? literal) ? [literal] : LookUp();
         int turn = reached is null ? failures : failures / 2;
         return all.Length > 0 ? new IPEndPoint(all[turn % all.Length], address.Root.Port) : throw new SocketException((int)SocketError.HostNotFound);
+    }
+
+    /// <summary>A resolver without name servers blocks for longer than a TTL. So the lookup has its own thread, and a later attempt takes its result.</summary>
+    private IPAddress[] LookUp()
+    {
+        const int WaitMilliseconds = 500;
+        Task<IPAddress[]> lookup = _lookup ??= Task.Factory.StartNew(() => Dns.GetHostAddresses(Host), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        if (Task.WaitAny([lookup], WaitMilliseconds) < 0)
+            throw new SocketException((int)SocketError.TryAgain);
+        _lookup = null;
+        return lookup.GetAwaiter().GetResult();
     }
 
     private async ValueTask<Stream> SecureAsync(Stream connection, CancellationToken cancellation) => options.TlsFiles is { } files && address.Root.Scheme == Uri.UriSchemeHttps

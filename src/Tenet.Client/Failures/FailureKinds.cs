@@ -13,8 +13,13 @@ internal static class FailureKinds
         EtcdErrors.NotSupportedForLearner.Message, "raft proposal dropped",
     ];
 
-    /// <summary>Interruptions that etcd sends with the code UNKNOWN.</summary>
-    private static readonly HashSet<string> s_interrupted = [EtcdErrors.ContextDeadlineExceeded.Message, "context canceled", "raft: stopped"];
+    /// <summary>Interruptions that etcd sends with the code UNKNOWN, or that its gRPC proxy passes on with that code.</summary>
+    private static readonly HashSet<string> s_interrupted =
+    [
+        EtcdErrors.ContextDeadlineExceeded.Message, "context canceled", "raft: stopped", EtcdErrors.Stopped.Message, EtcdErrors.LeaderChanged.Message,
+        EtcdErrors.Timeout.Message, EtcdErrors.TimeoutDueToLeaderFail.Message, EtcdErrors.TimeoutDueToConnectionLost.Message,
+        EtcdErrors.TimeoutWaitAppliedIndex.Message,
+    ];
 
     private static readonly HashSet<string> s_denied =
     [
@@ -45,7 +50,7 @@ internal static class FailureKinds
         (StatusCode code, string text, Exception? inner, bool neverSent) = (failure.Code, failure.Message, failure.InnerException, failure.NeverSent);
         if (mayHaveWritten && IsTemporary(failure))
             return new OutcomeUnknownException(code, text, inner);
-        if (text == CallStatus.Closing)
+        if (failure.IsDisposal || failure is ClientDisposedException)
             return new ClientDisposedException(code, text, inner) { NeverSent = neverSent };
         if (IsTemporary(failure))
             return new UnavailableException(code, text, inner) { NeverSent = neverSent };

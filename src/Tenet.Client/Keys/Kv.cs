@@ -49,7 +49,7 @@ public sealed class Kv
         Epoch? epoch = null;
         while (true)
         {
-            RangeResponse response = await _invoker.UnaryAsync(KvMethods.Range, page.ToRequest(range), _options, cancellation).ConfigureAwait(false);
+            RangeResponse response = await ReadPageAsync(page.ToRequest(range), isFirst: epoch is null, cancellation).ConfigureAwait(false);
             epoch ??= _invoker.Pool.History!.Current;
             if (epoch.HasEnded)
                 throw new RevisionCompactedException(StatusCode.OutOfRange, $"{epoch.End}; start the scan again");
@@ -112,6 +112,19 @@ public sealed class Kv
         RangeRequest request = (options ?? RangeOptions.Default).ToRequest(key);
         RangeResponse response = await _invoker.UnaryAsync(KvMethods.Range, request, _options, cancellation).ConfigureAwait(false);
         return response.Kvs.Count == 0 ? null : new KeyValue(response.Kvs[0]);
+    }
+
+    private async Task<RangeResponse> ReadPageAsync(RangeRequest request, bool isFirst, CancellationToken cancellation)
+    {
+        try
+        {
+            return await _invoker.UnaryAsync(KvMethods.Range, request, _options, cancellation).ConfigureAwait(false);
+        }
+        catch (CallException refusal) when (!isFirst && refusal.Message == EtcdErrors.FutureRevision.Message)
+        {
+            // The first page was read at this revision, so the scan has to start again.
+            throw new RevisionCompactedException(refusal.Code, refusal.Message, refusal);
+        }
     }
 
     private async Task<bool> DeleteOneAsync(KeyRange key, CancellationToken cancellation) =>

@@ -37,7 +37,14 @@ internal sealed class RenewalRound(ClientInvoker invoker, RoutedEndpoint endpoin
     public void Dispose()
     {
         Deadline = long.MaxValue;
-        _limit.Cancel();
+        try
+        {
+            _limit.Cancel();
+        }
+        catch (AggregateException)
+        {
+            // The stream of a custom Connect has thrown while it was closed. All callbacks have run.
+        }
     }
 
     private void Run(Action ended)
@@ -73,7 +80,7 @@ internal sealed class RenewalRound(ClientInvoker invoker, RoutedEndpoint endpoin
                 invoker.Credentials.Forget(token);
 
             // Members answer in order, so a refusal is for the first lease without an answer.
-            KeptLease? refused = failure.Code == StatusCode.PermissionDenied ? Array.Find(leases, lease => _unanswered.ContainsKey(lease.Id)) : null;
+            KeptLease? refused = failure.Message == EtcdErrors.PermissionDenied.Message ? Array.Find(leases, lease => _unanswered.ContainsKey(lease.Id)) : null;
             Reschedule(failure.Message, refused);
             if (failure.Code == StatusCode.Unavailable && !invoker.IsDisposed)
                 invoker.Pool.Failed(endpoint, failure);

@@ -53,8 +53,9 @@ public sealed class Elections
                 yield return leader;
             }
 
+            KnownContent known = new(leader is null ? null : new WatchEvent(WatchEventKind.Put, leader, null), keys: null);
             IAsyncEnumerator<WatchEvent> changes = _client.Watch
-                .EventsAsync(candidates.Ahead, new WatchOptions { StartRevision = revision + 1, Epoch = epoch }, cancellation).GetAsyncEnumerator(cancellation);
+                .EventsAsync(candidates.Ahead, new WatchOptions { StartRevision = revision + 1, Epoch = epoch, Known = known }, cancellation).GetAsyncEnumerator(cancellation);
             try
             {
                 while (await Watch.NextWithoutGapAsync(changes).ConfigureAwait(false) is { } change)

@@ -15,6 +15,8 @@ internal sealed class HeldKey : IAsyncDisposable
     private readonly KeptLease _lease;
     private readonly TenetClient _client;
     private readonly ILogger _log;
+
+    // Never disposed: that would wait for the callbacks of Lost, and one of them may be releasing the lock. They go with the lease.
     private readonly CancellationTokenSource _lost;
     private readonly CancellationTokenSource _guardStop;
     private readonly Task _guard;
@@ -58,8 +60,6 @@ internal sealed class HeldKey : IAsyncDisposable
 
         // The callbacks of a lost lease may not have reached this source yet.
         await _lost.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _lost.Dispose();
-        _guardStop.Dispose();
     }
 
     private async Task GuardAsync(long from)
@@ -96,8 +96,8 @@ internal sealed class HeldKey : IAsyncDisposable
     private async Task<long?> WatchAsync(long from)
     {
         KeyRange key = KeyRange.Single(Key.Memory);
-        IAsyncEnumerator<WatchEvent> changes = _client.Watch.EventsAsync(key, new WatchOptions { StartRevision = from, Epoch = _lease.Epoch }, _guardStop.Token)
-            .GetAsyncEnumerator(_guardStop.Token);
+        WatchOptions options = new() { StartRevision = from, Epoch = _lease.Epoch, Known = new(null, keys: 1) { IsCountOnly = true } };
+        IAsyncEnumerator<WatchEvent> changes = _client.Watch.EventsAsync(key, options, _guardStop.Token).GetAsyncEnumerator(_guardStop.Token);
         try
         {
             while (await changes.MoveNextAsync().ConfigureAwait(false) && changes.Current.Item.LeaseId == LeaseId)

@@ -14,14 +14,17 @@ internal sealed class ClusterHistory : IDisposable
 {
     private readonly EndpointPool _pool;
     private readonly ServiceCheck _service;
+    private readonly TimeProvider _time;
     private readonly ILogger _log;
     private readonly Lock _lock = new();
     private readonly Dictionary<RoutedEndpoint, Task> _examinations = [];
     private CancellationTokenSource _ending = new();
     private volatile Epoch _current;
+    private long _nextDoubt = long.MinValue;
     private bool _isDisposed;
 
-    public ClusterHistory(EndpointPool pool, ServiceCheck service, ILogger log) => (_pool, _service, _log, _current) = (pool, service, log, new Epoch(0, 0, _ending.Token));
+    public ClusterHistory(EndpointPool pool, ServiceCheck service, TimeProvider time, ILogger log) =>
+        (_pool, _service, _time, _log, _current) = (pool, service, time, log, new Epoch(0, 0, _ending.Token));
 
     /// <summary>For the application. Each handler runs on a thread of the pool.</summary>
     public event Action<HistoryChange>? Changed;
@@ -50,7 +53,7 @@ internal sealed class ClusterHistory : IDisposable
         if (fits || before.Epoch.HasEnded)
             return Task.CompletedTask;
         if (response is not PutResponse)
-            return TryExamineAsync(endpoint);
+            return IsTimeToDoubtReads() ? TryExamineAsync(endpoint) : Task.CompletedTask;
 
         // No cache answers a put, so its revision is proof.
         End(before.Epoch, header);
@@ -115,6 +118,14 @@ internal sealed class ClusterHistory : IDisposable
         _ => null,
     };
 
+    /// <summary>A leasing proxy answers most reads with an old revision. A check for each would undo its cache.</summary>
+    private bool IsTimeToDoubtReads()
+    {
+        long now = _time.Milliseconds();
+        long due = Volatile.Read(ref _nextDoubt);
+        return now >= due && Interlocked.CompareExchange(ref _nextDoubt, now + 1000, due) == due;
+    }
+
     private void Notify(Action<HistoryChange> handler, HistoryChange change)
     {
         try
@@ -155,6 +166,12 @@ internal sealed class ClusterHistory : IDisposable
         int forNew = 1 + served.Count(id => id == clusterId);
         int forOld = served.Count(id => id == epoch.ClusterId);
         int undecided = others.Where((other, i) => served[i] is null && other.Channel.IsConnected).Count();
+        if (forOld >= forNew)
+            first.StrayClusterId = clusterId;
+
+        // A cluster that has run beside the followed one is no restore of it. It does not win because the others are down.
+        if (first.StrayClusterId == clusterId)
+            return 2 * forNew > others.Length + 1;
         return forNew > forOld && forNew >= forOld + undecided;
     }
 
@@ -170,7 +187,8 @@ internal sealed class ClusterHistory : IDisposable
         }
     }
 
-    private async Task<ResponseHeader> IdentifyAsync(RoutedEndpoint endpoint)
+    /// <inheritdoc cref="ServiceCheck.IdentifyAsync(RoutedEndpoint)"/>
+    public async Task<ResponseHeader> IdentifyAsync(RoutedEndpoint endpoint)
     {
         try
         {

@@ -83,7 +83,7 @@ internal sealed class EndpointPool
         {
             RoutedEndpoint candidate = asked[(start + i) % (uint)asked.Length];
             bool isOpen = candidate.IsOpen && !IsForeign(candidate);
-            if (isOpen && (asked.Length == 1 || candidate.IsSound(since - QuietMillisecondsMax)))
+            if (isOpen && (asked.Length == 1 || (candidate.IsSound(since - QuietMillisecondsMax) && !IsUnidentified(candidate))))
                 return candidate;
             expectsBetter |= !candidate.IsFailing;
             if (isOpen && !candidate.IsSilent)
@@ -104,6 +104,12 @@ internal sealed class EndpointPool
 
     /// <summary>True if the endpoint has last answered for another cluster than the one that the client follows.</summary>
     public bool IsForeign(RoutedEndpoint endpoint) => History is { } history && history.Current.IsOther(endpoint.ClusterId);
+
+    /// <summary>True if the client follows a cluster, and has not looked yet whether the endpoint belongs to it.</summary>
+    public bool IsUnidentified(RoutedEndpoint endpoint) => endpoint is { ClusterId: 0, WasAskedForCluster: false } && History is { Current.ClusterId: not 0 };
+
+    /// <summary>Checks an endpoint now, even the only one.</summary>
+    public void Probe(RoutedEndpoint endpoint) => _probes.Start(endpoint, this);
 
     /// <summary>Records a failure, and looks for other endpoints if none can be reached.</summary>
     public void Failed(RoutedEndpoint endpoint, CallException how)

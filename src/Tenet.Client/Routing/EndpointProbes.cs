@@ -56,6 +56,8 @@ internal sealed class EndpointProbes(ServiceCheck service, TimeProvider time)
                 await endpoint.Channel.ConnectAsync().ConfigureAwait(false);
             else
                 await RequireAliveAsync(endpoint, pool).ConfigureAwait(false);
+            if (NeedsAdmission(endpoint, pool, connects))
+                await service.AdmitAsync(endpoint).ConfigureAwait(false);
             if (NeedsServiceCheck(endpoint, pool, connects))
                 await RequireServiceAsync(endpoint, pool).ConfigureAwait(false);
         }
@@ -71,17 +73,23 @@ internal sealed class EndpointProbes(ServiceCheck service, TimeProvider time)
         }
     }
 
+    /// <summary>A new connection may lead to another cluster, or to a restored one.</summary>
+    private bool NeedsAdmission(RoutedEndpoint endpoint, EndpointPool pool, bool hasConnected)
+    {
+        if (pool.History is not { } history)
+            return false;
+        if (service.HasSimpleToken && (hasConnected || endpoint.IsFailing))
+            return true;
+        return pool.Count > 1 && (hasConnected ? history.Current.ClusterId != 0 : pool.IsUnidentified(endpoint));
+    }
+
     private bool NeedsServiceCheck(RoutedEndpoint endpoint, EndpointPool pool, bool hasConnected)
     {
         if (pool.IsForeign(endpoint))
             return true;
         if (pool.Count == 1)
             return false;
-
-        // A new connection may lead to another cluster.
-        if (hasConnected)
-            return endpoint.IsFailing || pool.History is { Current.ClusterId: not 0 };
-        return endpoint.IsFailing && endpoint.RestsUntil <= time.Milliseconds();
+        return endpoint.IsFailing && (hasConnected || endpoint.RestsUntil <= time.Milliseconds());
     }
 
     private async Task RequireAliveAsync(RoutedEndpoint endpoint, EndpointPool pool)
@@ -115,7 +123,7 @@ internal sealed class EndpointProbes(ServiceCheck service, TimeProvider time)
     private async Task RequireServiceAsync(RoutedEndpoint endpoint, EndpointPool pool)
     {
         ResponseHeader? header = await service.TryReadAsync(endpoint).ConfigureAwait(false);
-        if (header is not null)
+        if (header is { ClusterId: not 0 })
             endpoint.ClusterId = header.ClusterId;
         if (pool.IsForeign(endpoint))
             await pool.History!.ExamineAsync(endpoint).ConfigureAwait(false);

@@ -30,6 +30,14 @@ internal sealed class Epoch(ulong clusterId, long revision, CancellationToken en
     /// <summary>True if both IDs are known and differ. Proxies leave the ID out of some answers.</summary>
     public bool IsOther(ulong id) => id != 0 && ClusterId is not 0 and var own && id != own;
 
+    /// <summary>Like <see cref="TryRecord"/>, but does not record the revision.</summary>
+    public bool Fits(ResponseHeader header, long floor)
+    {
+        if (ClusterId == 0)
+            Interlocked.CompareExchange(ref _clusterId, header.ClusterId, 0);
+        return !IsOther(header.ClusterId) && header.Revision >= floor;
+    }
+
     /// <summary>Records an answer. False if it may be of another history.</summary>
     /// <param name="header">The header of the answer.</param>
     /// <param name="floor"><see cref="Revision"/> from before the request was sent.</param>
@@ -37,9 +45,7 @@ internal sealed class Epoch(ulong clusterId, long revision, CancellationToken en
     {
         if (header is not { ClusterId: not 0 })
             return true;
-        if (ClusterId == 0)
-            Interlocked.CompareExchange(ref _clusterId, header.ClusterId, 0);
-        if (IsOther(header.ClusterId) || header.Revision < floor)
+        if (!Fits(header, floor))
             return false;
         for (long known = Revision; known < header.Revision; known = Revision)
             Interlocked.CompareExchange(ref _revision, header.Revision, known);

@@ -12,6 +12,7 @@ internal sealed class Repetition(ClientInvoker invoker, string path, object? req
 
     private int _attempts;
     private int _refusals;
+    private int _logins;
     private bool _mayHaveRun;
     private string? _lastEndpoint;
 
@@ -42,14 +43,14 @@ internal sealed class Repetition(ClientInvoker invoker, string path, object? req
             Task changed = pool.Changed;
             cancellation.ThrowIfCancellationRequested();
             invoker.ThrowIfDisposed();
-            if (pool.TryNext(since) is { } endpoint)
-                return endpoint;
             if (Left() <= TimeSpan.Zero)
             {
                 _obstacle = pool.Problem ?? _obstacle;
                 throw TimedOut();
             }
 
+            if (pool.TryNext(since) is { } endpoint)
+                return endpoint;
             await changed.WaitAsync(Bounded(pool.RestOfAll()), invoker.Time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
@@ -80,14 +81,12 @@ internal sealed class Repetition(ClientInvoker invoker, string path, object? req
             throw TimedOut();
 
         invoker.Report(new FailedAttempt(path, _lastEndpoint, _attempts++, failure));
-        if (invoker.Credentials.IsRefusal(failure.Message) && _attempts < AttemptsMax)
+        if (invoker.Credentials.IsRefusal(failure.Message) && ++_logins < AttemptsMax)
         {
             invoker.Credentials.Forget(token);
             return Task.CompletedTask;
         }
 
-        if (IsLearner(failure) && _attempts < 2 * invoker.Pool.Count)
-            return Task.CompletedTask;
         if (!MayRepeat(failure))
             ExceptionDispatchInfo.Throw(failure);
         int quorum = (invoker.Pool.Count / 2) + 1;
@@ -98,8 +97,13 @@ internal sealed class Repetition(ClientInvoker invoker, string path, object? req
     {
         if (failure.Code == StatusCode.Unavailable || IsLearner(failure))
             invoker.Pool.Failed(endpoint, failure);
-        else if (failure.Code == StatusCode.DeadlineExceeded)
-            endpoint.RecordTimeout(invoker.Time.Milliseconds() - startedAt, failure);
+        if (failure.Code != StatusCode.DeadlineExceeded)
+            return;
+        endpoint.RecordTimeout(invoker.Time.Milliseconds() - startedAt, failure);
+
+        // Behind a proxy no new connection shows a restore, and the token may be why the call hung.
+        if (invoker.Service.HasSimpleToken)
+            invoker.Pool.Probe(endpoint);
     }
 
     private bool IsLearner(CallException failure) => failure.Message == EtcdErrors.NotSupportedForLearner.Message && invoker.Pool.Count > 1;
@@ -107,6 +111,7 @@ internal sealed class Repetition(ClientInvoker invoker, string path, object? req
     /// <summary>True if the request was certainly not executed, and any call may try again until its deadline.</summary>
     private bool IsObstacle(CallException failure) =>
         failure is { Code: StatusCode.Unavailable, NeverSent: true }
+        || IsLearner(failure)
         || (options.RequiresLeader && failure.Message == EtcdErrors.NoLeader.Message)
         || (options.Waits && FailureKinds.IsNotStarted(failure) && failure.Message != EtcdErrors.NotSupportedForLearner.Message);
 

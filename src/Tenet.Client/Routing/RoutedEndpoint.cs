@@ -47,6 +47,12 @@ internal sealed class RoutedEndpoint(Channel channel, ILogger log) : IAsyncDispo
         set => Volatile.Write(ref _clusterId, value);
     }
 
+    /// <summary>The ID of a cluster that it has served while other endpoints served the followed one; 0 for none.</summary>
+    public ulong StrayClusterId { get; set; }
+
+    /// <summary>True if it was asked for its cluster ID, with or without a result.</summary>
+    public bool WasAskedForCluster { get; set; }
+
     /// <summary>True if it has a connection, and the probe that opened it has ended.</summary>
     public bool IsOpen => _channel.IsConnected && Volatile.Read(ref _probe) != Connecting;
 

@@ -20,7 +20,34 @@ internal sealed class ServiceCheck(Credentials credentials, TenetClientOptions o
     /// <summary>The key to read, with the client's prefix. Watches replace it with one that the user is known to have a permission for.</summary>
     public ByteString Key { get; set; } = Bytes.Of(options.Prefix + "health");
 
+    /// <summary>True if the token has the form TEXT.INDEX, and the client can replace it.</summary>
+    public bool HasSimpleToken => credentials.CanRefresh && credentials.TryGet(out string? token) && token.AsSpan().Count('.') == 1;
+
     private CallOptions Limited => new() { Timeout = Limit, RequiresLeader = true };
+
+    /// <summary>
+    /// Learns the cluster ID of a server that is alive, and tests the token there. A transaction without operations needs neither a permission nor a leader.
+    /// </summary>
+    /// <remarks>
+    /// A simple token names an index of the log, and a member waits for that index before it refuses the token. After a restore the index is far
+    /// ahead, and etcd lets every call with that token hang. So a token without an answer is dropped.
+    /// </remarks>
+    public async Task AdmitAsync(RoutedEndpoint endpoint)
+    {
+        credentials.TryGet(out string? token);
+        try
+        {
+            TxnResponse answer = await endpoint.Channel.UnaryAsync(KvMethods.Txn, new TxnRequest(), new CallOptions { Timeout = Limit }, token, CancellationToken.None).ConfigureAwait(false);
+            endpoint.ClusterId = answer.Header?.ClusterId ?? 0;
+        }
+        catch (CallException failure)
+        {
+            if (HasSimpleToken && (failure.Code == StatusCode.DeadlineExceeded || credentials.IsRefusal(failure.Message)))
+                credentials.Forget(token);
+        }
+
+        endpoint.WasAskedForCluster = true;
+    }
 
     /// <summary>Gets the header of a read; null if the member serves but refuses this read, for example for a missing permission.</summary>
     /// <exception cref="CallException">The endpoint cannot serve.</exception>
@@ -63,7 +90,7 @@ internal sealed class ServiceCheck(Credentials credentials, TenetClientOptions o
         {
             return await ReadAsync(channel, token).ConfigureAwait(false);
         }
-        catch (CallException refusal) when (refusal.Code == StatusCode.PermissionDenied)
+        catch (CallException refusal) when (refusal.Message == EtcdErrors.PermissionDenied.Message)
         {
             return (await channel.UnaryAsync(KvMethods.Txn, s_emptyWrite, Limited, token, CancellationToken.None).ConfigureAwait(false)).Header ?? new();
         }

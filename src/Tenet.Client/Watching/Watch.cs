@@ -68,7 +68,8 @@ public sealed class Watch
             if (epoch.HasEnded)
                 continue;
             WatchEvent[] keys = [.. now.Items.Select(static item => new WatchEvent(WatchEventKind.Put, item, null))];
-            WatchOptions next = new() { StartRevision = now.Revision + 1, Epoch = epoch, NewestKnown = keys.MaxBy(static key => key.Item.ModRevision) };
+            KnownContent known = new(keys.MaxBy(static key => key.Item.ModRevision), keys.Length);
+            WatchOptions next = new() { StartRevision = now.Revision + 1, Epoch = epoch, Known = known, ReadAt = _invoker.Time.Milliseconds() };
             yield return new WatchBatch(now.Revision, keys) { IsSnapshot = true };
             IAsyncEnumerator<WatchBatch> batches = BatchesAsync(range, next, cancellation).GetAsyncEnumerator(cancellation);
             await using (batches.ConfigureAwait(false))

@@ -28,8 +28,11 @@ public sealed record WatchOptions
     /// <summary>The history that <see cref="StartRevision"/> belongs to; null for the current one.</summary>
     internal Epoch? Epoch { get; init; }
 
-    /// <summary>The newest change that the reader knows from before <see cref="StartRevision"/>.</summary>
-    internal WatchEvent? NewestKnown { get; init; }
+    /// <summary>What the reader knows from before <see cref="StartRevision"/>.</summary>
+    internal KnownContent? Known { get; init; }
+
+    /// <summary>When it read that, in <see cref="Calls.ClockReading.Milliseconds"/>.</summary>
+    internal long ReadAt { get; init; } = long.MaxValue;
 
     internal WatchRequest ToRequest(KeyRange range, long next)
     {

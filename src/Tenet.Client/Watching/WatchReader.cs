@@ -20,10 +20,10 @@ internal sealed class WatchReader : IAsyncDisposable
     private readonly Epoch _epoch;
     private readonly ILogger _log;
     private readonly WatchPosition _position;
+    private readonly KnownContent _known;
     private readonly CancellationToken _caller;
     private readonly CancellationTokenSource _stop;
     private RoutedDuplexCall<WatchRequest, WatchResponse>? _call;
-    private WatchEvent? _lastDelivered;
     private bool _hasResumed;
     private long _floor;
     private int _failures;
@@ -31,12 +31,15 @@ internal sealed class WatchReader : IAsyncDisposable
     public WatchReader(ClientInvoker invoker, KeyRange range, WatchOptions options, ILogger log, CancellationToken cancellation)
     {
         (_invoker, _range, _options, _log, _caller) = (invoker, range, options, log, cancellation);
-        (_epoch, _lastDelivered) = (options.Epoch ?? History.Current, options.NewestKnown);
+        (_epoch, _known) = (options.Epoch ?? History.Current, options.Known ?? new KnownContent(null, null));
         _position = new WatchPosition(options.StartRevision);
         _stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _epoch.Ended);
     }
 
     private ClusterHistory History => _invoker.Pool.History!;
+
+    /// <summary>The application may take any time between a snapshot and the first stream.</summary>
+    private bool MayHaveMissedRestore => _hasResumed || _call!.Endpoint.Channel.ConnectedAt > _options.ReadAt;
 
     /// <summary>Gets the next batch; null if the history changed before the watch had a position in it.</summary>
     public async ValueTask<WatchBatch?> NextAsync()
@@ -75,8 +78,8 @@ internal sealed class WatchReader : IAsyncDisposable
         if (!response.Created)
             _failures = 0;
         WatchBatch? batch = _position.Process(response, _options.Progress);
-        if (batch is { Events: [.., var last] })
-            _lastDelivered = last;
+        if (batch is not null)
+            _known.Add(batch);
         return batch;
     }
 
@@ -138,41 +141,23 @@ internal sealed class WatchReader : IAsyncDisposable
         if (!_range.Key.IsEmpty)
             _invoker.Service.Key = ByteString.CopyFrom([.. Bytes.Of(_invoker.Keys.Prefix).Span, .. _range.Key.Span]);
         _call!.Endpoint.ClusterId = created.ClusterId;
-        if (!_epoch.TryRecord(created, _floor))
+
+        // A proxy may name a revision that nobody has reached, so this header is only compared. A read finds the true one where it matters.
+        if (!_epoch.Fits(created, _floor) || (_epoch.Start is not null && StartsAheadOfEpoch(created)))
             await ExamineAsync().ConfigureAwait(false);
+        else if (StartsAheadOfEpoch(created))
+            _ = History.TryExamineAsync(_call.Endpoint);
 
         // The application has read before the last restore, and starts its watch after it.
-        if (_epoch.Start is { } change && _position.Next - 1 > _epoch.Revision && _position.Next - 1 <= change.OldRevision)
-        {
-            await ExamineAsync().ConfigureAwait(false);
-            if (_position.Next - 1 > _epoch.Revision)
-                throw new HistoryChangedException(change, _position.Next);
-        }
-
-        if (_hasResumed && _lastDelivered is { } last && await IsUndoneAsync(last).ConfigureAwait(false))
-            History.End(_epoch, created);
+        if (_epoch.Start is { } change && StartsAheadOfEpoch(created) && _position.Next > 0 && _position.Next - 1 <= change.OldRevision)
+            throw new HistoryChangedException(change, _position.Next);
+        if (MayHaveMissedRestore && await _known.DiffersAsync(new Kv(_invoker, CallOptions.Waiting), _range, _position.Next - 1, _stop.Token).ConfigureAwait(false))
+            await EndEpochAsync().ConfigureAwait(false);
     }
+
+    private bool StartsAheadOfEpoch(ResponseHeader created) => (_position.Next == 0 ? created.Revision : _position.Next - 1) > _epoch.Revision;
+
+    private async Task EndEpochAsync() => History.End(_epoch, await History.IdentifyAsync(_call!.Endpoint).WaitAsync(_stop.Token).ConfigureAwait(false));
 
     private Task ExamineAsync() => History.ExamineAsync(_call!.Endpoint).WaitAsync(_stop.Token);
-
-    /// <summary>
-    /// A restore may keep the cluster ID, and the revision may pass the watch's position before the client is back. Only the content shows
-    /// that. If any delivered change was undone, the last one was.
-    /// </summary>
-    private async Task<bool> IsUndoneAsync(WatchEvent last)
-    {
-        try
-        {
-            RangeOptions then = new() { Revision = last.Item.ModRevision };
-            KeyValue? stored = await new Kv(_invoker, CallOptions.Waiting).GetAsync(last.Item.Key, then, _stop.Token).ConfigureAwait(false);
-            if (last.Kind == WatchEventKind.Delete)
-                return stored is not null;
-            return stored?.ModRevision != last.Item.ModRevision || !stored.Value.Span.SequenceEqual(last.Item.Value.Span);
-        }
-        catch (CallException refusal) when (!FailureKinds.IsTemporary(refusal))
-        {
-            // Usually that revision is compacted, which is no evidence.
-            return false;
-        }
-    }
 }

@@ -146,6 +146,12 @@ internal sealed class SharedWatch
                     while (await call.ReadAsync(cancellation) is { } response)
                     {
                         pause = PauseMin;
+                        if (_group.Range.Caller.WantsLeader && MayBeRestored(response))
+                        {
+                            FailAll(new EtcdError(StatusCode.Unavailable, "grpc-proxy: the cluster may have been restored; watch again").ToException());
+                            return true;
+                        }
+
                         if (!Handle(response))
                             return true;
                         await LetSoleWatcherReadAsync(cancellation);
@@ -175,6 +181,10 @@ internal sealed class SharedWatch
             }
         }
     }
+
+    /// <summary>True if the watch was reopened in another cluster or at a lower revision. Only its callers can tell a restore from a member that lags.</summary>
+    private bool MayBeRestored(WatchResponse response) =>
+        response is { Created: true, Canceled: false, Header: { } header } && _latest.ClusterId != 0 && (header.ClusterId != _latest.ClusterId || header.Revision < _latest.Revision);
 
     private async Task AskAsync(IDuplexCall<WatchRequest, WatchResponse> call, CancellationToken over)
     {

@@ -17,6 +17,9 @@ internal sealed class ChannelConnections(TimeProvider time) : IDisposable
     /// <summary>When bytes last arrived, in <see cref="ClockReading.Milliseconds"/>.</summary>
     public long LastHeard => Volatile.Read(ref _lastHeard);
 
+    /// <summary>When the newest connection was opened.</summary>
+    public long ConnectedAt { get; private set; }
+
     /// <summary>Cancelled when the next connection is open, before it can carry a request.</summary>
     public CancellationToken NextGreeting => Volatile.Read(ref _nextGreeting).Token;
 
@@ -27,6 +30,7 @@ internal sealed class ChannelConnections(TimeProvider time) : IDisposable
     public void Add(GreetedConnection connection)
     {
         Heard();
+        ConnectedAt = LastHeard;
         lock (_lock)
         {
             ObjectDisposedException.ThrowIf(_disposed.IsCancellationRequested, this);
