@@ -1,4 +1,3 @@
-using Tenet.Client.Calls;
 using Tenet.Client.Tests.Servers;
 using Tenet.Protocol.Errors;
 

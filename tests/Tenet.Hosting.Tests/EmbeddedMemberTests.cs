@@ -84,7 +84,7 @@ public sealed class EmbeddedMemberTests : IDisposable
         await using TenetClient client = member.CreateClient();
         await client.PutAsync("a", "1");
         await member.StopAsync();
-        CallException refused = await Assert.ThrowsAsync<CallException>(() => client.PutAsync("a", "2", new CallOptions { Timeout = TimeSpan.FromMilliseconds(200) }));
+        CallException refused = await Assert.ThrowsAsync<UnavailableException>(() => client.PutAsync("a", "2", new CallOptions { Timeout = TimeSpan.FromMilliseconds(200) }));
         Assert.True(refused.Code is Protocol.Errors.StatusCode.Unavailable or Protocol.Errors.StatusCode.DeadlineExceeded, refused.Message);
         Assert.Throws<IOException>(() => member.Connect());
     }
@@ -98,7 +98,7 @@ public sealed class EmbeddedMemberTests : IDisposable
         await using TenetClient client = member.CreateClient();
         await client.PutAsync("a", "1");
         failing.Fail("input/output error");
-        await Assert.ThrowsAsync<CallException>(() => client.PutAsync("a", "2", new CallOptions { Timeout = Eventually.Limit }));
+        await Assert.ThrowsAnyAsync<CallException>(() => client.PutAsync("a", "2", new CallOptions { Timeout = Eventually.Limit }));
         Assert.StartsWith("the member stops: the disk failed: input/output error", await member.Failure.WaitAsync(TimeSpan.FromSeconds(60)));
         Assert.NotNull(await member.CheckLiveAsync());
     }

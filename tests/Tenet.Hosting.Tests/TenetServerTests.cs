@@ -59,7 +59,7 @@ public sealed class TenetServerTests
         await using TenetClient client = server.CreateClient();
         await client.PutAsync("a", "1");
         failing.Fail("input/output error");
-        await Assert.ThrowsAsync<CallException>(() => client.PutAsync("a", "2", new CallOptions { Timeout = Eventually.Limit }));
+        await Assert.ThrowsAnyAsync<CallException>(() => client.PutAsync("a", "2", new CallOptions { Timeout = Eventually.Limit }));
         Assert.Contains("the disk failed", await server.Failure.WaitAsync(MaxWait));
         Assert.Equal(HealthStatus.Unhealthy, (await HealthAsync(host))["tenet-live"]);
         Assert.Contains(lines.All, static line => line.StartsWith("Critical Tenet the member has failed", StringComparison.Ordinal));

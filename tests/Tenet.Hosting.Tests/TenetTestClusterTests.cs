@@ -72,7 +72,7 @@ public sealed class TenetTestClusterTests
         await using TenetClient ofOthers = cluster[leader].CreateClient();
         await ofOthers.PutAsync("a", "meanwhile");
         // A key of its own: a write that timed out may still come about once the network is whole.
-        await Assert.ThrowsAsync<CallException>(() => ofCutOff.PutAsync("b", "unanswered", ShortTimeout));
+        await Assert.ThrowsAnyAsync<CallException>(() => ofCutOff.PutAsync("b", "unanswered", ShortTimeout));
         Assert.Equal("before", await ofCutOff.GetAsync("a", serializable: true));
         Assert.Null(await ofCutOff.GetAsync("b", serializable: true));
         cluster.Heal();
