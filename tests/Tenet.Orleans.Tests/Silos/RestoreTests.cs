@@ -34,6 +34,25 @@ public sealed class RestoreTests
     }
 
     [Fact]
+    [Trait("Run", "Long")]
+    public async Task Silos_that_join_and_leave_together_are_not_taken_for_a_restore()
+    {
+        await using TenetTestCluster cluster = await TenetTestCluster.StartAsync(1);
+        await using TestSilo staying = await TestSilo.StartAsync(cluster.CreateClient(), "shop");
+
+        Task others = Task.WhenAll(Enumerable.Range(0, 4).Select(async _ =>
+        {
+            await using TestSilo silo = await TestSilo.StartAsync(cluster.CreateClient(), "shop");
+            await silo.MembershipAsync();
+        }));
+        while (!others.IsCompleted)
+            await staying.Service<IMembershipTable>().CleanupDefunctSiloEntriesAsync(DateTimeOffset.UtcNow, CancellationToken.None);
+
+        await others;
+        Assert.Null(staying.FatalError);
+    }
+
+    [Fact]
     public async Task With_the_same_table_the_silo_goes_on_and_a_grain_takes_the_restored_state()
     {
         await using TenetTestCluster cluster = await TenetTestCluster.StartAsync(1);
