@@ -7,7 +7,6 @@ using OpenTelemetry;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Trace;
 using Tenet.Client;
-using Tenet.Client.Calls;
 
 namespace Tenet.Aspire.Hosting.Tests;
 
@@ -27,7 +26,7 @@ public sealed class ServiceDefaultsTests
         project.AddTenetClient("etcd", static options => options.CallTimeout = TimeSpan.FromMilliseconds(100));
         using IHost host = project.Build();
         await host.StartAsync();
-        await Assert.ThrowsAsync<CallException>(() => host.Services.GetRequiredService<TenetClient>().Kv.PutAsync("greeting", "hello"));
+        await Assert.ThrowsAsync<UnavailableException>(() => host.Services.GetRequiredService<TenetClient>().Kv.PutAsync("greeting", "hello"));
         HealthReport health = await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
         host.Services.GetRequiredService<MeterProvider>().ForceFlush();
 

@@ -4,7 +4,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
-using Tenet.Client.Calls;
 using Tenet.Client.Tests.Servers;
 using Tenet.Hosting;
 using Tenet.Server;

@@ -41,6 +41,17 @@ public sealed class Txn
         return this;
     }
 
+    // C# 12, the default of .NET 8, knows params only for arrays.
+
+    /// <inheritdoc cref="If(ReadOnlySpan{Condition})"/>
+    public Txn If(params Condition[] conditions) => If(new ReadOnlySpan<Condition>(conditions));
+
+    /// <inheritdoc cref="Then(ReadOnlySpan{Operation})"/>
+    public Txn Then(params Operation[] operations) => Then(new ReadOnlySpan<Operation>(operations));
+
+    /// <inheritdoc cref="Else(ReadOnlySpan{Operation})"/>
+    public Txn Else(params Operation[] operations) => Else(new ReadOnlySpan<Operation>(operations));
+
     /// <summary>Executes the transaction. It is not repeated if it may have been executed.</summary>
     public async Task<TxnResult> CommitAsync(CancellationToken cancellation = default) =>
         TxnResult.From(await _invoker.UnaryAsync(KvMethods.Txn, Message, _options, cancellation).ConfigureAwait(false));

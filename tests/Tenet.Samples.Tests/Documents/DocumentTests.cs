@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Microsoft.CodeAnalysis.CSharp;
 using Tenet.Samples.Tests.Packages;
 
 namespace Tenet.Samples.Tests.Documents;
@@ -17,6 +18,12 @@ public sealed partial class DocumentTests
         string[] errors = Example.Errors(Snippets.Source(Document.Blocks(document, "csharp")));
         Assert.True(errors.Length == 0, string.Join('\n', errors));
     }
+
+    [Theory]
+    [InlineData("docs/client-guide.md")]
+    [InlineData("src/Tenet.Client/README.md")]
+    public void The_examples_of_the_client_compile_with_the_csharp_of_dotnet_8(string document) =>
+        Assert.Empty(Example.Errors(Snippets.Source(Document.Blocks(document, "csharp")), LanguageVersion.CSharp12));
 
     [Theory]
     [InlineData("README.md")]

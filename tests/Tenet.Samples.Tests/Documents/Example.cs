@@ -20,7 +20,8 @@ internal static class Example
     private static readonly string[] s_implicitForWeb =
         [.. s_implicit, "Microsoft.Extensions.Configuration", "Microsoft.Extensions.DependencyInjection", "Microsoft.Extensions.Hosting", "Microsoft.Extensions.Logging"];
 
-    public static string[] Errors(string code) => Describe(Compile(code, OutputKind.DynamicallyLinkedLibrary).GetDiagnostics(), DiagnosticSeverity.Error);
+    public static string[] Errors(string code, LanguageVersion language = default) =>
+        Describe(Compile(code, OutputKind.DynamicallyLinkedLibrary, language).GetDiagnostics(), DiagnosticSeverity.Error);
 
     public static Assembly Load(string code, OutputKind kind)
     {
@@ -38,7 +39,7 @@ internal static class Example
         return (List<string>)assembly.GetType("Console")!.GetField("Lines")!.GetValue(null)!;
     }
 
-    private static CSharpCompilation Compile(string code, OutputKind kind)
+    private static CSharpCompilation Compile(string code, OutputKind kind, LanguageVersion language = default)
     {
         string[] lines = code.Split('\n');
         string[] namespaces = lines.Contains("#:sdk Microsoft.NET.Sdk.Web") ? s_implicitForWeb : s_implicit;
@@ -46,7 +47,7 @@ internal static class Example
         string withoutDirectives = string.Join('\n', lines.Where(static line => !line.StartsWith("#:", StringComparison.Ordinal)));
         return CSharpCompilation.Create(
             $"Example-{Guid.NewGuid()}",
-            [CSharpSyntaxTree.ParseText(withoutDirectives), CSharpSyntaxTree.ParseText(usings)],
+            [CSharpSyntaxTree.ParseText(withoutDirectives, new(language)), CSharpSyntaxTree.ParseText(usings, new(language))],
             Document.Libraries,
             new CSharpCompilationOptions(kind, nullableContextOptions: NullableContextOptions.Enable));
     }
