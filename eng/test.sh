@@ -2,7 +2,7 @@
 # Runs tests that have been built in Release. Result files go to artifacts/test-results, where eng/test-report.sh reads them.
 #   usage: eng/test.sh projects|programs FILTER [options of dotnet test]
 #   projects   the tests of each project
-#   programs   the tests of packages, interop and field. The last two start the programs in TENET_PROGRAMS, if it is set
+#   programs   the tests of packages, interop, failures and field. The last three start the programs in TENET_PROGRAMS, if it is set
 #   FILTER     a filter of dotnet test, such as Run!=Long
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
@@ -39,7 +39,7 @@ projects() {
   for project in tests/Tenet.{Simulation,Console,Client,Rpc,Server,Wal,State,Transport,Fuzz}.Tests tests/*.Tests; do
     [[ $filter != Run=Long* ]] || grep -rqF 'Trait("Run", "Long")' "$project" --include='*.cs' || continue
     echo "${project#tests/}"
-  done | awk '!seen[$0]++' | grep -v -x Tenet.Interop.Tests
+  done | awk '!seen[$0]++' | grep -v -x -e Tenet.Interop.Tests -e Tenet.Failures.Tests
 }
 
 packing=Tenet.Samples.Tests.Packages.
@@ -56,6 +56,7 @@ case $stage in
     [[ -n ${TENET_PROGRAMS:-} ]] || wait
     run Tenet.Interop.Tests interop "FullyQualifiedName!~$field"
     wait
+    run Tenet.Failures.Tests failures
     # The field tests bring their own load.
     run Tenet.Interop.Tests field "FullyQualifiedName~$field" ;;
   *)
