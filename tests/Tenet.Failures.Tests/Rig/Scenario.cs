@@ -143,6 +143,6 @@ internal sealed class Scenario(Site site, Failure failure, RestoreKind restore)
     private Task DuringAsync(TimeSpan atLeast = default) => Task.WhenAll(EachAsync(static subject => subject.DuringAsync()), Task.Delay(atLeast));
 
     /// <summary>A subject that fails leaves the scenario, and the others go on.</summary>
-    private Task EachAsync(Func<Subject, Task> step) => Task.WhenAll(_subjects.Values.Select(async subject =>
+    private async Task EachAsync(Func<Subject, Task> step) => await Task.WhenAll(_subjects.Values.Select(async subject =>
         subject.Fault ??= await Record.ExceptionAsync(() => Task.Run(() => step(subject)).WaitAsync(2 * Wait.Limit))));
 }

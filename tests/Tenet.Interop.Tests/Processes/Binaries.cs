@@ -10,7 +10,7 @@ internal static class Binaries
     /// <summary>Real etcd, an older one (3.5.16).</summary>
     public static ServerBinary OldEtcd { get; } = ServerBinary.Etcd("etcd 3.5.16", EtcdPrograms.Old("etcd"));
 
-    /// <summary>Real etcd 3.6, which not every machine has; see <see cref="NewerEtcdDataAttribute"/>.</summary>
+    /// <summary>Real etcd 3.6, which not every machine has; see <c>NewerEtcdDataAttribute</c>.</summary>
     public static ServerBinary Etcd36 { get; } = ServerBinary.Etcd("etcd 3.6", EtcdPrograms.Of("3.6", "etcd"), "3.6");
 
     /// <summary>Real etcd 3.7, likewise.</summary>
