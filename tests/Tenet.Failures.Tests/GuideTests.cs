@@ -7,7 +7,7 @@ public sealed class GuideTests
     {
         string[][] table =
         [
-            .. File.ReadLines(Path.Combine(SourceTree.Root, "docs", "client-guide.md"))
+            .. File.ReadLines(Path.Combine(SourceTree.Root, "docs/client-guide.md"))
                 .SkipWhile(static line => line != "## What the application sees")
                 .SkipWhile(static line => !line.StartsWith('|'))
                 .TakeWhile(static line => line.StartsWith('|'))
