@@ -60,6 +60,22 @@ public sealed class RenewalTests
         }
     }
 
+    [Fact]
+    public async Task A_lock_that_is_released_during_an_outage_is_free_when_the_cluster_is_back()
+    {
+        await using TestServer server = await TestServer.StartAsync(ServerKind.Tenet);
+        await using TenetClient client = server.Client(_clock);
+        HeldLock held = await client.Locks.AcquireAsync("job", new LockOptions { TimeToLive = s_timeToLive });
+        await server.StopAsync();
+        Task releasing = held.DisposeAsync().AsTask();
+        await _clock.AdvanceUntilAsync("the release has timed out", () => releasing.IsCompleted);
+        await server.StartAsync();
+        await using TenetClient other = server.Client();
+        Task<HeldLock> next = other.Locks.AcquireAsync("job");
+        await _clock.AdvanceUntilAsync("another client has the lock", () => next.IsCompleted);
+        Assert.True((await next).IsHeld);
+    }
+
     private async Task RenewAsync(params KeptLease[] leases)
     {
         long due = leases.Max(static lease => lease.NextRenewal);

@@ -8,6 +8,12 @@ namespace Tenet.Client;
 public sealed record HistoryChange(ulong OldClusterId, long OldRevision, ulong NewClusterId, long NewRevision)
 {
     /// <summary>Describes the change, for logs and exceptions.</summary>
-    public override string ToString() =>
-        $"the cluster was restored or replaced: it was {OldClusterId:x} at revision {OldRevision}, and is {NewClusterId:x} at revision {NewRevision}";
+    public override string ToString() => $"the cluster was restored or replaced: {Evidence()}";
+
+    private string Evidence()
+    {
+        if (NewClusterId != OldClusterId)
+            return $"its ID changed from {OldClusterId:x} to {NewClusterId:x}";
+        return NewRevision < OldRevision ? $"its revision went back from {OldRevision} to {NewRevision}" : $"its history up to revision {OldRevision} is not the one that this client saw";
+    }
 }

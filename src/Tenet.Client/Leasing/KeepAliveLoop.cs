@@ -20,6 +20,7 @@ internal sealed class KeepAliveLoop : IDisposable
     private readonly ILogger _log;
     private readonly object _monitor = new();
     private readonly Dictionary<long, KeptLease> _leases = [];
+    private Task _lastRevocation = Task.CompletedTask;
     private long _wakeAt = long.MaxValue;
     private bool _isWoken;
     private bool _runs;
@@ -58,6 +59,16 @@ internal sealed class KeepAliveLoop : IDisposable
         {
             if (_leases.TryGetValue(lease.Id, out KeptLease? known) && known == lease)
                 _leases.Remove(lease.Id);
+        }
+    }
+
+    /// <summary>Starts a revocation that awaits the one before, so that thousands of lost leases do not all retry during an outage.</summary>
+    public void RevokeLater(Func<Task, Task> revoke)
+    {
+        lock (_monitor)
+        {
+            Task before = _lastRevocation;
+            _lastRevocation = Task.Run(() => revoke(before));
         }
     }
 

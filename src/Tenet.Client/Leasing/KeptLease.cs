@@ -13,6 +13,8 @@ namespace Tenet.Client;
 /// </summary>
 public sealed class KeptLease : IAsyncDisposable
 {
+    private static readonly TimeSpan s_lateRevocationLimit = TimeSpan.FromMinutes(10);
+
     private readonly KeepAliveLoop _loop;
     private readonly Leases _leases;
     private readonly TimeProvider _time;
@@ -89,7 +91,8 @@ public sealed class KeptLease : IAsyncDisposable
             await CancelLostAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Cancels <see cref="Lost"/>, then revokes the lease. If no member can be reached, the lease expires by itself.</summary>
+    /// <summary>Cancels <see cref="Lost"/>, then revokes the lease. If no member can be reached, the lease expires by itself; one from
+    /// <see cref="Leases.HoldAsync(TimeSpan, CancellationToken)"/> is still revoked if the cluster is back within ten minutes.</summary>
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref _released, 1) != 0)
@@ -97,14 +100,14 @@ public sealed class KeptLease : IAsyncDisposable
         if (TryEnd())
         {
             await CancelLostAsync().ConfigureAwait(false);
-            if (_isOwn || !Epoch.HasEnded)
-                await RevokeAsync(options: null).ConfigureAwait(false);
+            bool isSameLease = _isOwn || !Epoch.HasEnded;
+            if (isSameLease && await TryRevokeAsync(options: null, TimeToLive, Task.CompletedTask).ConfigureAwait(false))
+                return;
         }
-        else if (_isOwn)
-        {
-            // A restore or an election may have given the lost lease a whole new TTL, for which others would wait.
-            _ = RevokeAsync(CallOptions.Waiting);
-        }
+
+        // The election after an outage, or a restore, gives the lease a whole new TTL, for which others would wait.
+        if (_isOwn)
+            _loop.RevokeLater(turn => TryRevokeAsync(CallOptions.Waiting, s_lateRevocationLimit, turn));
     }
 
     /// <summary>True if the lease should be part of a round of renewals that starts now.</summary>
@@ -208,17 +211,21 @@ public sealed class KeptLease : IAsyncDisposable
         _lost.Dispose();
     }
 
-    private async Task RevokeAsync(CallOptions? options)
+    /// <summary>Revokes the lease when <paramref name="turn"/> has completed. False if the cluster has not answered in time.</summary>
+    private async Task<bool> TryRevokeAsync(CallOptions? options, TimeSpan timeout, Task turn)
     {
-        // After that time it has expired by itself. Timers accept no more than 49 days.
-        using CancellationTokenSource limit = new(TimeSpan.FromMilliseconds(Math.Min(TimeToLive.TotalMilliseconds, int.MaxValue)), _time);
+        // Timers accept no more than 49 days.
+        using CancellationTokenSource limit = new(TimeSpan.FromMilliseconds(Math.Min(timeout.TotalMilliseconds, int.MaxValue)), _time);
+        await turn.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         try
         {
             await _leases.RevokeAsync(Id, options, limit.Token).ConfigureAwait(false);
+            return true;
         }
         catch (Exception failure) when (failure is CallException or OperationCanceledException)
         {
             _log.LogDebug("lease {Lease} was not revoked: {Reason}", Id.ToString("x", null), failure.Message);
+            return failure is CallException refusal && !FailureKinds.IsTemporary(refusal);
         }
     }
 
