@@ -1,3 +1,4 @@
+using Tenet.Client.Tests.Faults;
 using Tenet.Client.Tests.Servers;
 
 namespace Tenet.Client.Tests;
@@ -13,7 +14,8 @@ public sealed class BlockedPoolTests
     public async Task A_lock_holder_is_notified_of_its_loss_while_the_thread_pool_is_blocked(bool systemClock)
     {
         await using TestServer server = await TestServer.StartAsync(ServerKind.Tenet);
-        await using TenetClient client = server.Client(options => options.TimeProvider = systemClock ? TimeProvider.System : new OwnClock());
+        BlockableLink link = new();
+        await using TenetClient client = server.Client(options => (options.TimeProvider, options.Connect) = (systemClock ? TimeProvider.System : new OwnClock(), link.Over(null)));
 
         // The alarm's thread sleeps in real time, so the TTL is real. A lock that a busy machine loses earlier shows nothing.
         await Eventually.TrueAsync("a lock is held when the pool becomes blocked", async _ =>
@@ -23,8 +25,11 @@ public sealed class BlockedPoolTests
                 await using HeldLock held = await client.Locks.AcquireAsync("job", new LockOptions { TimeToLive = TimeSpan.FromSeconds(2) });
                 return WhilePoolIsBlocked(() =>
                 {
+                    // A blocked pool alone stops no renewal.
+                    link.Block();
                     bool wasHeld = held.IsHeld;
                     Assert.True(!wasHeld || held.Lost.WaitHandle.WaitOne(Eventually.Limit), "the holder was not notified");
+                    link.Unblock();
                     return wasHeld;
                 });
             }

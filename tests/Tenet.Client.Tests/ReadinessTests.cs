@@ -66,10 +66,10 @@ public sealed class ReadinessTests(SharedServers servers)
         await using TenetClient client = await LinkedClientAsync(kind);
         _links["a:1"].Block();
 
-        // Calls take turns, so one of each pair meets the frozen endpoint.
-        Task reads = Task.WhenAll(client.Kv.GetAsync("ready"), client.Kv.GetAsync("ready"));
+        // Calls take turns, so one of each pair meets the frozen endpoint. The read waits there behind the blocked write.
         Task[] writes = [client.Kv.PutAsync("ready", ""), client.Kv.PutAsync("ready", "")];
         await await Task.WhenAny(writes);
+        Task reads = Task.WhenAll(client.Kv.GetAsync("ready"), client.Kv.GetAsync("ready"));
         await _clock.AdvanceUntilAsync("the calls have ended", () => reads.IsCompleted && writes.All(static write => write.IsCompleted));
         await reads;
         Assert.IsType<OutcomeUnknownException>(Assert.Single(writes, static write => write.IsFaulted).Exception!.InnerException);

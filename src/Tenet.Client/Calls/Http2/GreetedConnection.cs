@@ -15,7 +15,7 @@ internal sealed class GreetedConnection(Stream inner, ChannelConnections owner, 
 
     private readonly TaskCompletionSource _greeted = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Never disposed, and it owns no timer: reads may still use its token.</summary>
+    /// <summary>Ends reads and writes, which disposing a custom stream may not do. It is never disposed, and it owns no timer.</summary>
     private readonly CancellationTokenSource _closed = new();
     private ReadOnlyMemory<byte> _readAhead;
     private volatile IOException? _closeReason;
@@ -25,7 +25,7 @@ internal sealed class GreetedConnection(Stream inner, ChannelConnections owner, 
     public override bool CanWrite => true;
 
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
-        _greeted.Task.IsCompleted ? inner.WriteAsync(buffer, cancellationToken) : GreetAsync(buffer, cancellationToken);
+        _greeted.Task.IsCompleted ? inner.WriteAsync(buffer, _closed.Token) : GreetAsync(buffer, cancellationToken);
 
     public override Task FlushAsync(CancellationToken cancellationToken) => inner.FlushAsync(cancellationToken);
 
