@@ -42,7 +42,9 @@ internal sealed class ServiceCheck(Credentials credentials, TenetClientOptions o
         }
         catch (CallException failure)
         {
-            if (HasSimpleToken && (failure.Code == StatusCode.DeadlineExceeded || credentials.IsRefusal(failure.Message)))
+            // If the server's timer fires before the client's, the deadline may arrive as a reset of the stream.
+            bool hasTimedOut = FailureKinds.MayHaveRun(failure) && failure.Code != StatusCode.Unavailable;
+            if (HasSimpleToken && (hasTimedOut || credentials.IsRefusal(failure.Message)))
                 credentials.Forget(token);
         }
 
