@@ -35,6 +35,9 @@ public sealed partial class AlertMetricsTests
         }
 
         await Eventually.TrueAsync("the watch has ended", async _ => (await Page.ReadAsync(server.Endpoint)).Has("grpc_server_handled_total", "grpc_service=\"etcdserverpb.Watch\""));
+
+        // A fast machine gets here before the first batch is due.
+        await Eventually.TrueAsync("a batch is committed", async _ => (await Page.ReadAsync(server.Endpoint)).Has("etcd_disk_backend_commit_duration_seconds_bucket", "+Inf"));
         StatusResponse status = (await server.Client.StatusAsync()).Value;
         Page page = await Page.ReadAsync(server.Endpoint);
 
