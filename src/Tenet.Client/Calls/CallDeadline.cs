@@ -8,11 +8,16 @@ namespace Tenet.Client.Calls;
 internal sealed class CallDeadline : IDisposable
 {
     private const int KeptMax = 1024;
+
+    /// <summary>The system's tick count is up to 16 ms behind.</summary>
+    private const int ClockStepMilliseconds = 20;
+
     private static readonly ConcurrentQueue<CallDeadline> Kept = new();
 
     private readonly CancellationTokenSource _source;
     private readonly bool _isReusable;
     private CancellationTokenRegistration _registration;
+    private long _endsAt;
 
     private CallDeadline(CancellationTokenSource source, bool isReusable) => (_source, _isReusable) = (source, isReusable);
 
@@ -25,9 +30,13 @@ internal sealed class CallDeadline : IDisposable
 
         // Only a source with the system's timer can be reset.
         CallDeadline deadline = time == TimeProvider.System ? Reuse(timeout) : new(new CancellationTokenSource(timeout, time), isReusable: false);
+        deadline._endsAt = time.Milliseconds() + (long)timeout.TotalMilliseconds;
         deadline._registration = caller.UnsafeRegister(static source => ((CancellationTokenSource)source!).Cancel(), deadline._source);
         return deadline;
     }
+
+    /// <summary>True if the time is up, even if the timer has not fired yet.</summary>
+    public bool IsDue(TimeProvider time) => time.Milliseconds() >= _endsAt - ClockStepMilliseconds;
 
     /// <summary>Returns the instance for use by other calls.</summary>
     public void Dispose()

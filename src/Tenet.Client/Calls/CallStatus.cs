@@ -13,6 +13,9 @@ internal static class CallStatus
     /// <summary>The text for a call of a disposed client.</summary>
     public const string Closing = "grpc: the client connection is closing";
 
+    /// <summary>HTTP/2's CANCEL.</summary>
+    private const long Cancel = 8;
+
     /// <summary>HTTP/2's ENHANCE_YOUR_CALM.</summary>
     private const long EnhanceYourCalm = 11;
 
@@ -66,7 +69,7 @@ internal static class CallStatus
             return NotConnected($"transport: authentication handshake failed: {FailureText.Of(failure)}", failure);
         if (failure is OperationCanceledException { InnerException: TimeoutException })
             return NotConnected("transport: authentication handshake failed: context deadline exceeded", failure);
-        HttpProtocolException? protocol = failure as HttpProtocolException ?? failure.InnerException as HttpProtocolException;
+        HttpProtocolException? protocol = ProtocolErrorOf(failure);
         if (protocol is not null && EndsConnection(protocol))
         {
             return new CallException(
@@ -85,6 +88,9 @@ internal static class CallStatus
             : NotConnected($"error reading server preface: {why}", failure);
     }
 
+    /// <summary>True if the server has reset the stream with CANCEL.</summary>
+    public static bool IsCancelledByServer(Exception failure) => ProtocolErrorOf(failure) is { ErrorCode: Cancel };
+
     /// <summary>True if the server closed the connection because it received too many pings.</summary>
     public static bool IsTooManyPings(CallException end)
     {
@@ -101,6 +107,8 @@ internal static class CallStatus
     /// True if the whole connection ended, which says nothing about the call. Only the text distinguishes that from the end of a stream.
     /// </summary>
     private static bool EndsConnection(HttpProtocolException failure) => failure.Message.Contains("connection", StringComparison.Ordinal);
+
+    private static HttpProtocolException? ProtocolErrorOf(Exception failure) => failure as HttpProtocolException ?? failure.InnerException as HttpProtocolException;
 
     private static CallException NotConnected(string description, Exception failure) =>
         new(StatusCode.Unavailable, $"connection error: desc = {GoText.Quote(description)}", failure) { NeverSent = true };
@@ -137,7 +145,7 @@ internal static class CallStatus
     {
         0 => null,
         7 => StatusCode.Unavailable,
-        8 => StatusCode.Cancelled,
+        Cancel => StatusCode.Cancelled,
         EnhanceYourCalm => StatusCode.ResourceExhausted,
         12 => StatusCode.PermissionDenied,
         _ => StatusCode.Internal,
@@ -151,7 +159,7 @@ internal static class CallStatus
         3 => "FLOW_CONTROL_ERROR",
         5 => "STREAM_CLOSED",
         7 => "REFUSED_STREAM",
-        8 => "CANCEL",
+        Cancel => "CANCEL",
         EnhanceYourCalm => "ENHANCE_YOUR_CALM",
         12 => "INADEQUATE_SECURITY",
         _ => code.ToString(CultureInfo.InvariantCulture),

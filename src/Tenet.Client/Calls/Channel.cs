@@ -172,6 +172,11 @@ public sealed partial class Channel : ICallInvoker, IAsyncDisposable, IDisposabl
         {
             throw CallStatus.DeadlineExceeded(failure);
         }
+        catch (Exception failure) when (deadline is not null && deadline.IsDue(Time) && CallStatus.IsCancelledByServer(failure))
+        {
+            // etcd resets the stream at the deadline, and its timer may fire before the client's.
+            throw CallStatus.DeadlineExceeded(failure);
+        }
         catch (Exception failure) when (failure is not CallException)
         {
             throw Failed(failure, wasSent || content is { WasSent: true });

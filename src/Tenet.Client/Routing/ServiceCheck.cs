@@ -42,7 +42,7 @@ internal sealed class ServiceCheck(Credentials credentials, TenetClientOptions o
         }
         catch (CallException failure)
         {
-            // If the server's timer fires before the client's, the deadline may arrive as a reset of the stream.
+            // etcd and its proxies report a timeout with several codes.
             bool hasTimedOut = FailureKinds.MayHaveRun(failure) && failure.Code != StatusCode.Unavailable;
             if (HasSimpleToken && (hasTimedOut || credentials.IsRefusal(failure.Message)))
                 credentials.Forget(token);
