@@ -1,3 +1,6 @@
+using System.Net;
+using System.Net.Sockets;
+using Tenet.Client.Calls;
 using Tenet.Client.Tests.Faults;
 using Tenet.Client.Tests.Servers;
 
@@ -74,6 +77,32 @@ public sealed class RenewalTests
         Task<HeldLock> next = other.Locks.AcquireAsync("job");
         await _clock.AdvanceUntilAsync("another client has the lock", () => next.IsCompleted);
         Assert.True((await next).IsHeld);
+    }
+
+    [Fact]
+    public async Task A_name_server_that_hangs_fails_the_attempt_and_its_late_answer_is_used()
+    {
+        using TcpListener member = new(IPAddress.Loopback, 0);
+        member.Start();
+        using ManualResetEventSlim answers = new();
+        int lookups = 0;
+        Dialer dialer = new(EndpointAddress.Parse($"member.test:{((IPEndPoint)member.LocalEndpoint).Port}", false), new ChannelOptions(), new())
+        {
+            Resolve = _ =>
+            {
+                Interlocked.Increment(ref lookups);
+                answers.Wait(Eventually.Limit);
+                return [IPAddress.Loopback];
+            },
+        };
+        await Assert.ThrowsAsync<DialException>(ConnectAsync);
+        await Assert.ThrowsAsync<DialException>(ConnectAsync);
+
+        answers.Set();
+        await Eventually.TrueAsync("the member is reached", async _ => await Record.ExceptionAsync(ConnectAsync) is null);
+        Assert.Equal(1, lookups);
+
+        async Task ConnectAsync() => await (await dialer.ConnectBlockingAsync(failures: 1, CancellationToken.None)).DisposeAsync();
     }
 
     private async Task RenewAsync(params KeptLease[] leases)

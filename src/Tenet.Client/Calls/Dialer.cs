@@ -42,6 +42,9 @@ internal sealed class Dialer(EndpointAddress address, ChannelOptions options, Ss
         return await SecureAsync(connection, cancellation).ConfigureAwait(false);
     }
 
+    /// <summary>The DNS lookup for <see cref="ConnectBlockingAsync"/>.</summary>
+    public Func<string, IPAddress[]> Resolve { get; init; } = Dns.GetHostAddresses;
+
     /// <summary>True after the first connection.</summary>
     public bool HasConnected => _hasConnected;
 
@@ -101,7 +104,7 @@ internal sealed class Dialer(EndpointAddress address, ChannelOptions options, Ss
     private IPAddress[] LookUp()
     {
         const int WaitMilliseconds = 500;
-        Task<IPAddress[]> lookup = _lookup ??= Task.Factory.StartNew(() => Dns.GetHostAddresses(Host), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        Task<IPAddress[]> lookup = _lookup ??= Task.Factory.StartNew(() => Resolve(Host), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         if (Task.WaitAny([lookup], WaitMilliseconds) < 0)
             throw new SocketException((int)SocketError.TryAgain);
         _lookup = null;
