@@ -62,6 +62,8 @@ public sealed partial class ClientInvoker
                 }
                 catch (CallException failure)
                 {
+                    if (epoch is not null)
+                        await Pool.History!.CheckRefusalAsync(endpoint, request, failure).WaitAsync(cancellation).ConfigureAwait(false);
                     repetition ??= new(this, method.Path, request, options, startedAt);
                     await repetition.AfterAsync(failure, endpoint, token, cancellation).ConfigureAwait(false);
                 }

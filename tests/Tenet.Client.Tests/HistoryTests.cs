@@ -128,6 +128,31 @@ public sealed class HistoryTests
         }
     }
 
+    [Theory]
+    [OnTenet]
+    [OnEtcd]
+    public async Task A_scan_does_not_go_on_in_a_restored_cluster(ServerKind kind)
+    {
+        await using TestServer server = await TestServer.StartAsync(kind);
+        await PutAsync(server, "app/a", "old");
+        await PutAsync(server, "app/b", "old");
+        await server.BackUpAsync();
+        await PutAsync(server, "app/a", "new");
+        await PutAsync(server, "app/b", "new");
+        await using TenetClient client = server.Client();
+        IAsyncEnumerable<KeyValue> pages = client.Kv.ScanAsync(KeyRange.Prefix("app/"), new RangeOptions { Limit = 1 });
+        await using IAsyncEnumerator<KeyValue> early = pages.GetAsyncEnumerator();
+        await using IAsyncEnumerator<KeyValue> late = pages.GetAsyncEnumerator();
+        Assert.Equal(("new", "new"), ((await NextAsync(early)).ValueText, (await NextAsync(late)).ValueText));
+
+        await server.RestoreAsync();
+        await Assert.ThrowsAsync<RevisionCompactedException>(() => NextAsync(early));
+
+        // The scan's revision exists again now, with other values.
+        await PutAsync(server, "other", "traffic", times: 10);
+        await Assert.ThrowsAsync<RevisionCompactedException>(() => NextAsync(late));
+    }
+
     /// <summary>The watch is created at a member that lags, or by a proxy that shares it with a watch of the future.</summary>
     [Theory]
     [InlineData(5)]

@@ -60,6 +60,13 @@ internal sealed class ClusterHistory : IDisposable
         return Task.CompletedTask;
     }
 
+    /// <summary>Checks a refused read. A refusal has no header, but a revision that the client has seen should not be in the future.</summary>
+    public Task CheckRefusalAsync(RoutedEndpoint endpoint, object? request, CallException refusal)
+    {
+        bool hasSeen = request is RangeRequest read && read.Revision <= Current.Revision;
+        return hasSeen && refusal.Message == EtcdErrors.FutureRevision.Message ? TryExamineAsync(endpoint) : Task.CompletedTask;
+    }
+
     /// <summary>Completes if the endpoint serves the current history, which may be a new one by then. Concurrent callers share the work.</summary>
     /// <exception cref="CallException">The endpoint leads to another cluster, or cannot tell.</exception>
     public Task ExamineAsync(RoutedEndpoint endpoint)
