@@ -13,6 +13,9 @@ public abstract partial class LeaderElectedService(TenetClient client, string el
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
 
+    /// <summary>Outlasts an election of the cluster. Together with a registration's 5 s it is below the 10 s that Docker gives a process to stop.</summary>
+    private static readonly TimeSpan s_resignTimeout = TimeSpan.FromSeconds(4);
+
     // The logging generator of .NET 8 does not find a logger in a primary constructor.
     private readonly ILogger _log = log;
 
@@ -78,7 +81,7 @@ public abstract partial class LeaderElectedService(TenetClient client, string el
     /// <summary>Runs the work for one term. Returns the pause before the next campaign.</summary>
     private async Task<TimeSpan> LeadAndResignAsync(Leadership leadership, CancellationToken stop)
     {
-        await using (leadership.ConfigureAwait(false))
+        try
         {
             using CancellationTokenSource term = CancellationTokenSource.CreateLinkedTokenSource(leadership.Lost, stop);
             LogBegun(Candidate, election);
@@ -95,6 +98,11 @@ public abstract partial class LeaderElectedService(TenetClient client, string el
 
             // Work that returns because its term was cut short is not done.
             return leadership.Lost.IsCancellationRequested ? TimeSpan.Zero : PauseAfterReturn;
+        }
+        finally
+        {
+            Task resigning = leadership.DisposeAsync().AsTask();
+            await resigning.WaitAsync(s_resignTimeout, client.TimeProvider, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

@@ -51,6 +51,22 @@ public sealed class HostingExtensionsTests(SharedServers servers)
     }
 
     [Fact]
+    public async Task A_leader_stops_in_an_outage_without_waiting_for_its_lease()
+    {
+        VirtualClock clock = new();
+        await using TestServer server = await TestServer.StartAsync(ServerKind.Tenet);
+        await using TenetClient client = server.Client(clock);
+        Channel<(string Host, TaskCompletionSource End)> terms = Channel.CreateUnbounded<(string, TaskCompletionSource)>();
+        using Worker worker = new(client, new RecordedLines(), "one", terms.Writer);
+        await worker.StartAsync(CancellationToken.None);
+        await terms.Reader.ReadAsync();
+        await server.StopAsync();
+        Task stopping = worker.StopAsync(CancellationToken.None);
+        await clock.ElapseAsync(TimeSpan.FromSeconds(4));
+        await stopping.WaitAsync(Eventually.Limit);
+    }
+
+    [Fact]
     public async Task A_timeout_in_the_leader_s_work_is_logged_as_a_failure()
     {
         VirtualClock clock = new();
