@@ -131,7 +131,10 @@ public sealed class KeptLease : IAsyncDisposable
         {
             if (sentAt != _sentAt || UnansweredAt is null)
                 return;
-            (_lastFailure, WasRefused) = (reason, WasRefused || wasRefused);
+
+            // A missing permission stays the reason, even if a later renewal meets a member that is down.
+            if (!WasRefused)
+                (_lastFailure, WasRefused) = (reason, wasRefused);
             _repeatAt = Math.Min(_repeatAt, _time.Milliseconds() + (long)StreamEnds.Pause(_failures++).TotalMilliseconds);
         }
     }
