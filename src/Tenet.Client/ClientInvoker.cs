@@ -39,7 +39,7 @@ public sealed partial class ClientInvoker : ICallInvoker, IAsyncDisposable
         options.Check();
         _log = log ?? NullLogger.Instance;
         _channels = options.ToChannelOptions(_log);
-        Credentials = new Credentials(options.User, options.Password, options.Token);
+        Credentials = new Credentials(options.User, options.Password, options.Token, options.LimitsFirstLogin);
         Service = new ServiceCheck(Credentials, options);
         _probes = new EndpointProbes(Service, Time);
         Pool = new EndpointPool([.. options.Endpoints.Select(endpoint => new RoutedEndpoint(new Channel(endpoint, _channels), _log))], _probes, _channels, _log);
@@ -204,19 +204,25 @@ public sealed partial class ClientInvoker : ICallInvoker, IAsyncDisposable
 
     private async Task<string?> AskForTokenAsync(TimeSpan limit, CancellationToken cancellation)
     {
+        using CancellationTokenSource waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         for (int failures = 0; ; failures++)
         {
             try
             {
-                return await Credentials.AskAsync(_authenticate, cancellation).WaitAsync(limit, Time, CancellationToken.None).ConfigureAwait(false);
+                return await Credentials.AskAsync(_authenticate, waiting.Token, cancellation).WaitAsync(limit, Time, CancellationToken.None).ConfigureAwait(false);
             }
             catch (TimeoutException failure)
             {
+                // Otherwise the queue would grow by each call of an outage. A login that has begun goes on, for later calls.
+                await waiting.CancelAsync().ConfigureAwait(false);
                 throw CallStatus.DeadlineExceeded((Exception?)Pool.Problem ?? failure);
             }
-            catch (UnavailableException failure) when (limit == Timeout.InfiniteTimeSpan && Credentials.HasLoggedIn)
+            catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
             {
-                // A call without a deadline outlasts an outage. Only the first login fails after the call timeout, as in Go's client.
+                throw new OperationCanceledException(cancellation);
+            }
+            catch (UnavailableException failure) when (limit == Timeout.InfiniteTimeSpan && Credentials.WaitsThroughOutages)
+            {
                 if (failure.Code != StatusCode.DeadlineExceeded)
                     await StreamEnds.PauseAsync(failures, Time, cancellation).ConfigureAwait(false);
             }

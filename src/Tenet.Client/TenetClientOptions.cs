@@ -137,6 +137,9 @@ public sealed class TenetClientOptions
     /// <summary>Finds SRV records; null to ask the system's name servers.</summary>
     internal SrvRecords? SrvRecords { get; set; }
 
+    /// <summary>True to let even a call without a deadline fail if the first login has no answer within <see cref="CallTimeout"/>, as etcdctl does.</summary>
+    internal bool LimitsFirstLogin { get; set; }
+
     /// <summary>True if endpoints without TLS must not be used unless they were given.</summary>
     internal bool UsesTls => Tls is not null || HasTlsFiles || Endpoints.Any(static endpoint => endpoint.StartsWith("https:", StringComparison.OrdinalIgnoreCase));
 

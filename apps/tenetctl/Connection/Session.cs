@@ -158,6 +158,7 @@ internal sealed class Session : IAsyncDisposable
 
     private TenetClient Made(TenetClientOptions options)
     {
+        options.LimitsFirstLogin = true;
         try
         {
             return new(options, _flags.Debug.Value ? new DebugLog(_log) : null);

@@ -6,7 +6,7 @@ using Tenet.Protocol.Etcdserverpb;
 namespace Tenet.Client.Routing;
 
 /// <summary>The authentication token of the client's user. It is requested once and kept until a member refuses it.</summary>
-internal sealed class Credentials(string? user, string? password, string? fixedToken)
+internal sealed class Credentials(string? user, string? password, string? fixedToken, bool limitsFirstLogin)
 {
     // No token is sent while the cluster has authentication disabled.
     private const string None = "";
@@ -19,8 +19,8 @@ internal sealed class Credentials(string? user, string? password, string? fixedT
     /// <summary>True if a refused token can be replaced.</summary>
     public bool CanRefresh { get; } = string.IsNullOrEmpty(fixedToken) && !string.IsNullOrEmpty(user);
 
-    /// <summary>True if a member has answered a login.</summary>
-    public bool HasLoggedIn => _hasLoggedIn;
+    /// <summary>True if a call without a deadline repeats a login that no member has answered.</summary>
+    public bool WaitsThroughOutages => _hasLoggedIn || !limitsFirstLogin;
 
     public AuthenticateRequest Login => new() { Name = user, Password = password };
 
@@ -34,10 +34,10 @@ internal sealed class Credentials(string? user, string? password, string? fixedT
         return known;
     }
 
-    /// <summary>Requests a token, unless another call has done so in the meantime.</summary>
-    public async Task<string?> AskAsync(Func<AuthenticateRequest, CancellationToken, Task<AuthenticateResponse>> authenticate, CancellationToken cancellation)
+    /// <summary>Requests a token, unless another call has done so in the meantime. <paramref name="waiting"/> ends only the wait for the logins of others.</summary>
+    public async Task<string?> AskAsync(Func<AuthenticateRequest, CancellationToken, Task<AuthenticateResponse>> authenticate, CancellationToken waiting, CancellationToken cancellation)
     {
-        await _asking.Writer.WriteAsync(true, cancellation).ConfigureAwait(false);
+        await _asking.Writer.WriteAsync(true, waiting).ConfigureAwait(false);
         try
         {
             if (TryGet(out string? known))
