@@ -1,3 +1,5 @@
+using Tenet.Foundation.Binary;
+
 namespace Tenet.Bolt;
 
 /// <summary>Copies of small byte strings, packed into large arrays that live as long as any copy is referenced.</summary>
@@ -12,7 +14,7 @@ internal sealed class ByteArena
     public ReadOnlyMemory<byte> Copy(ReadOnlySpan<byte> bytes)
     {
         if (bytes.Length > LargeBytes)
-            return bytes.ToArray();
+            return LargeArrays.Copy(bytes);
         if (bytes.Length > _chunk.Length - _used)
         {
             _chunk = GC.AllocateUninitializedArray<byte>(ChunkBytes);

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Tenet.Foundation.Binary;
 
 namespace Tenet.Peer.Framing;
 
@@ -20,7 +21,7 @@ internal sealed class FrameBuffer
     public Span<byte> Take(int count)
     {
         if (_bytes.Length - Length < count)
-            Array.Resize(ref _bytes, (int)Math.Min(Array.MaxLength, Math.Max(_bytes.Length * 2L, (long)Length + count)));
+            LargeArrays.Grow(ref _bytes, (int)Math.Min(Array.MaxLength, Math.Max(_bytes.Length * 2L, (long)Length + count)));
         Span<byte> taken = _bytes.AsSpan(Length, count);
         Length += count;
         return taken;
@@ -37,7 +38,7 @@ internal sealed class FrameBuffer
     {
         Length = 0;
         if (_bytes.Length > KeptBytes)
-            _bytes = new byte[KeptBytes];
+            _bytes = LargeArrays.Allocate(KeptBytes);
     }
 }
 

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Tenet.Foundation.Binary;
 
 namespace Tenet.Peer.Framing;
 
@@ -106,7 +107,7 @@ internal sealed class FrameSource(Stream stream)
     {
         int left = _end - _start;
         long size = Math.Max(BlockBytes, Math.Min(count, Math.Max(left * 2L, BlockBytes)));
-        byte[] next = new byte[size];
+        byte[] next = LargeArrays.Allocate((int)size);
         _block.AsSpan(_start, left).CopyTo(next);
         (_block, _start, _end) = (next, 0, left);
     }

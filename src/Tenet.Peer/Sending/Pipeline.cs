@@ -1,5 +1,6 @@
 using System.Net.Http.Headers;
 using System.Threading.Channels;
+using Tenet.Foundation.Binary;
 using Tenet.Foundation.Metrics;
 using Tenet.Foundation.Text;
 using Tenet.Raft;
@@ -64,7 +65,7 @@ internal sealed class Pipeline : IAsyncDisposable
 
     private async Task PostAsync(Message message)
     {
-        byte[] bytes = RaftCodec.ToBytes(message);
+        byte[] bytes = LargeArrays.Create(message, RaftCodec.ToBytes);
         string url = _urls.Pick();
         string? problem;
         // A peer that accepts a request and never answers must not block one of the four senders forever.

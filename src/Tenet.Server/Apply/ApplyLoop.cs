@@ -254,7 +254,7 @@ internal sealed partial class ApplyLoop : ITurn
 
         // The waiter's request is reused only if the entry holds the same buffer that the waiter proposed. Any other entry is parsed.
         bool isLocal = waiter?.Request is not null && waiter.Data.Equals(entry.Data);
-        var request = isLocal ? waiter!.Request : PutEntry.Read(entry.Data) ?? EntryDecoder.Decode(entry.Data.Span, entry.Index);
+        var request = isLocal ? waiter!.Request : PutEntry.Read(entry.Data) ?? EntryDecoder.DecodeWithRetry(entry.Data, entry.Index);
 
         // etcd 3.7 panics at an entry of API version 2.
         if (!isLocal && EntryDecoder.IsVersion2(entry.Data.Span))

@@ -162,7 +162,7 @@ internal sealed class ArchiveReplay(ArchiveObjects archive, RestoreWay way, IFil
         switch (entry.Type)
         {
             case EntryType.Normal:
-                applier.Apply(id, EntryDecoder.Decode(entry.Data.Span, entry.Index), hasWaiter: false, TimeSpan.Zero);
+                applier.Apply(id, EntryDecoder.DecodeWithRetry(entry.Data, entry.Index), hasWaiter: false, TimeSpan.Zero);
                 break;
             case EntryType.ConfChange:
                 ConfChange change = RaftCodec.ReadConfChange(entry.Data);

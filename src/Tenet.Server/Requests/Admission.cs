@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Tenet.Foundation.Binary;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Text;
 using Tenet.Protocol.Errors;
@@ -115,7 +116,7 @@ internal sealed class Admission(LocalMember member, Quota quota, StateMemory mem
         int size = request.CalculateSize();
         if (size > bytesMax)
             return null;
-        byte[] data = new byte[size];
+        byte[] data = LargeArrays.Allocate(size);
         request.WriteTo(data.AsSpan());
         return data;
     }

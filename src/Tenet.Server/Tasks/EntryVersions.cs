@@ -32,7 +32,7 @@ internal static class EntryVersions
                     needed = Newer(needed, ConfChangeV2);
                     break;
                 default:
-                    if (EntryDecoder.Decode(entry.Data.Span, entry.Index) is { } request)
+                    if (EntryDecoder.DecodeWithRetry(entry.Data, entry.Index) is { } request)
                         needed = Newer(needed, Of(request));
                     break;
             }

@@ -58,6 +58,10 @@ public static class EntryDecoder
         }
     }
 
+    /// <summary><see cref="Decode"/> for a busy heap: the parser copies each value into an array, which the runtime can refuse at first.</summary>
+    internal static InternalRaftRequest? DecodeWithRetry(ReadOnlyMemory<byte> data, ulong index) =>
+        LargeArrays.Create((data, index), static entry => Decode(entry.data.Span, entry.index));
+
     /// <summary>True if an entry is a v2 request, alone or inside a replicated request. Members from 3.7 on cannot read it.</summary>
     public static bool IsVersion2(ReadOnlySpan<byte> data) => TryFindMethodField(data, out _);
 

@@ -29,7 +29,7 @@ public static class PutEntry
         long size = SizeOf(PutTag, putLength) + SizeOf(HeaderTag, headerLength);
         if (size > bytesMax)
             return null;
-        byte[] data = new byte[size];
+        byte[] data = LargeArrays.Allocate((int)size);
         int at = Write(data, 0, PutTag, put, putLength);
         Write(data, at, HeaderTag, header, headerLength);
         return data;

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Tenet.Foundation.Binary;
 using Tenet.Protocol.Calls;
 
 namespace Tenet.State.Mvcc;
@@ -47,7 +48,7 @@ internal sealed class ChunkedBuffer : IBufferWriter<byte>, IDisposable
                 ArrayPool<byte>.Shared.Return(_chunk);
             }
 
-            (_chunk, _used) = (ArrayPool<byte>.Shared.Rent(Math.Max(size, next)), 0);
+            (_chunk, _used) = (LargeArrays.Create(Math.Max(size, next), static length => ArrayPool<byte>.Shared.Rent(length)), 0);
         }
 
         return _chunk.AsMemory(_used);

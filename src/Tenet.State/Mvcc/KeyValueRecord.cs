@@ -32,7 +32,7 @@ internal static class KeyValueRecord
 
     public static byte[] Encode(in KeyValueFields fields)
     {
-        var record = new byte[SizeOf(fields)];
+        byte[] record = LargeArrays.Allocate(SizeOf(fields));
         Write(record, fields);
         return record;
     }

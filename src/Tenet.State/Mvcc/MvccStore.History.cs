@@ -1,3 +1,4 @@
+using Tenet.Foundation.Binary;
 using Tenet.Protocol.Errors;
 using Tenet.State.Backends;
 using Tenet.State.Mvcc.Index;
@@ -99,7 +100,7 @@ public sealed partial class MvccStore
 
         // Stored records are canonical, whichever program wrote them; a non-canonical one would not begin with its key.
         byte[] record = stored[..Math.Min(stored.Length, KeyValueRecord.KeyOffset(fields.Key.Length) + fields.Key.Length)].EndsWith(fields.Key)
-            ? stored.ToArray()
+            ? LargeArrays.Copy(stored)
             : KeyValueRecord.Encode(fields);
         return MvccEvent.Put(revision, record, fields.Key.Length, fields.CreateRevision);
     }

@@ -1,4 +1,5 @@
 using Tenet.Foundation;
+using Tenet.Foundation.Binary;
 using Tenet.State.Backends;
 using Tenet.State.Mvcc.Index;
 
@@ -100,7 +101,7 @@ public sealed partial class MvccStore : IDisposable
         using BackendRead? read = found.Read;
         if (read is null)
             return false;
-        keyValue = LoadRecord(read, found.Version.Modified).ToArray();
+        keyValue = LargeArrays.Copy(LoadRecord(read, found.Version.Modified));
         return true;
     }
 

@@ -25,7 +25,7 @@ internal sealed class RecordEncoder(uint checksum)
     private const int KeptBytes = 256 * 1024;
     private const int KeptBytesMax = 4 * 1024 * 1024;
 
-    private byte[] _buffer = new byte[KeptBytes];
+    private byte[] _buffer = LargeArrays.Allocate(KeptBytes);
 
     /// <summary>The number of bytes to write.</summary>
     public int Length { get; private set; }
@@ -41,7 +41,7 @@ internal sealed class RecordEncoder(uint checksum)
     {
         Length = 0;
         if (_buffer.Length > KeptBytesMax)
-            _buffer = new byte[KeptBytes];
+            _buffer = LargeArrays.Allocate(KeptBytes);
     }
 
     public void Append(in Entry entry)
@@ -98,7 +98,7 @@ internal sealed class RecordEncoder(uint checksum)
     {
         long needed = (long)Length + OverheadBytesMax + size;
         if (needed > _buffer.Length)
-            Array.Resize(ref _buffer, checked((int)BitOperations.RoundUpToPowerOf2((ulong)needed)));
+            LargeArrays.Grow(ref _buffer, checked((int)BitOperations.RoundUpToPowerOf2((ulong)needed)));
         return _buffer.AsSpan(Length + FrameHeaderBytes + TypeBytes + ChecksumBytesMax + 1 + Varint.SizeOf((uint)size), size);
     }
 

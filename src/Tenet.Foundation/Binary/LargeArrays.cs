@@ -1,0 +1,48 @@
+namespace Tenet.Foundation.Binary;
+
+/// <summary>Allocates arrays that can be as large as a user's value, where an <see cref="OutOfMemoryException"/> would end the member.</summary>
+/// <remarks>
+/// Under a heap limit, the runtime can refuse an array on the large object heap while half of the heap is free. Its last collection leaves the free
+/// regions committed, they count against the limit, and the allocator neither uses nor releases them. An aggressive collection releases them.
+/// </remarks>
+internal static class LargeArrays
+{
+    /// <summary>Other threads can take the memory that a collection has released, so one more attempt is not always enough.</summary>
+    private const int AttemptsMax = 8;
+
+    /// <summary>Allocates an array of zeros.</summary>
+    public static byte[] Allocate(int length) => Create(length, static length => new byte[length]);
+
+    /// <summary>Copies bytes into an array of their own.</summary>
+    public static byte[] Copy(ReadOnlySpan<byte> bytes)
+    {
+        byte[] copy = Create(bytes.Length, static length => GC.AllocateUninitializedArray<byte>(length));
+        bytes.CopyTo(copy);
+        return copy;
+    }
+
+    /// <summary>Replaces an array with a longer one that starts with the same bytes.</summary>
+    public static void Grow(ref byte[] bytes, int length)
+    {
+        byte[] longer = Allocate(length);
+        bytes.CopyTo(longer, 0);
+        bytes = longer;
+    }
+
+    /// <summary>Calls a function that allocates large arrays itself. It may be called again, so it must have no other effect.</summary>
+    /// <exception cref="OutOfMemoryException">The heap really is full.</exception>
+    public static TResult Create<TState, TResult>(TState state, Func<TState, TResult> create)
+    {
+        for (int attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return create(state);
+            }
+            catch (OutOfMemoryException) when (attempt < AttemptsMax)
+            {
+                GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+            }
+        }
+    }
+}
