@@ -30,6 +30,26 @@ public sealed class FloodTests
         await cluster.ConvergedAsync(TimeSpan.FromMinutes(2));
     });
 
+    /// <summary>In the smallest heap the runtime often refuses a large array that fits. Few writers are used, so that most writes are applied.</summary>
+    [InteropFact]
+    public Task Large_puts_and_transactions_end_no_member_with_the_least_memory() =>
+        Cluster.RunAsync(new ClusterSettings { TenetFlags = ["--memory-limit=64MiB"] }, Composition.Programs(Composition.TTT), async cluster =>
+        {
+            PutRequest put = PutOf(1_000_000);
+            TxnRequest transaction = new() { Success = { new RequestOp { RequestPut = put } } };
+            await cluster.LeaderAsync();
+            int[][] statuses = await Task.WhenAll(cluster.Members.SelectMany(static member => Enumerable.Repeat(member, 8)).Select(async member =>
+            {
+                using EtcdClient client = new(member.ClientPort, TimeSpan.FromMinutes(2));
+                int[] seen = new int[24];
+                for (int i = 0; i < seen.Length; i++)
+                    seen[i] = i % 2 == 0 ? (await client.PutAsync(put)).Status : (await client.TxnAsync(transaction)).Status;
+                return seen;
+            }));
+            AssertServedOrRefused(statuses);
+            await cluster.ConvergedAsync(TimeSpan.FromMinutes(2));
+        });
+
     [InteropFact]
     public Task Writes_that_are_given_up_at_a_leader_without_a_majority_do_not_end_it() =>
         Cluster.RunAsync(Limited with { ElectionMilliseconds = 5000 }, Composition.Programs(Composition.TTT), async cluster =>
@@ -99,7 +119,6 @@ public sealed class FloodTests
 
     private static PutRequest PutOf(int valueBytes) => new() { Key = Key("flood"), Value = ByteString.CopyFrom(new byte[valueBytes]) };
 
-    /// <summary>A write is served, refused as too many, timed out or shed.</summary>
     private static async Task WriteAtAsync(IEnumerable<ClusterMember> members)
     {
         PutRequest put = PutOf(1_000_000);
@@ -108,6 +127,12 @@ public sealed class FloodTests
             using EtcdClient client = new(member.ClientPort, TimeSpan.FromMinutes(2));
             return await Task.WhenAll(Enumerable.Range(0, 150).Select(async _ => (await client.PutAsync(put)).Status));
         }));
+        AssertServedOrRefused(statuses);
+    }
+
+    /// <summary>A write is served, refused as too many, timed out or shed.</summary>
+    private static void AssertServedOrRefused(int[][] statuses)
+    {
         Assert.All(statuses.SelectMany(static some => some), static status => Assert.True(status is 0 or 2 or 14, $"status {status}"));
         Assert.Contains(0, statuses.SelectMany(static some => some));
     }
