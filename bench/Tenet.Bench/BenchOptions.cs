@@ -11,8 +11,9 @@ internal sealed record Scale(
 internal sealed class BenchOptions
 {
     public const string Usage = """
-        usage: ./dev bench [single|cluster|restart|defrag|size|logins|archive|client|overload] [options]
+        usage: ./dev bench [kubernetes|single|cluster|restart|defrag|size|logins|archive|client|overload] [options]
 
+          kubernetes       the load of a Kubernetes API server with TLS, on three members and on one; its options are at the end
           single, cluster  one server alone, or three members; both unless told
           restart          one server: 3,000,000 keys are stored, it is killed and started again
           defrag           one server: a large database is defragmented while puts come in
@@ -41,6 +42,13 @@ internal sealed class BenchOptions
         with 32 calls in flight on each and values of 256 bytes. "The first 100,000" calls go to a server that was just started, later ones to the same
         server after a warm-up. The driver shares the processors with the servers, so a rate depends on what else the machine does; processor time,
         that of all threads of all members divided by the calls, does so much less. Each load's line on the way also tells the driver's own.
+
+        kubernetes takes --servers, --tenet, --directory, and:
+
+          --members A,B    1, 3 or both (default 1,3)
+          --only A,B       some of the loads: 200 and 1000 (updates a second), full (no fixed rate), large (Tenet alone, with few objects and with many)
+          --objects N      how many objects are many (default 400000)
+          --seconds N      how long each load is measured (default 30)
 
         overload takes --servers, --tenet, --directory, and:
 
@@ -78,6 +86,12 @@ internal sealed class BenchOptions
     /// <summary>The puts a second beside the archive.</summary>
     public int Rate => Number("rate", 2_000);
 
+    /// <summary>How long each load of an API server is measured.</summary>
+    public TimeSpan KubernetesTime => TimeSpan.FromSeconds(Number("seconds", Quick ? 15 : 30));
+
+    /// <summary>The objects of a large Kubernetes cluster.</summary>
+    public int Objects => Number("objects", Quick ? 100_000 : 400_000);
+
     /// <summary>The sizes of the overload benchmark.</summary>
     public OverloadScale Overload => new(
         Keys: Number("keys", Quick ? 30_000 : 300_000),
@@ -109,12 +123,12 @@ internal sealed class BenchOptions
         for (int i = 0; i < arguments.Length; i++)
         {
             string name = arguments[i].TrimStart('-');
-            if (arguments[i] is "single" or "cluster" or "restart" or "defrag" or "size" or "logins" or "archive" or "client" or "overload")
+            if (arguments[i] is "kubernetes" or "single" or "cluster" or "restart" or "defrag" or "size" or "logins" or "archive" or "client" or "overload")
                 options._group = arguments[i];
             else if (name is "quick" or "help" or "heap-limit")
                 options._values[name] = "";
             else if (name is "only" or "servers" or "seconds" or "keys" or "repetitions" or "rounds" or "rate" or "megabytes" or "tenet" or "tenetctl" or "tenetutl" or "directory"
-                or "members" or "value-bytes" or "leases" or "limit" && i + 1 < arguments.Length)
+                or "members" or "value-bytes" or "leases" or "limit" or "objects" && i + 1 < arguments.Length)
                 options._values[name] = arguments[++i];
             else
                 return null;

@@ -1,5 +1,6 @@
 using Tenet.Bench;
 using Tenet.Bench.Cluster;
+using Tenet.Bench.Kubernetes;
 using Tenet.Bench.Overload;
 
 if (BenchOptions.Parse(args) is not { Help: false } options)
@@ -18,6 +19,8 @@ ServerProgram[] programs =
 ];
 ServerProgram[] wanted = [.. programs.Where(program => options.WantsServer(program.Name))];
 ResultTable table = new([.. programs.Select(program => program.Name)]);
+if (options.WantsGroup("kubernetes"))
+    await new KubernetesBench(options, wanted, table).RunAsync();
 if (options.WantsGroup("single"))
 {
     foreach (ServerProgram program in wanted)

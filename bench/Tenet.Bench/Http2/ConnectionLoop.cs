@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Runtime.InteropServices;
 
 namespace Tenet.Bench.Http2;
@@ -15,10 +16,12 @@ internal static partial class ConnectionLoop
     private const int BeatMilliseconds = 2;
 
     /// <summary>Ends when all connections are done.</summary>
-    public static Task RunAsync(IReadOnlyList<Http2Connection> connections) =>
-        Task.Factory.StartNew(() => Run([.. connections]), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    /// <param name="connections">The connections.</param>
+    /// <param name="pace">Called after the turns of each round. It may make calls, and tells when it wants to be called again.</param>
+    public static Task RunAsync(IReadOnlyList<Http2Connection> connections, Func<TimeSpan>? pace = null) =>
+        Task.Factory.StartNew(() => Run([.. connections], pace), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-    private static void Run(List<Http2Connection> connections)
+    private static void Run(List<Http2Connection> connections, Func<TimeSpan>? pace)
     {
         Waiting[] waiting = new Waiting[connections.Count];
         long nextBeat = 0;
@@ -33,17 +36,34 @@ internal static partial class ConnectionLoop
                     connections[i].Turn(readable: (waiting[i].Seen & ~Writable) != 0);
             }
 
+            TimeSpan wait = pace is null ? TimeSpan.FromMilliseconds(BeatMilliseconds) : Pace(connections, pace);
             connections.RemoveAll(static connection => connection.IsDone);
             if (connections.Count == 0)
                 return;
             for (int i = 0; i < connections.Count; i++)
                 waiting[i] = new(connections[i].Descriptor, (short)(connections[i].HasUnsent ? Readable | Writable : Readable));
-            _ = Poll(waiting, (nuint)connections.Count, BeatMilliseconds);
+            _ = Poll(waiting, (nuint)connections.Count, new Timeout(0, wait.Ticks * TimeSpan.NanosecondsPerTick), 0);
         }
     }
 
-    [LibraryImport("libc", EntryPoint = "poll")]
-    private static partial int Poll([In, Out] Waiting[] descriptors, nuint count, int milliseconds);
+    private static TimeSpan Pace(List<Http2Connection> connections, Func<TimeSpan> pace)
+    {
+        TimeSpan wait = pace();
+        long pacedAt = Stopwatch.GetTimestamp();
+        foreach (Http2Connection connection in connections)
+        {
+            if (connection.HasUnsent)
+                connection.Turn(readable: false);
+        }
+
+        return TimeSpan.FromTicks(Math.Max(0, (wait - Stopwatch.GetElapsedTime(pacedAt)).Ticks));
+    }
+
+    [LibraryImport("libc", EntryPoint = "ppoll")]
+    private static partial int Poll([In, Out] Waiting[] descriptors, nuint count, in Timeout timeout, nint signals);
+
+    /// <summary>The system's <c>timespec</c>.</summary>
+    private readonly record struct Timeout(long Seconds, long Nanoseconds);
 
     /// <summary>The system's <c>pollfd</c>.</summary>
     [StructLayout(LayoutKind.Sequential)]

@@ -1,12 +1,13 @@
 using System.Buffers.Binary;
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
 using System.Text;
 
 namespace Tenet.Bench.Http2;
 
 /// <summary>
-/// The client's side of one clear-text HTTP/2 connection, bare enough that the server is always the slower one: frames are written
+/// The client's side of one HTTP/2 connection, bare enough that the server is always the slower one: frames are written
 /// into one buffer and read out of another, header blocks are ready-made, responses are not decoded. <see cref="ConnectionLoop"/> gives it its turns.
 /// </summary>
 /// <param name="path">The method that every stream calls.</param>
@@ -15,7 +16,6 @@ internal abstract class Http2Connection(string path, int streamWindow = int.MaxV
 {
     private const int FrameHeaderBytes = 9;
     private const int DataBytesMax = 16_384;
-    private const int ReplenishBytes = 1 << 28;
 
     private readonly Socket _socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
     private readonly byte[] _path = Encoding.ASCII.GetBytes(path);
@@ -27,6 +27,8 @@ internal abstract class Http2Connection(string path, int streamWindow = int.MaxV
     private int _nextStream = 1;
     private int _consumed;
     private bool _knowsHeaders;
+    private bool _awaitsPing;
+    private TlsLayer? _tls;
 
     /// <summary>Whether the loop should end.</summary>
     public abstract bool IsDone { get; }
@@ -39,10 +41,29 @@ internal abstract class Http2Connection(string path, int streamWindow = int.MaxV
     /// <summary>How many more bytes of data the server takes on this connection.</summary>
     protected long SendWindow { get; private set; } = 65_535;
 
+    /// <summary>True to answer data with a ping unless one is under way. grpc-go does that to size its window, and so makes a server read twice as often.</summary>
+    protected virtual bool MeasuresBandwidth => false;
+
+    /// <summary>The received bytes after which the connection's window is widened again.</summary>
+    public int ReplenishBytes { get; init; } = 1 << 28;
+
     public async Task ConnectAsync(int port)
     {
         await _socket.ConnectAsync(IPAddress.Loopback, port);
         _socket.Blocking = false;
+        AppendPreface();
+    }
+
+    /// <summary>Connects with TLS. The socket stays a blocking one, and is read only when it is readable.</summary>
+    public void Connect(int port, SslClientAuthenticationOptions tls)
+    {
+        _socket.Connect(IPAddress.Loopback, port);
+        _tls = new TlsLayer(_socket, tls);
+        AppendPreface();
+    }
+
+    private void AppendPreface()
+    {
         Append("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8);
         // SETTINGS: no push; the stream window.
         Append([0, 0, 12, 4, 0, 0, 0, 0, 0, 0, 2, 0, 0, 0, 0, 0, 4]);
@@ -50,7 +71,11 @@ internal abstract class Http2Connection(string path, int streamWindow = int.MaxV
         AppendWindowUpdate(0, int.MaxValue - 65_535);
     }
 
-    public void Dispose() => _socket.Dispose();
+    public void Dispose()
+    {
+        _socket.Dispose();
+        _tls?.Dispose();
+    }
 
     /// <summary>Serves this connection alone until <see cref="IsDone"/>.</summary>
     public Task RunAsync() => ConnectionLoop.RunAsync([this]);
@@ -83,6 +108,17 @@ internal abstract class Http2Connection(string path, int streamWindow = int.MaxV
         int length = WriteHeaderBlock(block);
         AppendFrameHeader(length, 1, 4, stream); // HEADERS, END_HEADERS
         Append(block[..length]);
+        return stream;
+    }
+
+    /// <summary>Opens a stream of another method. It must not be the first stream.</summary>
+    protected int AppendHeaders(string otherPath)
+    {
+        int stream = _nextStream;
+        _nextStream += 2;
+        byte[] block = [0x83, 0x86, 0x04, (byte)otherPath.Length, .. Encoding.ASCII.GetBytes(otherPath), 0xc0, 0xbf, 0xbe];
+        AppendFrameHeader(block.Length, 1, 4, stream);
+        Append(block);
         return stream;
     }
 
@@ -157,6 +193,8 @@ internal abstract class Http2Connection(string path, int streamWindow = int.MaxV
         {
             case Data:
                 _consumed += payload.Length;
+                if (MeasuresBandwidth && !_awaitsPing && _consumed > 0)
+                    AppendPing();
                 OnData(stream, payload);
                 if ((flags & 1) != 0)
                     OnEnd(stream);
@@ -171,6 +209,9 @@ internal abstract class Http2Connection(string path, int streamWindow = int.MaxV
                 AppendFrameHeader(8, Ping, 1, 0);
                 Append(payload);
                 break;
+            case Ping:
+                _awaitsPing = false;
+                break;
             case WindowUpdate when stream == 0:
                 SendWindow += BinaryPrimitives.ReadInt32BigEndian(payload) & 0x7fff_ffff;
                 break;
@@ -180,6 +221,14 @@ internal abstract class Http2Connection(string path, int streamWindow = int.MaxV
             case GoAway:
                 throw new IOException($"the server says goodbye, code {BinaryPrimitives.ReadInt32BigEndian(payload[4..])}");
         }
+    }
+
+    private void AppendPing()
+    {
+        AppendWindowUpdate(0, _consumed);
+        AppendFrameHeader(8, 6, 0, 0);
+        Append([2, 4, 16, 16, 9, 14, 7, 7]);
+        (_consumed, _awaitsPing) = (0, true);
     }
 
     private void AppendWindowUpdate(int stream, int bytes)
@@ -217,11 +266,28 @@ internal abstract class Http2Connection(string path, int streamWindow = int.MaxV
 
     private void Receive()
     {
+        if (_tls is not null)
+        {
+            _tls.Receive(TakePlain);
+            return;
+        }
+
         int read = _socket.Receive(_input.AsSpan(_held), SocketFlags.None, out SocketError error);
         if (error == SocketError.WouldBlock)
             return;
         if (error != SocketError.Success || read == 0)
             throw new IOException($"the server closed the connection: {error}");
+        Take(read);
+    }
+
+    private void TakePlain(ReadOnlySpan<byte> bytes)
+    {
+        bytes.CopyTo(_input.AsSpan(_held));
+        Take(bytes.Length);
+    }
+
+    private void Take(int read)
+    {
         _held += read;
         int used = ReadFrames(_input.AsSpan(0, _held));
         _input.AsSpan(used, _held - used).CopyTo(_input);
@@ -237,6 +303,12 @@ internal abstract class Http2Connection(string path, int streamWindow = int.MaxV
 
     private void Flush()
     {
+        if (_tls is not null && HasUnsent)
+        {
+            _tls.Send(_output.AsSpan(0, _outputLength));
+            _outputLength = 0;
+        }
+
         while (HasUnsent)
         {
             int sent = _socket.Send(_output.AsSpan(_sent, _outputLength - _sent), SocketFlags.None, out SocketError error);

@@ -61,21 +61,16 @@ internal sealed class WatchConnection(ByteString key, int watchers, Action<int>?
         _heldLength -= at;
     }
 
-    /// <summary>Counts the events of a response by walking over its fields; decoding them would cost more than serving them.</summary>
+    /// <summary>Counts the events of a response.</summary>
     private void OnMessage(ReadOnlySpan<byte> message)
     {
         const int CreatedField = 3, EventsField = 11;
         int events = 0;
-        int at = 0;
-        while (at < message.Length)
+        for (ProtoFields field = new(message); field.MoveNext();)
         {
-            ulong tag = ReadVarint(message, ref at);
-            ulong value = ReadVarint(message, ref at);
-            if ((tag & 7) == 2)
-                at += (int)value;
-            switch ((int)(tag >> 3))
+            switch (field.Number)
             {
-                case CreatedField when value == 1:
+                case CreatedField when field.Value == 1:
                     if (++_createdCount == watchers)
                         _created.TrySetResult();
                     break;
@@ -87,17 +82,5 @@ internal sealed class WatchConnection(ByteString key, int watchers, Action<int>?
 
         Volatile.Write(ref _events, _events + events);
         arrived?.Invoke(events);
-    }
-
-    private static ulong ReadVarint(ReadOnlySpan<byte> bytes, ref int at)
-    {
-        ulong value = 0;
-        for (int shift = 0; ; shift += 7)
-        {
-            byte next = bytes[at++];
-            value |= (ulong)(next & 0x7f) << shift;
-            if (next < 0x80)
-                return value;
-        }
     }
 }

@@ -1,0 +1,169 @@
+using System.Diagnostics;
+using Tenet.Bench.Http2;
+
+namespace Tenet.Bench.Kubernetes;
+
+/// <summary>
+/// The load of a Kubernetes API server: updates, watches with previous values, paged lists and compaction, all from one thread. A refused call or a missing
+/// event fails the run.
+/// </summary>
+internal sealed class ApiServer : IDisposable
+{
+    private const int Kinds = 4;
+    private const int Workers = 128;
+    private const int WatchesPerKind = 3;
+
+    /// <summary>grpc-go widens a window when a quarter is used. That of a watch stays at its first size; lists make the others grow.</summary>
+    private const int WatchReplenishBytes = 16 * 1024;
+
+    private const int CallReplenishBytes = 256 * 1024;
+
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Beat = TimeSpan.FromMilliseconds(10);
+
+    private readonly LoadShape _shape;
+    private readonly List<GrpcConnection> _connections = [];
+    private readonly GrpcConnection[] _watches;
+    private readonly ObjectKind[] _kinds;
+    private readonly TaskCompletionSource _stored = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private Task _running = Task.CompletedTask;
+    private volatile bool _isStopping;
+    private long _beganAt;
+    private long _sent;
+    private int _inFlight;
+    private int _lists;
+    private int _compactions;
+    private bool _isListing;
+    private bool _isCompacting;
+    private long _revision;
+    private long _oldRevision;
+    private long _missingEvents;
+
+    public ApiServer(TlsCluster cluster, LoadShape shape)
+    {
+        _shape = shape;
+        _kinds = [.. Enumerable.Range(0, Kinds).Select(number => new ObjectKind(number, shape.Objects / Kinds, ConnectToAll(cluster)))];
+        _watches = [.. Enumerable.Range(0, Kinds * WatchesPerKind).Select(number => Connect(cluster, number % cluster.Size, "/etcdserverpb.Watch/Watch", WatchReplenishBytes))];
+    }
+
+    public Latencies Updates { get; } = new();
+
+    public Latencies Events { get; } = new();
+
+    public Latencies Lists { get; } = new();
+
+    /// <summary>Stores the objects and starts the load.</summary>
+    public async Task StartAsync()
+    {
+        _running = ConnectionLoop.RunAsync(_connections, Step);
+        await await Task.WhenAny(_stored.Task, _running);
+    }
+
+    /// <summary>Stops the load, and waits until each watch has got each of its events.</summary>
+    public async Task StopAsync()
+    {
+        _isStopping = true;
+        if (await Task.WhenAny(_running, Task.Delay(StopTimeout)) != _running)
+            throw new InvalidOperationException($"{_inFlight} updates have no answer, and {_missingEvents} events are missing");
+        await _running;
+    }
+
+    public void Dispose() => _connections.ForEach(static connection => connection.Dispose());
+
+    private GrpcConnection[] ConnectToAll(TlsCluster cluster) =>
+        [.. Enumerable.Range(0, cluster.Size).Select(member => Connect(cluster, member, "/etcdserverpb.KV/Txn", CallReplenishBytes))];
+
+    private GrpcConnection Connect(TlsCluster cluster, int member, string path, int replenishBytes)
+    {
+        GrpcConnection connection = new(path) { ReplenishBytes = replenishBytes };
+        _connections.Add(connection);
+        cluster.Connect(connection, member);
+        return connection;
+    }
+
+    /// <summary>Makes the calls that are due.</summary>
+    /// <returns>The time until the next one.</returns>
+    private TimeSpan Step()
+    {
+        if (_beganAt == 0)
+            Store();
+        else if (!_isStopping)
+            return Load(Stopwatch.GetElapsedTime(_beganAt));
+        else if (_inFlight == 0 && _missingEvents == 0)
+            _connections.ForEach(static connection => connection.IsClosed = true);
+        return Beat;
+    }
+
+    private void Store()
+    {
+        for (; _sent < _shape.Objects && _inFlight < Workers; _sent++, _inFlight++)
+            _kinds[_sent % Kinds].Update((int)(_sent / Kinds), 0, response => OnAnswer(response.Header.Revision));
+        if (_inFlight > 0)
+            return;
+        for (int i = 0; i < _watches.Length; i++)
+            _kinds[i / WatchesPerKind].Watch(_watches[i], _revision + 1, OnEvent);
+        (_sent, _oldRevision, _beganAt) = (0, _revision, Stopwatch.GetTimestamp());
+        _stored.SetResult();
+    }
+
+    private TimeSpan Load(TimeSpan now)
+    {
+        if (!_isListing && now >= (_lists + 1) * _shape.ListInterval)
+            List();
+        if (!_isCompacting && now >= (_compactions + 1) * _shape.CompactionInterval)
+            Compact();
+        while (_inFlight < Workers)
+        {
+            long dueAt = _shape.Rate == 0 ? Stopwatch.GetTimestamp() : _beganAt + _sent * Stopwatch.Frequency / _shape.Rate;
+            TimeSpan early = -Stopwatch.GetElapsedTime(dueAt);
+            if (early > TimeSpan.Zero)
+                return early;
+            Update(dueAt);
+        }
+
+        return Beat;
+    }
+
+    private void Update(long dueAt)
+    {
+        _sent++;
+        _inFlight++;
+        _kinds[Random.Shared.Next(Kinds)].Update(Random.Shared.Next(_shape.Objects / Kinds), dueAt, response =>
+        {
+            Updates.Add(dueAt);
+            _missingEvents += response.Succeeded ? WatchesPerKind : 0;
+            OnAnswer(response.Header.Revision);
+        });
+    }
+
+    private void OnAnswer(long revision)
+    {
+        _inFlight--;
+        _revision = Math.Max(_revision, revision);
+    }
+
+    private void OnEvent(long dueAt)
+    {
+        Events.Add(dueAt);
+        _missingEvents--;
+    }
+
+    private void List()
+    {
+        long began = Stopwatch.GetTimestamp();
+        _isListing = true;
+        _kinds[_lists++ % Kinds].List(() =>
+        {
+            Lists.Add(began);
+            _isListing = false;
+        });
+    }
+
+    private void Compact()
+    {
+        _compactions++;
+        _isCompacting = true;
+        _kinds[0].Compact(_oldRevision, () => _isCompacting = false);
+        _oldRevision = _revision;
+    }
+}

@@ -1,0 +1,126 @@
+using System.Diagnostics;
+using System.Globalization;
+
+namespace Tenet.Bench.Kubernetes;
+
+/// <summary>Members as kubeadm starts them: client certificates, TLS between members, and metrics on a plain port.</summary>
+internal sealed class TlsCluster : IDisposable
+{
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(1);
+
+    private readonly string _directory;
+    private readonly Certificates _certificates;
+    private readonly List<Process> _processes = [];
+    private readonly List<string> _metricsUrls = [];
+    private readonly List<string> _endpoints = [];
+    private readonly HttpClient _http = new();
+
+    private TlsCluster(string directory)
+    {
+        _directory = directory;
+        _certificates = Certificates.Write(directory);
+    }
+
+    public int Size => _endpoints.Count;
+
+    public IEnumerable<int> ProcessIds => _processes.Select(static process => process.Id);
+
+    /// <summary>Starts the members and waits until each is healthy.</summary>
+    public static async Task<TlsCluster> StartAsync(ServerProgram program, int size, string directory)
+    {
+        TlsCluster cluster = new(directory);
+        try
+        {
+            string[] peers = [.. Enumerable.Range(0, size).Select(static _ => TlsUrl())];
+            for (int number = 0; number < size; number++)
+                cluster.Start(program, number, peers);
+            foreach (string url in cluster._metricsUrls)
+                await cluster.WaitHealthyAsync(url);
+
+            // A member's first page of metrics costs more than later ones.
+            await cluster.SyncsAsync();
+            return cluster;
+        }
+        catch
+        {
+            cluster.Dispose();
+            throw;
+        }
+    }
+
+    public void Connect(GrpcConnection connection, int member) => connection.Connect(new Uri(_endpoints[member]).Port, _certificates.ClientOptions());
+
+    /// <summary>The syncs of all members so far: one for each sync of the log, and two for each commit of the database.</summary>
+    public async Task<double> SyncsAsync()
+    {
+        double syncs = 0;
+        foreach (string url in _metricsUrls)
+        {
+            string[] lines = (await _http.GetStringAsync(new Uri(url + "/metrics"))).Split('\n');
+            syncs += Metric(lines, "etcd_disk_wal_fsync_duration_seconds_count ") + 2 * Metric(lines, "etcd_disk_backend_commit_duration_seconds_count ");
+        }
+
+        return syncs;
+    }
+
+    public void Dispose()
+    {
+        foreach (Process process in _processes)
+        {
+            process.Kill();
+            process.WaitForExit();
+            process.Dispose();
+        }
+
+        _http.Dispose();
+        Directory.Delete(_directory, recursive: true);
+    }
+
+    private static string TlsUrl() => string.Create(CultureInfo.InvariantCulture, $"https://127.0.0.1:{BenchServer.FreePort()}");
+
+    private static string Name(int number) => string.Create(CultureInfo.InvariantCulture, $"m{number}");
+
+    private static double Metric(string[] lines, string name) =>
+        double.Parse(lines.First(line => line.StartsWith(name, StringComparison.Ordinal)).AsSpan(name.Length), CultureInfo.InvariantCulture);
+
+    private void Start(ServerProgram program, int number, string[] peers)
+    {
+        _endpoints.Add(TlsUrl());
+        _metricsUrls.Add(BenchServer.Url(BenchServer.FreePort()));
+        (string ca, string cert, string key) = _certificates;
+        _processes.Add(program.Server.Start(
+        [
+            "--name", Name(number), "--data-dir", Path.Combine(_directory, Name(number)), "--log-level", "error",
+            "--listen-client-urls", _endpoints[number], "--advertise-client-urls", _endpoints[number], "--listen-metrics-urls", _metricsUrls[number],
+            "--listen-peer-urls", peers[number], "--initial-advertise-peer-urls", peers[number],
+            "--initial-cluster", string.Join(',', peers.Select(static (url, other) => $"{Name(other)}={url}")),
+            "--client-cert-auth", "--trusted-ca-file", ca, "--cert-file", cert, "--key-file", key,
+            "--peer-client-cert-auth", "--peer-trusted-ca-file", ca, "--peer-cert-file", cert, "--peer-key-file", key,
+            "--snapshot-count", "10000", "--quota-backend-bytes", "8000000000",
+        ]));
+    }
+
+    private async Task WaitHealthyAsync(string url)
+    {
+        long began = Stopwatch.GetTimestamp();
+        while (!await IsHealthyAsync(url))
+        {
+            if (Stopwatch.GetElapsedTime(began) > StartTimeout || _processes.Any(static process => process.HasExited))
+                throw new InvalidOperationException("a member did not start; its log is above");
+            await Task.Delay(50);
+        }
+    }
+
+    private async Task<bool> IsHealthyAsync(string url)
+    {
+        try
+        {
+            using HttpResponseMessage response = await _http.GetAsync(new Uri(url + "/health"));
+            return response.IsSuccessStatusCode;
+        }
+        catch (HttpRequestException)
+        {
+            return false;
+        }
+    }
+}
