@@ -9,6 +9,9 @@ namespace Tenet.Bolt.Files;
 /// <summary>The new pages of a commit. Each page is assembled only while it is written, directly from its keys and values.</summary>
 internal sealed class DirtyPages(PageLedger ledger, int pageSize, ulong highWater)
 {
+    /// <summary>A leaf with so few records is soon freed as a whole, and apart from its neighbours.</summary>
+    private const int LargeRecordsMax = 4;
+
     private readonly List<DirtyPage> _pages = [];
 
     public int PageSize => pageSize;
@@ -25,13 +28,16 @@ internal sealed class DirtyPages(PageLedger ledger, int pageSize, ulong highWate
     /// <summary>The pages after the old high water mark.</summary>
     public List<PageSpan> Extended { get; } = [];
 
+    /// <summary>The number of pages that a node of this size takes.</summary>
+    public long CountFor(long bytes) => (bytes + PageChecksum.Bytes + pageSize - 1) / pageSize;
+
     /// <summary>Assigns a page to entries of a node.</summary>
     /// <returns>The page.</returns>
     public ulong Add(Node node, int from, int to, long bytes)
     {
         Invariant.That(to - from < FreelistPage.CountInBody, $"{to - from} elements on one page");
         Invariant.That(node.IsLeaf || to - from >= 2, $"a branch page with {to - from} children");
-        uint pages = checked((uint)((bytes + PageChecksum.Bytes + pageSize - 1) / pageSize));
+        uint pages = checked((uint)CountFor(bytes));
         ulong id = Allocate(pages);
         _pages.Add(new DirtyPage(id, pages, node, from, to, null));
         return id;
@@ -59,6 +65,10 @@ internal sealed class DirtyPages(PageLedger ledger, int pageSize, ulong highWate
             else
                 NodeWriter.WritePage(writer, page.Id, page.Pages - 1, page.Node, page.From, page.To);
             writer.EndPage((long)(page.Id + page.Pages) * pageSize);
+
+            // Linux caches a large write in one large folio, and later treats all of it as dirty when one of its pages is reused.
+            if (page.To - page.From <= LargeRecordsMax)
+                writer.Flush();
         }
     }
 

@@ -15,6 +15,9 @@ internal sealed partial class Tree
     private const double FillPercentMax = 1.0;
     private const int ElementsMin = 2;
 
+    /// <summary>Larger records are rare, and are laid out as bbolt does it.</summary>
+    private const int AloneBytesMax = 256 * 1024;
+
     /// <summary><see cref="ElementsMin"/> never makes a page larger than this, so that a page fits into one span.</summary>
     private const long HugePage = 1L << 30;
 
@@ -118,13 +121,26 @@ internal sealed partial class Tree
             int to = node.Count;
             long size = remaining;
             if (remaining > pages.ContentBytes)
-                (to, size) = EndOfPiece(node, from, remaining, threshold);
+                (to, size) = StandsAlone(node, from, pages) ? (from + 1, PageHeader.Bytes + node[from].ByteSize) : EndOfPiece(node, from, remaining, threshold);
             ulong page = pages.Add(node, from, to, size);
             pieces.Add(new NodeEntry { Key = from < to ? node[from].Key : default, Page = page });
             remaining -= size - PageHeader.Bytes;
             from = to;
         }
         while (from < node.Count);
+    }
+
+    /// <summary>
+    /// True if a record gets a leaf of its own, because to share one with the next record would save no page. Its deletion then only frees the leaf, and
+    /// no neighbour is written again.
+    /// </summary>
+    private static bool StandsAlone(Node node, int index, DirtyPages pages)
+    {
+        if (!node.IsLeaf || index + 1 == node.Count || node[index].ByteSize > AloneBytesMax)
+            return false;
+        long own = PageHeader.Bytes + node[index].ByteSize;
+        long next = node[index + 1].ByteSize;
+        return pages.CountFor(own) + pages.CountFor(PageHeader.Bytes + next) <= pages.CountFor(own + next);
     }
 
     private static (int End, long Size) EndOfPiece(Node node, int from, long remaining, long threshold)
@@ -236,7 +252,7 @@ internal sealed partial class Tree
         {
             if (node.Count < (node.IsLeaf ? 1 : ElementsMin))
                 return true;
-            return node.Shrunk && (node.Count <= (node.IsLeaf ? 1 : ElementsMin) || node.ByteSize <= threshold);
+            return node.Shrunk && (node.ByteSize <= threshold || (!node.IsLeaf && node.Count <= ElementsMin));
         }
     }
 }
