@@ -9,11 +9,18 @@ namespace Tenet.Raft;
 /// </summary>
 public sealed class MemoryStorage : IRaftStorage
 {
+    /// <summary>The bytes that one compaction moves into slabs, which keeps it short.</summary>
+    private const int MovedBytesMax = 2 << 20;
+
     // The term of the last compacted entry is kept, because an append may name it as its previous entry.
     private ulong _termBefore;
     private HardState _hardState;
     private Snapshot _snapshot = Raft.Snapshot.Empty;
     private readonly EntryDeque _entries = new(1);
+    private readonly EntrySlabs _slabs = new();
+
+    /// <summary>The data of entries up to this index may lie in slabs.</summary>
+    private ulong _movedIndex;
 
     /// <inheritdoc/>
     public ulong FirstIndex => _entries.FirstIndex;
@@ -49,6 +56,12 @@ public sealed class MemoryStorage : IRaftStorage
         if (_entries.Count == 0)
             return LogRead.Unavailable;
         entries = _entries.Copy(low, high, bytesMax);
+        for (int i = 0; i < entries.Length && entries[i].Index <= _movedIndex; i++)
+        {
+            if (FitsSlab(entries[i]))
+                entries[i] = entries[i] with { Data = entries[i].Data.ToArray() };
+        }
+
         return LogRead.Found;
     }
 
@@ -85,6 +98,7 @@ public sealed class MemoryStorage : IRaftStorage
         _snapshot = snapshot;
         _termBefore = snapshot.Term;
         _entries.Reset(snapshot.Index + 1);
+        _slabs.Release(ulong.MaxValue);
         return true;
     }
 
@@ -111,6 +125,25 @@ public sealed class MemoryStorage : IRaftStorage
         Invariant.That(index <= LastIndex, $"compact {index} is out of bound lastindex({LastIndex})");
         _termBefore = _entries[index].Term;
         _entries.DropBefore(index + 1);
+        _slabs.Release(index);
+        MoveApplied();
         return true;
+    }
+
+    private static bool FitsSlab(in Entry entry) => entry.Data.Length is > 0 and <= EntrySlabs.EntryBytesMax;
+
+    /// <summary>Moves the entries that the snapshot covers. Only a slow follower needs them again.</summary>
+    private void MoveApplied()
+    {
+        _movedIndex = Math.Max(_movedIndex, FirstIndex - 1);
+        ulong last = Math.Min(_snapshot.Index, LastIndex);
+        for (int moved = 0; _movedIndex < last && moved < MovedBytesMax; _movedIndex++)
+        {
+            Entry entry = _entries[_movedIndex + 1];
+            if (!FitsSlab(entry))
+                continue;
+            _entries.Move(entry.Index, _slabs.Copy(entry.Index, entry.Data.Span));
+            moved += entry.Data.Length;
+        }
     }
 }

@@ -49,6 +49,9 @@ internal sealed class EntryDeque
         Count++;
     }
 
+    /// <summary>Replaces the data of an entry by the same bytes in another place.</summary>
+    public void Move(ulong index, ReadOnlyMemory<byte> data) => _ring[Slot(index)] = this[index] with { Data = data };
+
     /// <summary>Removes all entries; the next one will have this index.</summary>
     public void Reset(ulong firstIndex)
     {
