@@ -18,6 +18,9 @@ internal sealed class CompactionJob(long revision, long previousRevision, bool k
     /// <summary>True if pruning the index kept any revision.</summary>
     public bool AnyKept { get; set; }
 
+    /// <summary>What pruning the index has kept. It is created on first use, because many compactions can wait.</summary>
+    public KeptRevisions Kept => field ??= new KeptRevisions();
+
     /// <summary>The revision at which deleting records continues.</summary>
     public Revision NextRecord { get; set; }
 

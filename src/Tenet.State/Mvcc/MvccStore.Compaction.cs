@@ -159,7 +159,7 @@ public sealed partial class MvccStore
                 if (_pins.AnyBefore(job.Revision))
                     return;
                 bool anyKept = job.AnyKept;
-                job.NextKey = _index.Compact(job.NextKey, job.Revision, Math.Min(left, SliceKeys), ref anyKept);
+                job.NextKey = _index.Compact(job.NextKey, job.Revision, Math.Min(left, SliceKeys), ref anyKept, job.Kept);
                 job.AnyKept = anyKept;
             }
             finally
@@ -190,7 +190,8 @@ public sealed partial class MvccStore
                 break;
             }
 
-            bool kept = IsKept(ReadUserKey(cursor.Value, revision), revision, job.Revision, out bool isReferred);
+            bool isReferred = true;
+            bool kept = job.Kept.Contains(job.Revision - revision.Main, revision.Sub) || IsKept(ReadUserKey(cursor.Value, revision), revision, job.Revision, out isReferred);
             hash = hash.Add(cursor.Key, cursor.Value, revision, tombstone, job.PreviousRevision, isDropped: job.AnyKept && !kept);
             job.RequestedHash = job.RequestedHash?.Add(cursor.Key, cursor.Value, revision, tombstone, job.PreviousRevision, isDropped: false);
             if (!isReferred)

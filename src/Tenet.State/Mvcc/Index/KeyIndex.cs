@@ -160,8 +160,9 @@ internal sealed class KeyIndex
     /// <param name="at">The revision of the compaction.</param>
     /// <param name="limit">The maximum number of keys to visit.</param>
     /// <param name="anyKept">Set to true if a revision is kept.</param>
+    /// <param name="kept">Receives the revisions that are kept.</param>
     /// <returns>The key to continue at; null at the end.</returns>
-    public byte[]? Compact(ReadOnlySpan<byte> start, long at, int limit, ref bool anyKept)
+    public byte[]? Compact(ReadOnlySpan<byte> start, long at, int limit, ref bool anyKept, KeptRevisions? kept = null)
     {
         IndexLeaf leaf = FindLeaf(start);
         int index = leaf.LowerBound(start, out _);
@@ -182,6 +183,8 @@ internal sealed class KeyIndex
             ref KeyEntry entry = ref leaf[index];
             CompactionChoice choice = entry.Choose(at);
             anyKept |= choice.HasKept;
+            if (choice.HasKept)
+                kept?.Add(at - choice.Kept.Main, choice.Kept.Sub);
             _historyBytes -= entry.HistoryBytes;
             if (choice.RemoveKey)
             {
