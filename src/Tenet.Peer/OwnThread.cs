@@ -6,6 +6,13 @@ namespace Tenet.Peer;
 /// </summary>
 internal static class OwnThread
 {
+    /// <inheritdoc cref="RunAsync{T}"/>
+    public static Task RunAsync(string name, Action work) => RunAsync(name, () =>
+    {
+        work();
+        return true;
+    });
+
     /// <summary>Runs work on a new thread. Continuations run on the thread pool.</summary>
     public static Task<T> RunAsync<T>(string name, Func<T> work)
     {

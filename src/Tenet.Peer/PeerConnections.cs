@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using Tenet.Foundation.Net;
+using Tenet.Peer.Sending;
 using Tenet.Transport;
 using Tenet.Transport.Tls;
 
@@ -25,6 +26,7 @@ internal sealed class PeerConnections : HttpMessageHandler
     private readonly TlsClient _tls;
     private readonly HostDialer _dialer;
     private readonly TimeSpan _silenceMax;
+    private readonly bool _isForStreams;
 
     // One client for each scheme, because connections are reused by host and port only.
     private readonly HttpMessageInvoker _plain;
@@ -36,7 +38,8 @@ internal sealed class PeerConnections : HttpMessageHandler
     {
         _options = options;
         _tls = options.Tls ?? new TlsClient(TlsSettings.None, options.Log);
-        _dialer = new HostDialer(CreateSocket);
+        _isForStreams = !reuse;
+        _dialer = _isForStreams ? new HostDialer(CreateSocket) { Connect = StreamSocket.ConnectAsync } : new HostDialer(CreateSocket);
         // A peer that stores a snapshot may receive nothing for a while.
         _silenceMax = reuse ? 2 * options.WriteTimeout : options.WriteTimeout;
         _plain = Create(socketFile: false, secure: false, reuse);
@@ -122,7 +125,7 @@ internal sealed class PeerConnections : HttpMessageHandler
                 : await _dialer.ConnectAsync(target.Host, target.Port, timeout.Token);
             if (context.InitialRequestMessage.Options.TryGetValue(OnOpened, out Action<Socket>? opened))
                 opened(socket);
-            connection = new NetworkStream(socket, ownsSocket: true);
+            connection = _isForStreams ? new StreamSocket(socket) : new NetworkStream(socket, ownsSocket: true);
         }
 
         return secure ? await _tls.OpenAsync(connection, target.Host, SslApplicationProtocol.Http11, cancellation) : connection;

@@ -146,6 +146,10 @@ public sealed class PeerTransport : IPeerTransport
             else
                 FindRemote(message.To)?.Send(message);
         }
+
+        // All messages to one peer share a write. A second flush finds nothing to do.
+        for (int i = 0; i < messages.Count; i++)
+            Find(messages[i].To)?.Flush();
     }
 
     /// <inheritdoc/>

@@ -1,6 +1,7 @@
 using Tenet.Archive;
 using Tenet.Foundation;
 using Tenet.Foundation.Logging;
+using Tenet.Foundation.Threads;
 using Tenet.Raft;
 using Tenet.Server.Apply;
 using Tenet.Server.Archiving;
@@ -22,10 +23,14 @@ namespace Tenet.Server;
 /// <summary>Assembles a member's loops and state, and shuts them down. Has no thread of its own.</summary>
 internal sealed class MemberEngine
 {
+    /// <summary>A thread that finds more messages than this after its turn leaves its answers to the pool.</summary>
+    private const int BacklogMin = 4;
+
     private readonly TaskCompletionSource<string> _failure = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _stopping;
     private readonly Inboxes _inboxes = new();
     private readonly ConsensusLoop _consensusLoop;
+    private readonly LogLoop _logLoop;
     private readonly WriteAheadLog _log;
     private volatile bool _failed;
     private int _stopped;
@@ -47,7 +52,7 @@ internal sealed class MemberEngine
         MemoryStorage storage = Storage(recovered);
         Node = NewNode(member, storage, recovered.Founders);
         _consensusLoop = NewConsensusLoop(storage);
-        LogLoop logLoop = new(recovered.Log, recovered.SnapshotFiles, _inboxes.Log, _inboxes.Consensus, Tasks.PurgeSignal, member.Clock, member.State.Times);
+        _logLoop = new LogLoop(recovered.Log, recovered.SnapshotFiles, _inboxes.Log, _inboxes.Consensus, Tasks.PurgeSignal, member.Clock, member.State.Times);
         ApplyLoop applyLoop = new(member, Data, Requests.Pending, Requests.Applied, _inboxes, NewApplyEvents(), recovered.SnapshotFiles, recovered.Snapshot);
         SnapshotDispatch dispatch = new(member, Requests, _inboxes.Consensus);
         CommitLoop commitLoop = new(member, recovered.Snapshot.Index, Data.Backend, recovered.SnapshotFiles, dispatch.Send, _inboxes);
@@ -56,12 +61,20 @@ internal sealed class MemberEngine
         AbsentParts.Register(member.Metrics.Registry);
         Healing = new HealingLoop(member, Data, Requests, PeerInbox, _inboxes.Apply);
 
-        LoopShell log = new("tenet log", _inboxes.LogSignal, [logLoop]);
-        LoopShell apply = new("tenet apply", _inboxes.ApplySignal, [applyLoop]);
+        LoopShell log = new("tenet log", _inboxes.LogSignal, [_logLoop]) { Errands = ErrandKinds.Consensus };
+        LoopShell apply = new("tenet apply", _inboxes.ApplySignal, [applyLoop])
+        {
+            Errands = ErrandKinds.Consensus | ErrandKinds.Answers,
+            HasBacklog = () => _inboxes.Apply.Work.Count > BacklogMin,
+        };
         LoopShell commit = new("tenet commit", _inboxes.CommitSignal, [commitLoop]);
         bool alone = IsAlone(recovered);
         EngineShell = alone
-            ? new LoopShell("tenet engine", _inboxes.ConsensusSignal, [_consensusLoop, logLoop, applyLoop])
+            ? new LoopShell("tenet engine", _inboxes.ConsensusSignal, [_consensusLoop, _logLoop, applyLoop])
+            {
+                Errands = ErrandKinds.Answers,
+                HasBacklog = () => _inboxes.Consensus.Proposals.Count > BacklogMin,
+            }
             : new LoopShell("tenet consensus", _inboxes.ConsensusSignal, [_consensusLoop]);
         SplitShells = alone ? [log, apply] : [];
         OtherShells = alone ? [commit, .. Tasks.Shells, HealingShell()] : [log, apply, commit, .. Tasks.Shells, HealingShell()];
@@ -163,6 +176,7 @@ internal sealed class MemberEngine
         _consensusLoop.Stop();
         if (!_failed)
         {
+            SaveLastCommitIndex();
             CommitLast();
             Tasks.Archive?.WriteLast(hasThreads);
         }
@@ -243,6 +257,20 @@ internal sealed class MemberEngine
     {
         Local.State.Stopping = true;
         _ = Local.Environment.CancelAsync(_stopping);
+    }
+
+    /// <summary>It may still wait in the log loop's mailbox (see <see cref="LogOutbox"/>). Tools that read the directory take it for the end of the history.</summary>
+    private void SaveLastCommitIndex()
+    {
+        try
+        {
+            _logLoop.RunTurn();
+        }
+        catch (IOException failure)
+        {
+            // Nothing of it was acknowledged.
+            Local.Log.Warn("failed to write the last records of the write-ahead log", new LogField("error", failure));
+        }
     }
 
     private void CommitLast()

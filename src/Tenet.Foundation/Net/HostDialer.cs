@@ -25,6 +25,9 @@ public sealed class HostDialer(Func<AddressFamily, Socket> create, Func<string, 
     private readonly HostLookups _lookups = new(resolve ?? Dns.GetHostAddresses, clock ?? TimeProvider.System);
     private readonly ConcurrentDictionary<IPAddress, bool> _answered = new();
 
+    /// <summary>Connects a socket to an address.</summary>
+    internal Func<Socket, EndPoint, CancellationToken, ValueTask> Connect { get; init; } = static (socket, target, cancellation) => socket.ConnectAsync(target, cancellation);
+
     /// <summary>
     /// Resolves a host name or literal address. A lookup continues after its caller has given up, and the next caller gets the result: a
     /// slow name server delays a connection, but does not prevent it.
@@ -116,7 +119,7 @@ public sealed class HostDialer(Func<AddressFamily, Socket> create, Func<string, 
         try
         {
             socket = create(endPoint.AddressFamily);
-            await socket.ConnectAsync(endPoint, decided).ConfigureAwait(false);
+            await Connect(socket, endPoint, decided).ConfigureAwait(false);
             if (_answered.Count >= AnsweredMax)
                 _answered.Clear();
             _answered[endPoint.Address] = true;

@@ -3,6 +3,7 @@ using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
 using Tenet.Foundation.Text;
+using Tenet.Foundation.Threads;
 using Tenet.Peer.Framing;
 using Tenet.Raft;
 using Tenet.Raft.Wire;
@@ -128,7 +129,7 @@ internal sealed class IncomingStream : IAsyncDisposable
             try
             {
                 problem = attempt.CanBlock
-                    ? await OwnThread.RunAsync("tenet peer reader", () => ReceiveAsync(response, attempt).GetAwaiter().GetResult())
+                    ? await OwnThread.RunAsync("tenet peer reader", () => ReceiveHere(response, attempt))
                     : await ReceiveAsync(response, attempt);
             }
             finally
@@ -173,6 +174,16 @@ internal sealed class IncomingStream : IAsyncDisposable
             default:
                 return $"unhandled http status {(int)response.StatusCode}";
         }
+    }
+
+    /// <summary>
+    /// Receives on this thread, which also runs the turns that the messages cause (see <see cref="StreamSocket.Read(Span{byte})"/>). Heartbeats come
+    /// on the message stream, so only the reader of appends may wait for a disk.
+    /// </summary>
+    private string? ReceiveHere(HttpResponseMessage response, StreamAttempt attempt)
+    {
+        using Errands.Scope errands = Errands.Accept(_kind == StreamKind.Append ? ErrandKinds.All : ErrandKinds.Consensus);
+        return ReceiveAsync(response, attempt).GetAwaiter().GetResult();
     }
 
     /// <summary>Receives messages until the connection ends. If reads can block, everything runs on the calling thread.</summary>

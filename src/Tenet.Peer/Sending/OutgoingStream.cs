@@ -3,12 +3,13 @@ using Tenet.Foundation;
 using Tenet.Foundation.Metrics;
 using Tenet.Peer.Framing;
 using Tenet.Raft;
+using Tenet.Server.Messages;
 
 namespace Tenet.Peer.Sending;
 
 /// <summary>
-/// A connection that a peer has opened to receive messages (docs/spec/consensus.md, 4.4). Messages are put into a bounded queue, and a
-/// thread of the connection writes them in batches. Sending never waits for the connection.
+/// A connection that a peer has opened to receive messages (docs/spec/consensus.md, 4.4). Messages are put into a bounded queue. The
+/// sender writes a small batch itself, and a thread of the connection writes the rest. Sending never waits for the connection.
 /// </summary>
 internal sealed class OutgoingStream : IDisposable
 {
@@ -20,6 +21,9 @@ internal sealed class OutgoingStream : IDisposable
 
     /// <summary>The maximum size of a batch in bytes, which limits the buffer.</summary>
     private const int BatchBytesMax = 128 * 1024;
+
+    /// <summary>The bytes of entries that a sender encodes and encrypts itself. It runs the consensus loop, whose turns must stay short.</summary>
+    private const int SenderBytesMax = 64 * 1024;
 
     // Sent through the queue, so that a single loop writes everything.
     private static readonly Message LinkHeartbeat = new Heartbeat(0, 0, 0, 0, default);
@@ -34,6 +38,17 @@ internal sealed class OutgoingStream : IDisposable
     private readonly long _heartbeatTicks;
     private readonly long _timeoutTicks;
     private readonly MessageQueue _queue = new(QueuedMax);
+
+    /// <summary>Held by the thread that writes, and guards the frames, the buffer and the next two fields. Senders never wait for it.</summary>
+    private readonly Lock _writing = new();
+
+    /// <summary>The connection; null before and after the time in which it may be written.</summary>
+    private PipeWriter? _body;
+
+    /// <summary>A sender's write that has failed or has to wait. The connection's thread sees to it.</summary>
+    private Task<FlushResult>? _unfinished;
+
+    private long _unflushedBytes;
     private long _heartbeatDue;
     private bool _disposed;
 
@@ -56,8 +71,20 @@ internal sealed class OutgoingStream : IDisposable
     /// <summary>The kind of the stream.</summary>
     public StreamKind Kind { get; }
 
-    /// <summary>Queues a message; false if the queue is full or closed.</summary>
-    public bool TrySend(Message message) => _queue.TryAdd(message);
+    /// <summary>Queues a message until <see cref="Flush"/>; false if the queue is full or closed.</summary>
+    public bool TrySend(Message message)
+    {
+        Interlocked.Add(ref _unflushedBytes, ConsensusInbox.BytesOf(message));
+        return _queue.TryAdd(message);
+    }
+
+    /// <summary>Has the queued messages written.</summary>
+    public void Flush()
+    {
+        bool isSmall = Interlocked.Exchange(ref _unflushedBytes, 0) <= SenderBytesMax;
+        if (_queue.NeedsSender && !(isSmall && TryWriteHere()))
+            _queue.Wake();
+    }
 
     /// <summary>Writes messages until the connection ends or <see cref="Close"/> is called.</summary>
     /// <param name="body">The connection.</param>
@@ -71,8 +98,9 @@ internal sealed class OutgoingStream : IDisposable
         string? problem = null;
         try
         {
-            while (_queue.WaitForMore())
+            do
                 WriteBatches(body);
+            while (_queue.WaitForMore());
             _ended.Token.ThrowIfCancellationRequested();
         }
         catch (OperationCanceledException)
@@ -82,6 +110,15 @@ internal sealed class OutgoingStream : IDisposable
         catch (Exception failure) when (failure is IOException or InvalidOperationException)
         {
             problem = failure.Message;
+        }
+        finally
+        {
+            // The server reuses the writer when the request has ended. A write that still waits makes it abort the connection instead.
+            lock (_writing)
+            {
+                _body = null;
+                problem ??= _unfinished is null ? null : "the connection was closed";
+            }
         }
 
         // The end of a connection that was replaced is not worth a log line.
@@ -106,6 +143,7 @@ internal sealed class OutgoingStream : IDisposable
             return;
         _heartbeatDue = now + _heartbeatTicks;
         _queue.TryAdd(LinkHeartbeat);
+        _queue.Wake();
     }
 
     /// <inheritdoc/>
@@ -127,17 +165,66 @@ internal sealed class OutgoingStream : IDisposable
         Close();
     }
 
+    /// <returns>False if something is left for the connection's thread.</returns>
+    private bool TryWriteHere()
+    {
+        if (!_writing.TryEnter())
+            return false;
+        try
+        {
+            if (_body is null || _unfinished is not null)
+                return false;
+            if (!Fill())
+                return true;
+            ValueTask<FlushResult> write = BeginWrite(_body);
+            if (!write.IsCompletedSuccessfully)
+            {
+                _unfinished = write.AsTask();
+                return false;
+            }
+
+            EndWrite(write.Result);
+            return !_queue.NeedsSender;
+        }
+        catch (Exception failure) when (failure is IOException or InvalidOperationException or OperationCanceledException)
+        {
+            _unfinished = Task.FromException<FlushResult>(failure);
+            return false;
+        }
+        finally
+        {
+            _writing.Exit();
+        }
+    }
+
     private void WriteBatches(PipeWriter body)
     {
-        while (Fill())
+        lock (_writing)
         {
-            Volatile.Write(ref _writingSince, _context.Clock.GetTimestamp());
-            FlushResult result = OwnThread.Wait(body.WriteAsync(_buffer.Written, _ended.Token));
-            Volatile.Write(ref _writingSince, 0);
-            if (result.IsCompleted || result.IsCanceled)
-                throw new IOException("the connection was closed");
-            _sentBytes.Add(_buffer.Length);
+            _body = null;
+            if (_unfinished is { } write)
+                EndWrite(write.GetAwaiter().GetResult());
+            _unfinished = null;
+            while (Fill())
+                EndWrite(OwnThread.Wait(BeginWrite(body)));
+
+            // Not after a failure: the frames that follow would continue some that were lost.
+            _body = body;
         }
+    }
+
+    private ValueTask<FlushResult> BeginWrite(PipeWriter body)
+    {
+        Volatile.Write(ref _writingSince, _context.Clock.GetTimestamp());
+        return body.WriteAsync(_buffer.Written, _ended.Token);
+    }
+
+    private void EndWrite(FlushResult result)
+    {
+        Volatile.Write(ref _writingSince, 0);
+        if (result.IsCompleted || result.IsCanceled)
+            throw new IOException("the connection was closed");
+        _sentBytes.Add(_buffer.Length);
     }
 
     /// <summary>Fills the buffer with the next messages; false if there are none.</summary>

@@ -77,7 +77,7 @@ internal sealed class PeerLink : IAsyncDisposable
     /// <summary>Records that a stream from the peer has ended and all its messages were received.</summary>
     public void IncomingEnded() => Interlocked.Decrement(ref _openIncoming);
 
-    /// <summary>Sends a message on an open connection. If all queues are full, it is dropped and reported.</summary>
+    /// <summary>Queues a message on an open connection until <see cref="Flush"/>. If all queues are full, it is dropped and reported.</summary>
     public void Send(Message message)
     {
         OutgoingStream? stream = message is AppendEntries ? Volatile.Read(ref _appends) ?? Volatile.Read(ref _messages) : Volatile.Read(ref _messages);
@@ -86,6 +86,13 @@ internal sealed class PeerLink : IAsyncDisposable
         _sentFailures.Increment();
         _context.Log.Debug("dropped internal Raft message since sending buffer is full", new("remote-peer-id", HexId), new("message-type", message.Type.ToString()));
         _context.Local.ReportUnreachable(MemberId);
+    }
+
+    /// <summary>Has the queued messages written. A stream that was replaced meanwhile is closed, and writes its own.</summary>
+    public void Flush()
+    {
+        Volatile.Read(ref _appends)?.Flush();
+        Volatile.Read(ref _messages)?.Flush();
     }
 
     /// <summary>Sends a snapshot in the background and disposes it.</summary>

@@ -299,7 +299,11 @@ internal sealed class FrameReader(Http2Connection connection, ReceiveBuffer inpu
         }
 
         lock (connection.Sync)
-            payload.AsSpan().CopyTo(connection.Output.Put(new Frame(8, FrameType.Ping, Frame.Ack, 0)));
+        {
+            if (!connection.Bandwidth.TryHold(payload))
+                payload.AsSpan().CopyTo(connection.Output.Put(new Frame(8, FrameType.Ping, Frame.Ack, 0)));
+        }
+
         if (connection.Options.Pings?.Allows(Stopwatch.GetTimestamp(), connection.OpenCount > 0) == false)
             throw new Http2Exception(Http2Error.EnhanceYourCalm, "too_many_pings");
     }

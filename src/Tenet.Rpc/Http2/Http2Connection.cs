@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using Microsoft.AspNetCore.Http.Features;
+using Tenet.Foundation.Threads;
 using Tenet.Protocol.Accounting;
 
 namespace Tenet.Rpc.Http2;
@@ -39,6 +40,7 @@ internal sealed class Http2Connection
         Options = options;
         Account = features.GetRequiredFeature<ConnectionAccount>();
         Output = new FrameOutput(Account.Own);
+        Bandwidth = new BandwidthPing(Output);
         Streams = new StreamTable(this);
         Writer = new SocketWriter(this, transport);
         Responses = new ResponseSender(this);
@@ -60,6 +62,8 @@ internal sealed class Http2Connection
     public ConnectionAccount Account { get; }
 
     public FrameOutput Output { get; }
+
+    public BandwidthPing Bandwidth { get; }
 
     public StreamTable Streams { get; }
 
@@ -119,6 +123,11 @@ internal sealed class Http2Connection
     {
         if (_reader.Headers.IsOverdue(now) || !_keepAlive.IsAlive(now))
             Abort();
+        lock (Sync)
+        {
+            if (Bandwidth.Release())
+                Writer.Schedule();
+        }
     }
 
     private static bool IsDisconnect(Exception failure) => failure is IOException or OperationCanceledException or ObjectDisposedException or InvalidOperationException;
@@ -138,16 +147,18 @@ internal sealed class Http2Connection
         }
     }
 
-    /// <summary>Processes one read. The responses that are ready by its end are sent together.</summary>
+    /// <summary>Processes one read. Its writes are proposed together, and the responses that are ready by its end are sent together.</summary>
     /// <returns>How many bytes the next frame needs.</returns>
     private int TakeFrames(long now)
     {
+        using Errands.Scope errands = Errands.Accept(ErrandKinds.Consensus);
         Requests.ReadBegins(now);
         Writer.Hold();
         try
         {
             int wanted = _reader.TakeFrames();
             Requests.BeginOpened();
+            Errands.Run();
             return wanted;
         }
         finally

@@ -211,6 +211,7 @@ internal sealed class ResponseSender(Http2Connection connection)
     private Span<byte> PutData(Http2Stream stream, int bytes)
     {
         connection.IdleFrames.Reset();
+        connection.Bandwidth.Sending(bytes);
         _window -= bytes;
         stream.SendWindow -= bytes;
         return _output.Put(new Frame(bytes, FrameType.Data, 0, stream.Id));

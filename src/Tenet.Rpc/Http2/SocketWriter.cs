@@ -1,9 +1,10 @@
 using Tenet.Foundation;
+using Tenet.Foundation.Threads;
 
 namespace Tenet.Rpc.Http2;
 
 /// <summary>Writes a connection's output, one write at a time. Frames that are added meanwhile go into the next write. The connection's lock guards it.</summary>
-internal sealed class SocketWriter(Http2Connection connection, Stream transport) : IThreadPoolWorkItem
+internal sealed class SocketWriter(Http2Connection connection, Stream transport) : IThreadPoolWorkItem, IErrand
 {
     /// <summary>The number of unsent bytes above which the server stops reading from the connection.</summary>
     public const int CrowdedBytes = 1024 * 1024;
@@ -28,14 +29,19 @@ internal sealed class SocketWriter(Http2Connection connection, Stream transport)
     /// </summary>
     private bool IsCrowded => !_isBroken && (connection.Output.Length > CrowdedBytes || connection.Streams.AbandonedCount > AbandonedMax);
 
-    /// <summary>Schedules a write on the thread pool. Holds the lock.</summary>
+    /// <summary>Schedules a write, as an errand of this thread or on the thread pool. Holds the lock.</summary>
     public void Schedule()
     {
         if (_isSending || _isHeld)
             return;
         _isSending = true;
-        ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        if (!Errands.TryAdd(this, ErrandKinds.Answers))
+            HandOver();
     }
+
+    public void HandOver() => ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+
+    void IErrand.Run() => SendAll(isBorrowed: true);
 
     /// <summary>Holds the output back until <see cref="Release"/>.</summary>
     public void Hold() => Volatile.Write(ref _isHeld, true);
@@ -51,7 +57,7 @@ internal sealed class SocketWriter(Http2Connection connection, Stream transport)
             _isSending = true;
         }
 
-        SendAll(isReader: true);
+        SendAll(isBorrowed: true);
     }
 
     /// <summary>Gets a task for the reading thread to wait for; null if it may go on.</summary>
@@ -91,13 +97,13 @@ internal sealed class SocketWriter(Http2Connection connection, Stream transport)
         }
     }
 
-    void IThreadPoolWorkItem.Execute() => SendAll(isReader: false);
+    void IThreadPoolWorkItem.Execute() => SendAll(isBorrowed: false);
 
-    /// <param name="isReader">
-    /// True on the thread that reads the connection. It leaves long responses to another thread, because otherwise it would read nothing for as long
-    /// as a fast caller keeps accepting data.
+    /// <param name="isBorrowed">
+    /// True on a thread that has other work, such as to read the connection. It leaves long responses to the pool, because otherwise it would be kept for
+    /// as long as a fast caller accepts data.
     /// </param>
-    private void SendAll(bool isReader)
+    private void SendAll(bool isBorrowed)
     {
         try
         {
@@ -111,9 +117,9 @@ internal sealed class SocketWriter(Http2Connection connection, Stream transport)
                 }
 
                 sending.GetAwaiter().GetResult();
-                if (writes == WritesMax || (isReader && connection.Responses.HasReady))
+                if (writes == WritesMax || (isBorrowed && connection.Responses.HasReady))
                 {
-                    ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+                    HandOver();
                     return;
                 }
             }
@@ -132,7 +138,7 @@ internal sealed class SocketWriter(Http2Connection connection, Stream transport)
             connection.Account.Own.Stall();
             await sending;
             connection.Account.Own.Resume();
-            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+            HandOver();
         }
         catch (Exception)
         {

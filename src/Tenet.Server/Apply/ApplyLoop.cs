@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using Tenet.Foundation;
+using Tenet.Foundation.Threads;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
 using Tenet.Raft.Wire;
-using Tenet.Server.Loops;
 using Tenet.Server.Messages;
 using Tenet.Server.Telemetry;
 using Tenet.Server.Threads;
@@ -18,16 +18,19 @@ namespace Tenet.Server.Apply;
 
 /// <summary>
 /// Applies committed entries in order, answers the callers that wait for them, and decides when the backend commits and when Raft's log may
-/// be shortened. It is the only thread that writes to the state. It never waits for the disk, except that it applies nothing more while a
+/// be shortened. It is the only loop that writes to the state. It never waits for the disk, except that it applies nothing more while a
 /// full batch waits behind one that is still being committed. In a cluster it has its own thread, so that long work, such as installing a
 /// snapshot, delays no timers.
 /// </summary>
-internal sealed partial class ApplyLoop : ITurn
+internal sealed partial class ApplyLoop : ISharedTurn
 {
     /// <summary>
     /// The log in memory is also cut whenever the applied bytes exceed the catch-up bytes divided by this number, however few entries that is.
     /// </summary>
     private const int CutsPerCatchUp = 4;
+
+    /// <summary>More entries than this are worth a thread that applies them while the next ones are synced.</summary>
+    private const int BriefEntriesMax = 32;
 
     private readonly MemberOptions _options;
     private readonly MemberEnvironment _environment;
@@ -40,6 +43,7 @@ internal sealed partial class ApplyLoop : ITurn
     private readonly AppliedIndexWaits _waits;
     private readonly AppliedMarks? _marks;
     private readonly MvccStore _store;
+    private readonly HeldEvents _heldEvents;
     private readonly StateMemory _memory;
     private readonly ApplyInbox _inbox;
     private readonly ConsensusInbox _consensus;
@@ -86,6 +90,7 @@ internal sealed partial class ApplyLoop : ITurn
         _applier = data.Applier;
         _marks = data.Marks;
         _store = data.Store;
+        _heldEvents = new HeldEvents(data.Watches, member.Clock);
         _memory = data.Memory;
         _members = data.Members;
         _pending = pending;
@@ -108,14 +113,34 @@ internal sealed partial class ApplyLoop : ITurn
 
     public string Name => "apply";
 
-    public long WakeAt => _commitUnderWay || _batchOpenedAt == long.MaxValue ? long.MaxValue : _batchOpenedAt + _batchInterval;
+    public long WakeAt => Math.Min(SealAt, _heldEvents.WakeAt);
+
+    private long SealAt => _commitUnderWay || _batchOpenedAt == long.MaxValue ? long.MaxValue : _batchOpenedAt + _batchInterval;
+
+    public ErrandKinds Kind => ErrandKinds.Apply;
+
+    public bool IsBrief()
+    {
+        TakeWork();
+        int entries = 0;
+        foreach (ApplyWork work in _work)
+        {
+            if (work is not ApplyWork.Entries { Apply.Entries.Count: int count })
+                return false;
+            entries += count;
+            if (entries > BriefEntriesMax)
+                return false;
+        }
+
+        return true;
+    }
 
     public bool RunTurn()
     {
         bool worked = TakeCommits();
-        foreach (ApplyWork work in _inbox.Work.TakeAll())
-            _work.Enqueue(work);
+        TakeWork();
         worked |= DoWork();
+        worked |= _heldEvents.SendDue();
         worked |= TakeSnapshotDemands();
         _memory.Update();
 
@@ -123,6 +148,12 @@ internal sealed partial class ApplyLoop : ITurn
         if (_batchOpenedAt == long.MaxValue && _backend.PendingOperations > 0)
             _batchOpenedAt = _environment.Clock.GetTimestamp();
         return Seal() || worked;
+    }
+
+    private void TakeWork()
+    {
+        foreach (ApplyWork work in _inbox.Work.TakeAll())
+            _work.Enqueue(work);
     }
 
     private bool TakeCommits()

@@ -1,11 +1,12 @@
 using Tenet.Foundation;
 using Tenet.Foundation.Logging;
+using Tenet.Foundation.Threads;
 using Tenet.Protocol.Accounting;
 using Tenet.Raft;
-using Tenet.Server.Loops;
 using Tenet.Server.Messages;
 using Tenet.Server.Requests;
 using Tenet.Server.Telemetry;
+using Tenet.Server.Threads;
 using Tenet.State.Apply;
 using Tenet.State.Members;
 
@@ -15,7 +16,7 @@ namespace Tenet.Server.Consensus;
 /// Drives Raft: ticks, proposals, reads and messages in; appends to the log loop, committed entries to the apply loop, messages to peers
 /// out. It never waits for a disk, so no timer ever waits behind a sync. One Ready covers everything that arrived since the last.
 /// </summary>
-internal sealed class ConsensusLoop : ITurn
+internal sealed class ConsensusLoop : ISharedTurn
 {
     /// <summary>How long a removed member continues, so that the others learn from it that it was removed.</summary>
     private static readonly TimeSpan TimeToLeave = TimeSpan.FromSeconds(1);
@@ -26,7 +27,7 @@ internal sealed class ConsensusLoop : ITurn
     private readonly RaftNode _node;
     private readonly MemoryStorage _storage;
     private readonly ConsensusInbox _inbox;
-    private readonly LogInbox _log;
+    private readonly LogOutbox _log;
     private readonly ApplyInbox _apply;
     private readonly LinearizableReads _reads;
     private readonly MemberMetrics _metrics;
@@ -72,7 +73,7 @@ internal sealed class ConsensusLoop : ITurn
         _node = node;
         _storage = storage;
         _inbox = inboxes.Consensus;
-        _log = inboxes.Log;
+        _log = new LogOutbox(inboxes.Log);
         _apply = inboxes.Apply;
         _reads = reads;
         _metrics = metrics;
@@ -115,7 +116,11 @@ internal sealed class ConsensusLoop : ITurn
 
     public string Name => "consensus";
 
-    public long WakeAt => Math.Min(Math.Min(_nextTickAt, _leaveAt), Math.Min(_reads.WakeAt, _loss.WakeAt));
+    public long WakeAt => Math.Min(Math.Min(_nextTickAt, _leaveAt), Math.Min(Math.Min(_reads.WakeAt, _loss.WakeAt), _proposals.WakeAt));
+
+    public ErrandKinds Kind => ErrandKinds.Consensus;
+
+    public bool IsBrief() => true;
 
     public bool RunTurn()
     {
@@ -172,6 +177,7 @@ internal sealed class ConsensusLoop : ITurn
 
         // Ticks that were missed are not repeated: they would only start elections.
         _nextTickAt = Math.Max(_nextTickAt + _tickInterval, now);
+        _log.OnTick();
         _disk.OnTick(now);
         _outbox.IsMute = _disk.IsMute;
         if (_healing.IsMute)
@@ -449,7 +455,7 @@ internal sealed class ConsensusLoop : ITurn
         if (ready.Append is { } append)
         {
             _disk.Posted(now);
-            _log.Appends.TryPost(append);
+            _log.Post(append);
         }
 
         _awaitingDisk.Apply(ready);

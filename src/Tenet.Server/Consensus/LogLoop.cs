@@ -1,5 +1,6 @@
+using Tenet.Foundation;
+using Tenet.Foundation.Threads;
 using Tenet.Raft;
-using Tenet.Server.Loops;
 using Tenet.Server.Messages;
 using Tenet.Server.Telemetry;
 using Tenet.Server.Threads;
@@ -11,14 +12,26 @@ namespace Tenet.Server.Consensus;
 /// Owns the write-ahead log. All waiting appends are written with one sync, and only then reported to the consensus loop. A failed write or sync throws
 /// and stops the member, because the content of the disk is then unknown.
 /// </summary>
-internal sealed class LogLoop(WriteAheadLog log, SnapshotFiles snapshotFiles, LogInbox inbox, ConsensusInbox consensus, WakeSignal upkeep, TimeProvider clock, EntryTimes times) : ITurn
+internal sealed class LogLoop(WriteAheadLog log, SnapshotFiles snapshotFiles, LogInbox inbox, ConsensusInbox consensus, WakeSignal upkeep, TimeProvider clock, EntryTimes times) : ISharedTurn
 {
+    /// <summary>A guest reads nothing while it syncs. With slower syncs than this, a follower would learn too late what is committed.</summary>
+    private static readonly TimeSpan BriefSync = TimeSpan.FromMilliseconds(4);
+
+    /// <summary>The newest sync counts for one part in so many of the usual time.</summary>
+    private const int Smoothing = 16;
+
+    private readonly long _briefSync = clock.TimestampsOf(BriefSync);
     private readonly List<Entry> _gathered = [];
     private ulong _recordedIndex;
+    private long _usualSync;
 
     public string Name => "log";
 
     public long WakeAt => long.MaxValue;
+
+    public ErrandKinds Kind => ErrandKinds.Log;
+
+    public bool IsBrief() => _usualSync < _briefSync;
 
     public bool RunTurn()
     {
@@ -70,10 +83,14 @@ internal sealed class LogLoop(WriteAheadLog log, SnapshotFiles snapshotFiles, Lo
             entries = _gathered;
         }
 
-        long startedAt = RequestSpans.AreHeard ? clock.GetTimestamp() : 0;
+        long startedAt = clock.GetTimestamp();
         log.Save(hardState, entries);
-        if (startedAt != 0 && entries.Count > 0)
-            times.Synced(entries[^1].Index, startedAt, clock.GetTimestamp());
+        if (entries.Count == 0)
+            return;
+        long endedAt = clock.GetTimestamp();
+        _usualSync += (Math.Min(endedAt - startedAt, 4 * _briefSync) - _usualSync) / Smoothing;
+        if (RequestSpans.AreHeard)
+            times.Synced(entries[^1].Index, startedAt, endedAt);
     }
 
     /// <summary>

@@ -29,10 +29,14 @@ internal sealed class ProposalQueue(LocalMember member, RaftNode node, Consensus
     private readonly Queue<(Proposal Proposal, long Deadline)> _forwarded = new();
     private readonly long _forwardedTimeout = member.Clock.TimestampsOf(2 * member.Options.ElectionTimeout);
     private readonly ReadOnlyMemory<byte>[] _together = new ReadOnlyMemory<byte>[TogetherMax];
+    private readonly GroupCommit _group = new(node, member.Clock);
     private bool _held;
 
     /// <summary>True if this member was removed from the cluster: nothing is proposed.</summary>
     public bool IsRemoved { get; set; }
+
+    /// <summary>When <see cref="Run"/> has something to do by itself, as a timestamp.</summary>
+    public long WakeAt => _group.WakeAt;
 
     /// <summary>Tries again to propose: a tick has passed, or the leader has changed.</summary>
     public void Release() => _held = false;
@@ -40,11 +44,27 @@ internal sealed class ProposalQueue(LocalMember member, RaftNode node, Consensus
     /// <summary>Passes a proposal that another member has forwarded to Raft, or queues it.</summary>
     public void Step(Proposal proposal, long now)
     {
-        if (_held || node.Step(proposal) == StepResult.Dropped)
+        if (JoinsGroup(proposal, now))
+            _forwarded.Enqueue((proposal, now + _forwardedTimeout));
+        else if (_held || node.Step(proposal) == StepResult.Dropped)
             Keep(proposal, now);
     }
 
     public bool Run(long now)
+    {
+        if (_group.Holds(WaitingCount, now))
+            return false;
+        bool worked = Propose(now);
+        _group.Proposed(now);
+        return worked;
+    }
+
+    private int WaitingCount => inbox.Proposals.Count + _waiting.Count + _forwarded.Count;
+
+    /// <summary>Large proposals do not wait, because nothing here accounts for their memory.</summary>
+    private bool JoinsGroup(Proposal proposal, long now) => ConsensusInbox.BytesOf(proposal) <= ForwardedBytesMax && _group.Holds(WaitingCount + 1, now);
+
+    private bool Propose(long now)
     {
         List<PendingRequest> arrived = inbox.Proposals.TakeAll();
         if (arrived.Count == 0 && _waiting.Count == 0 && _forwarded.Count == 0)

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Threading.Tasks.Sources;
+using Tenet.Foundation.Threads;
 using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Etcdserverpb;
@@ -12,7 +13,7 @@ namespace Tenet.Server.Messages;
 /// A proposal whose caller waits. It is in <see cref="PendingRequests"/> from before it is proposed until it is removed, and whoever
 /// removes it completes it.
 /// </summary>
-internal sealed class PendingRequest : IValueTaskSource<ApplyOutcome>, IThreadPoolWorkItem
+internal sealed class PendingRequest : IValueTaskSource<ApplyOutcome>, IThreadPoolWorkItem, IErrand
 {
     private ManualResetValueTaskSourceCore<ApplyOutcome> _result;
     private PendingRequest? _next;
@@ -76,11 +77,16 @@ internal sealed class PendingRequest : IValueTaskSource<ApplyOutcome>, IThreadPo
     /// <summary>Appends a request that is to be completed after this one, in the same thread. Both must allow it (<see cref="SharesThread"/>).</summary>
     public void Chain(PendingRequest next) => _next = next;
 
-    /// <summary>The result that <see cref="IThreadPoolWorkItem.Execute"/> completes the request with.</summary>
+    /// <summary>The result that <see cref="Run"/> completes the request with.</summary>
     public ApplyOutcome Outcome { get; set; }
 
+    /// <summary>Has the thread pool call <see cref="Run"/>.</summary>
+    public void HandOver() => ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+
+    void IThreadPoolWorkItem.Execute() => Run();
+
     /// <summary>Completes this request and those chained to it. Their continuations run inline.</summary>
-    void IThreadPoolWorkItem.Execute()
+    public void Run()
     {
         for (PendingRequest? request = this; request is not null;)
         {

@@ -1,5 +1,7 @@
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
 using Tenet.Foundation;
+using Tenet.Foundation.Threads;
 using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
@@ -14,6 +16,9 @@ namespace Tenet.Server.Services;
 /// <summary>etcdserverpb.Watch (docs/spec/api.md, 2.3).</summary>
 public sealed class WatchService
 {
+    /// <summary>After so many responses, a stream that goes on as an errand moves to the thread pool.</summary>
+    private const int ErrandResponsesMax = 16;
+
     private readonly LocalMember _member;
     private readonly WatchHub _watches;
     private readonly Authorization _access;
@@ -35,6 +40,7 @@ public sealed class WatchService
     {
         using WatchStream stream = _watches.OpenStream(_member.Now);
         stream.Account = context.Account;
+        stream.OnlySends = context.OnlySendsAnswer;
         context.Account?.Watches = stream;
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.Cancellation, _member.StoppingToken);
 
@@ -117,12 +123,17 @@ public sealed class WatchService
     /// <summary>The bytes of a stream count for the prefix of its first watcher.</summary>
     private static void NoteKey(CallAccount? account, Google.Protobuf.ByteString key) => account?.Key ??= key;
 
+    /// <summary>A thread that applies entries must not be kept by a stream that has much to send.</summary>
+    private static ConfiguredTaskAwaitable LeaveErrandAsync() =>
+        Task.CompletedTask.ConfigureAwait(Errands.AreRunning ? ConfigureAwaitOptions.ForceYielding : ConfigureAwaitOptions.None);
+
     /// <summary>Sends a large response piece by piece.</summary>
     /// <returns>The number of events.</returns>
     private async ValueTask<long> WriteLargeAsync(EventMessages messages, ICursorWriter responses, CallContext context)
     {
         using (messages)
         {
+            await LeaveErrandAsync();
             long events = 0;
             do
             {
@@ -162,13 +173,21 @@ public sealed class WatchService
         CancellationToken ended = context.Cancellation;
         try
         {
-            while (await stream.WaitAsync())
+            int sent = 0;
+            while (true)
             {
+                ValueTask<bool> arrival = stream.WaitAsync();
+                if (!arrival.IsCompleted)
+                    sent = 0;
+                if (!await arrival)
+                    return;
                 long events = 0;
                 long startedAt = Stopwatch.GetTimestamp();
                 bool isControl = false;
                 while (stream.TryDequeue(out WatchReply reply, out bool moreFollows))
                 {
+                    if (++sent % ErrandResponsesMax == 0)
+                        await LeaveErrandAsync();
                     isControl |= reply.Created || reply.Canceled;
                     if (cursors is null)
                     {

@@ -18,16 +18,20 @@ internal sealed class Mailbox<T>(WakeSignal owner, int capacity = int.MaxValue)
     /// <returns>False if the mailbox is full; the message was not taken.</returns>
     public bool TryPost(T message)
     {
-        lock (_lock)
-        {
-            if (_filling.Count >= capacity)
-                return false;
-            _filling.Add(message);
-            _count = _filling.Count;
-        }
-
+        if (!TryAdd(message))
+            return false;
         owner.Set();
         return true;
+    }
+
+    /// <summary>Adds a message that can wait for the loop's next turn. Only for a mailbox without a capacity.</summary>
+    public void PostQuietly(T message) => TryAdd(message);
+
+    /// <summary>Wakes the loop if messages wait.</summary>
+    public void WakeIfAny()
+    {
+        if (_count > 0)
+            owner.Set();
     }
 
     /// <summary>
@@ -45,5 +49,17 @@ internal sealed class Mailbox<T>(WakeSignal owner, int capacity = int.MaxValue)
         }
 
         return _empty;
+    }
+
+    private bool TryAdd(T message)
+    {
+        lock (_lock)
+        {
+            if (_filling.Count >= capacity)
+                return false;
+            _filling.Add(message);
+            _count = _filling.Count;
+            return true;
+        }
     }
 }

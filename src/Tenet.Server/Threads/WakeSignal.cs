@@ -1,3 +1,5 @@
+using Tenet.Foundation.Threads;
+
 namespace Tenet.Server.Threads;
 
 /// <summary>
@@ -13,13 +15,24 @@ internal sealed class WakeSignal : IDisposable
     private readonly AutoResetEvent _event = new(false);
     private int _state;
     private volatile WakeSignal? _host;
+    private volatile Invitation? _invitation;
+
+    /// <summary>Has the loop run a turn: on this thread if it takes such errands, and otherwise on the loop's own.</summary>
+    public void Set()
+    {
+        if (_invitation is not { } invitation || !Errands.TryAdd(invitation.Turn, invitation.Kind))
+            Wake();
+    }
+
+    /// <summary>Lets the threads that set this signal run the loop's turn themselves.</summary>
+    public void Invite(IErrand turn, ErrandKinds kind) => _invitation = new Invitation(turn, kind);
 
     /// <summary>Makes the present or the next <see cref="Wait"/> return. Whatever was published before is seen after it.</summary>
-    public void Set()
+    public void Wake()
     {
         if (_host is { } host)
         {
-            host.Set();
+            host.Wake();
             return;
         }
 
@@ -50,4 +63,6 @@ internal sealed class WakeSignal : IDisposable
     }
 
     public void Dispose() => _event.Dispose();
+
+    private sealed record Invitation(IErrand Turn, ErrandKinds Kind);
 }

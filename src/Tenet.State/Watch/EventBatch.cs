@@ -14,6 +14,9 @@ internal sealed class EventBatch
 
     public bool IsEmpty => _events.Count == 0;
 
+    /// <summary>The revision of the first event, which must exist.</summary>
+    public long FirstRevision => _events[0].Revision;
+
     public void Add(WatchEvent change) => _events.Add(change);
 
     public void Clear()

@@ -16,6 +16,7 @@ public sealed partial class WatchHub : ILargeWriteObserver
     {
         lock (_lock)
         {
+            DistributeHeldNeedsLock();
             _isInLargeWrite = true;
             for (int i = 0; i < events.Count; i++)
             {
@@ -37,6 +38,7 @@ public sealed partial class WatchHub : ILargeWriteObserver
         lock (_lock)
         {
             Invariant.That(revision == _revision + 1, $"watchers were told of revision {revision} after {_revision}");
+            DistributeHeldNeedsLock();
             (_revision, _isInLargeWrite) = (revision, false);
             foreach (WatchedRange range in _touched)
             {

@@ -131,17 +131,7 @@ public sealed partial class WatchHub : IMvccObserver
         lock (_lock)
         {
             Invariant.That(revision > _revision, $"watchers were told of revision {revision} after {_revision}");
-            _revision = revision;
-            for (int i = 0; i < events.Count; i++)
-                MatchNeedsLock(events[i]);
-
-            foreach (WatchedRange range in _touched)
-            {
-                DistributeNeedsLock(range, revision, isLarge: false);
-                range.Written.Clear();
-            }
-
-            _touched.Clear();
+            TakeWriteNeedsLock(revision, events);
         }
 
         ContinueWaiters();
@@ -159,6 +149,7 @@ public sealed partial class WatchHub : IMvccObserver
         lock (_lock)
         {
             Invariant.That(revision >= _revision, $"watchers were told of a history that ends at {revision}, before {_revision}");
+            DistributeHeldNeedsLock();
             foreach (WatchStream stream in _streams)
             {
                 foreach (Watcher watcher in stream.Watchers.Values)
@@ -250,6 +241,7 @@ public sealed partial class WatchHub : IMvccObserver
     {
         lock (_lock)
         {
+            DistributeHeldNeedsLock();
             TimeSpan next = TimeSpan.MaxValue;
             foreach (WatchStream stream in _streams)
             {
@@ -305,6 +297,7 @@ public sealed partial class WatchHub : IMvccObserver
     {
         lock (_lock)
         {
+            DistributeHeldNeedsLock();
             if (!stream.Watchers.Remove(id, out Watcher? watcher))
                 return;
             UnregisterNeedsLock(watcher);
@@ -320,6 +313,7 @@ public sealed partial class WatchHub : IMvccObserver
     {
         lock (_lock)
         {
+            DistributeHeldNeedsLock();
             foreach (Watcher watcher in stream.Watchers.Values)
             {
                 if (!IsUpToDateNeedsLock(watcher))
@@ -485,18 +479,20 @@ public sealed partial class WatchHub : IMvccObserver
         }
     }
 
-    private void DistributeNeedsLock(WatchedRange range, long revision, bool isLarge)
+    /// <summary>Gives the synced watchers of a range the events from a revision up to the current one.</summary>
+    private void DistributeNeedsLock(WatchedRange range, long first, bool isLarge)
     {
         // Backwards, because a watcher whose stream is full leaves the list, and the last one takes its position.
         for (int i = range.Synced.Count - 1; i >= 0; i--)
         {
             Watcher watcher = range.Synced[i];
-            if (watcher.NextRevision > revision)
+            long from = Math.Max(first, watcher.NextRevision);
+            if (from > _revision)
                 continue;
-            if (isLarge ? TryDeliverNeedsLock(watcher, range.WrittenSpan, revision) : TryDeliverNeedsLock(watcher, range.Written.For(watcher, revision, revision), revision))
+            if (isLarge ? TryDeliverNeedsLock(watcher, range.WrittenSpan, _revision) : TryDeliverNeedsLock(watcher, range.Written.For(watcher, from, _revision), _revision))
                 continue;
             range.RemoveSynced(watcher);
-            watcher.NextRevision = revision;
+            watcher.NextRevision = from;
             AddVictimNeedsLock(watcher);
         }
     }

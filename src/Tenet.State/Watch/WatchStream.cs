@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Threading.Tasks.Sources;
 using Tenet.Foundation;
+using Tenet.Foundation.Threads;
 using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Etcdserverpb;
 
@@ -18,11 +19,11 @@ namespace Tenet.State.Watch;
 /// <para>
 /// All responses pass through one queue in the order of their creation: a watcher's "created" before its events, a progress notification after all
 /// events up to its revision, nothing after "canceled". The queue is bounded (see <see cref="WatchHubOptions"/>); a watcher whose events do not fit
-/// continues from history later. Waiters are completed on the thread pool, never on the thread that queued the response (but see
-/// <see cref="WatchHubOptions.CompleteOnPool"/>).
+/// continues from history later. Waiters are completed on the thread pool, not on the thread that queued the response (but see
+/// <see cref="WatchHubOptions.CompleteOnPool"/> and <see cref="OnlySends"/>).
 /// </para>
 /// </remarks>
-public sealed partial class WatchStream : IDisposable, IValueTaskSource<bool>, IThreadPoolWorkItem
+public sealed partial class WatchStream : IDisposable, IValueTaskSource<bool>, IThreadPoolWorkItem, IErrand
 {
     /// <summary>The maximum number of queued responses to requests before the next request is read.</summary>
     private const int AnswersQueuedMax = 16;
@@ -56,6 +57,9 @@ public sealed partial class WatchStream : IDisposable, IValueTaskSource<bool>, I
 
     /// <summary>What its watchers and queued events are charged to; null if they are not. Set it before the first request.</summary>
     internal CallAccount? Account { get; set; }
+
+    /// <summary>True if the writer only sends, so that it may go on as an errand of the thread that queued a response. Needs <see cref="Account"/>.</summary>
+    internal bool OnlySends { get; set; }
 
     /// <summary>The watchers by ID. Protected by the hub's lock.</summary>
     internal SortedDictionary<long, Watcher> Watchers { get; } = [];
@@ -196,11 +200,11 @@ public sealed partial class WatchStream : IDisposable, IValueTaskSource<bool>, I
     }
 
     /// <summary>Continues the writer, in the turn of its connection.</summary>
-    void IThreadPoolWorkItem.Execute()
-    {
-        _arrival.RunContinuationsAsynchronously = false;
-        _arrival.SetResult(_arrived);
-    }
+    void IThreadPoolWorkItem.Execute() => ContinueHere();
+
+    void IErrand.Run() => ContinueHere();
+
+    void IErrand.HandOver() => Account!.Connection.Backlog.Add(this);
 
     bool IValueTaskSource<bool>.GetResult(short token) => _arrival.GetResult(token);
 
@@ -377,9 +381,15 @@ public sealed partial class WatchStream : IDisposable, IValueTaskSource<bool>, I
         _arrived = result;
         if (!_hub.Options.CompleteOnPool)
             _hub.ContinueSoon(this, result);
-        else if (Account is { } account)
-            account.Connection.Backlog.Add(this);
-        else
+        else if (Account is not { } account)
             _arrival.SetResult(result);
+        else if (!OnlySends || !Errands.TryAdd(this, ErrandKinds.Answers))
+            account.Connection.Backlog.Add(this);
+    }
+
+    private void ContinueHere()
+    {
+        _arrival.RunContinuationsAsynchronously = false;
+        _arrival.SetResult(_arrived);
     }
 }

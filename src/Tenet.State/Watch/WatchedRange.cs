@@ -18,7 +18,7 @@ internal sealed class WatchedRange(byte[] key, byte[]? end)
     /// <summary>The watchers that get writes immediately.</summary>
     public IReadOnlyList<Watcher> Synced => _synced;
 
-    /// <summary>The events of the current write in this range.</summary>
+    /// <summary>The events in this range that are not distributed yet.</summary>
     public EventBatch Written { get; } = new();
 
     /// <summary>The events of the current catch-up pass in this range; null if no watcher of it takes part.</summary>

@@ -12,6 +12,9 @@ namespace Tenet.Transport.Tls;
 /// <summary>Information about a TLS connection. It is a feature of the connection and of each request on it.</summary>
 public sealed class TlsSession : ITlsConnectionFeature, ITlsApplicationProtocolFeature
 {
+    /// <summary>The largest TLS record. Each buffer of the writer becomes a record and a system call.</summary>
+    private const int RecordBytes = 16 * 1024;
+
     /// <summary>The time limit for sending the end of TLS to the client.</summary>
     private static readonly TimeSpan CloseMax = TimeSpan.FromSeconds(1);
 
@@ -51,7 +54,7 @@ public sealed class TlsSession : ITlsConnectionFeature, ITlsApplicationProtocolF
         MemoryPool<byte>? pool = connection.Features.Get<IMemoryPoolFeature>()?.MemoryPool;
         connection.Transport = new Pipes(
             PipeReader.Create(_stream, new StreamPipeReaderOptions(pool, leaveOpen: true)),
-            PipeWriter.Create(_stream, new StreamPipeWriterOptions(pool, leaveOpen: true)));
+            PipeWriter.Create(_stream, new StreamPipeWriterOptions(minimumBufferSize: RecordBytes, leaveOpen: true)));
         connection.Features.Set(this);
         connection.Features.Set<ITlsConnectionFeature>(this);
         connection.Features.Set<ITlsApplicationProtocolFeature>(this);

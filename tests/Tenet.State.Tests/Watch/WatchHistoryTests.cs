@@ -27,6 +27,20 @@ public sealed class WatchHistoryTests
             new Run(random.Fork()).Play(steps: 900);
     }
 
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(2, 1)]
+    [InlineData(3, 1)]
+    [InlineData(4, 2)]
+    [InlineData(5, 2)]
+    [InlineData(6, 3)]
+    public void Every_watcher_sees_its_part_of_history_when_events_of_crowded_ranges_are_held(ulong seed, int crowdMin)
+    {
+        SeededRandom random = new(seed);
+        for (int round = 0; round < 10; round++)
+            new Run(random.Fork(), crowdMin).Play(steps: 900);
+    }
+
     [Fact]
     public async Task Writers_readers_and_the_loop_may_all_run_at_once()
     {
@@ -101,7 +115,7 @@ public sealed class WatchHistoryTests
         private readonly List<Client> _clients = [];
         private TimeSpan _now;
 
-        public Run(SeededRandom random)
+        public Run(SeededRandom random, int crowdMin = int.MaxValue)
         {
             _random = random;
             _compacts = random.Chance(0.5);
@@ -114,6 +128,7 @@ public sealed class WatchHistoryTests
                 FragmentBytes = random.Chance(0.5) ? 120 : 1 << 20,
                 ProgressInterval = TimeSpan.FromSeconds(5),
             });
+            _fixture.Hub.CrowdMin = crowdMin;
             _fixture.History.Meanwhile = WhileHistoryIsRead;
         }
 
@@ -123,6 +138,7 @@ public sealed class WatchHistoryTests
                 Step();
 
             _fixture.History.Meanwhile = static () => { };
+            _fixture.Hub.DistributeHeld();
 
             // Everybody reads to the end: then everybody has everything.
             for (bool moved = true; moved;)
@@ -173,6 +189,9 @@ public sealed class WatchHistoryTests
                     break;
                 case 12 when _installs && _random.Chance(0.1):
                     Install();
+                    break;
+                case 13 when _fixture.Hub.HeldWatchers > 0:
+                    _fixture.Hub.DistributeHeld();
                     break;
                 default:
                     Write();

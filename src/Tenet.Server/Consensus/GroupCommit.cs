@@ -1,0 +1,76 @@
+using Tenet.Foundation;
+using Tenet.Raft;
+
+namespace Tenet.Server.Consensus;
+
+/// <summary>
+/// Lets a leader's proposals wait for a round of replication that they share: one message and one sync on each member. They wait while the round before
+/// is under way. If they come faster than a busy machine finishes rounds, they also wait for a pause after it, so that rounds do not take all its CPU time.
+/// A proposal that finds the leader idle never waits, and neither does one in a cluster whose network or disks make each round slow.
+/// </summary>
+/// <remarks>Belongs to the consensus loop.</remarks>
+internal sealed class GroupCommit(RaftNode node, TimeProvider clock)
+{
+    /// <summary>So many proposals are worth a round of their own.</summary>
+    private const int WaitingMax = 64;
+
+    /// <summary>The newest round counts for one part in so many of the usual time.</summary>
+    private const int Smoothing = 16;
+
+    /// <summary>The fastest round is forgotten slowly: each round moves it by one part in so many.</summary>
+    private const int Forgetting = 8_192;
+
+    /// <summary>If even the fastest round takes longer, rounds overlap: to wait for one would cost more than it saves.</summary>
+    private readonly long _slowRound = clock.TimestampsOf(TimeSpan.FromMilliseconds(2.5));
+
+    /// <summary>Nothing waits for a round that is older. That is checked at the next message or tick, so it needs no timer.</summary>
+    private readonly long _overdue = clock.TimestampsOf(TimeSpan.FromMilliseconds(12));
+
+    /// <summary>A pause ends this long after the start of the round before it, at the latest.</summary>
+    private readonly long _intervalMax = clock.TimestampsOf(TimeSpan.FromMilliseconds(6));
+
+    private readonly ProposalPause _pause = new(clock);
+
+    /// <summary>The round under way: its last entry, or 0 if there is none, and its start.</summary>
+    private (ulong Index, long StartedAt) _round;
+
+    private long _usualTime;
+    private long _fastestTime;
+
+    /// <summary>When waiting proposals are due, as a timestamp.</summary>
+    public long WakeAt => _pause.EndsAt;
+
+    /// <summary>True if this number of proposals should wait.</summary>
+    public bool Holds(int waiting, long now)
+    {
+        if (node.Role != RaftRole.Leader)
+            _round = default;
+        else if (_round.Index != 0 && _round.Index <= node.Commit)
+            EndRound(waiting, now);
+        if (node.Role != RaftRole.Leader || waiting >= WaitingMax || _fastestTime >= _slowRound)
+        {
+            _pause.Cancel();
+            return false;
+        }
+
+        return _pause.Holds(waiting, now) || (_round.Index != 0 && now - _round.StartedAt < _overdue);
+    }
+
+    /// <summary>Notes that a round has begun, if something was proposed.</summary>
+    public void Proposed(long now)
+    {
+        if (_round.Index == 0 && node.Role == RaftRole.Leader && node.LastIndex > node.Commit)
+            _round = (node.LastIndex, now);
+    }
+
+    private void EndRound(int waiting, long now)
+    {
+        // One stalled sync must not count for more than a few slow rounds.
+        long took = Math.Min(now - _round.StartedAt, _overdue);
+        _usualTime += (took - _usualTime) / Smoothing;
+        _fastestTime = _fastestTime == 0 || took < _fastestTime ? Math.Max(took, 1) : _fastestTime + (took - _fastestTime) / Forgetting;
+        if (waiting > 0)
+            _pause.Begin(_round.StartedAt + Math.Min(2 * _usualTime, _intervalMax), waiting, now);
+        _round = default;
+    }
+}
