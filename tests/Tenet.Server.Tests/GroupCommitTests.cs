@@ -28,8 +28,8 @@ public sealed class GroupCommitTests
     public void Writes_that_come_faster_than_rounds_share_them_and_wait_for_a_few_milliseconds_at_most()
     {
         Load load = new(round: 2_000, interval: 700);
-        Assert.InRange(load.Waits.Count / (double)load.Rounds, 5, 6);
-        Assert.InRange(load.Waits.Max(), 2_000, 4_000);
+        Assert.InRange(load.Waits.Count / (double)load.Rounds, 8, 9);
+        Assert.InRange(load.Waits.Max(), 2_000, 6_000);
     }
 
     [Fact]

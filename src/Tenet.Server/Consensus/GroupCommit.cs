@@ -14,6 +14,9 @@ internal sealed class GroupCommit(RaftNode node, TimeProvider clock)
     /// <summary>So many proposals are worth a round of their own.</summary>
     private const int WaitingMax = 64;
 
+    /// <summary>With pauses, a round is under way for one part in so many of the time.</summary>
+    private const int RoundsPerInterval = 3;
+
     /// <summary>The newest round counts for one part in so many of the usual time.</summary>
     private const int Smoothing = 16;
 
@@ -70,7 +73,7 @@ internal sealed class GroupCommit(RaftNode node, TimeProvider clock)
         _usualTime += (took - _usualTime) / Smoothing;
         _fastestTime = _fastestTime == 0 || took < _fastestTime ? Math.Max(took, 1) : _fastestTime + (took - _fastestTime) / Forgetting;
         if (waiting > 0)
-            _pause.Begin(_round.StartedAt + Math.Min(2 * _usualTime, _intervalMax), waiting, now);
+            _pause.Begin(_round.StartedAt + Math.Min(RoundsPerInterval * _usualTime, _intervalMax), waiting, now);
         _round = default;
     }
 }

@@ -8,10 +8,8 @@ namespace Tenet.Server.Consensus;
 /// </summary>
 internal sealed class ProposalPause(TimeProvider clock)
 {
+    /// <summary>A useful pause earns 1, and a useless one costs 1.</summary>
     private const int CreditMax = 8;
-
-    /// <summary>What a pause costs that was useless. A useful one earns 1.</summary>
-    private const int Penalty = 2;
 
     /// <summary>The rounds without a pause after the credit is used up.</summary>
     private const int RestRounds = 128;
@@ -47,7 +45,7 @@ internal sealed class ProposalPause(TimeProvider clock)
             return true;
 
         EndsAt = long.MaxValue;
-        _credit = _isUseful ? Math.Min(_credit + 1, CreditMax) : _credit - Penalty;
+        _credit = _isUseful ? Math.Min(_credit + 1, CreditMax) : _credit - 1;
         if (_credit <= 0)
             (_credit, _restLeft) = (1, RestRounds);
         return false;
