@@ -30,7 +30,7 @@ internal sealed class ArchiveClaim(ArchiveContext archive)
     private readonly HashSet<ObjectName> _known = [];
     private ulong _watchedFrom;
     private int _wideGlancesLeft;
-    private TimeSpan? _aheadSince;
+    private long? _aheadSince;
     private bool _isForeign;
     private (ArchivePoint End, ObjectName? First)? _foreignFrom;
 
@@ -140,12 +140,16 @@ internal sealed class ArchiveClaim(ArchiveContext archive)
     }
 
     /// <summary>A new leader may still have to apply what its predecessor archived, and a replaced one may not know yet that it is. Neither lasts.</summary>
+    /// <remarks>Only time in which the member has led without a break counts. In any other it could not learn that it was replaced.</remarks>
     private bool IsAheadForGood(ulong index)
     {
         if (!_member.State.IsLeader || index <= _member.State.CommittedIndex)
             return false;
-        _aheadSince ??= _member.Now;
-        return _member.Now - _aheadSince > ElectionsToCatchUp * _member.Options.ElectionTimeout;
+        long now = _member.Clock.GetTimestamp();
+        bool wasFrozen = _member.Clock.GetElapsedTime(_member.State.LastTickAt, now) > _member.Options.ElectionTimeout;
+        if (_aheadSince is null || wasFrozen || _aheadSince < _member.State.LeaderKnownSince)
+            _aheadSince = now;
+        return _member.Clock.GetElapsedTime(_aheadSince.Value, now) > ElectionsToCatchUp * _member.Options.ElectionTimeout;
     }
 
     private (Likeness Likeness, ArchiveTail? Tail) CompareEnd(ArchiveCatalog catalog, CancellationToken cancellation)

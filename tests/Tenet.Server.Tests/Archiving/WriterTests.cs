@@ -69,6 +69,21 @@ public sealed class WriterTests : ArchiveTestBase
     }
 
     [Fact]
+    public void A_leader_that_could_not_learn_of_its_successor_does_not_take_it_for_another_cluster()
+    {
+        TestCluster cluster = StartedCluster(static _ => true);
+        ClusterMemberUnderTest old = cluster.Leader;
+        cluster.RunFor(2 * Interval);
+        old.Freeze();
+        old.Stalled = [.. old.Stalled.Where(static loop => loop != "archive")];
+        cluster.RunUntil(() => cluster.Members.Exists(member => member != old && member.State.IsLeader));
+        cluster.Put(cluster.Members.Single(member => member != old && member.State.IsLeader), "k", "v");
+        cluster.RunUntil(() => Catalog().End.Revision == 2);
+        cluster.RunFor(5 * Interval);
+        Assert.DoesNotContain(old.Log.Lines, static line => line.Contains("another cluster", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void The_only_follower_that_is_left_archives_what_the_leader_has_not()
     {
         TestCluster cluster = StartedCluster(static _ => true);
