@@ -28,7 +28,7 @@ public sealed class GroupCommitTests
     public void Writes_that_come_faster_than_rounds_share_them_and_wait_for_a_few_milliseconds_at_most()
     {
         Load load = new(round: 2_000, interval: 700);
-        Assert.InRange(load.Waits.Count / (double)load.Rounds, 8, 9);
+        Assert.All(load.Rounds.TakeLast(500), static writes => Assert.InRange(writes, 8, 9));
         Assert.InRange(load.Waits.Max(), 2_000, 6_000);
     }
 
@@ -45,7 +45,7 @@ public sealed class GroupCommitTests
     public void Clients_that_wait_for_their_answers_are_hardly_ever_paused(int clients)
     {
         Load load = new(round: 2_000, clients: clients);
-        Assert.InRange(load.Rounds, Duration / 2_200, Duration / 2_000 + 1);
+        Assert.InRange(load.Rounds.Count, Duration / 2_200, Duration / 2_000 + 1);
     }
 
     [Fact]
@@ -87,7 +87,8 @@ public sealed class GroupCommitTests
 
         public List<long> Waits { get; } = [];
 
-        public int Rounds { get; private set; }
+        /// <summary>The number of writes of each round.</summary>
+        public List<int> Rounds { get; } = [];
 
         public override long TimestampFrequency => 1_000_000;
 
@@ -116,7 +117,7 @@ public sealed class GroupCommitTests
                 _node.Propose(new byte[1]);
                 group.Proposed(now);
                 rounds.Enqueue((now + round, _node.LastIndex, waiting.Count));
-                Rounds++;
+                Rounds.Add(waiting.Count);
                 Waits.AddRange(waiting.Select(since => now - since));
                 waiting.Clear();
             }
