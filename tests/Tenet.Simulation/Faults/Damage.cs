@@ -133,7 +133,11 @@ internal sealed class Damage(World world, SeededRandom random) : Fault(world, ra
     private void Empty(SimMember victim, bool isMountedLate)
     {
         Struck(victim, isMountedLate ? "its disk is not mounted" : "loses its disk");
-        bool isNew = !victim.HasJoined && Random.Chance(0.6);
+
+        // The state "new" with another list than the founders' asks for another cluster, in etcd too.
+        IEnumerable<string> founders = Enumerable.Range(0, World.Plan.Members).Select(SimMember.UrlOf);
+        bool listsFounders = victim.Options.InitialCluster.SelectMany(static member => member.PeerUrls).ToHashSet().SetEquals(founders);
+        bool isNew = !victim.HasJoined && Random.Chance(0.6) && listsFounders;
         victim.Options = victim.Options with { InitialClusterState = isNew ? InitialClusterState.New : InitialClusterState.Existing };
         victim.CutPower();
         if (isMountedLate)
