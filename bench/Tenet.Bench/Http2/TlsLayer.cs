@@ -1,11 +1,12 @@
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Threading.Tasks.Sources;
+using Tenet.Foundation;
 
 namespace Tenet.Bench.Http2;
 
 /// <summary>TLS on a socket that <see cref="ConnectionLoop"/> polls. A read of <see cref="SslStream"/> waits until the loop completes it, on the loop's thread.</summary>
-internal sealed class TlsLayer : Stream, IValueTaskSource<int>
+internal sealed class TlsLayer : SequentialStream, IValueTaskSource<int>
 {
     private readonly Socket _socket;
     private readonly SslStream _tls;
@@ -25,13 +26,7 @@ internal sealed class TlsLayer : Stream, IValueTaskSource<int>
 
     public override bool CanRead => true;
 
-    public override bool CanSeek => false;
-
     public override bool CanWrite => true;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
     /// <summary>Reads the socket, which must be readable, and passes on what that decrypts.</summary>
     public void Receive(Action<ReadOnlySpan<byte>> take)
@@ -62,15 +57,6 @@ internal sealed class TlsLayer : Stream, IValueTaskSource<int>
     public override void Write(ReadOnlySpan<byte> buffer) => _socket.Send(buffer);
 
     public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
-
-    public override void Flush()
-    {
-        // Nothing is buffered.
-    }
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     int IValueTaskSource<int>.GetResult(short token) => _arrival.GetResult(token);
 

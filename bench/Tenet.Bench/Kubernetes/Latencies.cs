@@ -16,7 +16,7 @@ internal sealed class Latencies
             _milliseconds.Add(took);
     }
 
-    /// <summary>The times in milliseconds since the last call, shortest first.</summary>
+    /// <summary>Removes the recorded times and returns them in milliseconds, shortest first.</summary>
     public double[] Take()
     {
         List<double> taken;
