@@ -52,7 +52,7 @@ internal sealed class ProposalQueue(LocalMember member, RaftNode node, Consensus
 
     public bool Run(long now)
     {
-        if (_group.Holds(WaitingCount, now))
+        if (GroupHolds(WaitingCount, now))
             return false;
         bool worked = Propose(now);
         _group.Proposed(now);
@@ -62,7 +62,10 @@ internal sealed class ProposalQueue(LocalMember member, RaftNode node, Consensus
     private int WaitingCount => inbox.Proposals.Count + _waiting.Count + _forwarded.Count;
 
     /// <summary>Large proposals do not wait, because nothing here accounts for their memory.</summary>
-    private bool JoinsGroup(Proposal proposal, long now) => ConsensusInbox.BytesOf(proposal) <= ForwardedBytesMax && _group.Holds(WaitingCount + 1, now);
+    private bool JoinsGroup(Proposal proposal, long now) => ConsensusInbox.BytesOf(proposal) <= ForwardedBytesMax && GroupHolds(WaitingCount + 1, now);
+
+    /// <summary>A member that is alone sends no messages, and what arrives during a sync shares the next one anyway. So any number is a full group there.</summary>
+    private bool GroupHolds(int waiting, long now) => _group.Holds(member.State.LeadsAlone ? int.MaxValue : waiting, now);
 
     private bool Propose(long now)
     {
