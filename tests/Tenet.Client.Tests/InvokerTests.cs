@@ -261,29 +261,6 @@ public sealed class InvokerTests
     }
 
     [Fact]
-    public async Task Calls_that_wait_for_a_refused_login_share_its_answer_and_a_later_one_tries_again()
-    {
-        TaskCompletionSource allWait = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using FakeServer server = await FakeServer.StartAsync(async context =>
-        {
-            Interlocked.Increment(ref _calls);
-            await allWait.Task;
-            await FakeServer.RefuseAsync(context, EtcdErrors.AuthFailed);
-        });
-        await using ClientInvoker invoker = new(new TenetClientOptions { Endpoints = [server.Endpoint], User = "root", Password = "changed" });
-        Task first = invoker.UnaryAsync(KvMethods.Put, Put, Limit);
-        await Eventually.TrueAsync("the login has arrived", () => Volatile.Read(ref _calls) == 1);
-        Task[] calls = [first, .. Enumerable.Range(0, 20).Select(_ => invoker.UnaryAsync(KvMethods.Put, Put, Limit))];
-        allWait.SetResult();
-        foreach (Task call in calls)
-            Assert.Equal(EtcdErrors.AuthFailed.Message, (await Assert.ThrowsAsync<AccessDeniedException>(() => call)).Message);
-        Assert.Equal(1, _calls);
-
-        await Assert.ThrowsAsync<AccessDeniedException>(() => invoker.UnaryAsync(KvMethods.Put, Put, Limit));
-        Assert.Equal(2, _calls);
-    }
-
-    [Fact]
     public async Task A_given_token_is_sent_and_its_refusal_is_told()
     {
         await using FakeServer server = await FakeServer.StartAsync(context =>

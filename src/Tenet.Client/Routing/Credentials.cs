@@ -15,7 +15,6 @@ internal sealed class Credentials(string? user, string? password, string? fixedT
     private readonly Channel<bool> _asking = System.Threading.Channels.Channel.CreateBounded<bool>(1);
     private volatile string? _token = !string.IsNullOrEmpty(fixedToken) ? fixedToken : string.IsNullOrEmpty(user) ? None : null;
     private volatile bool _hasLoggedIn;
-    private volatile AccessDeniedException? _lastRefusal;
 
     /// <summary>True if a refused token can be replaced.</summary>
     public bool CanRefresh { get; } = string.IsNullOrEmpty(fixedToken) && !string.IsNullOrEmpty(user);
@@ -38,16 +37,11 @@ internal sealed class Credentials(string? user, string? password, string? fixedT
     /// <summary>Requests a token, unless another call has done so in the meantime. <paramref name="waiting"/> ends only the wait for the logins of others.</summary>
     public async Task<string?> AskAsync(Func<AuthenticateRequest, CancellationToken, Task<AuthenticateResponse>> authenticate, CancellationToken waiting, CancellationToken cancellation)
     {
-        AccessDeniedException? refusedBefore = _lastRefusal;
         await _asking.Writer.WriteAsync(true, waiting).ConfigureAwait(false);
         try
         {
             if (TryGet(out string? known))
                 return known;
-
-            // Calls that waited for a refused login share its answer. A member checks passwords slowly, so with a login each they would time out.
-            if (_lastRefusal is { } refused && refused != refusedBefore)
-                throw new AccessDeniedException(refused.Code, refused.Message, refused);
             try
             {
                 _token = (await authenticate(Login, cancellation).ConfigureAwait(false)).Token;
@@ -55,11 +49,6 @@ internal sealed class Credentials(string? user, string? password, string? fixedT
             catch (CallException refusal) when (refusal.Message == EtcdErrors.AuthNotEnabled.Message)
             {
                 _token = None;
-            }
-            catch (AccessDeniedException refusal)
-            {
-                _lastRefusal = refusal;
-                throw;
             }
 
             _hasLoggedIn = true;
