@@ -1,6 +1,7 @@
 using Tenet.Foundation.Randomness;
 using Tenet.Raft;
 using Tenet.Server.Consensus;
+using Tenet.Server.Tests.Support;
 
 namespace Tenet.Server.Tests;
 
@@ -60,6 +61,33 @@ public sealed class GroupCommitTests
     {
         Load load = new(round: Duration, interval: 1_000);
         Assert.InRange(load.Waits.Max(), 1_000, 12_000);
+    }
+
+    [Fact]
+    public void A_member_that_is_alone_answers_as_soon_as_it_has_synced()
+    {
+        using TestMember member = TestMember.Started();
+        for (int sync = 0; sync < 100; sync++)
+        {
+            member.Stalled = "log";
+            Task before = PutAndRun();
+            member.Clock.Advance(TimeSpan.FromMilliseconds(2));
+            Task during = PutAndRun();
+            member.Stalled = null;
+            Task after = PutAndRun();
+            Assert.All([before, during, after], static put => Assert.True(put.IsCompletedSuccessfully));
+        }
+
+        Task PutAndRun()
+        {
+            Task put = member.Member.Kv.Put(TestMember.PutRequest("k", "v"), member.Call).AsTask();
+            while (member.Round())
+            {
+                // The clock stands still, so a pause would never end.
+            }
+
+            return put;
+        }
     }
 
     /// <summary>A leader of three whose followers acknowledge after a fixed time.</summary>
