@@ -17,8 +17,32 @@ internal sealed class TxnIntervals
     private readonly KeyIntervals _deletes = new();
 
     /// <summary>Gets the error for a duplicate key; null if there is none.</summary>
-    public static EtcdError? Check(RepeatedField<RequestOp> operations) =>
-        new TxnIntervals().TryCollect(operations) ? null : EtcdErrors.DuplicateKey;
+    public static EtcdError? Check(RepeatedField<RequestOp> operations)
+    {
+        if (WritesOnlyAscendingPuts(operations))
+            return null;
+        return new TxnIntervals().TryCollect(operations) ? null : EtcdErrors.DuplicateKey;
+    }
+
+    /// <summary>Such a branch cannot have a duplicate, so it needs no sets. An update of Kubernetes is one, and so is a sorted import.</summary>
+    private static bool WritesOnlyAscendingPuts(RepeatedField<RequestOp> operations)
+    {
+        ReadOnlySpan<byte> last = [];
+        for (int i = 0; i < operations.Count; i++)
+        {
+            RequestOp operation = operations[i];
+            if (operation.RequestCase == RequestOp.RequestOneofCase.RequestRange)
+                continue;
+            if (operation.RequestCase != RequestOp.RequestOneofCase.RequestPut)
+                return false;
+            ReadOnlySpan<byte> key = operation.RequestPut.Key.Span;
+            if (key.SequenceCompareTo(last) <= 0)
+                return false;
+            last = key;
+        }
+
+        return true;
+    }
 
     private bool TryCollect(RepeatedField<RequestOp> operations)
     {

@@ -104,6 +104,25 @@ public class KvValidationTests
     }
 
     [Fact]
+    public void A_duplicate_is_found_in_every_order_of_puts_and_reads()
+    {
+        RequestOp[] choices = [Put("a"), Put("ab"), Put("b"), Put("c"), Get("a"), Get("z")];
+        IEnumerable<RequestOp[]> branches = from first in choices
+                                            from second in choices
+                                            from third in choices
+                                            from fourth in choices
+                                            select new[] { first, second, third, fourth };
+        foreach (RequestOp[] branch in branches)
+        {
+            RequestOp[] puts = [.. branch.Where(operation => operation.RequestPut is not null)];
+            if (puts.Distinct().Count() == puts.Length)
+                Accepted(branch);
+            else
+                Refused(branch);
+        }
+    }
+
+    [Fact]
     public void Each_branch_of_a_transaction_is_checked_by_itself()
     {
         TxnRequest request = Txn(Put("a"));
