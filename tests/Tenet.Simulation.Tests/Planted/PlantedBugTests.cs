@@ -14,7 +14,7 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     /// <param name="first">A seed that was seen to find it; the following ones are tried too.</param>
     [Theory]
     [InlineData(nameof(AcknowledgedBeforeSync), 31UL)]
-    [InlineData(nameof(UnsyncedVote), 102UL)]
+    [InlineData(nameof(UnsyncedVote), 192UL)]
     [InlineData(nameof(AppliedOutOfOrder), 12UL)]
     [InlineData(nameof(LostTombstone), 4UL)]
     [InlineData(nameof(IndexApartFromData), 17UL)]
@@ -23,7 +23,7 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     [InlineData(nameof(LeasesThatNeverEnd), 9UL)]
     [InlineData(nameof(ReadWithoutRound), 16UL)]
     [InlineData(nameof(CutBeforeRaftKnows), 30UL)]
-    [InlineData(nameof(RemovedLeaderAnswersAlone), 40UL)]
+    [InlineData(nameof(RemovedLeaderAnswersAlone), 188UL)]
     [InlineData(nameof(ReadBeforeApplied), 443UL)]
     [InlineData(nameof(DoubledProposal), 2UL)]
     [Trait("Run", "Long")]
