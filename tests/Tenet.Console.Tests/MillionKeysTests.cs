@@ -38,6 +38,19 @@ public sealed class MillionKeysTests(Browser browser)
         // The scroll bar reaches any key.
         await list.EvaluateAsync("list => { list.scrollTop = (list.scrollHeight - list.clientHeight) / 10; }");
         await window.Row("/items/0100").WaitForAsync();
+        // The list corrects its scroll bar shortly after a wheel has stopped. A jump at that very moment counts too.
+        await list.EvaluateAsync("""
+            list => new Promise(done => {
+              const later = window.setTimeout;
+              const jumpBefore = (correct, delay) => {
+                window.setTimeout = later;
+                return later(() => { list.scrollTop = (list.scrollHeight - list.clientHeight) / 2; correct(); done(); }, delay);
+              };
+              document.addEventListener('scroll', () => { window.setTimeout = jumpBefore; }, { capture: true, once: true });
+              list.scrollTop += 100;
+            })
+            """);
+        await window.Row("/items/0500").WaitForAsync();
         await list.FocusAsync();
         await window.Page.Keyboard.PressAsync("End");
         await window.Row("/items/0999999").WaitForAsync();

@@ -101,9 +101,17 @@ export class VirtualList {
       this.#top = Math.max(0, Math.min(last, Math.abs(by) < draggedMin ? this.#top + by : scroll * scale));
       clearTimeout(this.#settling);
       if (scroll <= 0 || scroll >= heightMax - this.#view - 1) this.#settle();
-      else this.#settling = setTimeout(() => this.#settle(), 150);
+      else this.#settling = setTimeout(() => this.#rested(), 150);
     }
     this.#paint();
+  }
+
+  /**
+   * A scroll event comes with the next frame, so the scroll bar may have moved without one. To settle then would undo that move.
+   * @returns {void}
+   */
+  #rested() {
+    if (this.element.scrollTop === this.#lastScroll) this.#settle();
   }
 
   /** Puts the scroll bar where it belongs for the visible rows. */
