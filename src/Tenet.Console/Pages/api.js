@@ -1,5 +1,7 @@
 // Calls of the JSON gateway. The token of a signed-in user is only kept here, so it ends with the tab.
 
+import { hearCluster, isClusterInDoubt, whyStopped } from './same-cluster.js';
+
 let token = '';
 
 /** Who has signed in; empty if nobody has. */
@@ -7,6 +9,11 @@ export let user = '';
 
 export async function signIn(name, password) {
   token = (await call('auth/authenticate', { name, password })).token;
+  user = name;
+}
+
+/** Takes the user that "tenetctl console" acts as. Its calls need no token. */
+export function actAs(name) {
   user = name;
 }
 
@@ -21,20 +28,46 @@ export class Refusal extends Error {
   }
 }
 
-export const codes = { invalid: 3, notFound: 5, denied: 7, outOfRange: 11, unavailable: 14, unauthenticated: 16 };
+export const codes = { invalid: 3, notFound: 5, denied: 7, precondition: 9, outOfRange: 11, unimplemented: 12, unavailable: 14, unauthenticated: 16 };
+
+/** Whether a failure says that the server lacks the call, as etcd and older members lack Tenet's own. */
+export const isMissing = failure => failure?.code === codes.unimplemented;
+
+/** The page is at the root of its server, wherever a proxy has put that. All addresses are below it. */
+const addressOf = path => location.origin + location.pathname.replace(/\/?$/, '/') + path;
 
 /** The samples for charts; null where nobody keeps them. */
 export async function samples() {
-  const response = await fetch('/console/samples', { headers: { 'Tenet-Console': '1' } });
+  const response = await fetch(addressOf('console/samples'), { headers: { 'Tenet-Console': '1' } });
   return response.ok ? response.json() : null;
 }
 
+/** What the server says of itself: { name, server, user }. It is empty if the server does not say. */
+export const about = () => fetch(addressOf('console/about'), { headers: { 'Tenet-Console': '1' }, signal: AbortSignal.timeout(10000) })
+  .then(response => response.ok ? response.json() : {}).catch(() => ({}));
+
+const changes = /(kv\/(put|txn|deleterange|compaction)|grant|revoke|add|delete|remove|update|promote|changepw|enable|disable|defragment|transfer-leadership)$/;
+
+function checkCluster(answer = undefined) {
+  hearCluster(answer?.header);
+  if (whyStopped()) throw new Refusal(whyStopped(), codes.precondition);
+  return answer;
+}
+
 async function post(method, request, signal) {
-  const headers = { 'Content-Type': 'application/json', 'Tenet-Console': '1' };
+  // The answer to a change would tell too late that it went to another cluster.
+  if (changes.test(method) && isClusterInDoubt()) await call('cluster/member/list', {}, signal).catch(() => {});
+  return send(method.startsWith('console/') ? method : 'v3/' + method, JSON.stringify(request), signal);
+}
+
+/** Posts a text or a file to a path below the page, and returns the response. Throws a Refusal unless it succeeds. */
+export async function send(path, body, signal = undefined) {
+  checkCluster();
+  const headers = { 'Content-Type': typeof body === 'string' ? 'application/json' : 'application/octet-stream', 'Tenet-Console': '1' };
   if (token) headers.Authorization = token;
   let response;
   try {
-    response = await fetch(method.startsWith('/') ? method : '/v3/' + method, { method: 'POST', headers, body: JSON.stringify(request), signal });
+    response = await fetch(addressOf(path), { method: 'POST', headers, body, signal });
   } catch (failure) {
     if (signal?.aborted) throw failure;
     throw new Refusal('The member does not answer.', codes.unavailable);
@@ -44,19 +77,23 @@ async function post(method, request, signal) {
   let refusal;
   try {
     const answer = JSON.parse(text);
-    refusal = new Refusal((answer.message || answer.error?.message || answer.error || text).replace(/^etcdserver: /, ''), answer.code);
+    refusal = new Refusal((answer.message || answer.error?.message || answer.error || text).replace(/^etcdserver: /, ''), answer.code ?? answer.error?.code ?? answer.error?.grpc_code);
   } catch {
-    refusal = new Refusal(text.trim() || `The member answered with status ${response.status}.`, 0);
+    // A proxy answers with a page of markup.
+    const said = text.trim().startsWith('<') ? '' : text.trim();
+    refusal = new Refusal(said || `The server answered with status ${response.status}.`, [502, 503, 504].includes(response.status) ? codes.unavailable : 0);
   }
+  // A lease that does not exist is a 404 too, but its answer says so.
+  if (response.status === 404 && (!refusal.code || refusal.message === 'Not Found')) refusal.code = codes.unimplemented;
   refusal.needsSignIn = refusal.code === codes.unauthenticated || /invalid auth token|user name is empty|revision of auth store is old/.test(refusal.message);
   if (refusal.needsSignIn) dispatchEvent(new CustomEvent('sign-in-needed'));
   throw refusal;
 }
 
-export const call = async (method, request = {}, signal = undefined) => (await post(method, request, signal)).json();
+export const call = async (method, request = {}, signal = undefined) => checkCluster(await (await post(method, request, signal)).json());
 
 /** Calls another member, by way of this one. */
-export const callAt = (id, method, request = {}, signal = undefined) => call(`/console/at/${id}/v3/${method}`, request, signal);
+export const callAt = (id, method, request = {}, signal = undefined) => call(`console/at/${id}/v3/${method}`, request, signal);
 
 /** The answers of a stream, one after another, until it ends or is aborted. */
 export async function* stream(method, request, signal) {
@@ -72,7 +109,7 @@ export async function* stream(method, request, signal) {
         if (!line) continue;
         const answer = JSON.parse(line);
         if (answer.error) throw new Refusal(answer.error.message, answer.error.code ?? answer.error.grpc_code);
-        yield answer.result;
+        yield checkCluster(answer.result);
       }
     }
   } finally {

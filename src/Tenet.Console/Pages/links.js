@@ -1,0 +1,14 @@
+import { toAddress } from './bytes.js';
+
+/**
+ * @param {string} key In bytes.
+ * @returns {string} The address that opens the key.
+ */
+export const linkToKey = key => `#keys/${toAddress(key)}`;
+
+/**
+ * A key's address never has a plain question mark, so the two kinds of links cannot be confused.
+ * @param {string} prefix In bytes.
+ * @returns {string} The address that lists the keys with the prefix.
+ */
+export const linkToPrefix = prefix => `#keys/?prefix=${toAddress(prefix)}`;

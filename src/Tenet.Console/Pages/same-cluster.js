@@ -1,0 +1,36 @@
+// A proxy or a forwarded port can lead to another cluster while the page stays open. What the page shows belongs to the first one.
+
+// A change that follows an answer so soon needs no check of its own.
+const trustedMilliseconds = 1000;
+
+let first = '';
+let other = '';
+let heardAt = -Infinity;
+
+/**
+ * The cluster that answered first.
+ * @returns {string} Its ID in hexadecimal, as etcdctl prints it. Empty before the first answer.
+ */
+export const clusterId = () => first;
+
+/**
+ * Notes which cluster an answer came from.
+ * @param {{ cluster_id?: string } | undefined} header The header of the answer.
+ * @returns {void}
+ */
+export function hearCluster(header) {
+  if (!header?.cluster_id || header.cluster_id === '0') return;
+  const id = BigInt(header.cluster_id).toString(16);
+  first ||= id;
+  if (id === first) heardAt = performance.now();
+  else other = id;
+}
+
+/**
+ * Once another cluster has answered, this holds until the page is loaded again.
+ * @returns {string} Why the page must not go on. Empty if all answers came from one cluster.
+ */
+export const whyStopped = () => other && `This address leads to the cluster ${other}, but the page was opened for ${first}. Reload the page to go on.`;
+
+/** @returns {boolean} Whether a change should first ask which cluster answers. */
+export const isClusterInDoubt = () => first !== '' && performance.now() - heardAt > trustedMilliseconds;
