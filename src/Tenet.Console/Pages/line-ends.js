@@ -27,8 +27,8 @@ export function withEndsOf(edited, original) {
   /** @type {string[]} */
   let freed = [];
   let at = 0;
-  // The added \n makes an empty text one line.
-  for (const [kind, line] of compare(withPlainEnds(original) + '\n', edited + '\n').slice(0, -1)) {
+  // The added first line makes an empty text one line.
+  for (const [kind, line] of compare('\n' + withPlainEnds(original), '\n' + edited).slice(1)) {
     if (kind === '-') {
       freed.push(ends[at++] ?? usual);
       continue;
