@@ -43,6 +43,9 @@ internal sealed class Session : IAsyncDisposable
 
     public Display Display { get; }
 
+    /// <summary>False for a command that expects some calls to fail, and explains the others itself.</summary>
+    public bool WritesWarnings { get; set; } = true;
+
     /// <summary>The endpoints from DNS or from the flags, without white space.</summary>
     public IReadOnlyList<string> Endpoints { get; private init; } = [];
 
@@ -145,6 +148,8 @@ internal sealed class Session : IAsyncDisposable
     private void Told(FailedAttempt attempt)
     {
         _failedMethod = attempt.Method;
+        if (!WritesWarnings)
+            return;
         // Streams are reopened without a warning.
         if (attempt.Method == WatchMethods.Watch.Path || attempt.Method == LeaseMethods.LeaseKeepAlive.Path)
             return;

@@ -1,0 +1,74 @@
+using Google.Protobuf;
+using Tenet.Protocol.Etcdserverpb;
+using Tenet.Protocol.Mvccpb;
+
+namespace Tenet.Ctl.Changes;
+
+/// <summary>What a command wants to write, with the mod revision at which it saw each key. <see cref="PlanRunner"/> carries it out.</summary>
+/// <param name="title">The first line of the preview, safe for a terminal.</param>
+/// <param name="read">The header of the read that gave the live keys.</param>
+internal sealed class ChangePlan(string title, ResponseHeader read) : IDisposable
+{
+    private readonly ChangeSpool[] _spools = [new(), new(), new()];
+    private ByteString? _commonPrefix;
+
+    /// <summary>The kinds that write, in the order of writing. Deletions come last, so that a run that is interrupted has lost least.</summary>
+    public static IReadOnlyList<ChangeKind> Kinds { get; } = [ChangeKind.Create, ChangeKind.Change, ChangeKind.Delete];
+
+    public string Title { get; } = title;
+
+    public ulong ClusterId { get; } = read.ClusterId;
+
+    public long Revision { get; } = read.Revision;
+
+    public long EqualKeys { get; private set; }
+
+    /// <summary>The number of keys to write.</summary>
+    public long Count => _spools.Sum(static spool => spool.Count);
+
+    /// <summary>The prefix in the command that undoes the plan. By default it is what all written keys begin with.</summary>
+    public ByteString UndoPrefix { get => field ?? _commonPrefix ?? ByteString.Empty; init; }
+
+    /// <summary>What the preview points out. A command may add its own.</summary>
+    public List<KeyNote> Notes { get; } =
+    [
+        new("leased_deleted", "Keys to delete that have a lease. A running client may hold them as a lock or a registration"),
+        new("lease_removed", "Keys to change that lose their lease, and then never expire"),
+    ];
+
+    /// <summary>Adds a key, which must not be in the plan yet.</summary>
+    /// <param name="live">The key as it was read, with its mod revision; null if it does not exist.</param>
+    /// <param name="wanted">Key, value and lease that it is to have; null to delete it.</param>
+    public void Add(KeyValue? live, KeyValue? wanted)
+    {
+        Change change = new(live, wanted);
+        ChangeKind kind = change.Kind;
+        if (kind == ChangeKind.Equal)
+        {
+            EqualKeys++;
+            return;
+        }
+
+        if (live is { Lease: not 0 } && wanted is not { Lease: not 0 })
+            Notes[wanted is null ? 0 : 1].Add(change.Key);
+        _commonPrefix = CommonPrefix(_commonPrefix ?? change.Key, change.Key);
+        KeyValue? guard = live is null ? null : new() { Key = live.Key, ModRevision = live.ModRevision };
+        _spools[(int)kind].Add(new(guard, wanted));
+    }
+
+    public long CountOf(ChangeKind kind) => _spools[(int)kind].Count;
+
+    /// <summary>Reads the changes of a kind. Of the live keys they have only the mod revision.</summary>
+    public IEnumerable<Change> Read(ChangeKind kind) => _spools[(int)kind].Read();
+
+    /// <summary>Ends the adding, so that a full disk shows before anything is written to the cluster.</summary>
+    public void Complete() => Array.ForEach(_spools, static spool => spool.Flush());
+
+    public void Dispose() => Array.ForEach(_spools, static spool => spool.Dispose());
+
+    private static ByteString CommonPrefix(ByteString prefix, ByteString key)
+    {
+        int length = prefix.Span.CommonPrefixLength(key.Span);
+        return length == prefix.Length ? prefix : ByteString.CopyFrom(prefix.Span[..length]);
+    }
+}

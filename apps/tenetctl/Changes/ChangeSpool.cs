@@ -1,0 +1,92 @@
+using Google.Protobuf;
+using Tenet.CommandLine;
+using Tenet.Protocol.Mvccpb;
+
+namespace Tenet.Ctl.Changes;
+
+/// <summary>
+/// A list of changes of any length. A long one lies in a temporary file that has no name, so that no value is left on the disk however the
+/// process ends. All changes are added before the first is read.
+/// </summary>
+internal sealed class ChangeSpool : IDisposable
+{
+    private const int MemoryBytesMax = 8 << 20;
+    private const int BufferBytes = 64 << 10;
+
+    private Stream _stream = new MemoryStream();
+
+    public long Count { get; private set; }
+
+    /// <exception cref="CommandException">The temporary file cannot be written.</exception>
+    public void Add(Change change)
+    {
+        byte[] record = new Event { PrevKv = change.Before, Kv = change.After }.ToByteArray();
+        try
+        {
+            if (_stream is MemoryStream { Length: > MemoryBytesMax } memory)
+                MoveToFile(memory);
+            _stream.Write(BitConverter.GetBytes(record.Length));
+            _stream.Write(record);
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            throw Unwritable(exception);
+        }
+
+        Count++;
+    }
+
+    /// <summary>Reads from the start. There is one reader at a time.</summary>
+    /// <exception cref="CommandException">The end of the temporary file cannot be written.</exception>
+    public IEnumerable<Change> Read()
+    {
+        Flush();
+        _stream.Position = 0;
+        byte[] length = new byte[sizeof(int)];
+        for (long i = 0; i < Count; i++)
+        {
+            _stream.ReadExactly(length);
+            byte[] record = new byte[BitConverter.ToInt32(length)];
+            _stream.ReadExactly(record);
+            Event read = Event.Parser.ParseFrom(record);
+            yield return new(read.PrevKv, read.Kv);
+        }
+    }
+
+    /// <exception cref="CommandException">The temporary file cannot be written.</exception>
+    public void Flush()
+    {
+        try
+        {
+            _stream.Flush();
+        }
+        catch (IOException exception)
+        {
+            throw Unwritable(exception);
+        }
+    }
+
+    public void Dispose()
+    {
+        try
+        {
+            _stream.Dispose();
+        }
+        catch (IOException)
+        {
+            // The disk is full, and nobody needs the rest of the buffer.
+        }
+    }
+
+    private static CommandException Unwritable(Exception exception) => new(
+        ExitCode.InputOutput, $"cannot keep the list of keys in {Path.GetTempPath()} ({exception.Message}). Set TMPDIR to a directory with more space", exception);
+
+    private void MoveToFile(MemoryStream memory)
+    {
+        // Only the user can read this file.
+        string path = Path.GetTempFileName();
+        _stream = new FileStream(path, FileMode.Open, FileAccess.ReadWrite, FileShare.Delete, BufferBytes);
+        File.Delete(path);
+        memory.WriteTo(_stream);
+    }
+}

@@ -1,0 +1,42 @@
+namespace Tenet.Ctl.Changes;
+
+/// <summary>What became of the keys of a plan. Each key that was reached is counted once.</summary>
+internal sealed class PlanOutcome
+{
+    private readonly long[] _done = new long[ChangePlan.Kinds.Count];
+
+    /// <summary>Keys that somebody else has brought into the planned state after the preview.</summary>
+    public long AlreadyDone { get; set; }
+
+    public KeyNote Conflicts { get; } = new("conflicts", "Skipped, because they changed after the preview");
+
+    public KeyNote LeaseEnded { get; } = new("lease_ended", "Skipped, because their lease ended after the preview");
+
+    public KeyNote TooLarge { get; } = new("too_large", "Skipped, because they exceed --max-request-bytes of the members or of this command");
+
+    public KeyNote Unknown { get; } = new("unknown", "Outcome unknown. These keys may have been written");
+
+    public IReadOnlyList<KeyNote> Notes => [Conflicts, LeaseEnded, TooLarge, Unknown];
+
+    /// <summary>A revision from just before the first write; 0 if certainly nothing was written.</summary>
+    public long RevisionBefore { get; set; }
+
+    /// <summary>Why the run ended early; null if it did not.</summary>
+    public string? Stop { get; set; }
+
+    public long Done => _done.Sum();
+
+    public long Reached => Done + AlreadyDone + Notes.Sum(static note => note.Count);
+
+    public long DoneOf(ChangeKind kind) => _done[(int)kind];
+
+    public void CountDone(Change change) => _done[(int)KindOf(change)]++;
+
+    /// <summary>A plan drops the live values, so they must not be compared again.</summary>
+    private static ChangeKind KindOf(Change change) => change switch
+    {
+        { Before: null } => ChangeKind.Create,
+        { After: null } => ChangeKind.Delete,
+        _ => ChangeKind.Change,
+    };
+}

@@ -1,0 +1,292 @@
+using Tenet.Client;
+using Tenet.Client.Calls;
+using Tenet.Client.Calls.Methods;
+using Tenet.Ctl.Connection;
+using Tenet.Foundation.Text;
+using Tenet.Protocol.Errors;
+using Tenet.Protocol.Etcdserverpb;
+using KeyValue = Tenet.Protocol.Mvccpb.KeyValue;
+
+namespace Tenet.Ctl.Changes;
+
+/// <summary>
+/// Writes a plan in transactions. Each requires that its keys have the mod revisions of the preview, so it overwrites nothing newer, and
+/// it takes effect once however often it is sent.
+/// </summary>
+/// <param name="calls">The cluster.</param>
+/// <param name="options">The time limit of each call.</param>
+/// <param name="plan">The plan.</param>
+/// <param name="interruption">Stops the run between two calls. A call that is under way is awaited, so that its outcome is known.</param>
+internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, ChangePlan plan, CancellationToken interruption)
+{
+    private const int AttemptsMax = 4;
+    private const int ReadsAtOnce = 16;
+    private const int OverheadBytes = 64;
+
+    private readonly PlanOutcome _outcome = new();
+    private readonly HashSet<long> _endedLeases = [];
+
+    // Within etcd's default limits. They are lowered when a member refuses a transaction.
+    private int _operationsMax = 128;
+    private long _bytesMax = 1 << 20;
+
+    /// <summary>The newest revision that is known to be older than the next write.</summary>
+    private long _revision = plan.Revision;
+
+    /// <summary>The changes that may have been written without an answer.</summary>
+    private Change[] _inDoubt = [];
+
+    /// <summary>Writes as much as it can. A failure or an interruption is in the outcome.</summary>
+    public async Task<PlanOutcome> RunAsync(Action<long> progress)
+    {
+        try
+        {
+            foreach (Change[] batch in Batches(ChangePlan.Kinds.SelectMany(plan.Read)))
+            {
+                if (_outcome.Reached == 0)
+                    await ReadAsync(batch[0]);
+                await WriteAsync(batch);
+                progress(_outcome.Reached);
+            }
+        }
+        catch (Exception exception) when (exception is CallException or OperationCanceledException or IOException)
+        {
+            _outcome.Stop = Reason(exception);
+            Array.ForEach(_inDoubt, CountUnknown);
+        }
+
+        return _outcome;
+    }
+
+    private static string Reason(Exception exception) => exception switch
+    {
+        OperationCanceledException => "interrupted",
+        CallException call => CallErrors.Text(call),
+        _ => exception.Message,
+    };
+
+    private static long GuardOf(KeyValue? key) => key?.ModRevision ?? 0;
+
+    private static long SizeOf(Change change) => OverheadBytes + (2L * change.Key.Length) + (change.After?.Value.Length ?? 0);
+
+    private static TxnRequest Guarded(Change[] batch)
+    {
+        TxnRequest request = new();
+        foreach (Change change in batch)
+        {
+            request.Compare.Add(new Compare { Key = change.Key, Target = Compare.Types.CompareTarget.Mod, ModRevision = GuardOf(change.Before) });
+            request.Success.Add(change.After is { } after
+                ? new RequestOp { RequestPut = new() { Key = after.Key, Value = after.Value, Lease = after.Lease } }
+                : new RequestOp { RequestDeleteRange = new() { Key = change.Key } });
+        }
+
+        return request;
+    }
+
+    private IEnumerable<Change[]> Batches(IEnumerable<Change> changes)
+    {
+        List<Change> batch = [];
+        long bytes = 0;
+        foreach (Change change in changes)
+        {
+            bool isFull = batch.Count >= _operationsMax || bytes + SizeOf(change) > _bytesMax;
+            if (isFull && batch.Count > 0)
+            {
+                yield return [.. batch];
+                batch.Clear();
+                bytes = 0;
+            }
+
+            batch.Add(change);
+            bytes += SizeOf(change);
+        }
+
+        if (batch.Count > 0)
+            yield return [.. batch];
+    }
+
+    private async Task WriteAsync(Change[] batch)
+    {
+        batch = WithoutEndedLeases(batch);
+        try
+        {
+            while (batch.Length > 0 && !await TrySendAsync(batch))
+                batch = await SortOutAsync(batch);
+        }
+        catch (CallException refusal) when (refusal is TooLargeException || refusal.Message == EtcdErrors.LeaseNotFound.Message)
+        {
+            if (_inDoubt.Length > 0)
+                throw;
+            await SplitAsync(batch, refusal);
+        }
+        catch (NoSpaceException)
+        {
+            // The write that exceeds the quota can be applied and refused at once.
+            _inDoubt = batch;
+            await SortOutAsync(batch);
+            throw;
+        }
+    }
+
+    /// <summary>Sends a transaction until an answer comes. Returns false if a key was not as in the preview.</summary>
+    private async Task<bool> TrySendAsync(Change[] batch)
+    {
+        TxnRequest request = Guarded(batch);
+        for (int attempt = 1; ; attempt++)
+        {
+            interruption.ThrowIfCancellationRequested();
+            try
+            {
+                TxnResponse response = await calls.UnaryAsync(KvMethods.Txn, request, options, CancellationToken.None);
+                if (response.Succeeded)
+                    CountWritten(batch, response.Header);
+                CheckCluster(response.Header);
+                return response.Succeeded;
+            }
+            catch (CallException failure) when (FailureKinds.IsTemporary(failure))
+            {
+                if (failure is not UnavailableException)
+                    _inDoubt = batch;
+                if (attempt == AttemptsMax)
+                    throw;
+                await Task.Delay(TimeSpan.FromMilliseconds(100 * attempt * attempt), interruption);
+            }
+        }
+    }
+
+    /// <summary>Reads the keys of a transaction that did not succeed, counts those that have changed, and returns the others.</summary>
+    private async Task<Change[]> SortOutAsync(Change[] batch)
+    {
+        List<KeyState> states = [];
+        foreach (Change[] some in batch.Chunk(ReadsAtOnce))
+            states.AddRange(await Task.WhenAll(some.Select(ReadAsync)));
+        bool mayBeWritten = _inDoubt.Length > 0 && !ShowsNoWrite(batch, states);
+        _inDoubt = [];
+        List<Change> rest = [];
+        foreach ((Change change, KeyState state) in batch.Zip(states))
+        {
+            switch (state, mayBeWritten)
+            {
+                case (KeyState.AsPlanned, true):
+                    CountDone(change);
+                    break;
+                case (_, true):
+                    CountUnknown(change);
+                    break;
+                case (KeyState.AsPlanned, _):
+                    _outcome.AlreadyDone++;
+                    break;
+                case (KeyState.Other, _):
+                    _outcome.Conflicts.Add(change.Key);
+                    break;
+                default:
+                    rest.Add(change);
+                    break;
+            }
+        }
+
+        return [.. rest];
+    }
+
+    /// <summary>
+    /// A transaction writes all of its keys or none, so a key with its old mod revision proves that it wrote none. A key that is still
+    /// absent may have been created and deleted, so it counts only if no key looks written.
+    /// </summary>
+    private static bool ShowsNoWrite(Change[] batch, List<KeyState> states)
+    {
+        if (batch.Zip(states).Any(static pair => pair is { First.Before: not null, Second: KeyState.AsPreviewed }))
+            return true;
+        return states.Contains(KeyState.AsPreviewed) && !states.Contains(KeyState.AsPlanned);
+    }
+
+    private async Task<KeyState> ReadAsync(Change change)
+    {
+        RangeResponse response = await calls.UnaryAsync(KvMethods.Range, new() { Key = change.Key }, options, CancellationToken.None);
+        CheckCluster(response.Header);
+        if (_outcome.Reached == 0 && _inDoubt.Length == 0)
+            _revision = response.Header.Revision;
+        KeyValue? live = response.Kvs.FirstOrDefault();
+        if (GuardOf(live) == GuardOf(change.Before))
+            return KeyState.AsPreviewed;
+        return Change.AreEqual(live, change.After) ? KeyState.AsPlanned : KeyState.Other;
+    }
+
+    /// <summary>Writes the halves of a transaction that was refused, until the key that causes it is alone.</summary>
+    private async Task SplitAsync(Change[] batch, CallException refusal)
+    {
+        if (batch is [Change only])
+        {
+            Skip(only, refusal);
+            return;
+        }
+
+        int half = (batch.Length + 1) / 2;
+        if (refusal.Message == EtcdErrors.TooManyOps.Message)
+            _operationsMax = Math.Min(_operationsMax, half);
+        else if (refusal is TooLargeException)
+            _bytesMax = Math.Min(_bytesMax, batch.Sum(SizeOf) / 2);
+        foreach (Change[] part in batch.Chunk(half))
+            await WriteAsync(part);
+    }
+
+    private void Skip(Change change, CallException refusal)
+    {
+        if (refusal is TooLargeException)
+        {
+            _outcome.TooLarge.Add(change.Key);
+            return;
+        }
+
+        _endedLeases.Add(change.After!.Lease);
+        _outcome.LeaseEnded.Add(change.Key);
+    }
+
+    private Change[] WithoutEndedLeases(Change[] batch)
+    {
+        ILookup<bool, Change> byEnd = batch.ToLookup(change => _endedLeases.Contains(change.After?.Lease ?? 0));
+        foreach (Change change in byEnd[true])
+            _outcome.LeaseEnded.Add(change.Key);
+        return [.. byEnd[false]];
+    }
+
+    private void CountWritten(Change[] batch, ResponseHeader header)
+    {
+        _inDoubt = [];
+        _revision = header.Revision - 1;
+        Array.ForEach(batch, CountDone);
+    }
+
+    private void CountDone(Change change)
+    {
+        KeepRevision();
+        _outcome.CountDone(change);
+    }
+
+    private void CountUnknown(Change change)
+    {
+        KeepRevision();
+        _outcome.Unknown.Add(change.Key);
+    }
+
+    private void KeepRevision()
+    {
+        if (_outcome.RevisionBefore == 0)
+            _outcome.RevisionBefore = _revision;
+    }
+
+    /// <summary>Mod revisions mean nothing in another cluster, or in one that was restored from a backup.</summary>
+    private void CheckCluster(ResponseHeader header)
+    {
+        if (header.ClusterId != plan.ClusterId)
+            throw new IOException($"an endpoint belongs to cluster {HexId.Text(header.ClusterId)}, but the preview was of cluster {HexId.Text(plan.ClusterId)}");
+        if (header.Revision < plan.Revision)
+            throw new IOException($"the cluster went back from revision {plan.Revision} to {header.Revision} after the preview");
+    }
+
+    private enum KeyState
+    {
+        AsPreviewed,
+        AsPlanned,
+        Other,
+    }
+}

@@ -1,0 +1,57 @@
+using System.Text;
+using System.Text.Unicode;
+using Tenet.CommandLine;
+
+namespace Tenet.Ctl.Changes;
+
+/// <summary>The command line that undoes a plan. It reaches the same cluster as the same user, and has no password or token.</summary>
+internal static class UndoCommand
+{
+    public static string Text(GlobalFlags globals, ReadOnlySpan<byte> prefix, long revision)
+    {
+        // No argument can hold a zero byte. A shorter prefix still covers all keys.
+        if (prefix.IndexOf((byte)0) is >= 0 and int zero)
+            prefix = prefix[..zero];
+        string to = $"--to {revision}";
+        string arguments = prefix switch
+        {
+            [] => $"--all {to}",
+            [(byte)'-', ..] => $"{to} -- {Quoted(prefix)}",
+            _ => $"{Quoted(prefix)} {to}",
+        };
+        return string.Join(' ', [CommandTree.Name, .. ConnectionFlags(globals), "rollback", arguments]);
+    }
+
+    /// <summary>Quotes a word for a shell. What a terminal would not show is escaped as bash and zsh read it.</summary>
+    public static string Quoted(ReadOnlySpan<byte> word)
+    {
+        string text = Encoding.UTF8.GetString(word);
+        if (text.Length > 0 && text.All(IsPlain))
+            return text;
+        if (Utf8.IsValid(word) && text.EnumerateRunes().All(GoQuote.IsPrintable))
+            return $"'{text.Replace("'", @"'\''", StringComparison.Ordinal)}'";
+        return $"$'{string.Concat(word.ToArray().Select(static one => IsPlain((char)one) ? $"{(char)one}" : $@"\x{one:x2}"))}'";
+    }
+
+    private static bool IsPlain(char letter) => char.IsAsciiLetterOrDigit(letter) || "/._-:,@+".Contains(letter, StringComparison.Ordinal);
+
+    private static IEnumerable<string> ConnectionFlags(GlobalFlags globals)
+    {
+        Flag[] flags =
+        [
+            globals.Endpoints, globals.DiscoverySrv, globals.DiscoverySrvName, globals.InsecureDiscovery, globals.InsecureTransport,
+            globals.InsecureSkipTlsVerify, globals.CaCert, globals.Cert, globals.Key, globals.User, globals.MaxRequestBytes,
+        ];
+        return flags.Where(IsOnCommandLine).Select(flag => $"--{flag.Name}={Quoted(RawText.Encode(ValueOf(flag, globals)))}");
+    }
+
+    /// <summary>A flag beside its variable is an error.</summary>
+    private static bool IsOnCommandLine(Flag flag) => flag.IsGiven && string.IsNullOrEmpty(Environment.GetEnvironmentVariable(EnvironmentFlags.Variable("ETCDCTL", flag.Name)));
+
+    private static string ValueOf(Flag flag, GlobalFlags globals) => flag switch
+    {
+        Flag<IReadOnlyList<string>> list => string.Join(',', list.Value),
+        _ when flag == globals.User => flag.ValueText.Split(':')[0],
+        _ => flag.ValueText,
+    };
+}
