@@ -73,7 +73,8 @@ internal sealed class ConsoleAtMember : IDisposable
 
     /// <summary>The names must match exactly, because the path is parsed again as a URL. A snapshot is left out: it would be held in memory as a whole.</summary>
     private static bool IsForwarded(string call) => call is "/v3/maintenance/status" or "/v3/maintenance/defragment" or "/v3/maintenance/transfer-leadership"
-        or "/v3/maintenance/alarm" or "/v3/maintenance/hash" or "/v3/maintenance/hashkv" or "/v3/maintenance/downgrade";
+        or "/v3/maintenance/alarm" or "/v3/maintenance/hash" or "/v3/maintenance/hashkv" or "/v3/maintenance/downgrade"
+        or "/v3/tenet/usage/top" or "/v3/tenet/usage/events" or "/v3/tenet/backup/status";
 
     private async Task<ConsoleReply> PassOnAsync(IFeatureCollection features, string path)
     {

@@ -153,6 +153,9 @@ internal sealed class Session : IAsyncDisposable
         // Streams are reopened without a warning.
         if (attempt.Method == WatchMethods.Watch.Path || attempt.Method == LeaseMethods.LeaseKeepAlive.Path)
             return;
+        // The commands explain the refusals of Tenet's own services themselves.
+        if (attempt.Method.StartsWith("/tenetpb.", StringComparison.Ordinal) && attempt.Error.Code is StatusCode.Unimplemented or StatusCode.OutOfRange)
+            return;
         lock (_log)
             _log.WriteAttempt("warn", "retrying of unary invoker failed", attempt.Attempt, CallErrors.Full(attempt.Error));
     }

@@ -1,11 +1,11 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using Google.Protobuf;
+using Tenet.Json;
 using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Rpc.Calls;
-using Tenet.Rpc.Gateway.Json;
 
 namespace Tenet.Rpc.Gateway;
 

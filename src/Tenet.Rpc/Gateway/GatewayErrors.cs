@@ -1,7 +1,7 @@
 using System.Text;
 using Microsoft.AspNetCore.WebUtilities;
+using Tenet.Json;
 using Tenet.Protocol.Errors;
-using Tenet.Rpc.Gateway.Json;
 
 namespace Tenet.Rpc.Gateway;
 

@@ -1,9 +1,9 @@
 using Google.Protobuf.Reflection;
+using Tenet.Json;
 using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Rpc.Calls;
-using Tenet.Rpc.Gateway.Json;
 
 namespace Tenet.Rpc.Gateway;
 

@@ -1,5 +1,5 @@
+using Tenet.Json;
 using Tenet.Protocol.Errors;
-using Tenet.Rpc.Gateway.Json;
 
 namespace Tenet.Rpc.Gateway;
 

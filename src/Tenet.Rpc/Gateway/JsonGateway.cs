@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
+using Tenet.Json;
 using Tenet.Protocol.Errors;
 using Tenet.Rpc.Calls;
 
@@ -26,7 +27,7 @@ internal sealed class JsonGateway
     private static readonly EtcdError MethodNotAllowed = new(StatusCode.Unimplemented, "Method Not Allowed");
 
     private readonly CallServices _services;
-    private readonly FrozenDictionary<string, string> _methods = GatewayBindings.All.ToFrozenDictionary(static binding => binding.Path, static binding => binding.Method, StringComparer.Ordinal);
+    private readonly FrozenDictionary<string, string> _methods = GatewayBindings.ByPath;
     private readonly ConcurrentDictionary<string, GatewayMethod> _made = new(StringComparer.Ordinal);
 
     public JsonGateway(CallServices services) => _services = services;

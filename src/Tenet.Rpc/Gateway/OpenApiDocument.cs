@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text.Json;
 using Google.Protobuf.Reflection;
+using Tenet.Json;
 using Tenet.Rpc.Http;
 
 namespace Tenet.Rpc.Gateway;

@@ -1,8 +1,8 @@
 using Google.Protobuf.Reflection;
+using Tenet.Json;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Rpc.Calls;
-using Tenet.Rpc.Gateway.Json;
 
 namespace Tenet.Rpc.Gateway;
 

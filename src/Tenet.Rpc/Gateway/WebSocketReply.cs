@@ -1,6 +1,6 @@
 using System.Net.WebSockets;
+using Tenet.Json;
 using Tenet.Protocol.Errors;
-using Tenet.Rpc.Gateway.Json;
 
 namespace Tenet.Rpc.Gateway;
 

@@ -31,6 +31,7 @@ public sealed class ReflectionService
         Add(CampaignRequest.Descriptor.File);
         Add(Protocol.Tenetpb.TopRequest.Descriptor.File);
         Add(Protocol.Tenetpb.BackupPoint.Descriptor.File);
+        Add(Protocol.Tenetpb.Moment.Descriptor.File);
         Add(HealthCheckRequest.Descriptor.File);
         Add(ServerReflectionRequest.Descriptor.File);
     }

@@ -6,6 +6,7 @@ using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Tenet.Foundation.Randomness;
 using Tenet.Fuzz.Worlds;
+using Tenet.Json;
 using Tenet.Protocol.Calls;
 using Tenet.Rpc.Gateway;
 using Tenet.TestSupport.Http2;

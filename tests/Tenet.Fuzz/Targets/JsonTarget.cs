@@ -2,9 +2,9 @@ using System.Text;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Tenet.Foundation.Randomness;
+using Tenet.Json;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Rpc.Gateway;
-using Tenet.Rpc.Gateway.Json;
 using Tenet.TestSupport.Mutation;
 
 namespace Tenet.Fuzz.Targets;

@@ -1,6 +1,6 @@
 using System.Text;
 using Google.Protobuf;
-using Tenet.Rpc.Gateway.Json;
+using Tenet.Json;
 
 namespace Tenet.Rpc.Tests.Gateway;
 

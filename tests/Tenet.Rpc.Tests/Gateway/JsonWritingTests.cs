@@ -2,6 +2,7 @@ using System.Text.Json;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Tenet.Foundation.Randomness;
+using Tenet.Json;
 using Tenet.Protocol.Authpb;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Mvccpb;
@@ -98,10 +99,10 @@ public class JsonWritingTests
     }
 
     [Fact]
-    public void Every_method_of_the_protos_has_its_path_but_the_streamed_range()
+    public void Every_method_of_the_protos_has_its_path_but_the_streamed_range_and_Tenets_own_commands()
     {
-        string[] without = [.. GatewayBindings.Methods.Keys.Except(GatewayBindings.All.Select(binding => binding.Method))];
-        Assert.Equal(["/etcdserverpb.KV/RangeStream"], without);
+        string[] without = [.. GatewayBindings.Methods.Keys.Except(GatewayBindings.ByPath.Values).Order()];
+        Assert.Equal(["/etcdserverpb.KV/RangeStream", "/tenetpb.Backup/Copy", "/tenetpb.Usage/Disconnect"], without);
         Assert.Equal(51, GatewayBindings.All.Count);
         Assert.All(GatewayBindings.All, binding => Assert.True(GatewayBindings.Methods.ContainsKey(binding.Method), binding.Method));
     }

@@ -3,7 +3,7 @@ using System.Text;
 using Google.Protobuf.Reflection;
 using Tenet.Foundation;
 
-namespace Tenet.Rpc.Gateway.Json;
+namespace Tenet.Json;
 
 /// <summary>One field of a <see cref="MessageShape"/>.</summary>
 internal sealed class FieldShape

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Collections;
 
-namespace Tenet.Rpc.Gateway.Json;
+namespace Tenet.Json;
 
 /// <summary>
 /// Finds the end of one JSON value that may arrive in pieces, and refuses invalid JSON with the texts of Go's parser. An accepted value is

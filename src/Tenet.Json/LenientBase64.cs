@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Buffers.Text;
 
-namespace Tenet.Rpc.Gateway.Json;
+namespace Tenet.Json;
 
 /// <summary>Decodes base64 as gateways accept it: either alphabet, with or without padding. Line ends are ignored.</summary>
 internal static class LenientBase64

@@ -5,7 +5,7 @@ using System.Text;
 using System.Text.Unicode;
 using Tenet.Protocol.Framing;
 
-namespace Tenet.Rpc.Gateway.Json;
+namespace Tenet.Json;
 
 /// <summary>
 /// Reads the tokens of one JSON value that <see cref="JsonScanner"/> has accepted. Brackets and commas are therefore correct; only strings with

@@ -4,7 +4,7 @@ using Google.Protobuf.Reflection;
 using Tenet.Foundation;
 using Tenet.Foundation.Binary;
 
-namespace Tenet.Rpc.Gateway.Json;
+namespace Tenet.Json;
 
 /// <summary>
 /// Converts protobuf's wire format to JSON while a codec writes a message into it, piece by piece. So the stored records of a large range become text

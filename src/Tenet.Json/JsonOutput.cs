@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 
-namespace Tenet.Rpc.Gateway.Json;
+namespace Tenet.Json;
 
 /// <summary>An output buffer of any length. It consists of pooled pieces instead of one block, and returns each piece to the pool once it is written.</summary>
 internal sealed class JsonOutput : IDisposable

@@ -1,4 +1,4 @@
-namespace Tenet.Rpc.Gateway;
+namespace Tenet.Json;
 
 /// <summary>One path of the gateway and the call behind it.</summary>
 /// <param name="Path">The HTTP path.</param>

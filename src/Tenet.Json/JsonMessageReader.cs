@@ -1,7 +1,7 @@
 using System.Text;
 using Google.Protobuf.Reflection;
 
-namespace Tenet.Rpc.Gateway.Json;
+namespace Tenet.Json;
 
 /// <summary>
 /// From JSON to protobuf's wire format, by the rules of protojson that etcd's gateway has (docs/spec/api.md, 4.2): both spellings of names, numbers as

@@ -1,9 +1,11 @@
+using System.Collections.Frozen;
 using Google.Protobuf.Reflection;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Protocol.Tenetpb;
 using Tenet.Protocol.V3electionpb;
 using Tenet.Protocol.V3lockpb;
 
-namespace Tenet.Rpc.Gateway;
+namespace Tenet.Json;
 
 /// <summary>
 /// The paths that etcd's gateway binds (docs/spec/api.md, 1.2 and 4.1), all of them for POST with the request message as body. The .proto files have
@@ -72,12 +74,27 @@ internal static class GatewayBindings
             ("resign", "Resign")).Under("election"),
     ];
 
-    /// <summary>The descriptors of all methods that have a path.</summary>
+    /// <summary>The paths of Tenet's own methods that change nothing. The console calls them.</summary>
+    public static IReadOnlyList<GatewayBinding> Own { get; } =
+    [
+        .. Service("tenetpb.Usage", ("top", "Top"), ("space", "Space"), ("events", "Events")).Under("tenet/usage"),
+        .. Service("tenetpb.Backup", ("status", "Status")).Under("tenet/backup"),
+        .. Service("tenetpb.History", ("revision-at", "RevisionAt"), ("times", "TimesOf"), ("archived-range", "ArchivedRange")).Under("tenet/history"),
+    ];
+
+    /// <summary>The method of each path, etcd's and Tenet's own.</summary>
+    public static FrozenDictionary<string, string> ByPath { get; } =
+        All.Concat(Own).ToFrozenDictionary(static binding => binding.Path, static binding => binding.Method, StringComparer.Ordinal);
+
+    /// <summary>The descriptors of all methods of the services that have paths.</summary>
     public static IReadOnlyDictionary<string, MethodDescriptor> Methods { get; } = new[]
         {
             RpcReflection.Descriptor,
             V3LockReflection.Descriptor,
             V3ElectionReflection.Descriptor,
+            UsageReflection.Descriptor,
+            BackupReflection.Descriptor,
+            HistoryReflection.Descriptor,
         }
         .SelectMany(file => file.Services)
         .SelectMany(service => service.Methods)

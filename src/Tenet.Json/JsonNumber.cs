@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Tenet.Rpc.Gateway.Json;
+namespace Tenet.Json;
 
 /// <summary>
 /// Whole numbers in JSON's notation. Fractions of zero and exponents that leave a whole number are whole numbers as well:

@@ -1,7 +1,7 @@
 using System.Buffers;
 using Tenet.Foundation.Binary;
 
-namespace Tenet.Rpc.Gateway.Json;
+namespace Tenet.Json;
 
 /// <summary>A buffer in which a protobuf message is built. Dispose it to return its memory to the pool.</summary>
 internal sealed class WireBuffer : IDisposable

@@ -3,7 +3,7 @@ using System.Collections.Frozen;
 using System.Text;
 using Google.Protobuf.Reflection;
 
-namespace Tenet.Rpc.Gateway.Json;
+namespace Tenet.Json;
 
 /// <summary>A message type as both directions of the JSON mapping need it: its fields by number and by either of their names.</summary>
 internal sealed class MessageShape

@@ -1,0 +1,16 @@
+using Tenet.Client.Calls;
+using Tenet.Protocol.Tenetpb;
+
+namespace Tenet.Ctl.Times;
+
+/// <summary>The methods of <c>tenetpb.History</c>.</summary>
+internal static class HistoryMethods
+{
+    public static ClientMethod<RevisionAtRequest, RevisionAtResponse> RevisionAt { get; } =
+        ClientMethod.Of<RevisionAtRequest, RevisionAtResponse>("/tenetpb.History/RevisionAt");
+
+    public static ClientMethod<TimesOfRequest, TimesOfResponse> TimesOf { get; } = ClientMethod.Of<TimesOfRequest, TimesOfResponse>("/tenetpb.History/TimesOf");
+
+    public static ClientMethod<ArchivedRangeRequest, ArchivedRangeResponse> ArchivedRange { get; } =
+        ClientMethod.Of<ArchivedRangeRequest, ArchivedRangeResponse>("/tenetpb.History/ArchivedRange");
+}
