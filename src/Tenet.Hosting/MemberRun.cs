@@ -119,6 +119,7 @@ internal sealed class MemberRun : IAsyncDisposable
                 Services = options.Member.DiscoverySrv.Length > 0 ? new DnsSrvResolver(SrvRecords.OfSystem()) : null,
                 Random = new SeededRandom(unchecked((ulong)Random.Shared.NextInt64())),
                 StartCancellation = cancellation,
+                KeepsTimes = true,
             });
             StartLines.ServingPeers(peers.Urls, log);
             MemberPages pages = new(new MemberHealth(member), new MemberVersions(member), metrics, log, new DebugVariables(member).ReadAsync);

@@ -42,6 +42,8 @@ public sealed class Member : IAsyncDisposable
         Lock = new LockService(BeginRecipe);
         Election = new ElectionService(BeginRecipe);
         Peers = new PeerService(local, data, requests, engine.PeerInbox, Lease, Cluster, engine.Healing.Donor);
+        Times = new TimesService(local, data, requests);
+        Events = new EventsService(local, data.Members, requests);
         Gate = new CallGate(local, data.Members, tasks.LeaderWatch, requests.Stepped);
         Usage = new UsageService(local, requests);
         Backup = new BackupService(local, requests, tasks.Archive);
@@ -71,6 +73,12 @@ public sealed class Member : IAsyncDisposable
 
     /// <summary>The Election service.</summary>
     public ElectionService Election { get; }
+
+    /// <summary>Times of revisions.</summary>
+    internal TimesService Times { get; }
+
+    /// <summary>Elections and healing.</summary>
+    internal EventsService Events { get; }
 
     /// <summary>What the member does for its peers.</summary>
     public PeerService Peers { get; }

@@ -178,6 +178,7 @@ internal sealed class MemberEngine
         {
             SaveLastCommitIndex();
             CommitLast();
+            Tasks.Times?.Stop();
             Tasks.Archive?.WriteLast(hasThreads);
         }
 

@@ -3,6 +3,7 @@ using Tenet.Client.Calls.Methods;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Output;
+using Tenet.Ctl.Times;
 using Tenet.Protocol.Etcdserverpb;
 
 namespace Tenet.Ctl.Keys;
@@ -14,10 +15,14 @@ internal static class GetCommand
     {
         Command command = new("get [options] <key> [range_end]", "Gets the key or a range of keys") { Group = CommandGroups.KeyValue };
         GetFlags flags = new(command.Flags);
+        Flag<string> at = command.Flags.Text("at", "", "Get the keys as they were at a time, such as 10m or 2026-12-24T18:00:00Z");
         command.Run = async invocation =>
         {
             RangeRequest request = Request(flags, invocation.Arguments);
+            PastMoment? moment = PastMoment.Of(at, flags.Revision);
             await using Session session = await Session.OpenAsync(globals, invocation);
+            if (moment is not null)
+                request.Revision = await moment.ResolveInHistoryAsync(session, request.Key);
             RangeResponse response = flags.Stream.Value ? await StreamedAsync(session, request) : await session.CallAsync(KvMethods.Range, request);
             if (flags.CountOnly.Value && session.Display.Format != OutputFormat.Fields)
                 throw new CommandException(ExitCode.BadArguments, "--count-only is only for `--write-out=fields`");

@@ -1,9 +1,13 @@
+using Google.Protobuf;
+using Tenet.Archive;
 using Tenet.Client.Calls;
+using Tenet.Client.Calls.Methods;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
 using Tenet.Offline.Archives;
 using Tenet.Offline.Times;
 using Tenet.Protocol.Errors;
+using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;
 
 namespace Tenet.Ctl.Times;
@@ -29,12 +33,21 @@ internal sealed class PastMoment
         string words = string.Join(' ', text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
         if (words.Length == 0)
             throw new CommandException(ExitCode.BadArguments, "the time is empty: type a revision, a time such as 2026-12-24T18:00:00Z, or a duration such as 10m");
-        (long? revision, DateTimeOffset? time) = ArchiveMoment.Target(text);
+        ArchiveTarget target = ArchiveMoment.Target(text);
 
         // In a request, revision 0 would mean the present.
-        if (revision == 0)
+        if (target.Revision == 0)
             throw new CommandException(ExitCode.BadArguments, $"'{words}' is no revision: the first one is 1");
-        return new PastMoment(words, revision, time, revision is null ? TimeAgo.Parse(words) : null);
+        return new PastMoment(words, target.Revision, target.Time, target.Revision is null ? TimeAgo.Parse(words) : null);
+    }
+
+    /// <summary>Reads a flag that stands in for <c>--rev</c>. Null if it is not given.</summary>
+    /// <exception cref="CommandException">Its text is wrong, or both flags are given.</exception>
+    public static PastMoment? Of(Flag<string> time, Flag<long> revision)
+    {
+        if (!time.IsGiven)
+            return null;
+        return revision.IsGiven ? throw new CommandException(ExitCode.BadArguments, $"`--{time.Name}` and `--{revision.Name}` cannot be set at the same time, choose one") : Parse(time.Value);
     }
 
     /// <summary>The time for a request; null for a revision. A duration goes as such, so that a wrong clock on this machine does not matter.</summary>
@@ -63,6 +76,33 @@ internal sealed class PastMoment
         {
             throw session.ToCommandException(failure);
         }
+    }
+
+    /// <summary>Gets the revision that was current then, and makes sure that the cluster still has it.</summary>
+    /// <param name="session">The session.</param>
+    /// <param name="key">A key that the user may read.</param>
+    /// <exception cref="CommandException">The time is not known, or its revision is compacted.</exception>
+    public async Task<long> ResolveInHistoryAsync(Session session, ByteString key)
+    {
+        long revision = await ResolveAsync(session);
+        RangeRequest probe = new() { Key = key.IsEmpty ? ByteString.CopyFrom(0) : key, Revision = revision, CountOnly = true, Serializable = true };
+        try
+        {
+            await session.TryCallAsync(KvMethods.Range, probe, session.Bounded);
+        }
+        catch (CallException failure) when (failure.Message == EtcdErrors.Compacted.Message)
+        {
+            throw new CommandException(
+                ExitCode.Error,
+                $"'{TerminalText.Safe(Text)}' is revision {revision}, which has been compacted. Choose a later time. `diff` and `rollback` can read it from the archive, if the cluster has one",
+                failure);
+        }
+        catch (CallException)
+        {
+            // The command's own request reports everything else.
+        }
+
+        return revision;
     }
 
     private static long Nanos(TimeSpan span) => Math.Clamp(span.Ticks, 0, long.MaxValue / TimeSpan.NanosecondsPerTick) * TimeSpan.NanosecondsPerTick;

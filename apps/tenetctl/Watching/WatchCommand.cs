@@ -20,8 +20,8 @@ internal static class WatchCommand
             ProcessSignals.Register();
             await using WatchStream stream = new(session.Calls, new WatchPrinter(session).ShowAsync, session.Cancellation);
             if (order is null)
-                throw await InteractAsync(stream, invocation, variables);
-            await stream.AddAsync(order);
+                throw await InteractAsync(session, stream, invocation, variables);
+            await stream.AddAsync(await order.ResolveAsync(session));
             await stream.Ended;
             throw new CommandException(ExitCode.Interrupted, "watch is canceled by the server");
         };
@@ -29,7 +29,7 @@ internal static class WatchCommand
     }
 
     /// <summary>Reads lines until the input ends, and returns that as an error.</summary>
-    private static async Task<CommandException> InteractAsync(WatchStream stream, Invocation invocation, WatchVariables variables)
+    private static async Task<CommandException> InteractAsync(Session session, WatchStream stream, Invocation invocation, WatchVariables variables)
     {
         OutputWriter error = invocation.Console.Error;
         while (true)
@@ -49,7 +49,7 @@ internal static class WatchCommand
             else if (words.Count < 2 && variables.Key.Length == 0)
                 Say($"Invalid command {line} (command type or key is not provided)");
             else
-                await stream.AddAsync(Order(words, variables));
+                await stream.AddAsync(await Order(words, variables).ResolveAsync(session));
         }
 
         void Say(string text)

@@ -11,6 +11,8 @@ internal sealed class WatchFlags(FlagSet flags)
 
     public Flag<long> Revision { get; } = flags.Integer("rev", 0, "Revision to start watching");
 
+    public Flag<string> Since { get; } = flags.Text("since", "", "Start with the changes since a time, such as 10m or 2026-12-24T18:00:00Z");
+
     public Flag<bool> PreviousPairs { get; } = flags.Switch("prev-kv", false, "get the previous key-value pair before the event happens");
 
     public Flag<bool> ProgressNotify { get; } = flags.Switch("progress-notify", false, "get periodic watch progress notification from server");

@@ -1,5 +1,7 @@
 using Tenet.CommandLine;
+using Tenet.Ctl.Connection;
 using Tenet.Ctl.Keys;
+using Tenet.Ctl.Times;
 using Tenet.Protocol.Etcdserverpb;
 
 namespace Tenet.Ctl.Watching;
@@ -8,6 +10,9 @@ namespace Tenet.Ctl.Watching;
 internal sealed record WatchOrder(WatchCreateRequest Request, IReadOnlyList<string> Command)
 {
     private const string BadNumber = "bad number of arguments";
+
+    /// <summary>The changes after this state come first. Null if the request has its start.</summary>
+    public PastMoment? Since { get; private init; }
 
     /// <summary>Creates the request from arguments, or from variables instead.</summary>
     /// <exception cref="CommandException">There are too few arguments, or they contradict the variables or flags.</exception>
@@ -45,7 +50,17 @@ internal sealed record WatchOrder(WatchCreateRequest Request, IReadOnlyList<stri
                 PrevKv = flags.PreviousPairs.Value,
                 ProgressNotify = flags.ProgressNotify.Value,
             },
-            command);
+            command)
+        { Since = PastMoment.Of(flags.Since, flags.Revision) };
+    }
+
+    /// <summary>Puts the revision after <see cref="Since"/> into the request.</summary>
+    /// <exception cref="CommandException">The time is not known, or its history is compacted.</exception>
+    public async Task<WatchOrder> ResolveAsync(Session session)
+    {
+        if (Since is not null)
+            Request.StartRevision = await Since.ResolveInHistoryAsync(session, Request.Key) + 1;
+        return this;
     }
 
     private static CommandException Refused(string why) => new(ExitCode.BadArguments, why);

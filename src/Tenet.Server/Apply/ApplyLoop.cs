@@ -7,6 +7,7 @@ using Tenet.Raft.Wire;
 using Tenet.Server.Messages;
 using Tenet.Server.Telemetry;
 using Tenet.Server.Threads;
+using Tenet.Server.Times;
 using Tenet.State.Apply;
 using Tenet.State.Auth;
 using Tenet.State.Backends;
@@ -42,6 +43,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
     private readonly PendingRequests _pending;
     private readonly AppliedIndexWaits _waits;
     private readonly AppliedMarks? _marks;
+    private readonly RevisionTimes? _times;
     private readonly MvccStore _store;
     private readonly HeldEvents _heldEvents;
     private readonly StateMemory _memory;
@@ -89,6 +91,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
         _backend = data.Backend;
         _applier = data.Applier;
         _marks = data.Marks;
+        _times = data.Times;
         _store = data.Store;
         _heldEvents = new HeldEvents(data.Watches, member.Clock);
         _memory = data.Memory;
@@ -186,6 +189,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
             {
                 if (!TryInstall(install.Snapshot))
                     break;
+                _times?.Installed(_store.CurrentRevision);
                 installed = true;
             }
             else if (!ApplyEntries(((ApplyWork.Entries)work).Apply, ref left))
@@ -198,6 +202,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
 
         if (left == _environment.ApplyStepEntries)
             return installed;
+        _times?.Applied(_store.CurrentRevision, _appliedTerm);
         _waits.Reached(_state.AppliedIndex);
         _healing.UnsavedBytes = _bytesSinceDiskSnapshot;
 

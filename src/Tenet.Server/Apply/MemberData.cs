@@ -1,5 +1,6 @@
 using Tenet.Foundation.Logging;
 using Tenet.Server.Messages;
+using Tenet.Server.Times;
 using Tenet.State.Alarms;
 using Tenet.State.Apply;
 using Tenet.State.Auth;
@@ -37,6 +38,7 @@ internal sealed class MemberData
         backend.CommitNow();
 
         Marks = environment.Archive is null ? null : new AppliedMarks(member);
+        Times = environment.KeepsTimes && member.Healing.HasDatabase ? new RevisionTimes(member, Store.CurrentRevision) : null;
         StorageVersion = new StorageVersions(backend);
         Executor = new KvExecutor(Store, Lessor);
         Quota = new Quota(backend, options.QuotaBackendBytes, options.QuotaMode);
@@ -91,6 +93,9 @@ internal sealed class MemberData
 
     /// <summary>The times at which entries were applied; null without an archive.</summary>
     public AppliedMarks? Marks { get; }
+
+    /// <summary>When revisions were written; null if the member keeps no times.</summary>
+    public RevisionTimes? Times { get; }
 
     /// <summary>Applies entries. Used only by the apply loop.</summary>
     public Applier Applier { get; }

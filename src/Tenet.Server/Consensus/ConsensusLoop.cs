@@ -37,6 +37,7 @@ internal sealed class ConsensusLoop : ISharedTurn
     private readonly RequestDeadlines _deadlines;
     private readonly OrphanedProposals _orphans;
     private readonly LeaderChanges _leaderChanges;
+    private readonly RecentEvents _recentEvents;
     private readonly PeerOutbox _outbox;
     private readonly SnapshotsUnderWay _snapshots;
     private readonly StalledDisk _disk;
@@ -82,6 +83,7 @@ internal sealed class ConsensusLoop : ISharedTurn
         _deadlines = new RequestDeadlines(member, pending);
         _orphans = new OrphanedProposals(member, node, pending);
         _leaderChanges = member.LeaderChanges;
+        _recentEvents = member.Events;
         _snapshots = new SnapshotsUnderWay(environment.Clock);
         _outbox = new PeerOutbox(member, node, members, _apply, _snapshots);
         _awaitingDisk = new AwaitingDisk(node, _apply, _outbox);
@@ -469,6 +471,7 @@ internal sealed class ConsensusLoop : ISharedTurn
         if (lead != previous)
         {
             LogLeader(previous, lead);
+            _recentEvents.Add(new RecentEvent.Leader(previous, lead, _node.Term));
             if (lead != 0)
             {
                 _state.LeaderKnownSince = now;

@@ -77,6 +77,9 @@ public record MemberEnvironment
     /// <summary>Observes what the member applies; null if there is no observer.</summary>
     internal IMemberObserver? Observer { get; init; }
 
+    /// <summary>True if the member keeps the times of its revisions in <c>member/times</c>.</summary>
+    internal bool KeepsTimes { get; init; }
+
     /// <summary>The options for a completion source whose continuations follow <see cref="CompleteOnPool"/>.</summary>
     internal TaskCreationOptions Continuations => CompleteOnPool ? TaskCreationOptions.RunContinuationsAsynchronously : TaskCreationOptions.None;
 

@@ -88,6 +88,7 @@ internal sealed class HealingProgress
         // Every first start confirms its ID. That is worth a line only if it has to wait.
         if (step is { State: HealingState.ConfirmingId, Next: "" } || (step.State, before) == (HealingState.Healthy, HealingState.ConfirmingId))
             return;
+        _member.Events.Add(new RecentEvent.Healing(step, _member.Healing.Damage));
         LogLevel level = step.State switch
         {
             HealingState.Healthy => LogLevel.Info,

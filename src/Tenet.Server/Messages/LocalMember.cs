@@ -39,6 +39,8 @@ internal sealed class LocalMember(
 
     public LeaderChanges LeaderChanges { get; } = new(environment);
 
+    public RecentEvents Events { get; } = new(environment.Clock);
+
     public ILog Log { get; } = environment.Log;
 
     public TimeProvider Clock { get; } = environment.Clock;

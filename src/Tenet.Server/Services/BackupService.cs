@@ -17,7 +17,7 @@ internal sealed class BackupService(LocalMember member, MemberRequests requests,
     public async ValueTask<BackupStatusResponse> Status(BackupStatusRequest request, CallContext context)
     {
         await requests.Access.RequireRootAsync(context);
-        BackupStatusResponse response = new() { Header = requests.Headers.New(), NowUnixNanos = Nanos(member.Clock.GetUtcNow()) };
+        BackupStatusResponse response = new() { Header = requests.Headers.New(), NowUnixNanos = UnixNanos.Of(member.Clock.GetUtcNow()) };
         if (archive is null)
             return response;
         ArchiveFacts facts = archive.Status.Facts;
@@ -68,7 +68,5 @@ internal sealed class BackupService(LocalMember member, MemberRequests requests,
         return member.Clock.GetUtcNow() - proof.Time > ageMax ? "the last restore from the archive is more than two days old" : null;
     }
 
-    private static BackupPoint? PointOf(ArchivePoint? point) => point is { } known ? new BackupPoint { Revision = known.Revision, UnixNanos = Nanos(known.Time) } : null;
-
-    private static long Nanos(DateTimeOffset time) => (time - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
+    private static BackupPoint? PointOf(ArchivePoint? point) => point is { } known ? new BackupPoint { Revision = known.Revision, UnixNanos = UnixNanos.Of(known.Time) } : null;
 }

@@ -5,6 +5,7 @@ using Tenet.Server.Loops;
 using Tenet.Server.Messages;
 using Tenet.Server.Requests;
 using Tenet.Server.Threads;
+using Tenet.Server.Times;
 using Tenet.State.Apply;
 using Tenet.Wal;
 
@@ -39,6 +40,12 @@ internal sealed class MemberTasks
         List<ITurn> upkeep = [Leases, Compaction, Versions, LeaderWatch, new AutoCompactionLoop(member, data.Store, requests.Proposals)];
         if (Archive is not null)
             upkeep.Add(Archive.Watchdog);
+        List<ITurn> onDisk = [purge];
+        if (member.Options.QuotaMode == QuotaMode.InUse)
+            onDisk.Add(new SpaceLoop(member, data, requests.Proposals));
+        Times = data.Times is { } times ? new TimesLoop(member, times) : null;
+        if (Times is not null)
+            onDisk.Add(Times);
         Shells =
         [
             new("tenet defragment", defragmentationSignal, [Defragmentation]),
@@ -46,7 +53,7 @@ internal sealed class MemberTasks
             new("tenet upkeep", upkeepSignal, upkeep),
 
             // It waits for the disk, which must not delay the timers of the other tasks.
-            new("tenet purge", PurgeSignal, [purge, .. member.Options.QuotaMode == QuotaMode.InUse ? [new SpaceLoop(member, data, requests.Proposals)] : Array.Empty<ITurn>()]),
+            new("tenet purge", PurgeSignal, onDisk),
             .. Archive?.Shells ?? [],
         ];
     }
@@ -56,6 +63,9 @@ internal sealed class MemberTasks
 
     /// <summary>Null without an archive.</summary>
     public MemberArchive? Archive { get; }
+
+    /// <summary>Null if the member keeps no times of revisions.</summary>
+    public TimesLoop? Times { get; }
 
     public LeaseClock Leases { get; }
 

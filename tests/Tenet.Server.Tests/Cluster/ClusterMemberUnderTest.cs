@@ -70,6 +70,7 @@ internal sealed class ClusterMemberUnderTest(TestCluster cluster, string name, M
             Log = Log,
             Random = new SeededRandom(cluster.Seed + _lives * 31 + (ulong)name[^1]),
             CompleteOnPool = false,
+            KeepsTimes = true,
             BackendLockTimeout = TimeSpan.Zero,
             Peers = cluster.Network.NewPort(ListensAt),
         });

@@ -1,0 +1,58 @@
+using Tenet.Protocol.Calls;
+using Tenet.Protocol.Errors;
+using Tenet.Protocol.Tenetpb;
+using Tenet.Server.Apply;
+using Tenet.Server.Messages;
+using Tenet.Server.Requests;
+using Tenet.Server.Times;
+
+namespace Tenet.Server.Services;
+
+/// <summary>The methods of tenetpb.History that turn times into revisions and back. They tell nothing about keys, so every user may call them.</summary>
+internal sealed class TimesService(LocalMember member, MemberData data, MemberRequests requests)
+{
+    private const int RevisionsMax = 10_000;
+
+    private RevisionTimes Times => data.Times ?? throw Refusal(StatusCode.Unimplemented, "this member keeps no times of revisions");
+
+    public async ValueTask<RevisionAtResponse> RevisionAt(RevisionAtRequest request, CallContext context)
+    {
+        await requests.Access.RequireUserAsync(context);
+        uint second = RevisionTimes.SecondOf(TimeOf(request.Moment));
+
+        // No later write has been applied here. Either there is none, or this member is behind.
+        if (!Times.Reaches(second))
+            await requests.Reads.WaitAsync(context.Cancellation);
+        long revision = Times.RevisionBefore(second, data.Store.CurrentRevision);
+        return new RevisionAtResponse { Header = requests.Headers.New(), Revision = revision, UnixNanos = UnixNanos.Of(DateTimeOffset.FromUnixTimeSeconds(second)) };
+    }
+
+    public async ValueTask<TimesOfResponse> TimesOf(TimesOfRequest request, CallContext context)
+    {
+        await requests.Access.RequireUserAsync(context);
+        if (request.Revisions.Count > RevisionsMax)
+            throw Refusal(StatusCode.InvalidArgument, $"a request may have {RevisionsMax} revisions, and this one has {request.Revisions.Count}");
+        return new TimesOfResponse
+        {
+            Header = requests.Headers.New(),
+            UnixSeconds = { Times.SecondsOf(request.Revisions) },
+            NowUnixNanos = UnixNanos.Of(member.Clock.GetUtcNow()),
+            OldestUnixSeconds = Times.Oldest,
+        };
+    }
+
+    private static RefusalException Refusal(StatusCode code, string text) => new EtcdError(code, text).ToException();
+
+    private DateTimeOffset TimeOf(Moment? moment)
+    {
+        if (moment is { WhenCase: Moment.WhenOneofCase.AgoNanos, AgoNanos: >= 0 })
+            return Times.Before(TimeSpan.FromTicks(moment.AgoNanos / TimeSpan.NanosecondsPerTick));
+        if (moment is not { WhenCase: Moment.WhenOneofCase.UnixNanos })
+            throw Refusal(StatusCode.InvalidArgument, "the request needs a moment: unix_nanos, or ago_nanos that are not negative");
+        DateTimeOffset time = DateTimeOffset.UnixEpoch.AddTicks(moment.UnixNanos / TimeSpan.NanosecondsPerTick);
+        DateTimeOffset now = member.Clock.GetUtcNow();
+        return time.ToUnixTimeSeconds() <= now.ToUnixTimeSeconds()
+            ? time
+            : throw Refusal(StatusCode.OutOfRange, $"that time is still to come by this member's clock, which shows {now.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}");
+    }
+}

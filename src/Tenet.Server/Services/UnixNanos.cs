@@ -1,0 +1,7 @@
+namespace Tenet.Server.Services;
+
+/// <summary>Times as Tenet's own messages have them.</summary>
+internal static class UnixNanos
+{
+    public static long Of(DateTimeOffset time) => (time - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
+}

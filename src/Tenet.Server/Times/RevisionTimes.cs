@@ -1,0 +1,200 @@
+using System.Globalization;
+using Tenet.Foundation.Logging;
+using Tenet.Protocol.Errors;
+using Tenet.Server.Messages;
+
+namespace Tenet.Server.Times;
+
+/// <summary>When the member applied which revision, by its own clock. It is local, and outside the replicated state. Any thread.</summary>
+internal sealed class RevisionTimes
+{
+    /// <summary>An idle member stores this seldom that nothing has happened.</summary>
+    private const uint QuietSaveSeconds = 60;
+
+    /// <summary>A smaller difference between the wall clock and the monotonic one does not count as a step.</summary>
+    private static readonly TimeSpan StepMin = TimeSpan.FromSeconds(1);
+
+    private readonly LocalMember _member;
+    private readonly TimesFile _file;
+    private readonly Currency _currency;
+    private readonly Lock _lock = new();
+    private Timeline _timeline = new();
+    private bool _isReplaced;
+    private uint _savedQuiet;
+    private (DateTimeOffset Wall, long Timestamp) _lastReading;
+    private long? _steppedAt;
+
+    /// <param name="member">The member.</param>
+    /// <param name="revision">The revision of its database.</param>
+    public RevisionTimes(LocalMember member, long revision)
+    {
+        _member = member;
+        _file = new TimesFile(member.Environment.Files, member.Options.MemberDirectory, member.ClusterId);
+        _currency = new Currency(member);
+        _lastReading = (member.Clock.GetUtcNow(), member.Clock.GetTimestamp());
+        try
+        {
+            _file.ReadInto(_timeline);
+            _timeline.TakeChanged();
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            member.Log.Warn("failed to read the times of revisions; earlier times are not known", new LogField("error", failure.Message));
+        }
+
+        Add(revision, isCurrent: false);
+    }
+
+    /// <summary>The earliest second that is known.</summary>
+    public uint Oldest
+    {
+        get
+        {
+            lock (_lock)
+                return _timeline.Oldest;
+        }
+    }
+
+    private uint Second => SecondOf(_member.Clock.GetUtcNow());
+
+    public static uint SecondOf(DateTimeOffset time) => (uint)Math.Clamp(time.ToUnixTimeSeconds(), 1, uint.MaxValue - 1);
+
+    /// <summary>After entries have been applied. Apply loop.</summary>
+    public void Applied(long revision, ulong term)
+    {
+        long now = _member.Clock.GetTimestamp();
+        lock (_lock)
+        {
+            bool isCurrent = _currency.Applied(term, now);
+
+            // The marks are of another history: somebody has put an older database and log into the directory.
+            if (isCurrent && revision < _timeline.Revision)
+                (_timeline, _isReplaced) = (new Timeline(), true);
+            Add(revision, isCurrent);
+        }
+    }
+
+    /// <summary>After a leader's database has been installed. Apply loop.</summary>
+    public void Installed(long revision)
+    {
+        lock (_lock)
+        {
+            _currency.Installed(_member.Clock.GetTimestamp());
+            Add(revision, isCurrent: false);
+        }
+    }
+
+    /// <summary>Looks at the clock and at the member's lag. Called every <see cref="Currency.CheckInterval"/>, and at a stop.</summary>
+    public void Check()
+    {
+        lock (_lock)
+        {
+            (DateTimeOffset wall, long now) = ReadClocks();
+            _currency.Check(now);
+            _timeline.SetClock(SecondOf(wall));
+            if (_currency.IsCurrent(now))
+                _timeline.AddQuiet(SecondOf(_member.State.LeadsAlone ? wall : wall - _currency.SettleTime));
+        }
+    }
+
+    /// <summary>Writes what is new to the file. One caller at a time.</summary>
+    /// <param name="isLast">True at a stop.</param>
+    /// <exception cref="IOException">The file cannot be written. The next call writes all of it again.</exception>
+    public void Save(bool isLast)
+    {
+        (TimeMark[] marks, uint quiet, bool isWhole) = TakeUnsaved();
+        if (isWhole)
+            _file.Rewrite(marks, quiet);
+        else if (marks.Length > 0 || isLast || quiet > _savedQuiet + QuietSaveSeconds)
+            _file.Append(marks, quiet);
+        else
+            return;
+        _savedQuiet = quiet;
+    }
+
+    /// <summary>The second of each revision; 0 where it is not known.</summary>
+    public long[] SecondsOf(IEnumerable<long> revisions) => [.. revisions.Select(LookUp)];
+
+    /// <summary>True if the answer for this second does not depend on entries that are still to be applied.</summary>
+    public bool Reaches(uint second)
+    {
+        lock (_lock)
+            return _timeline.Reaches(second);
+    }
+
+    /// <summary>Gets the last revision that was written before a second began.</summary>
+    /// <param name="second">The second.</param>
+    /// <param name="revision">The member's revision. Unless <see cref="Reaches"/> holds, it must have been read after a linearizable wait.</param>
+    /// <exception cref="RefusalException">That is not known.</exception>
+    public long RevisionBefore(uint second, long revision)
+    {
+        lock (_lock)
+        {
+            // The apply loop notes revisions at the end of its turn, and readers see them earlier.
+            Add(revision, _currency.IsCurrent(_member.Clock.GetTimestamp()));
+            return _timeline.RevisionBefore(second, out TimeMark gap) ?? throw Unknown(second, gap);
+        }
+    }
+
+    /// <summary>Gets the time that lies a duration back.</summary>
+    /// <exception cref="RefusalException">The clock was set in between, so the marks would give the state of another time.</exception>
+    public DateTimeOffset Before(TimeSpan ago)
+    {
+        lock (_lock)
+        {
+            (DateTimeOffset wall, long now) = ReadClocks();
+            if (_steppedAt is { } at && _member.Clock.GetElapsedTime(at, now) is var since && since < ago)
+                throw Refusal($"this member's clock was set {(long)since.TotalSeconds} seconds ago, so it cannot count further back. Type a time or a revision");
+            return wall - ago;
+        }
+    }
+
+    private static RefusalException Refusal(string text) => new EtcdError(StatusCode.OutOfRange, text).ToException();
+
+    private static string Text(uint second) => DateTimeOffset.FromUnixTimeSeconds(second).ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
+
+    private RefusalException Unknown(uint second, TimeMark gap)
+    {
+        string unknown = $"this member does not know the revision at {Text(second)}";
+        string range = $"It knows the times from {Text(_timeline.Oldest)} on";
+        return Refusal(second < _timeline.Oldest
+            ? $"{unknown}. {range}"
+            : $"{unknown}, because it was stopped or behind between {Text(gap.From)} and {Text(gap.To + 1)}. {range}, these two included. Another member may know more");
+    }
+
+    private long LookUp(long revision)
+    {
+        lock (_lock)
+            return _timeline.SecondOf(revision);
+    }
+
+    private void Add(long revision, bool isCurrent)
+    {
+        if (revision <= _timeline.Revision)
+            return;
+        if (isCurrent)
+            _timeline.AddExact(revision, Second);
+        else
+            _timeline.AddLate(revision, Second);
+    }
+
+    private (DateTimeOffset Wall, long Timestamp) ReadClocks()
+    {
+        (DateTimeOffset wall, long now) = (_member.Clock.GetUtcNow(), _member.Clock.GetTimestamp());
+        TimeSpan step = wall - _lastReading.Wall - _member.Clock.GetElapsedTime(_lastReading.Timestamp, now);
+        if (step.Duration() > StepMin)
+            _steppedAt = now;
+        return _lastReading = (wall, now);
+    }
+
+    private (TimeMark[] Marks, uint Quiet, bool IsWhole) TakeUnsaved()
+    {
+        lock (_lock)
+        {
+            bool isWhole = _isReplaced || _file.NeedsRewrite;
+            _isReplaced = false;
+            TimeMark[] changed = _timeline.TakeChanged();
+            return (isWhole ? [.. _timeline.Marks] : changed, _timeline.QuietUntil, isWhole);
+        }
+    }
+}

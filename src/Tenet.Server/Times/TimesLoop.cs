@@ -1,0 +1,52 @@
+using Tenet.Foundation;
+using Tenet.Foundation.Logging;
+using Tenet.Server.Loops;
+using Tenet.Server.Messages;
+
+namespace Tenet.Server.Times;
+
+/// <summary>Checks and saves the times of revisions once a second. The member goes on if they cannot be saved.</summary>
+internal sealed class TimesLoop(LocalMember member, RevisionTimes times) : ITurn
+{
+    /// <summary>After a failure the whole file is written, so a full disk gets time.</summary>
+    private static readonly TimeSpan RetryPause = TimeSpan.FromMinutes(1);
+
+    private long _nextAt = member.Clock.GetTimestamp() + member.Clock.TimestampsOf(Currency.CheckInterval);
+    private long _retryAt = long.MinValue;
+
+    public string Name => "times";
+
+    public long WakeAt => _nextAt;
+
+    public bool RunTurn()
+    {
+        long now = member.Clock.GetTimestamp();
+        if (now < _nextAt)
+            return false;
+        _nextAt = now + member.Clock.TimestampsOf(Currency.CheckInterval);
+        times.Check();
+        if (now >= _retryAt)
+            Save(isLast: false);
+        return true;
+    }
+
+    /// <summary>Called after the member's last turn.</summary>
+    public void Stop()
+    {
+        times.Check();
+        Save(isLast: true);
+    }
+
+    private void Save(bool isLast)
+    {
+        try
+        {
+            times.Save(isLast);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            _retryAt = member.Clock.GetTimestamp() + member.Clock.TimestampsOf(RetryPause);
+            member.Log.Warn("failed to save the times of revisions", new LogField("error", failure.Message));
+        }
+    }
+}
