@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Lints the scripts: shell with ShellCheck, Python with Pyflakes. The build lints and type-checks C#.
+# Lints the scripts: shell with ShellCheck, Python with Pyflakes, JavaScript with ESLint and tsc. The build lints and type-checks C#.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=eng/debian.sh
@@ -12,3 +12,4 @@ files() { git ls-files -z -- "$@" "${older[@]/#/:!}"; }
 
 files '*.sh' .ci/run | xargs -0 shellcheck --external-sources --severity=warning
 files '*.py' | xargs -0 -r pyflakes3
+eng/lint-js.sh
