@@ -46,6 +46,7 @@ public sealed class Member : IAsyncDisposable
         Events = new EventsService(local, data.Members, requests);
         Gate = new CallGate(local, data.Members, tasks.LeaderWatch, requests.Stepped);
         Usage = new UsageService(local, requests);
+        Space = new SpaceService(local, data, requests);
         Backup = new BackupService(local, requests, tasks.Archive);
         _threads = withThreads ? new MemberThreads(engine) : null;
     }
@@ -134,6 +135,8 @@ public sealed class Member : IAsyncDisposable
     internal CallGate Gate { get; }
 
     internal UsageService Usage { get; }
+
+    internal SpaceService Space { get; }
 
     internal BackupService Backup { get; }
 

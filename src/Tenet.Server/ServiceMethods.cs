@@ -63,6 +63,7 @@ public static class ServiceMethods
             UnaryAt<TimesOfRequest, TimesOfResponse>(gate, "tenetpb.History/TimesOf", member.Times.TimesOf),
             UnaryAt<EventsRequest, EventsResponse>(gate, "tenetpb.Usage/Events", member.Events.Events),
             UnaryAt<TopRequest, TopResponse>(gate, "tenetpb.Usage/Top", member.Usage.Top),
+            UnaryAt<SpaceRequest, SpaceResponse>(gate, "tenetpb.Usage/Space", member.Space.Space),
             UnaryAt<DisconnectRequest, DisconnectResponse>(gate, "tenetpb.Usage/Disconnect", member.Usage.Disconnect),
             UnaryAt<BackupStatusRequest, BackupStatusResponse>(gate, "tenetpb.Backup/Status", member.Backup.Status),
             UnaryAt<BackupCopyRequest, BackupCopyResponse>(gate, "tenetpb.Backup/Copy", member.Backup.Copy),

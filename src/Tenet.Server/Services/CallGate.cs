@@ -61,7 +61,7 @@ internal sealed class CallGate(LocalMember member, MemberStore cluster, LeaderWa
         async (request, context) =>
         {
             context.Account?.Key = RequestStatistics.KeyOf(request);
-            Enter(context, "unary", request is StatusRequest or RangeRequest { Serializable: true } or TopRequest or EventsRequest or DisconnectRequest);
+            Enter(context, "unary", request is StatusRequest or RangeRequest { Serializable: true } or TopRequest or SpaceRequest or EventsRequest or DisconnectRequest);
             RequireLeader(context);
             long startedAt = member.Clock.GetTimestamp();
             TResult result;

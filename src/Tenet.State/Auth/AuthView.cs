@@ -64,6 +64,16 @@ public sealed class AuthView
     /// <summary>Checks that the user may write a range of keys; null if so.</summary>
     public EtcdError? CheckWrite(AuthIdentity who, ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd) => Check(who, key, rangeEnd, write: true);
 
+    /// <summary>Finds the parts of an interval that the user may read, in order; null if there are any. An empty end means no limit.</summary>
+    internal EtcdError? FindReadable(AuthIdentity who, byte[] start, byte[] end, out List<(byte[] Start, byte[] End)> parts)
+    {
+        EtcdError? refusal = CheckRead(who, start, end is [] ? [0] : end);
+        parts = refusal is null ? [(start, end)] : [];
+        if (refusal == EtcdErrors.PermissionDenied && FindUser(who.User) is { } user)
+            parts.AddRange(PermissionsOf(who.User!, user).Readable.Within(start, end));
+        return parts.Count > 0 ? null : refusal;
+    }
+
     private EtcdError? Check(AuthIdentity who, ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd, bool write)
     {
         if (!Enabled)

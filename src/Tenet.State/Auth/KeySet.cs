@@ -47,6 +47,11 @@ internal sealed class KeySet
         return range.IsSingle || end.Length == 0 || (!range.IsUnbounded && range.End.SequenceCompareTo(end) <= 0);
     }
 
+    /// <summary>Gets the parts of an interval that the set contains, in order. An empty end means no limit.</summary>
+    public IEnumerable<(byte[] Start, byte[] End)> Within(byte[] start, byte[] end) => _intervals
+        .Where(interval => IsBefore(interval.Start, end) && IsBefore(start, interval.End))
+        .Select(interval => (IsBefore(start, interval.Start) ? interval.Start : start, IsBefore(interval.End, end) ? interval.End : end));
+
     private static (byte[] Start, byte[] End)[] Join(List<(byte[] Start, byte[] End)> sorted)
     {
         List<(byte[] Start, byte[] End)> joined = new(sorted.Count);

@@ -128,6 +128,23 @@ public sealed partial class MvccStore
         }
     }
 
+    /// <summary>Collects the first records of the keys in an interval. An empty end means no limit.</summary>
+    /// <returns>The key to go on at; null at the end.</returns>
+    /// <exception cref="ViewRevokedException">The view is revoked.</exception>
+    internal byte[]? FillSlice(PinnedView view, byte[] start, byte[] end, SpaceSlice slice)
+    {
+        _indexLock.EnterReadLock();
+        try
+        {
+            view.ThrowIfRevoked();
+            return slice.Fill(_index.Scan(end is [] ? KeyRange.All.From(start) : KeyRange.Of(start, end)));
+        }
+        finally
+        {
+            _indexLock.ExitReadLock();
+        }
+    }
+
     private static void Walk(IndexCursor cursor, in RangeQuery query, RangeFindings findings)
     {
         for (; cursor.MoveNext(); findings.Visited++)

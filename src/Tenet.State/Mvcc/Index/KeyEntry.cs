@@ -109,6 +109,20 @@ internal struct KeyEntry
         return found != deletion;
     }
 
+    /// <summary>Counts the puts and deletions up to the end of a revision.</summary>
+    public readonly int CountUpTo(long at)
+    {
+        int older = History?.Count ?? 0;
+        if (_main <= at)
+            return older + 1;
+        return History is null ? 0 : History.LastAt(0, older, at) + 1;
+    }
+
+    /// <summary>Gets one of the puts and deletions; the oldest has the index 0.</summary>
+    public readonly Revision RevisionAt(int index) => index < History?.Count ? History[index].Unpack() : Newest;
+
+    public readonly bool IsDeletionAt(int index) => index < History?.Count ? History.EndsGeneration(index) : !IsLive;
+
     /// <summary>Gets the effect of a compaction at a revision (docs/spec/storage.md, 6.2).</summary>
     public readonly CompactionChoice Choose(long at)
     {

@@ -27,6 +27,9 @@ internal sealed class KeyHistory
 
     public int StartOf(int generation) => generation == 0 ? 0 : _ended[generation - 1].End;
 
+    /// <summary>True if the revision at an index is a deletion.</summary>
+    public bool EndsGeneration(int index) => _ended.AsSpan(0, _endedCount).BinarySearch(new GenerationEnd(index + 1)) >= 0;
+
     public void Append(PackedRevision revision)
     {
         if (Count > _later.Length)
@@ -83,6 +86,11 @@ internal sealed class KeyHistory
     /// <param name="Created">The revision that created the key.</param>
     /// <param name="Version">The version of the deletion.</param>
     internal readonly record struct EndedGeneration(int End, long Created, long Version);
+
+    private readonly struct GenerationEnd(int end) : IComparable<EndedGeneration>
+    {
+        public int CompareTo(EndedGeneration other) => end.CompareTo(other.End);
+    }
 }
 
 /// <summary>A revision in 16 bytes: a transaction never has more changes than an int can count.</summary>

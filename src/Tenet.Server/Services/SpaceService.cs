@@ -1,0 +1,53 @@
+using Tenet.Protocol.Calls;
+using Tenet.Protocol.Errors;
+using Tenet.Protocol.Etcdserverpb;
+using Tenet.Protocol.Space;
+using Tenet.Protocol.Tenetpb;
+using Tenet.Server.Apply;
+using Tenet.Server.Messages;
+using Tenet.Server.Requests;
+using Tenet.State.Apply;
+using Tenet.State.Auth;
+using Tenet.State.Mvcc;
+
+namespace Tenet.Server.Services;
+
+/// <summary>tenetpb.Usage/Space. It reads the member's own data like a serializable range, so it needs neither a leader nor free space.</summary>
+internal sealed class SpaceService(LocalMember member, MemberData data, MemberRequests requests)
+{
+    public async ValueTask<SpaceResponse> Space(SpaceRequest request, CallContext context)
+    {
+        if (SpaceQuery.ProblemOf(request) is { } problem)
+            throw new EtcdError(StatusCode.InvalidArgument, $"tenet: {problem}").ToException();
+        SpaceQuery query = SpaceQuery.Of(request);
+        AuthIdentity who = await requests.Access.IdentifyAsync(context);
+        AuthView users = requests.Access.View;
+        (byte[] start, byte[] end) = SpaceScan.IntervalOf(query);
+        if (users.FindReadable(who, start, end, out List<(byte[] Start, byte[] End)> readable) is { } refusal)
+            throw requests.Access.Refuse(who, start, refusal);
+        if (context.Account is { } account)
+            await account.ReserveAsync(Math.Min(query.MemoryMax + SpaceScan.SliceBytesMax, account.Budget.ReservationMax), context.Cancellation);
+
+        using SpaceScan scan = new(data.Store, query);
+        scan.View.Reader = context.Account;
+        // The state is pinned, so a later change of permissions is later than this read.
+        requests.Access.RequireUnchanged(who);
+        await requests.Stepped.RunAsync(scan.Run(readable), context);
+
+        SpaceResponse response = scan.Finish();
+        response.Header = requests.Headers.Fill(response.Header);
+        response.IsRestricted = users.CheckRead(who, start, end is [] ? [0] : end) is not null;
+        if (users.CheckRoot(who) is null)
+            DescribeDatabase(response);
+        return response;
+    }
+
+    private void DescribeDatabase(SpaceResponse response)
+    {
+        response.DatabaseBytes = data.Backend.Size;
+        response.DatabaseBytesInUse = data.Backend.SizeInUse;
+        response.QuotaBytes = Math.Max(0, data.Quota.Bytes);
+        response.IsQuotaForBytesInUse = member.Options.QuotaMode == QuotaMode.InUse;
+        response.HasNoSpaceAlarm = data.Alarms.IsRaised(AlarmType.Nospace);
+    }
+}
