@@ -57,6 +57,8 @@ internal sealed class ConsoleAtMember : IDisposable
             Accept = request.Headers.Accept.ToString(),
             IsFromPage = isFromPage,
         });
+        if (reply is null && isFromPage && ConsoleFiles.Serves(request.Method, path))
+            return await FilesAtMember.AnswerAsync(_member, features, path);
         if (reply is null && isFromPage && path.StartsWith(ConsoleSite.Root, StringComparison.Ordinal))
             reply = path == ConsoleSite.Samples ? new ConsoleReply(200, "application/json", _samples.ToJson(), IsGzip: false) : await PassOnAsync(features, path);
         return reply is null

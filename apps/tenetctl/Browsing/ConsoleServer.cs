@@ -61,6 +61,8 @@ internal sealed class ConsoleServer : IDisposable
             ConsoleReply? reply = _site.Answer(new ConsoleRequest(request.HttpMethod, path, request.UserHostName, request.IsLocal) { Accept = request.Headers["Accept"] ?? "", IsFromPage = isFromPage });
             if (reply is null && path == ConsoleSite.Samples)
                 reply = new ConsoleReply(200, "application/json", _samples.ToJson(), IsGzip: false);
+            if (reply is null && isFromPage && ConsoleFiles.Serves(request.HttpMethod, path))
+                reply = await ConsoleFiles.ForTool.AnswerAsync(path, request.Url!.Query, request.InputStream, cancellation);
             string call = ConsoleSite.CallOf(path, out string member);
             if (reply is null && (!isFromPage || !call.StartsWith("/v3/", StringComparison.Ordinal)))
                 reply = ConsoleReply.Text(404, "404 page not found");

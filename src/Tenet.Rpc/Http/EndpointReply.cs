@@ -14,6 +14,9 @@ public sealed record EndpointReply(int Status, string ContentType, ReadOnlyMemor
     /// <summary>A large body, used instead of <see cref="Body"/>. It is disposed after it has been sent.</summary>
     public PooledBody? Pooled { get; init; }
 
+    /// <summary>Is disposed when the answer has been sent, or the caller has gone.</summary>
+    internal IDisposable? Held { get; init; }
+
     /// <summary>Whether browsers are told not to guess another content type.</summary>
     public bool NoSniff { get; init; }
 

@@ -46,6 +46,7 @@ internal sealed class PageTable(RpcListener options, Lazy<JsonGateway>? gateway)
         }
 
         reply ??= await FindAsync(features, request);
+        using IDisposable? held = reply.Held;
         response.StatusCode = reply.Status;
         if (reply.ContentType.Length > 0)
             response.Headers.ContentType = reply.ContentType;

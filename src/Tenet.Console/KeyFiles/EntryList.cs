@@ -1,0 +1,33 @@
+namespace Tenet.WebConsole.KeyFiles;
+
+/// <summary>Collects the entries of a file, and refuses an empty key, a key twice, and more than the limits allow.</summary>
+internal sealed class EntryList(KeyFileLimits limits)
+{
+    private readonly Dictionary<byte[], int> _lines = new(EqualityComparer<byte[]>.Create(static (one, other) => one.AsSpan().SequenceEqual(other), HashOf));
+    private long _bytes;
+
+    public List<KeyFileEntry> All { get; } = [];
+
+    /// <exception cref="KeyFileException">The entry is refused.</exception>
+    public void Add(byte[] key, byte[] value, long line)
+    {
+        if (key.Length == 0)
+            throw new KeyFileException(line, "The key is empty.");
+        if (All.Count == limits.KeysMax)
+            throw limits.TooManyKeys();
+        // Only aliases make the keys and values twice as large as their file.
+        _bytes += key.Length + value.Length;
+        if (_bytes > 2L * limits.BytesMax)
+            throw new KeyFileException(line, $"Aliases make the values larger than {limits.BytesMax >> 19} MiB. {limits.Advice}") { Problem = KeyFileProblem.TooLarge };
+        if (!_lines.TryAdd(key, (int)line))
+            throw new KeyFileException(line, $"The key {KeyFileException.Quote(key)} is also in line {_lines[key]}. Remove one of the two.");
+        All.Add(new KeyFileEntry(key, value, (int)line));
+    }
+
+    private static int HashOf(byte[] key)
+    {
+        HashCode hash = new();
+        hash.AddBytes(key);
+        return hash.ToHashCode();
+    }
+}

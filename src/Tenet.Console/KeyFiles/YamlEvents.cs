@@ -1,0 +1,97 @@
+using System.Runtime.InteropServices;
+using System.Text;
+using YamlDotNet.Core;
+using YamlDotNet.Core.Events;
+
+namespace Tenet.WebConsole.KeyFiles;
+
+/// <summary>The events of the nodes in a YAML text, without those of streams and documents. Every failure of the parser becomes a refusal.</summary>
+internal sealed class YamlEvents : IParser
+{
+    /// <summary>
+    /// YAML allows 1,024 characters for a key without <c>?</c>, but earlier exports have longer ones. The scanner keeps the tokens of so many characters.
+    /// </summary>
+    private const int SimpleKeyLengthMax = 8 * 1024;
+
+    /// <summary>Line breaks in YAML 1.1 and to the parser; ordinary characters in YAML 1.2 and in the double quotes of earlier exports.</summary>
+    private const string OldBreaks = "\u0085\u2028\u2029";
+
+    /// <summary>The parser sees this and the next two instead. They are halves of characters, which no valid text has alone.</summary>
+    private const char FirstStandIn = '\uDC00';
+
+    private readonly Scanner _scanner;
+    private readonly Parser _parser;
+
+    /// <param name="text">The result of <see cref="FileText.Of"/>.</param>
+    /// <exception cref="KeyFileException">The text defines tags, of which the parser would keep any number.</exception>
+    public YamlEvents(ReadOnlyMemory<byte> text)
+    {
+        int directive = text.Span.StartsWith("%TAG"u8) ? 0 : text.Span.IndexOf("\n%TAG"u8);
+        if (directive >= 0)
+            throw new KeyFileException(FileText.LineAt(text.Span, directive + 1), "%TAG is not supported. Remove the line.");
+        ArraySegment<byte> bytes = MemoryMarshal.TryGetArray(text, out ArraySegment<byte> array) ? array : text.ToArray();
+        _scanner = new Scanner(new WithStandIns(new MemoryStream(bytes.Array!, bytes.Offset, bytes.Count)), skipComments: true, SimpleKeyLengthMax);
+        _parser = new Parser(_scanner);
+    }
+
+    public ParsingEvent? Current { get; private set; }
+
+    /// <exception cref="KeyFileException">The text is not YAML.</exception>
+    public bool MoveNext()
+    {
+        do
+            Current = Next();
+        while (Current is StreamStart or StreamEnd or DocumentStart or DocumentEnd);
+        if (Current is Scalar scalar)
+            Current = WithoutStandIns(scalar);
+        return Current is not null;
+    }
+
+    private static Scalar WithoutStandIns(Scalar scalar)
+    {
+        if (!scalar.Value.AsSpan().ContainsAnyInRange(FirstStandIn, (char)(FirstStandIn + OldBreaks.Length - 1)))
+            return scalar;
+        char[] text = scalar.Value.ToCharArray();
+        for (int at = 0; at < text.Length; at++)
+        {
+            int which = text[at] - FirstStandIn;
+            if (which < 0 || which >= OldBreaks.Length || (at > 0 && char.IsHighSurrogate(text[at - 1])))
+                continue;
+            text[at] = OldBreaks[which];
+            if (scalar.Style != ScalarStyle.DoubleQuoted)
+                throw new KeyFileException(scalar.Start.Line, $@"U+{(int)text[at]:X4} is a line break to some YAML tools only. Write \u{(int)text[at]:x4} within double quotes.");
+        }
+
+        return new Scalar(scalar.Anchor, scalar.Tag, new string(text), scalar.Style, scalar.IsPlainImplicit, scalar.IsQuotedImplicit, scalar.Start, scalar.End);
+    }
+
+    private ParsingEvent? Next()
+    {
+        try
+        {
+            return _parser.MoveNext() ? _parser.Current : null;
+        }
+        catch (YamlException problem)
+        {
+            // Some of the parser's exceptions have no position.
+            long line = problem.Start.Index > 0 || problem.End.Index > 0 ? problem.Start.Line : _scanner.CurrentPosition.Line;
+            throw new KeyFileException(line, $"This is not valid YAML. {problem.Message} Indent with spaces, and put texts with special characters in quotes.");
+        }
+        catch (Exception problem) when (problem is InvalidOperationException or ArgumentException)
+        {
+            // The parser throws these for open brackets and for escapes that are no characters.
+            throw new KeyFileException(_scanner.CurrentPosition.Line, "This is not valid YAML. Check brackets, quotes and escapes in and before this line.");
+        }
+    }
+
+    private sealed class WithStandIns(Stream bytes) : StreamReader(bytes, new UTF8Encoding(encoderShouldEmitUTF8Identifier: false), detectEncodingFromByteOrderMarks: false)
+    {
+        public override int Read(char[] buffer, int index, int count)
+        {
+            int read = base.Read(buffer, index, count);
+            for (int which = 0; which < OldBreaks.Length; which++)
+                buffer.AsSpan(index, read).Replace(OldBreaks[which], (char)(FirstStandIn + which));
+            return read;
+        }
+    }
+}
