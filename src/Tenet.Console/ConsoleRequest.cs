@@ -7,6 +7,9 @@ namespace Tenet.WebConsole;
 /// <param name="IsLocal">Whether the caller's address is a loopback address.</param>
 internal readonly record struct ConsoleRequest(string Method, string Path, string Host, bool IsLocal)
 {
+    /// <summary>The query with its question mark; empty if there is none.</summary>
+    public string Query { get; init; } = "";
+
     /// <summary>The Accept header.</summary>
     public string Accept { get; init; } = "";
 

@@ -25,6 +25,7 @@ internal sealed class ConsoleSite(ConsoleMode mode, Func<bool> authenticationIsO
     public const string Samples = Root + "samples";
 
     private const string Page = "index.html";
+    private const string LastSlash = "last-slash.js";
     private const string OtherMembers = Root + "at/";
 
     /// <summary>The calls of the gateway that change nothing.</summary>
@@ -62,6 +63,9 @@ internal sealed class ConsoleSite(ConsoleMode mode, Func<bool> authenticationIsO
     {
         bool isFile = request.Path.StartsWith(Root, StringComparison.Ordinal);
         bool isPage = request.Path == "/" && request.Method == "GET" && request.Accept.Contains("text/html", StringComparison.OrdinalIgnoreCase);
+        // A query alone is the only relative address that stays below a proxy's sub-path which was typed without its last slash.
+        if (mode != ConsoleMode.Off && request is { Path: "/", Method: "GET", Query: "?console/" + LastSlash })
+            return File(LastSlash);
         if (mode == ConsoleMode.Off || !(isFile || isPage || request.IsFromPage))
             return null;
         if (!authenticationIsOn() && !(request.IsLocal && IsLoopback(request.Host)))

@@ -54,6 +54,7 @@ internal sealed class ConsoleAtMember : IDisposable
         bool isFromPage = request.Headers.ContainsKey(ConsoleSite.Header);
         ConsoleReply? reply = _site.Answer(new ConsoleRequest(request.Method, path, request.Headers.Host.ToString(), caller is not null && IPAddress.IsLoopback(caller))
         {
+            Query = request.QueryString,
             Accept = request.Headers.Accept.ToString(),
             IsFromPage = isFromPage,
         });

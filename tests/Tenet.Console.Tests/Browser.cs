@@ -78,9 +78,9 @@ public sealed class Browser : IAsyncLifetime
     /// <param name="url">The member's URL.</param>
     /// <param name="place">The part of the address after #.</param>
     /// <param name="options">Size of the window and the like.</param>
-    public async Task<Window> OpenAsync(string url, string place = "", BrowserNewContextOptions? options = null)
+    public async Task<Window> OpenAsync(string url, string place = "keys", BrowserNewContextOptions? options = null)
     {
-        IBrowserContext context = await _browser!.NewContextAsync(options ?? new BrowserNewContextOptions { ViewportSize = new ViewportSize { Width = 1280, Height = 800 } });
+        IBrowserContext context = await _browser!.NewContextAsync(options ?? new() { ViewportSize = new() { Width = 1280, Height = 800 }, IgnoreHTTPSErrors = true });
         Window window = new(await context.NewPageAsync(), new Uri(url));
         await window.Page.GotoAsync($"{url}/#{place}");
         return window;

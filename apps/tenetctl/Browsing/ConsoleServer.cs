@@ -58,7 +58,12 @@ internal sealed class ConsoleServer : IDisposable
         {
             string path = request.Url?.AbsolutePath ?? "";
             bool isFromPage = request.Headers[ConsoleSite.Header] is not null;
-            ConsoleReply? reply = _site.Answer(new ConsoleRequest(request.HttpMethod, path, request.UserHostName, request.IsLocal) { Accept = request.Headers["Accept"] ?? "", IsFromPage = isFromPage });
+            ConsoleReply? reply = _site.Answer(new ConsoleRequest(request.HttpMethod, path, request.UserHostName, request.IsLocal)
+            {
+                Query = request.Url?.Query ?? "",
+                Accept = request.Headers["Accept"] ?? "",
+                IsFromPage = isFromPage,
+            });
             if (reply is null && path == ConsoleSite.Samples)
                 reply = new ConsoleReply(200, "application/json", _samples.ToJson(), IsGzip: false);
             if (reply is null && isFromPage && ConsoleFiles.Serves(request.HttpMethod, path))

@@ -1,19 +1,23 @@
-import { call, callAt, codes, samples, stream } from './api.js';
+import { call, callAt, samples, stream } from './api.js';
 import { number, size, toArray } from './bytes.js';
 import { chart, Series } from './chart.js';
+import { clusterFacts, clusterName } from './cluster-name.js';
 import { ask, attempt, button, download, field, h, icon, isInUse, menu, repaint, table, tell } from './dom.js';
+import { levelOf } from './health.js';
 import { isRoot, mayManage, only } from './rights.js';
+import { latestSurvey, survey } from './survey.js';
 
 const hex = id => BigInt(id).toString(16);
 const seconds = value => value < 0.001 ? `${(value * 1e6).toFixed(0)} µs` : value < 1 ? `${(value * 1000).toFixed(value < 0.01 ? 1 : 0)} ms` : `${value.toFixed(1)} s`;
+const where = () => h('p', { class: 'in-cluster' }, 'Cluster ', h('strong', {}, clusterName()));
 
 export const create = () => new ClusterView();
 
 class ClusterView {
-  #members = h('div');
-  #alarms = h('div');
+  #members = h('div', {}, h('p', { class: 'panel empty' }, 'Asking the members…'));
+  #alarms = h('div', { class: 'alarms', hidden: true });
+  #source = h('div', { class: 'heading', hidden: true });
   #charts = h('div', { class: 'charts' });
-  #timer = 0;
   #own = null;
   #leader = null;
 
@@ -21,18 +25,13 @@ class ClusterView {
     this.element = h('section', { class: 'page' },
       h('header', {}, h('h1', {}, 'Cluster'), only(isRoot, button(() => this.#snapshot(), { icon: 'save', text: 'Snapshot' })),
         only(mayManage, button(() => this.#compact(), { text: 'Compact…' })), only(mayManage, button(() => this.#add(), { icon: 'plus', text: 'Add member…' }))),
-      this.#alarms, this.#members, this.#charts);
-    addEventListener('signed-in', () => this.#look());
+      this.#alarms, this.#members, this.#source, this.#charts);
+    addEventListener('survey', () => this.#paint());
   }
 
   show() {
-    clearInterval(this.#timer);
-    this.#timer = setInterval(() => document.hidden || this.#look(), 5000);
+    this.#paint();
     this.#look();
-  }
-
-  hide() {
-    clearInterval(this.#timer);
   }
 
   press(event) {
@@ -40,23 +39,23 @@ class ClusterView {
     return event.key === 'r';
   }
 
-  #look = attempt(async () => {
-    const [{ members, header }, kept] = await Promise.all([call('cluster/member/list'), samples()]);
-    members.sort((a, b) => (a.name ?? '').localeCompare(b.name ?? ''));
-    const all = await Promise.all(members.map(async member => {
-      try {
-        const status = await (member.ID === header.member_id ? call('maintenance/status') : callAt(member.ID, 'maintenance/status', {}, AbortSignal.timeout(4000)));
-        if (status.header.member_id !== member.ID) throw new Error('Another member answers at its address for clients. Set --advertise-client-urls.');
-        return { ...member, status };
-      } catch (failure) {
-        return failure.code === codes.denied ? { ...member, hidden: 'Only root may see this.' } : { ...member, problem: failure.message };
-      }
-    }));
-    this.#own = header.member_id;
-    this.#leader = all.find(member => member.status)?.status.leader;
-    if (!isInUse(this.#members)) this.#showMembers(all);
+  #look = survey;
+
+  #paint = attempt(async () => {
+    const { members: all, leader, failure } = latestSurvey() ?? {};
+    if (!all || !this.element.isConnected) return;
+    const own = all.find(member => member.isOwn);
+    this.#own = own?.ID;
+    this.#leader = leader?.ID;
+    if (failure) this.#members.replaceChildren(h('p', { class: 'panel empty' }, failure.needsSignIn ? 'Sign in to see the members.' : `The members cannot be listed. ${failure.message}`));
+    else if (!isInUse(this.#members)) this.#showMembers(all);
     this.#showAlarms(all);
-    if (kept) this.#showCharts(new Series(kept));
+    const kept = !failure && await samples();
+    this.#source.hidden = this.#charts.hidden = !kept;
+    if (!kept) return;
+    this.#source.replaceChildren(h('h2', {}, clusterFacts().server === 'tenetctl' ? 'Charts of the first endpoint that answers' : `Charts of ${own?.title ?? 'this member'}`),
+      all.length > 1 ? h('span', { class: 'hint' }, 'They show one member, not the whole cluster.') : '');
+    this.#showCharts(new Series(kept));
   });
 
   #showMembers(all) {
@@ -66,13 +65,13 @@ class ClusterView {
       const quota = Number(status?.dbSizeQuota ?? 0);
       const isLeader = this.#leader === member.ID;
       return [
-        h('div', {}, h('span', { class: `dot ${status ? 'good' : member.problem ? 'bad' : ''}` }), h('strong', {}, member.name || 'not started yet'), member.ID === this.#own && ' (this one)', h('small', {}, hex(member.ID))),
-        isLeader ? h('span', { class: 'tag' }, 'leader') : member.isLearner ? 'learner' : this.#leader ? 'follower' : '',
+        h('div', {}, h('span', { class: `dot ${levelOf(member)}` }), h('strong', {}, member.name || 'not started yet'), member.ID === this.#own && ' (this one)', h('small', {}, hex(member.ID))),
+        isLeader ? h('span', { class: 'tag' }, 'leader') : member.isLearner ? 'learner' : Number(status?.leader ?? 0) ? 'follower' : '',
         status?.version ?? '',
         status
           ? h('div', {}, quota > 0 && h('meter', { min: 0, max: quota, high: quota * 0.8, value: Number(status.dbSize), title: `Quota ${size(quota)}` }),
             h('small', {}, `${size(Number(status.dbSize))}${quota > 0 ? ` of ${size(quota)}` : ''}, ${size(Number(status.dbSizeInUse))} in use`))
-          : member.hidden ?? h('span', { class: 'problem' }, member.problem),
+          : h('span', { class: member.gap.kind === 'denied' ? 'hint' : 'problem' }, member.gap.text),
         status ? lag(newest - Number(status.raftAppliedIndex)) : '',
         h('span', { class: 'mono' }, (member.clientURLs ?? []).join(', ')),
         mayManage() && this.#menuOf(member, isLeader)];
@@ -86,7 +85,7 @@ class ClusterView {
     const order = (text, title, explanation, yes, run, isDangerous = false) => ({
       text, isDangerous,
       run: async () => {
-        const isDone = await ask({ title, body: [h('p', {}, explanation)], yes, isDangerous, submit: async () => { await run(); return true; } });
+        const isDone = await ask({ title, body: [where(), h('p', {}, explanation)], yes, isDangerous, submit: async () => { await run(); return true; } });
         if (isDone) {
           tell(`${yes}: done`);
           this.#look();
@@ -151,7 +150,7 @@ class ClusterView {
     const isDone = await ask({
       title: 'Compact the history',
       isDangerous: true,
-      body: [h('p', {}, 'This removes old values up to a revision. Keys keep their present values; history, old revisions and watchers that start further back are lost.'), field('Up to revision', revision)],
+      body: [where(), h('p', {}, 'This removes old values up to a revision. Keys keep their present values; history, old revisions and watchers that start further back are lost.'), field('Up to revision', revision)],
       yes: 'Compact',
       submit: async () => { await call('kv/compaction', { revision: revision.value }); return true; },
     });
@@ -163,7 +162,7 @@ class ClusterView {
     const isVoter = h('input', { type: 'checkbox' });
     const added = await ask({
       title: 'Add a member',
-      body: [h('p', {}, 'This tells the cluster of a new member. Start it afterwards with --initial-cluster-state=existing. As a learner it gets all data and has no vote until you promote it, so it cannot cost the cluster its majority.'),
+      body: [where(), h('p', {}, 'This tells the cluster of a new member. Start it afterwards with --initial-cluster-state=existing. As a learner it gets all data and has no vote until you promote it, so it cannot cost the cluster its majority.'),
         field('Its address for other members', url), h('label', { class: 'check' }, isVoter, ' Give it a vote at once')],
       yes: 'Add',
       submit: () => call('cluster/member/add', { peerURLs: [url.value], isLearner: !isVoter.checked }),

@@ -1,7 +1,7 @@
-import { call, codes, user } from './api.js';
-import { number } from './bytes.js';
 import { ask, h, icon } from './dom.js';
+import { enter, memberFacts, topBar } from './frame.js';
 import { openSignIn } from './sign-in.js';
+import { keepSurveying } from './survey.js';
 
 const sections = [
   ['keys', 'Keys', () => import('./keys.js')],
@@ -16,11 +16,8 @@ let current;
 
 const nav = h('nav', { 'aria-label': 'Sections' }, sections.map(([name, title], i) =>
   h('a', { href: `#${name}`, title: `${title} (${i + 1})`, 'data-section': name }, icon(name), h('span', {}, title))));
-const member = h('div', { class: 'member', title: 'The member that serves this page' });
 const main = h('main', { id: 'main' });
-document.body.prepend(
-  h('header', { class: 'rail' }, h('a', { class: 'brand', href: '#keys' }, h('img', { src: 'console/icon.svg', alt: '' }), h('span', {}, 'Tenet')), nav, member),
-  main);
+document.body.prepend(topBar, h('div', { class: 'rail' }, nav, memberFacts), main);
 
 /** Shows what the part of the address after # names: a section, and after a slash what is open in it. */
 async function navigate() {
@@ -32,30 +29,10 @@ async function navigate() {
     current?.hide?.();
     main.replaceChildren(view.element);
     current = view;
-    document.title = `${section[1]} · Tenet`;
+    enter(section[1]);
   }
   for (const link of nav.children) link.toggleAttribute('aria-current', link.dataset.section === section[0]);
   view.show(rest);
-}
-
-/** Asks the member how it is, and tells the views its revision. */
-async function look() {
-  try {
-    const status = await call('maintenance/status');
-    const revision = Number(status.header.revision);
-    const problem = status.leader === '0' || !status.leader ? 'no leader' : status.errors?.length ? status.errors.join(', ') : '';
-    member.replaceChildren(
-      h('span', { class: problem ? 'dot bad' : 'dot good' }), h('strong', {}, problem || 'Healthy'),
-      h('small', {}, `revision ${number(revision)}`), h('small', {}, `version ${status.version}`),
-      user && h('small', {}, `signed in as ${user}`),
-      document.documentElement.dataset.mode === 'read' && h('small', { class: 'badge' }, 'read-only') || '');
-    dispatchEvent(new CustomEvent('revision', { detail: revision }));
-  } catch (failure) {
-    // etcd tells only root how it is.
-    const isWell = failure.code === codes.denied && user;
-    member.replaceChildren(h('span', { class: isWell ? 'dot good' : 'dot bad' }),
-      h('strong', {}, isWell ? 'Connected' : failure.code === codes.unavailable ? 'No answer' : failure.message), isWell ? h('small', {}, `signed in as ${user}`) : '');
-  }
 }
 
 const help = () => ask({
@@ -79,8 +56,6 @@ addEventListener('keydown', event => {
 });
 addEventListener('hashchange', navigate);
 addEventListener('sign-in-needed', openSignIn);
-addEventListener('signed-in', look);
 
 navigate();
-look();
-setInterval(() => document.hidden || look(), 5000);
+keepSurveying();

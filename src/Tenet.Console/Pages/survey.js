@@ -1,0 +1,183 @@
+// Asks all members how they are. The frame, the overview and the section Cluster show the same survey, so they never disagree.
+
+import { call, callAt, codes, isMissing } from './api.js';
+import { noteMembers, readAbout } from './cluster-name.js';
+
+const answerMilliseconds = 4000;
+
+/**
+ * @typedef {object} Status
+ * @property {{ revision: string, member_id: string }} header
+ * @property {string} version
+ * @property {string} [leader]
+ * @property {string} [raftTerm]
+ * @property {string} [raftAppliedIndex]
+ * @property {string} [dbSize]
+ * @property {string} [dbSizeInUse]
+ * @property {string} [dbSizeQuota] etcd 3.5 does not tell it.
+ * @property {string[]} [errors]
+ */
+
+/**
+ * Why a member gave no answer. It is "silent" if it cannot be reached, and "unclear" if what went wrong says nothing about the member.
+ * @typedef {{ kind: 'denied' | 'missing' | 'silent' | 'unclear', text: string }} Gap
+ */
+
+/**
+ * @typedef {object} Member
+ * @property {string} ID
+ * @property {string} title Its name, or its ID if it has not started yet.
+ * @property {boolean} isOwn Whether it serves this page's calls.
+ * @property {string} [name]
+ * @property {boolean} [isLearner]
+ * @property {string[]} [clientURLs]
+ * @property {Status} [status]
+ * @property {Gap} [gap] Why there is no status.
+ */
+
+/**
+ * @template T
+ * @typedef {{ member: Member, answer?: T, gap?: Gap }} Reply
+ */
+
+/** @typedef {{ revision?: string, unix_nanos?: string }} ArchivePoint */
+
+/**
+ * @typedef {object} ArchiveStatus
+ * @property {string} now_unix_nanos
+ * @property {string} [place]
+ * @property {boolean} [is_writer]
+ * @property {string} [key_id]
+ * @property {ArchivePoint} [oldest]
+ * @property {ArchivePoint} [archived]
+ * @property {ArchivePoint} [copy]
+ * @property {ArchivePoint} [proof]
+ * @property {boolean} [is_proving]
+ * @property {string[]} [problems]
+ */
+
+/**
+ * @typedef {object} Survey
+ * @property {number} time When it was made, by `performance.now()`.
+ * @property {Member[]} members By name. Empty if they could not be listed.
+ * @property {Reply<ArchiveStatus>[]} archives
+ * @property {Member} [leader] The one that the members name for the latest term.
+ * @property {Error & { code?: number, needsSignIn?: boolean }} [failure] Why the members could not be listed.
+ */
+
+/** @type {Survey | null} */
+let latest = null;
+let started = 0;
+let shown = 0;
+
+/**
+ * For each call, the members that have refused it for good. They are not asked again, because each refusal would count among their failed calls.
+ * @type {Map<string, Gap>}
+ */
+const refusals = new Map();
+addEventListener('signed-in', () => refusals.clear());
+
+/** @returns {Survey | null} Null until the first one is done. The window's event "survey" tells of each new one. */
+export const latestSurvey = () => latest;
+
+/**
+ * @param {Error & { code?: number }} failure
+ * @returns {Gap}
+ */
+export function gapOf(failure) {
+  if (failure.code === codes.denied) return { kind: 'denied', text: 'Only root may see this.' };
+  if (isMissing(failure)) return { kind: 'missing', text: 'It runs etcd or an older Tenet.' };
+  if (failure.name === 'TimeoutError') return { kind: 'silent', text: `No answer within ${answerMilliseconds / 1000} seconds.` };
+  const isSilent = failure.code === codes.unavailable && !/certificate|handshake/i.test(failure.message);
+  return { kind: isSilent ? 'silent' : 'unclear', text: failure.message };
+}
+
+/**
+ * @template T
+ * @param {Member} member
+ * @param {string} method
+ * @returns {Promise<Reply<T>>}
+ */
+async function askMember(member, method) {
+  const signal = AbortSignal.timeout(answerMilliseconds);
+  try {
+    let answer = member.isOwn ? await call(method, {}, signal) : null;
+    // Behind a load balancer, each call may reach another member.
+    if (answer?.header?.member_id !== member.ID) answer = await callAt(member.ID, method, {}, signal);
+    if (answer.header?.member_id === member.ID) return { member, answer };
+    return { member, gap: { kind: 'unclear', text: 'Another member answers at its address for clients. Set --advertise-client-urls.' } };
+  } catch (failure) {
+    return { member, gap: gapOf(/** @type {Error} */ (failure)) };
+  }
+}
+
+/**
+ * Calls one of Tenet's own methods at each member. Those that did not answer the survey are not waited for again.
+ * @template T
+ * @param {Member[]} members
+ * @param {string} method
+ * @returns {Promise<Reply<T>[]>}
+ */
+export const askAll = (members, method) => Promise.all(members.filter(member => member.name).map(async member => {
+  // An upgrade changes the version or needs a restart, in which the member is silent.
+  const what = `${method} ${member.ID} ${member.status?.version}`;
+  const gap = member.gap ?? refusals.get(what);
+  if (gap) return { member, gap };
+  /** @type {Reply<T>} */
+  const reply = await askMember(member, method);
+  if (reply.gap?.kind === 'denied' || reply.gap?.kind === 'missing') refusals.set(what, reply.gap);
+  return reply;
+}));
+
+/**
+ * @param {Member} member
+ * @returns {Promise<Member>}
+ */
+async function withStatus(member) {
+  if (!member.name) return { ...member, gap: { kind: 'silent', text: 'It has been added, and has not started yet.' } };
+  /** @type {Reply<Status>} */
+  const { answer, gap } = await askMember(member, 'maintenance/status');
+  if (gap?.kind === 'silent') refusals.clear();
+  return { ...member, status: answer, gap };
+}
+
+/** @returns {Promise<Survey>} */
+async function askCluster() {
+  /** @type {{ header: { member_id: string, cluster_id: string }, members: Member[] }} */
+  let list;
+  try {
+    [list] = await Promise.all([call('cluster/member/list', {}, AbortSignal.timeout(2 * answerMilliseconds)), readAbout()]);
+  } catch (failure) {
+    await readAbout();
+    return { time: performance.now(), members: [], archives: [], failure: /** @type {Error} */ (failure) };
+  }
+
+  noteMembers(list);
+  const named = list.members.map(one => ({ ...one, title: one.name || BigInt(one.ID).toString(16), isOwn: one.ID === list.header.member_id }));
+  const members = await Promise.all(named.sort((a, b) => a.title.localeCompare(b.title)).map(withStatus));
+  const time = performance.now();
+  const led = members.flatMap(member => Number(member.status?.leader ?? 0) ? member.status ?? [] : []);
+  const [newest] = led.sort((a, b) => Number(b.raftTerm) - Number(a.raftTerm));
+  return { time, members, leader: members.find(member => member.ID === newest?.leader), archives: await askAll(members, 'tenet/backup/status') };
+}
+
+/** Makes a new survey. One that is overtaken by a later one is dropped. */
+export async function survey() {
+  const turn = ++started;
+  const made = await askCluster();
+  if (turn < shown) return;
+  shown = turn;
+  latest = made;
+  dispatchEvent(new CustomEvent('survey'));
+  const own = made.members.find(member => member.isOwn)?.status;
+  if (own) dispatchEvent(new CustomEvent('revision', { detail: Number(own.header.revision) }));
+}
+
+/** Makes a survey every five seconds while somebody can see the page. */
+export function keepSurveying() {
+  addEventListener('signed-in', survey);
+  document.addEventListener('visibilitychange', () => document.hidden || survey());
+  // Calls that hang must not pile up: a browser has six connections.
+  setInterval(() => document.hidden || shown < started || survey(), 5000);
+  survey();
+}
