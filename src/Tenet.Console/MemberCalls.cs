@@ -6,7 +6,7 @@ using Tenet.Foundation.Net;
 
 namespace Tenet.WebConsole;
 
-/// <summary>Forwards calls of the page to other members, which the page may not call directly.</summary>
+/// <summary>Calls members over HTTP: for the page, which may not call other members directly, and for the charts.</summary>
 /// <param name="tls">Gives the options of TLS for a host; null for those of the system.</param>
 internal sealed class MemberCalls(Func<string, SslClientAuthenticationOptions?> tls) : IDisposable
 {
@@ -33,30 +33,6 @@ internal sealed class MemberCalls(Func<string, SslClientAuthenticationOptions?> 
         }
     }
 
-    /// <summary>
-    /// Sends a call to the first URL that answers. The response may stream without a time limit; it is null if no URL answers. A call that may have
-    /// been carried out is not sent again.
-    /// </summary>
-    public async Task<(HttpResponseMessage? Answer, string Problem)> OpenAsync(
-        IReadOnlyList<string> urls, string path, ReadOnlyMemory<byte> body, string token, CancellationToken cancellation)
-    {
-        string problem = "it has no URL for clients";
-        foreach (string url in urls)
-        {
-            using HttpRequestMessage request = new(HttpMethod.Post, url.TrimEnd('/') + path) { Content = new ReadOnlyMemoryContent(body) };
-            request.Content.Headers.ContentType = new MediaTypeHeaderValue("application/json");
-            if (token.Length > 0)
-                request.Headers.TryAddWithoutValidation("Authorization", token);
-            (HttpResponseMessage? answer, problem, bool wasSent) = await TryAsync(request, cancellation);
-            if (answer is not null)
-                return (answer, "");
-            if (wasSent && !ConsoleSite.IsRead(path))
-                return (null, $"the connection broke, and the request may have been carried out ({problem})");
-        }
-
-        return (null, problem);
-    }
-
     /// <summary>Reads the metrics of the first URL that answers; null if none does.</summary>
     public async Task<byte[]?> ReadMetricsAsync(IReadOnlyList<string> urls, CancellationToken cancellation)
     {
@@ -75,6 +51,27 @@ internal sealed class MemberCalls(Func<string, SslClientAuthenticationOptions?> 
     {
         foreach (HttpMessageInvoker host in _hosts.Values)
             host.Dispose();
+    }
+
+    /// <summary>Sends a call to the first URL that answers; the response is null if none does. A call that may have been carried out is not sent again.</summary>
+    private async Task<(HttpResponseMessage? Answer, string Problem)> OpenAsync(
+        IReadOnlyList<string> urls, string path, ReadOnlyMemory<byte> body, string token, CancellationToken cancellation)
+    {
+        string problem = "it has no URL for clients";
+        foreach (string url in urls)
+        {
+            using HttpRequestMessage request = new(HttpMethod.Post, url.TrimEnd('/') + path) { Content = new ReadOnlyMemoryContent(body) };
+            request.Content.Headers.ContentType = new MediaTypeHeaderValue("application/json");
+            if (token.Length > 0)
+                request.Headers.TryAddWithoutValidation("Authorization", token);
+            (HttpResponseMessage? answer, problem, bool wasSent) = await TryAsync(request, cancellation);
+            if (answer is not null)
+                return (answer, "");
+            if (wasSent && !ConsoleSite.IsRead(path))
+                return (null, $"the connection broke, and the request may have been carried out ({problem})");
+        }
+
+        return (null, problem);
     }
 
     /// <summary>The whole answer; null if the connection breaks before its end.</summary>

@@ -21,6 +21,7 @@ internal sealed class ConsoleAtMember : IDisposable
     private const int BodyBytesMax = 64 * 1024;
 
     private readonly ConsoleSite _site;
+    private readonly string _name;
     private readonly Member _member;
     private readonly MetricRegistry _metrics;
     private readonly SampleRing _samples = new();
@@ -30,13 +31,15 @@ internal sealed class ConsoleAtMember : IDisposable
     private readonly Lazy<MemberCalls> _calls;
 
     /// <param name="mode">What the console may do.</param>
+    /// <param name="name">The name of the cluster; empty for none.</param>
     /// <param name="member">The member.</param>
     /// <param name="metrics">Its metrics, for the charts.</param>
     /// <param name="tls">The TLS settings of client URLs, which other members are expected to share.</param>
     /// <param name="log">Receives a line if a certificate cannot be read.</param>
-    public ConsoleAtMember(ConsoleMode mode, Member member, MetricRegistry metrics, TlsSettings tls, ILog log)
+    public ConsoleAtMember(ConsoleMode mode, string name, Member member, MetricRegistry metrics, TlsSettings tls, ILog log)
     {
         _site = new ConsoleSite(mode, () => member.AuthenticationIsOn);
+        _name = name;
         _member = member;
         _metrics = metrics;
         _tls = tls;
@@ -60,6 +63,8 @@ internal sealed class ConsoleAtMember : IDisposable
         });
         if (reply is null && isFromPage && ConsoleFiles.Serves(request.Method, path))
             return await FilesAtMember.AnswerAsync(_member, features, path);
+        if (reply is null && isFromPage && path == ConsoleAbout.Path)
+            reply = ConsoleAbout.Reply(_name, "member", user: "");
         if (reply is null && isFromPage && path.StartsWith(ConsoleSite.Root, StringComparison.Ordinal))
             reply = path == ConsoleSite.Samples ? new ConsoleReply(200, "application/json", _samples.ToJson(), IsGzip: false) : await PassOnAsync(features, path);
         return reply is null

@@ -126,6 +126,9 @@ public sealed record TenetOptions
     /// </summary>
     public ConsoleMode Console { get; init; }
 
+    /// <summary>The name that the console shows on every screen. Without one, it shows the address and the ID of the cluster.</summary>
+    public string ClusterName { get; init; } = "";
+
     /// <summary>True to serve gRPC reflection, which tells tools such as grpcurl which methods exist. etcd does not have this.</summary>
     public bool GrpcReflection { get; init; }
 

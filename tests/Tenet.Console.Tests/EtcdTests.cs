@@ -1,8 +1,4 @@
-using System.Net;
-using System.Net.Sockets;
-using System.Text;
 using Microsoft.Playwright;
-using Tenet.Hosting;
 using static Microsoft.Playwright.Assertions;
 
 namespace Tenet.WebConsole.Tests;
@@ -74,37 +70,10 @@ public sealed class EtcdTests(Browser browser)
         await Expect(window.TableRow("alice").GetByRole(AriaRole.Button)).ToBeVisibleAsync();
     }
 
-    /// <summary>The first member takes each request and dies.</summary>
-    [Fact]
-    public async Task A_write_that_may_have_been_carried_out_is_not_sent_to_the_next_member()
-    {
-        await using TenetMember member = await Browser.StartMemberAsync();
-        using TcpListener dying = new(IPAddress.Loopback, 0);
-        dying.Start();
-        await using ServedConsole console = new(ConsoleMode.Write, $"http://{dying.LocalEndpoint}", member.Urls[0]);
-        Task serving = Task.Run(async () =>
-        {
-            for (int requests = 0; requests < 2;)
-            {
-                using TcpClient connection = await dying.AcceptTcpClientAsync();
-                byte[] part = new byte[1000];
-                string text = Encoding.ASCII.GetString(part, 0, await connection.GetStream().ReadAsync(part));
-                requests += text.StartsWith("POST", StringComparison.Ordinal) ? 1 : 0;
-            }
-        });
-        using HttpClient http = new();
-        http.DefaultRequestHeaders.Add(ConsoleSite.Header, "1");
-        using (HttpResponseMessage answer = await http.PostAsync(new Uri(console.Url + "/v3/kv/put"), new StringContent("{\"key\":\"YQ==\"}")))
-            Assert.Contains("may have been carried out", await answer.Content.ReadAsStringAsync());
-        using (HttpResponseMessage answer = await http.PostAsync(new Uri(console.Url + "/v3/kv/range"), new StringContent("{\"key\":\"YQ==\"}")))
-            Assert.Contains("\"revision\":\"1\"", await answer.Content.ReadAsStringAsync());
-        await serving;
-    }
-
     [Fact]
     public async Task Only_the_page_can_use_the_connection_to_the_cluster()
     {
-        await using ServedConsole console = new(ConsoleMode.Read, "http://127.0.0.1:1");
+        await using ServedConsole console = new(["--endpoints=http://127.0.0.1:1", "--command-timeout=200ms"]);
         using HttpClient http = new();
         using (HttpResponseMessage answer = await http.PostAsync(new Uri(console.Url + "/v3/kv/range"), new StringContent("{}")))
             Assert.Equal(404, (int)answer.StatusCode);

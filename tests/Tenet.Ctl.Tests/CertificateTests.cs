@@ -56,16 +56,16 @@ public sealed class CertificateTests : IDisposable
     }
 
     [Fact]
-    public async Task The_console_asks_for_a_missing_certificate_and_warns_of_a_common_name()
+    public async Task The_console_says_why_it_cannot_connect_and_takes_any_certificate()
     {
         using TestAuthority root = new(_scratch);
         await using TenetMember member = await StartAsync(root);
         string[] cluster = ["--endpoints", member.Urls[0], "--cacert", root.File];
         string[] With(TestPair pair) => [.. cluster, "--cert", pair.CertFile, "--key", pair.KeyFile];
 
-        Assert.Empty(await RunConsoleAsync(cluster, answerPart: "want a client certificate"));
+        Assert.Empty(await RunConsoleAsync(cluster, answerPart: "cannot be reached"));
         Assert.Empty(await RunConsoleAsync(With(root.Issue("nameless", "")), answerPart: "dbSize"));
-        Assert.Contains("has a common name", await RunConsoleAsync(With(root.Issue("named", "alice")), answerPart: "dbSize"), StringComparison.Ordinal);
+        Assert.Empty(await RunConsoleAsync(With(root.Issue("named", "alice")), answerPart: "dbSize"));
     }
 
     /// <summary>Runs the console until its answer to a call of the page has a part. Returns what it wrote to standard error.</summary>

@@ -24,11 +24,14 @@ internal sealed class VirtualClock(DateTimeOffset? start = null) : TimeProvider
     /// <summary>Called with the due time of each new timer.</summary>
     public Action<TimeSpan>? TimerCreated { get; set; }
 
+    /// <summary>By how much somebody has set the wall clock. Timestamps and timers do not notice.</summary>
+    public TimeSpan WallOffset { get; set; }
+
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
     public override long GetTimestamp() => Interlocked.Read(ref _ticks);
 
-    public override DateTimeOffset GetUtcNow() => _start + TimeSpan.FromTicks(GetTimestamp() - FirstTimestamp);
+    public override DateTimeOffset GetUtcNow() => _start + WallOffset + TimeSpan.FromTicks(GetTimestamp() - FirstTimestamp);
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {

@@ -104,6 +104,7 @@ internal static class Configuration
             EnablePprof = flags.Switch("enable-pprof") || flags.Text("log-level") == "debug",
             JsonGateway = flags.Switch("enable-grpc-gateway"),
             Console = Enum.Parse<ConsoleMode>(flags.Text("console"), ignoreCase: true),
+            ClusterName = flags.Text("cluster-name"),
             GrpcReflection = flags.Switch("enable-grpc-reflection"),
             CorsOrigins = flags.Text("cors") is "*" ? ["*"] : Texts(flags.Urls("cors")),
             HostWhitelist = [.. flags.Text("host-whitelist").Split(',').Distinct()],

@@ -84,6 +84,7 @@ internal static class FlagTable
         new("enable-grpc-gateway", Switch, "true", "Serve the API as JSON over HTTP too, below /v3/."),
         new("console", Choice, "read", "Web page at the client URLs that shows keys and the cluster: off, read, or write, which can also change them. Needs --enable-grpc-gateway. This flag is Tenet's own.")
             { Choices = ["off", "read", "write"], ListsChoices = true },
+        new("cluster-name", Text, "", "Name of the cluster that the console shows on every screen, such as production. This flag is Tenet's own."),
         new("enable-grpc-reflection", Switch, "false", "Serve gRPC reflection, which tells tools such as grpcurl which methods exist. This flag is Tenet's own."),
     ];
 

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
+using Tenet.Client;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Processes;
@@ -17,21 +18,24 @@ internal static class ConsoleCommand
         Command command = new("console [options]", "Shows the cluster in a browser")
         {
             Description = "Serves a web page on this machine that shows keys, their history, and the cluster, until it is interrupted. It works with etcd too. "
-                + "If authentication is enabled, the page asks for a name and password.",
+                + "The page has the rights of --user, or of the certificate's common name. Without them, it asks for a name and password.",
             Group = CommandGroups.Utility,
         };
         Flag<long> port = command.Flags.Integer("port", 8379, "port of the page on the loopback address; 0 takes a free one");
         Flag<bool> write = command.Flags.Switch("write", false, "let the page change keys and the cluster");
+        Flag<string> name = command.Flags.Text("cluster-name", "", "name of the cluster that the page shows on every screen");
         command.Run = async invocation =>
         {
             await using Session session = await Session.OpenAsync(globals, invocation);
             using Interruption interruption = new(invocation.Cancellation);
             TlsFiles tls = TlsFiles.Of(globals);
-            bool isSecure = tls.Load() is not null;
-            string[] endpoints = [.. session.Endpoints.Select(endpoint => endpoint.Contains("://", StringComparison.Ordinal) ? endpoint : $"{(isSecure ? "https" : "http")}://{endpoint}")];
+            await using TenetClient anonymous = session.AnonymousClient();
+            await using TenetClient own = session.AnotherClient();
+            ConsoleCluster cluster = new(own.Invoker, anonymous.Invoker, session.Bounded.Timeout) { Name = name.Value, User = session.UserName ?? CommonName(tls.Cert) };
             string url = $"http://127.0.0.1:{(port.Value == 0 ? FreePort() : port.Value)}/";
             using MemberCalls calls = new(_ => tls.Load());
-            using ConsoleServer server = new(url, endpoints, calls, write.Value ? ConsoleMode.Write : ConsoleMode.Read);
+            string[] metricsUrls = MetricsUrls(session);
+            using ConsoleServer server = new(url, cluster, cancellation => calls.ReadMetricsAsync(metricsUrls, cancellation), write.Value ? ConsoleMode.Write : ConsoleMode.Read);
             try
             {
                 server.Start();
@@ -41,9 +45,7 @@ internal static class ConsoleCommand
                 throw new CommandException(ExitCode.Error, $"{url} cannot be served: {problem.Message}. Choose another port with --port.", problem);
             }
 
-            if (HasCommonName(tls.Cert))
-                invocation.Console.Error.Line($"{tls.Cert} has a common name. While authentication is on, members refuse it for the console: use a certificate without one, and sign in on the page.");
-            invocation.Console.Out.Line($"Open {url} in a browser. Ctrl+C ends it.");
+            invocation.Console.Out.Line($"Open {server.PageUrl} in a browser. Ctrl+C ends it.");
             invocation.Console.Out.Flush();
             await server.RunAsync(interruption.Token);
             return ExitCode.Success;
@@ -51,13 +53,21 @@ internal static class ConsoleCommand
         return command;
     }
 
-    private static bool HasCommonName(string certificateFile)
+    /// <returns>Null if there is no certificate, or it has no common name.</returns>
+    private static string? CommonName(string certificateFile)
     {
         if (certificateFile.Length == 0)
-            return false;
+            return null;
         using X509Certificate2 certificate = X509Certificate2.CreateFromPem(File.ReadAllText(certificateFile));
-        return DistinguishedName.CommonNameOf(certificate.SubjectName.RawData).Length > 0;
+        return DistinguishedName.CommonNameOf(certificate.SubjectName.RawData) is { Length: > 0 } name ? name : null;
     }
+
+    private static string[] MetricsUrls(Session session) =>
+    [
+        .. session.Addresses
+            .Where(static address => !address.StartsWith("unix", StringComparison.Ordinal))
+            .Select(static address => address.Contains("://", StringComparison.Ordinal) ? address : "http://" + address),
+    ];
 
     private static int FreePort()
     {

@@ -1,30 +1,41 @@
 using System.Net;
-using System.Text.Json;
+using Tenet.Foundation.Randomness;
 using Tenet.WebConsole;
 
 namespace Tenet.Ctl.Browsing;
 
-/// <summary>Serves the console on a loopback address, and passes its calls on to the JSON gateway of the cluster.</summary>
+/// <summary>Serves the console on a loopback address, and passes its calls on to the cluster.</summary>
 internal sealed class ConsoleServer : IDisposable
 {
     private readonly HttpListener _listener = new();
-    private readonly IReadOnlyList<string> _endpoints;
-    private readonly MemberCalls _calls;
+    private readonly ConsoleCluster _cluster;
+    private readonly Func<CancellationToken, Task<byte[]?>> _readMetrics;
     private readonly ConsoleSite _site;
     private readonly SampleRing _samples = new();
 
+    /// <summary>
+    /// Everybody on this machine can reach the port. So the page has the rights of the command's user only below this path, which the command prints.
+    /// Empty if the command has no user.
+    /// </summary>
+    private readonly string _secretPath;
+
     /// <param name="url">The address to serve, which ends with a slash.</param>
-    /// <param name="endpoints">The URLs of the cluster. The first one that answers gets a call.</param>
-    /// <param name="calls">Connects to them.</param>
+    /// <param name="cluster">The cluster.</param>
+    /// <param name="readMetrics">Gets a member's metrics for the charts; null if none answers.</param>
     /// <param name="mode">What the page may do.</param>
-    public ConsoleServer(string url, IReadOnlyList<string> endpoints, MemberCalls calls, ConsoleMode mode)
+    public ConsoleServer(string url, ConsoleCluster cluster, Func<CancellationToken, Task<byte[]?>> readMetrics, ConsoleMode mode)
     {
         _listener.Prefixes.Add(url);
         _listener.Prefixes.Add(url.Replace("127.0.0.1", "localhost", StringComparison.Ordinal));
-        _endpoints = endpoints;
-        _calls = calls;
+        _cluster = cluster;
+        _readMetrics = readMetrics;
         _site = new ConsoleSite(mode, static () => false);
+        _secretPath = cluster.User is null ? "" : "/" + Convert.ToHexStringLower(SecureRandom.Bytes(16));
+        PageUrl = $"{url[..^1]}{_secretPath}/";
     }
+
+    /// <summary>The address to open.</summary>
+    public string PageUrl { get; }
 
     /// <summary>Binds the address.</summary>
     /// <exception cref="HttpListenerException">It is in use.</exception>
@@ -53,34 +64,44 @@ internal sealed class ConsoleServer : IDisposable
 
     private async Task AnswerAsync(HttpListenerContext context, CancellationToken cancellation)
     {
-        HttpListenerRequest request = context.Request;
         try
         {
-            string path = request.Url?.AbsolutePath ?? "";
-            bool isFromPage = request.Headers[ConsoleSite.Header] is not null;
-            ConsoleReply? reply = _site.Answer(new ConsoleRequest(request.HttpMethod, path, request.UserHostName, request.IsLocal)
-            {
-                Query = request.Url?.Query ?? "",
-                Accept = request.Headers["Accept"] ?? "",
-                IsFromPage = isFromPage,
-            });
-            if (reply is null && path == ConsoleSite.Samples)
-                reply = new ConsoleReply(200, "application/json", _samples.ToJson(), IsGzip: false);
-            if (reply is null && isFromPage && ConsoleFiles.Serves(request.HttpMethod, path))
-                reply = await ConsoleFiles.ForTool.AnswerAsync(path, request.Url!.Query, request.InputStream, cancellation);
-            string call = ConsoleSite.CallOf(path, out string member);
-            if (reply is null && (!isFromPage || !call.StartsWith("/v3/", StringComparison.Ordinal)))
-                reply = ConsoleReply.Text(404, "404 page not found");
-            if (reply is not null)
+            if (await ReplyToAsync(context, cancellation) is { } reply)
                 await SendAsync(context.Response, reply);
-            else
-                await PassOnAsync(context, call, member.Length == 0 ? _endpoints : await UrlsOfAsync(member, request.Headers["Authorization"] ?? "", cancellation), cancellation);
         }
-        catch (Exception gone) when (gone is HttpListenerException or IOException or OperationCanceledException or ObjectDisposedException or HttpRequestException
-            or InvalidOperationException or JsonException)
+        catch (Exception gone) when (gone is HttpListenerException or IOException or OperationCanceledException or InvalidOperationException or FormatException)
         {
             context.Response.Abort();
         }
+    }
+
+    /// <returns>Null if the answer was a stream, and has been sent.</returns>
+    private async Task<ConsoleReply?> ReplyToAsync(HttpListenerContext context, CancellationToken cancellation)
+    {
+        HttpListenerRequest request = context.Request;
+        string path = request.Url?.AbsolutePath ?? "";
+        bool knowsSecret = path.StartsWith(_secretPath + "/", StringComparison.Ordinal);
+        path = knowsSecret ? path[_secretPath.Length..] : path;
+        bool isFromPage = request.Headers[ConsoleSite.Header] is not null;
+        ConsoleRequest asked = new(request.HttpMethod, path, request.UserHostName, request.IsLocal)
+        {
+            Query = request.Url?.Query ?? "",
+            Accept = request.Headers["Accept"] ?? "",
+            IsFromPage = isFromPage,
+        };
+        if (_site.Answer(asked) is { } reply)
+            return reply;
+        if (!isFromPage)
+            return ConsoleReply.Text(404, "404 page not found");
+        if (ConsoleFiles.Serves(request.HttpMethod, path))
+            return await ConsoleFiles.ForTool.AnswerAsync(path, asked.Query, request.InputStream, cancellation);
+        ClusterCalls calls = _cluster.As(request.Headers["Authorization"] ?? "", mayActAsCommand: knowsSecret);
+        return path switch
+        {
+            ConsoleSite.Samples => new ConsoleReply(200, "application/json", _samples.ToJson(), IsGzip: false),
+            ConsoleAbout.Path => ConsoleAbout.Reply(_cluster.Name, "tenetctl", knowsSecret ? _cluster.User ?? "" : ""),
+            _ => await PageGateway.AnswerAsync(context, path, calls, cancellation),
+        };
     }
 
     private static async Task SendAsync(HttpListenerResponse response, ConsoleReply reply)
@@ -96,46 +117,6 @@ internal sealed class ConsoleServer : IDisposable
         response.Close();
     }
 
-    /// <summary>Sends a call, and each part of the answer as soon as it is there: a watch has no end.</summary>
-    private async Task PassOnAsync(HttpListenerContext context, string call, IReadOnlyList<string> urls, CancellationToken cancellation)
-    {
-        using MemoryStream body = new();
-        await context.Request.InputStream.CopyToAsync(body, cancellation);
-        (HttpResponseMessage? answer, string problem) = await _calls.OpenAsync(urls, call, body.ToArray(), context.Request.Headers["Authorization"] ?? "", cancellation);
-        if (answer is null)
-        {
-            await SendAsync(context.Response, ConsoleReply.Refusal(503, 14, $"The cluster cannot be reached: {problem}"));
-            return;
-        }
-
-        using (answer)
-        {
-            HttpListenerResponse response = context.Response;
-            response.StatusCode = (int)answer.StatusCode;
-            response.ContentType = "application/json";
-            response.SendChunked = true;
-            await using Stream parts = await answer.Content.ReadAsStreamAsync(cancellation);
-            byte[] part = new byte[64 * 1024];
-            for (int count = await parts.ReadAsync(part, cancellation); count > 0; count = await parts.ReadAsync(part, cancellation))
-            {
-                await response.OutputStream.WriteAsync(part.AsMemory(0, count), cancellation);
-                await response.OutputStream.FlushAsync(cancellation);
-            }
-
-            response.Close();
-        }
-    }
-
-    private async Task<IReadOnlyList<string>> UrlsOfAsync(string member, string token, CancellationToken cancellation)
-    {
-        ConsoleReply list = await _calls.SendAsync(_endpoints, "/v3/cluster/member/list", "{}"u8.ToArray(), token, cancellation);
-        using JsonDocument json = JsonDocument.Parse(list.Body);
-        if (!json.RootElement.TryGetProperty("members", out JsonElement members))
-            return [];
-        return [.. members.EnumerateArray().Where(one => one.GetProperty("ID").GetString() == member && one.TryGetProperty("clientURLs", out _))
-            .SelectMany(static one => one.GetProperty("clientURLs").EnumerateArray()).Select(static url => url.GetString()!)];
-    }
-
     private async Task SampleAsync(CancellationToken cancellation)
     {
         using PeriodicTimer timer = new(SampleRing.Interval);
@@ -143,7 +124,7 @@ internal sealed class ConsoleServer : IDisposable
         {
             do
             {
-                if (await _calls.ReadMetricsAsync(_endpoints, cancellation) is { } page)
+                if (await _readMetrics(cancellation) is { } page)
                     _samples.Add(page, DateTimeOffset.UtcNow);
             }
             while (await timer.WaitForNextTickAsync(cancellation));

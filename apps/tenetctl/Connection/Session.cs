@@ -55,6 +55,9 @@ internal sealed class Session : IAsyncDisposable
     /// <summary>The same endpoints as the client uses them: those without a scheme have one if the flags ask for TLS.</summary>
     public IReadOnlyList<string> Addresses => [.. _options.Endpoints];
 
+    /// <summary>The user from the flags. Empty for a token, whose user only the cluster knows, and null if the flags name none.</summary>
+    public string? UserName => _options.User ?? (_options.Token is null ? null : "");
+
     /// <summary>Options for the calls of a command that ends by itself.</summary>
     public CallOptions Bounded => new() { Timeout = _flags.CommandTimeout.Value };
 

@@ -1,0 +1,135 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using Tenet.Hosting;
+using Tenet.Server;
+using Tenet.Transport.Tls;
+
+namespace Tenet.WebConsole.Tests;
+
+/// <summary>How <c>tenetctl console</c> answers the calls of the page.</summary>
+public sealed class ServedConsoleTests : IDisposable
+{
+    private const string KeyA = "{\"key\":\"YQ==\"}";
+
+    private readonly HttpClient _http = new() { DefaultRequestHeaders = { { ConsoleSite.Header, "1" } } };
+
+    public void Dispose() => _http.Dispose();
+
+    [Fact]
+    public async Task The_answers_are_those_of_a_members_gateway()
+    {
+        await using TenetMember member = await Browser.StartMemberAsync();
+        await using ServedConsole console = new(ConsoleMode.Write, member.Urls[0]);
+        await PostAsync(console.Url, "v3/kv/txn", "{\"success\":[{\"request_put\":{\"key\":\"YQ==\",\"value\":\"/wA8\"}}]}");
+        (string Call, string Body)[] calls = [("v3/kv/range", KeyA), ("v3/cluster/member/list", ""), ("v3/auth/status", "{}"), ("v3/tenet/usage/space", "{\"limit\":true}")];
+        foreach ((string call, string body) in calls)
+            Assert.Equal(WithoutOldField(await PostAsync(member.Urls[0], call, body)), await PostAsync(console.Url, call, body));
+        Assert.Contains("\"unix_seconds\":[\"0\",\"", await PostAsync(console.Url, "v3/tenet/history/times", "{\"revisions\":[99,2]}"), StringComparison.Ordinal);
+
+        // Errors of the gateway repeat their message for clients of etcd 3.5.
+        static string WithoutOldField(string json) => json.IndexOf(",\"error\":", StringComparison.Ordinal) is >= 0 and var at ? json[..at] + "}" : json;
+    }
+
+    [RealEtcdFact]
+    public async Task An_etcd_without_the_gateway_answers_calls_and_streams()
+    {
+        using TemporaryDirectory directory = new();
+        using RealEtcd etcd = new(directory["etcd"], "--enable-grpc-gateway=false");
+        await using ServedConsole console = new(ConsoleMode.Read, etcd.ClientUrl);
+        using HttpRequestMessage watch = new(HttpMethod.Post, console.Url + "/v3/watch") { Content = new StringContent($"{{\"create_request\":{KeyA}}}") };
+        using HttpResponseMessage stream = await _http.SendAsync(watch, HttpCompletionOption.ResponseHeadersRead);
+        using StreamReader lines = new(await stream.Content.ReadAsStreamAsync());
+        Assert.Contains("\"created\":true", await lines.ReadLineAsync(), StringComparison.Ordinal);
+        etcd.Control("put", "a", "b");
+        string? line;
+        while ((line = await lines.ReadLineAsync()) == "")
+            continue;
+        Assert.Contains("\"value\":\"Yg==\"", line, StringComparison.Ordinal);
+        Assert.Contains("\"count\":\"1\"", await PostAsync(console.Url, "v3/kv/range", KeyA), StringComparison.Ordinal);
+        Assert.StartsWith("{\"code\":12,", await PostAsync(console.Url, "v3/tenet/usage/space", "{}"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_rights_of_the_commands_user_are_only_at_the_printed_address(bool byCertificate)
+    {
+        using TemporaryDirectory directory = new();
+        using TestAuthority authority = new(directory.Path);
+        TestPair own = authority.Issue("member", "member", "127.0.0.1");
+        await using TenetMember member = await TenetMember.StartAsync(TenetOptions.InMemory() with
+        {
+            ListenClientUrls = [EtcdUrl.Parse("https://127.0.0.1:0")],
+            ClientTls = new TlsSettings { CertFile = own.CertFile, KeyFile = own.KeyFile, TrustedCaFile = authority.File, ClientCertAuth = true },
+        });
+        TestPair client = authority.Issue("client", byCertificate ? "root" : "");
+        string[] flags = ["--endpoints", member.Urls[0], "--cacert", authority.File, "--cert", client.CertFile, "--key", client.KeyFile, "--command-timeout=60s"];
+        await using (ServedConsole setUp = new([.. flags, "--write"]))
+        {
+            await PostAsync(setUp.Url, "v3/auth/user/add", "{\"name\":\"root\",\"password\":\"secret\"}");
+            await PostAsync(setUp.Url, "v3/auth/user/add", "{\"name\":\"alice\",\"password\":\"wonder\"}");
+            await PostAsync(setUp.Url, "v3/auth/user/grant", "{\"user\":\"root\",\"role\":\"root\"}");
+            await PostAsync(setUp.Url, "v3/auth/enable", "{}");
+        }
+
+        await using ServedConsole console = new([.. flags, "--cluster-name=live \"1\"", .. byCertificate ? (string[])[] : ["--user=root:secret"]]);
+        string root = new Uri(console.Url).GetLeftPart(UriPartial.Authority);
+        Assert.StartsWith("{\"header\"", await PostAsync(console.Url, "v3/kv/range", KeyA), StringComparison.Ordinal);
+        Assert.Equal("{\"name\":\"live \\u00221\\u0022\",\"server\":\"tenetctl\",\"user\":\"root\"}", await _http.GetStringAsync(new Uri(console.Url + "/console/about")));
+        Assert.Contains("user name is empty", await PostAsync(root, "v3/kv/range", KeyA), StringComparison.Ordinal);
+        Assert.Contains("\"user\":\"\"", await _http.GetStringAsync(new Uri(root + "/console/about")), StringComparison.Ordinal);
+
+        // Whoever signs in on the page has their own rights, and no more.
+        string signedIn = await PostAsync(root, "v3/auth/authenticate", "{\"name\":\"alice\",\"password\":\"wonder\"}");
+        _http.DefaultRequestHeaders.TryAddWithoutValidation("Authorization", signedIn.Split('"')[^2]);
+        Assert.Contains("permission denied", await PostAsync(console.Url, "v3/kv/range", KeyA), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_write_whose_answer_is_lost_is_said_to_be_in_doubt_and_not_sent_again()
+    {
+        await using TenetMember member = await Browser.StartMemberAsync();
+        using TcpListener proxy = new(IPAddress.Loopback, 0);
+        proxy.Start();
+        _ = LoseAnswersOfPutsAsync(proxy, member);
+        await using ServedConsole console = new(ConsoleMode.Write, $"http://{proxy.LocalEndpoint}");
+        string put = $"{{\"key\":\"YQ==\",\"value\":\"{Convert.ToBase64String("lose the answer"u8)}\"}}";
+        Assert.Contains("may have been carried out", await PostAsync(console.Url, "v3/kv/put", put), StringComparison.Ordinal);
+        Assert.Contains("\"version\":\"1\"", await PostAsync(console.Url, "v3/kv/range", KeyA), StringComparison.Ordinal);
+    }
+
+    private static async Task LoseAnswersOfPutsAsync(TcpListener proxy, TenetMember member)
+    {
+        while (true)
+            _ = ServeAsync(await proxy.AcceptTcpClientAsync());
+
+        async Task ServeAsync(TcpClient caller)
+        {
+            using TcpClient owned = caller;
+            using TcpClient upstream = new("127.0.0.1", new Uri(member.Urls[0]).Port);
+            using CancellationTokenSource mute = new();
+            _ = upstream.GetStream().CopyToAsync(caller.GetStream(), mute.Token);
+            byte[] part = new byte[4096];
+            for (int count; (count = await caller.GetStream().ReadAsync(part)) > 0;)
+            {
+                bool isPut = Encoding.Latin1.GetString(part, 0, count).Contains("lose the answer", StringComparison.Ordinal);
+                long before = member.Member.Status.Revision;
+                if (isPut)
+                    await mute.CancelAsync();
+                await upstream.GetStream().WriteAsync(part.AsMemory(0, count));
+                if (!isPut)
+                    continue;
+                await Eventually.TrueAsync("the put is applied", () => member.Member.Status.Revision > before);
+                return;
+            }
+        }
+    }
+
+    private async Task<string> PostAsync(string url, string call, string body)
+    {
+        using StringContent content = new(body);
+        using HttpResponseMessage answer = await _http.PostAsync(new Uri($"{url}/{call}"), content);
+        return await answer.Content.ReadAsStringAsync();
+    }
+}
