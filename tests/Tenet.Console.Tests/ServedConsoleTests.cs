@@ -58,8 +58,10 @@ public sealed class ServedConsoleTests : IDisposable
         using TemporaryDirectory directory = new();
         using TestAuthority authority = new(directory.Path);
         TestPair own = authority.Issue("member", "member", "127.0.0.1");
-        await using TenetMember member = await TenetMember.StartAsync(TenetOptions.InMemory() with
+        TenetOptions options = TenetOptions.InMemory();
+        await using TenetMember member = await TenetMember.StartAsync(options with
         {
+            Member = options.Member with { ClientCertAuth = true },
             ListenClientUrls = [EtcdUrl.Parse("https://127.0.0.1:0")],
             ClientTls = new TlsSettings { CertFile = own.CertFile, KeyFile = own.KeyFile, TrustedCaFile = authority.File, ClientCertAuth = true },
         });
@@ -114,13 +116,13 @@ public sealed class ServedConsoleTests : IDisposable
             for (int count; (count = await caller.GetStream().ReadAsync(part)) > 0;)
             {
                 bool isPut = Encoding.Latin1.GetString(part, 0, count).Contains("lose the answer", StringComparison.Ordinal);
-                long before = member.Member.Status.Revision;
+                ulong before = member.Member.Status.AppliedIndex;
                 if (isPut)
                     await mute.CancelAsync();
                 await upstream.GetStream().WriteAsync(part.AsMemory(0, count));
                 if (!isPut)
                     continue;
-                await Eventually.TrueAsync("the put is applied", () => member.Member.Status.Revision > before);
+                await Eventually.TrueAsync("the put is applied", () => member.Member.Status.AppliedIndex > before);
                 return;
             }
         }

@@ -112,6 +112,10 @@ internal sealed class RevisionTimes
         _savedQuiet = quiet;
     }
 
+    /// <summary>Makes what was saved durable. Called after <see cref="Save"/>, on its thread.</summary>
+    /// <exception cref="IOException">The disk has failed.</exception>
+    public void Sync() => _file.Sync();
+
     /// <summary>The second of each revision; 0 where it is not known.</summary>
     public long[] SecondsOf(IEnumerable<long> revisions) => [.. revisions.Select(LookUp)];
 

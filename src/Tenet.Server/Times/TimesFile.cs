@@ -7,8 +7,8 @@ using Tenet.Foundation.Files;
 namespace Tenet.Server.Times;
 
 /// <summary>
-/// The file <c>member/times</c> (docs/spec/storage.md, "Times of revisions"). Records are appended without fsync, so that they cost the log's disk
-/// nothing. Records that a power loss takes only make their times unknown.
+/// The file <c>member/times</c> (docs/spec/storage.md, "Times of revisions"). Records are appended, and synced only now and then. Those that a
+/// power loss takes only make their times unknown.
 /// </summary>
 internal sealed class TimesFile(IFileSystem files, string directory, ulong clusterId, int recordsMax = 2 * Timeline.CountMaxByDefault)
 {
@@ -21,6 +21,7 @@ internal sealed class TimesFile(IFileSystem files, string directory, ulong clust
     private readonly string _path = Path.Combine(directory, FileName);
     private readonly byte[] _head = Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"tenet-times 1 {clusterId:x16}\n"));
     private int _records;
+    private int _syncedRecords;
     private bool _isSound;
 
     /// <summary>True if the next write must be <see cref="Rewrite"/>: the file is missing, foreign, damaged or full.</summary>
@@ -60,7 +61,19 @@ internal sealed class TimesFile(IFileSystem files, string directory, ulong clust
         byte[] records = Encode(marks, quietUntil);
         _isSound = false;
         WholeFile.Write(files, _path, [.. _head, .. records]);
-        _records = records.Length / RecordBytes;
+        _records = _syncedRecords = records.Length / RecordBytes;
+        _isSound = true;
+    }
+
+    /// <summary>Makes the appended records durable.</summary>
+    public void Sync()
+    {
+        if (_syncedRecords == _records)
+            return;
+        _isSound = false;
+        using (IFile file = files.Open(_path, FileOpenMode.Existing, FileAccess.ReadWrite))
+            file.SyncData();
+        _syncedRecords = _records;
         _isSound = true;
     }
 

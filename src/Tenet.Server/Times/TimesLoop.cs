@@ -11,6 +11,10 @@ internal sealed class TimesLoop(LocalMember member, RevisionTimes times) : ITurn
     /// <summary>After a failure the whole file is written, so a full disk gets time.</summary>
     private static readonly TimeSpan RetryPause = TimeSpan.FromMinutes(1);
 
+    /// <summary>A power loss takes the times of this many turns at most.</summary>
+    private const int TurnsPerSync = 10;
+
+    private long _turns;
     private long _nextAt = member.Clock.GetTimestamp() + member.Clock.TimestampsOf(Currency.CheckInterval);
     private long _retryAt = long.MinValue;
 
@@ -42,6 +46,8 @@ internal sealed class TimesLoop(LocalMember member, RevisionTimes times) : ITurn
         try
         {
             times.Save(isLast);
+            if (isLast || ++_turns % TurnsPerSync == 0)
+                times.Sync();
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

@@ -8,6 +8,9 @@ namespace Tenet.Server.Tests.Times;
 /// <summary>What members answer about times, on a virtual clock.</summary>
 public sealed class RevisionTimesTests
 {
+    private const int PowerCut = 1;
+    private const int UnsyncedSeconds = 12;
+
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
     [Fact]
@@ -34,42 +37,49 @@ public sealed class RevisionTimesTests
         }
     }
 
-    /// <summary>A member may refuse a time. It must not give the state of another one.</summary>
+    /// <summary>A member may refuse a time near a fault. It must not give the state of another one.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [InlineData(4)]
+    [InlineData(5)]
     public void No_fault_makes_a_member_give_a_wrong_revision(ulong seed)
     {
         SeededRandom random = new(seed);
         TestCluster cluster = Settled(3);
         long first = NextSecond(cluster);
         List<(long Second, long Revision)> writes = [];
+        List<(long Second, ClusterMemberUnderTest? Excused)> calm = [];
         for (int fault = 0; fault < 8; fault++)
         {
             ClusterMemberUnderTest victim = random.Chance(0.4) ? cluster.Leader : cluster.FollowerOf(cluster.Leader);
+            if (fault % 4 == PowerCut)
+                calm.RemoveAll(time => time.Second > cluster.Clock.GetUtcNow().ToUnixTimeSeconds() - UnsyncedSeconds);
             Action mend = Break(cluster, victim, fault % 4, random);
             cluster.RunUntil(() => cluster.Running.Any(member => member != victim && member.State.IsLeader));
             ClusterMemberUnderTest leader = cluster.Running.First(member => member != victim && member.State.IsLeader);
-            Write(leader, seconds: 8);
+            Write(leader, seconds: 6);
+            calm.Add((NextSecond(cluster), victim));
+            Write(leader, seconds: 4);
             mend();
             cluster.Settle();
-            Write(cluster.Leader, seconds: 10);
+            Write(cluster.Leader, seconds: 6);
+            calm.Add((NextSecond(cluster), null));
+            Write(cluster.Leader, seconds: 4);
         }
 
         long last = NextSecond(cluster);
         foreach (ClusterMemberUnderTest member in cluster.Members)
         {
-            int known = 0;
             for (long second = first; second <= last; second++)
             {
                 if (TryRevisionAt(cluster, member, second) is not { } revision)
                     continue;
-                known++;
                 Assert.Equal((member.Name, second, writes.LastOrDefault(write => write.Second < second, (0, 1)).Revision), (member.Name, second, revision));
             }
 
-            Assert.InRange(known, (last - first) / 3, last - first + 1);
+            Assert.All(calm.Where(time => time.Excused != member), time => Assert.NotNull(TryRevisionAt(cluster, member, time.Second)));
             long[] seconds = SecondsOf(cluster, member, [.. writes.Select(write => write.Revision)]);
             Assert.All(writes.Zip(seconds), pair => Assert.Contains(pair.Second, new[] { 0, pair.First.Second }));
         }
@@ -181,7 +191,7 @@ public sealed class RevisionTimesTests
             case 0:
                 victim.Stop();
                 return victim.Start;
-            case 1:
+            case PowerCut:
                 victim.CutPower(random);
                 return victim.Start;
             case 2:
