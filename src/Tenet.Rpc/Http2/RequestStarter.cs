@@ -24,14 +24,11 @@ internal sealed class RequestStarter(Http2Connection connection, IHttp2Applicati
     public bool IsLate(long now) => now > _readAt + s_sliceTicks;
 
     /// <summary>Handles a complete header block: the headers of a new request, or the trailers of an open one.</summary>
-    /// <returns>False if the stream was refused.</returns>
+    /// <returns>False if the stream was refused, or its trailers were dropped.</returns>
     public bool TakeHeaders(in Frame frame, RequestHead head, bool isTooLong)
     {
         if (frame.Stream <= connection.Streams.LastId)
-        {
-            TakeTrailers(frame, head);
-            return true;
-        }
+            return TakeTrailers(frame, head);
 
         Http2Error refusal;
         Http2Stream? stream = null;
@@ -98,7 +95,7 @@ internal sealed class RequestStarter(Http2Connection connection, IHttp2Applicati
         return connection.Streams.Count < connection.Options.StreamsMax ? Http2Error.None : Http2Error.RefusedStream;
     }
 
-    private void TakeTrailers(in Frame frame, RequestHead head)
+    private bool TakeTrailers(in Frame frame, RequestHead head)
     {
         DataOutcome outcome = DataOutcome.Taken;
         Http2Stream? stream;
@@ -106,8 +103,12 @@ internal sealed class RequestStarter(Http2Connection connection, IHttp2Applicati
         bool isBroken = !frame.Has(Frame.EndStream) || head.IsMalformed || head.Method is not null || head.Path is not null;
         lock (connection.Sync)
         {
+            // An early answer closes the stream while the caller's trailers may be on their way (RFC 9113, 5.1, "closed").
+            if (!connection.Streams.TryGet(frame.Stream, out stream) && !isBroken)
+                return false;
+
             // IDs cannot be used twice (RFC 9113, 5.1.1).
-            if (!connection.Streams.TryGet(frame.Stream, out stream) || stream.HasAllData)
+            if (stream is null || stream.HasAllData)
                 throw new Http2Exception(Http2Error.StreamClosed, "HEADERS of a stream that has ended");
             if (!isBroken)
                 outcome = stream.TakeData(default, 0, isLast: true);
@@ -117,6 +118,7 @@ internal sealed class RequestStarter(Http2Connection connection, IHttp2Applicati
             connection.Responses.Reset(frame.Stream, Http2Error.Protocol);
         else
             GoOn(stream, outcome);
+        return true;
     }
 
     private void GoOn(Http2Stream stream, DataOutcome outcome)

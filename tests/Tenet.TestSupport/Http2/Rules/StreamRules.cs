@@ -86,6 +86,12 @@ internal static class StreamRules
             c.Data(1, Http2Caller.SmallRange, last: false);
             c.Headers(1, new HeaderBlock().Field("checksum", "1"), last: true);
         }, "answered") { Etcd = "goodbye Protocol", Because = TwiceOpened },
+        new("9113 5.1", "trailers after an early answer", static c =>
+        {
+            c.Headers(1, HeaderBlock.Call(path: "/no.Such/Method"));
+            c.ReadToEnd(1);
+            c.Headers(1, new HeaderBlock().Field("checksum", "1"), last: true);
+        }, "status 12") { Etcd = "goodbye Protocol", Because = TwiceOpened },
         new("9113 8.1", "trailers that are not the end", static c =>
         {
             c.Headers(1, HeaderBlock.Call());
