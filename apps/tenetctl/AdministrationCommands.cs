@@ -4,6 +4,7 @@ using Tenet.Ctl.Browsing;
 using Tenet.Ctl.Endpoints;
 using Tenet.Ctl.Maintenance;
 using Tenet.Ctl.Members;
+using Tenet.Ctl.Space;
 using Tenet.Ctl.Usage;
 using Tenet.Ctl.Users;
 
@@ -18,6 +19,7 @@ internal static class AdministrationCommands
         EndpointCommands.Create(globals),
         AlarmCommands.Create(globals),
         DefragCommand.Create(globals),
+        SpaceCommand.Create(globals),
         TopCommand.Create(globals),
         DisconnectCommand.Create(globals),
         MoveLeaderCommand.Create(globals),

@@ -27,6 +27,10 @@ public sealed class SpaceTests
         RangeResponse stored = member.Range(AuthTests.Range("/flood/", "/flood0"));
         Assert.Equal((stored.Count, stored.Kvs.Sum(static kv => kv.CalculateSize())), (space.Bulk.Keys, space.Bulk.LiveBytes));
         Assert.Equal(stored.Header, space.Header);
+
+        member.Run(member.Member.Kv.DeleteRange(new() { Key = space.Bulk.Name, RangeEnd = ByteString.CopyFromUtf8("/flood0") }, member.Call));
+        member.Run(member.Member.Kv.Compact(new() { Revision = space.Header.Revision + 1, Physical = true }, member.Call));
+        Assert.InRange(Space(member, member.Call).DatabaseBytesInUse, 1, 100_000);
     }
 
     [Fact]

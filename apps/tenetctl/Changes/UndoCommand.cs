@@ -33,9 +33,8 @@ internal static class UndoCommand
         return $"$'{string.Concat(word.ToArray().Select(static one => IsPlain((char)one) ? $"{(char)one}" : $@"\x{one:x2}"))}'";
     }
 
-    private static bool IsPlain(char letter) => char.IsAsciiLetterOrDigit(letter) || "/._-:,@+".Contains(letter, StringComparison.Ordinal);
-
-    private static IEnumerable<string> ConnectionFlags(GlobalFlags globals)
+    /// <summary>The flags of this command line that lead to the cluster, without secrets.</summary>
+    public static IEnumerable<string> ConnectionFlags(GlobalFlags globals)
     {
         Flag[] flags =
         [
@@ -44,6 +43,8 @@ internal static class UndoCommand
         ];
         return flags.Where(IsOnCommandLine).Select(flag => $"--{flag.Name}={Quoted(RawText.Encode(ValueOf(flag, globals)))}");
     }
+
+    private static bool IsPlain(char letter) => char.IsAsciiLetterOrDigit(letter) || "/._-:,@+".Contains(letter, StringComparison.Ordinal);
 
     /// <summary>A flag beside its variable is an error.</summary>
     private static bool IsOnCommandLine(Flag flag) => flag.IsGiven && string.IsNullOrEmpty(Environment.GetEnvironmentVariable(EnvironmentFlags.Variable("ETCDCTL", flag.Name)));

@@ -9,15 +9,22 @@ internal static class CompactionCommand
 {
     public static Command Create(GlobalFlags globals)
     {
-        Command command = new("compaction [options] <revision>", "Compacts the event history in etcd") { Group = CommandGroups.KeyValue };
+        Command command = new("compaction [options] <revision>", "Compacts the event history in etcd")
+        {
+            Group = CommandGroups.KeyValue,
+            Description = "Compacts the event history in etcd. The revision `now` stands for the current one.",
+        };
         Flag<bool> physical = command.Flags.Switch("physical", false, "'true' to wait for compaction to physically remove all old revisions");
         command.Run = async invocation =>
         {
             if (invocation.Arguments.Count != 1)
                 throw new CommandException(ExitCode.BadArguments, "compaction command needs 1 argument");
-            if (!GoParse.TrySigned(invocation.Arguments[0], 10, out long revision, out string problem))
+            bool isNow = invocation.Arguments[0] == "now";
+            if (!GoParse.TrySigned(invocation.Arguments[0], 10, out long revision, out string problem) && !isNow)
                 throw new CommandException(ExitCode.Error, problem);
             await using Session session = await Session.OpenAsync(globals, invocation);
+            if (isNow)
+                revision = (await session.CallAsync(KvMethods.Range, new() { Key = KeyRanges.Zero, CountOnly = true })).Header.Revision;
             await session.CallAsync(KvMethods.Compact, new() { Revision = revision, Physical = physical.Value });
             invocation.Console.Out.Line($"compacted revision {revision}");
             return ExitCode.Success;

@@ -23,6 +23,7 @@ internal static class CommandTree
             BoltCommandTree.Create(files, globals),
             WalCommands.Create(files, globals),
             DoctorCommand.Create(files, globals),
+            SpaceCommand.Create(files, globals),
             VersionCommand.Create(),
             CompletionCommand.Create(Name));
         return new CommandProgram(root) { DescribesInHelp = false };

@@ -25,29 +25,40 @@ internal sealed class SpaceService(LocalMember member, MemberData data, MemberRe
         (byte[] start, byte[] end) = SpaceScan.IntervalOf(query);
         if (users.FindReadable(who, start, end, out List<(byte[] Start, byte[] End)> readable) is { } refusal)
             throw requests.Access.Refuse(who, start, refusal);
+        long reservationMax = member.Usage.Budget.ReservationMax;
+        (long memory, long readAhead) = SpaceScan.MemoryFor(data.Store, query, readAheadMax: reservationMax / 2);
         if (context.Account is { } account)
-            await account.ReserveAsync(Math.Min(query.MemoryMax + SpaceScan.SliceBytesMax, account.Budget.ReservationMax), context.Cancellation);
+            await account.ReserveAsync(Math.Min(memory, reservationMax), context.Cancellation);
 
         using SpaceScan scan = new(data.Store, query);
         scan.View.Reader = context.Account;
         // The state is pinned, so a later change of permissions is later than this read.
         requests.Access.RequireUnchanged(who);
-        await requests.Stepped.RunAsync(scan.Run(readable), context);
+        await requests.Stepped.RunAsync(scan.Run(readable, readAhead), context);
 
         SpaceResponse response = scan.Finish();
         response.Header = requests.Headers.Fill(response.Header);
         response.IsRestricted = users.CheckRead(who, start, end is [] ? [0] : end) is not null;
         if (users.CheckRoot(who) is null)
-            DescribeDatabase(response);
+            await DescribeDatabaseAsync(response, context);
         return response;
     }
 
-    private void DescribeDatabase(SpaceResponse response)
+    private async ValueTask DescribeDatabaseAsync(SpaceResponse response, CallContext context)
     {
+        response.HasNoSpaceAlarm = data.Alarms.IsRaised(AlarmType.Nospace);
+        // The pages that a compaction has freed count as used until the next commit, and there is none while writes are refused.
+        if (response.HasNoSpaceAlarm)
+            await requests.WholeReads.RunAsync(ReleasePages, context.Account, context.Cancellation);
         response.DatabaseBytes = data.Backend.Size;
         response.DatabaseBytesInUse = data.Backend.SizeInUse;
         response.QuotaBytes = Math.Max(0, data.Quota.Bytes);
         response.IsQuotaForBytesInUse = member.Options.QuotaMode == QuotaMode.InUse;
-        response.HasNoSpaceAlarm = data.Alarms.IsRaised(AlarmType.Nospace);
+    }
+
+    private bool ReleasePages()
+    {
+        data.Backend.ReleasePages();
+        return true;
     }
 }

@@ -217,6 +217,13 @@ public sealed partial class Backend : IDisposable
             _database.BeginWrite().Dispose();
     }
 
+    /// <summary>Counts the bytes of free pages. A backend that only reads keeps no list of them, so it may have to walk the file.</summary>
+    internal long CountFreeBytes()
+    {
+        using BackendRead read = OpenRead();
+        return (long)read.Committed.FreePages().Count * Volatile.Read(ref _database).PageSize;
+    }
+
     /// <summary>Opens a consistent view of everything written so far.</summary>
     public BackendRead OpenRead()
     {

@@ -1,3 +1,4 @@
+using Tenet.Foundation;
 using Tenet.Protocol.Space;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Protocol.Wire;
@@ -10,10 +11,10 @@ namespace Tenet.State.Mvcc;
 /// </summary>
 internal sealed class SpaceScan(MvccStore store, SpaceQuery query) : IDisposable
 {
-    private readonly SpaceTally _tally = new(query);
+    private const long SlicesBytesMax = 2 << 20;
+    private const long ReadAheadBytesMax = RecordSizes.RecordBytes << 20;
 
-    /// <summary>The most memory of a slice.</summary>
-    public static long SliceBytesMax => 1 << 20;
+    private readonly SpaceTally _tally = new(query);
 
     public PinnedView View { get; } = store.Pin(revision: 1);
 
@@ -21,19 +22,30 @@ internal sealed class SpaceScan(MvccStore store, SpaceQuery query) : IDisposable
     public static (byte[] Start, byte[] End) IntervalOf(SpaceQuery query) =>
         (query.Prefix.IsEmpty ? [0] : query.Prefix.ToByteArray(), PrefixRange.EndOf(query.Prefix).ToByteArray() is not [0] and var end ? end : []);
 
-    /// <summary>Counts parts of the query's interval, which must be in order.</summary>
-    public IEnumerable<ReadStep> Run(IEnumerable<(byte[] Start, byte[] End)> intervals)
+    /// <summary>The memory for a count: what makes it fastest, but for reading ahead no more than <paramref name="readAheadMax"/>.</summary>
+    public static (long Total, long ReadAhead) MemoryFor(MvccStore store, SpaceQuery query, long readAheadMax)
     {
-        SpaceSlice slice = new(View);
-        foreach ((byte[] start, byte[] end) in intervals)
+        // A record takes more memory in the index than here.
+        long readAhead = Math.Min(store.IndexBytes, Math.Min(readAheadMax, ReadAheadBytesMax));
+        return (query.MemoryMax + SlicesBytesMax + readAhead, readAhead);
+    }
+
+    /// <summary>Counts parts of the query's interval, which must be in order.</summary>
+    public IEnumerable<ReadStep> Run(IReadOnlyList<(byte[] Start, byte[] End)> intervals, long readAheadBytes = ReadAheadBytesMax)
+    {
+        // Two walks see the same records, because they are pinned. The one ahead only collects revisions, so no keys have to be kept.
+        using IEnumerator<SpaceSlice> ahead = Walk(intervals).GetEnumerator();
+        RecordSizes sizes = new();
+        foreach (SpaceSlice slice in Walk(intervals))
         {
-            for (byte[]? next = start; next is not null;)
+            while (!slice.TryMeasure(sizes))
             {
-                next = store.FillSlice(View, next, end, slice);
-                while (!slice.IsMeasured)
-                    yield return slice.Measure(store);
-                yield return slice.Drain(_tally);
+                foreach (ReadStep step in ReadAhead(ahead, sizes, readAheadBytes / RecordSizes.RecordBytes))
+                    yield return step;
             }
+
+            slice.AddTo(_tally);
+            yield return slice.Step;
         }
     }
 
@@ -47,4 +59,32 @@ internal sealed class SpaceScan(MvccStore store, SpaceQuery query) : IDisposable
     }
 
     public void Dispose() => View.Dispose();
+
+    private IEnumerable<ReadStep> ReadAhead(IEnumerator<SpaceSlice> ahead, RecordSizes sizes, long records)
+    {
+        sizes.Clear();
+        while (sizes.Count <= records && ahead.MoveNext())
+        {
+            ahead.Current.Request(sizes);
+            yield return ahead.Current.Step;
+        }
+
+        Invariant.That(sizes.Count > 0, $"a pinned history has grown");
+        foreach (ReadStep step in sizes.Read(store, View))
+            yield return step;
+    }
+
+    /// <summary>Returns one slice again and again, with the next records.</summary>
+    private IEnumerable<SpaceSlice> Walk(IReadOnlyList<(byte[] Start, byte[] End)> intervals)
+    {
+        SpaceSlice slice = new(View);
+        foreach ((byte[] start, byte[] end) in intervals)
+        {
+            for (byte[]? next = start; next is not null;)
+            {
+                next = store.FillSlice(View, next, end, slice);
+                yield return slice;
+            }
+        }
+    }
 }

@@ -1,19 +1,16 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
 using Tenet.Protocol.Space;
-using Tenet.State.Backends;
 using Tenet.State.Mvcc.Index;
 
 namespace Tenet.State.Mvcc;
 
 /// <summary>
-/// The records that a <see cref="SpaceScan"/> has found in the index and not yet added up. A key's history can be longer than a slice.
+/// A few keys of the index with their records, for a <see cref="SpaceScan"/>. A key's history can be longer than a slice.
 /// </summary>
 /// <param name="view">Its current revision is counted. What its compaction removes is left out, even if that is still in the file.</param>
 internal sealed class SpaceSlice(PinnedView view)
 {
-    private const int StepBytes = 256 * 1024;
-
     private readonly ArrayBufferWriter<byte> _names = new();
     private readonly List<FoundName> _keys = [];
     private readonly List<FoundRecord> _records = [];
@@ -26,12 +23,17 @@ internal sealed class SpaceSlice(PinnedView view)
     /// <summary>The numbers of earlier slices for the first key.</summary>
     private SpaceAmounts _carried;
 
-    public bool IsMeasured => _measured == _records.Count;
+    /// <summary>The work of filling it.</summary>
+    public ReadStep Step => new(_visited);
 
-    /// <summary>Takes records from the index, whose lock is held.</summary>
+    /// <summary>Replaces its records by the next ones from the index, whose lock is held.</summary>
     /// <returns>The key to go on at; null at the end.</returns>
     public byte[]? Fill(IndexCursor cursor)
     {
+        _names.ResetWrittenCount();
+        _keys.Clear();
+        _records.Clear();
+        _measured = 0;
         for (_visited = 0; cursor.MoveNext(); _visited++)
         {
             if (_visited >= MvccStore.SliceKeys || !TakeHistory(cursor.Key, cursor.Entry))
@@ -41,25 +43,29 @@ internal sealed class SpaceSlice(PinnedView view)
         return null;
     }
 
-    /// <summary>Reads the sizes of some records from the file.</summary>
-    public ReadStep Measure(MvccStore store)
+    /// <summary>Adds its records to those whose sizes are wanted.</summary>
+    public void Request(RecordSizes sizes)
     {
-        using BackendRead read = store.OpenRead(view);
-        Span<FoundName> keys = CollectionsMarshal.AsSpan(_keys);
-        long bytes = 0;
-        for (; !IsMeasured && bytes < StepBytes; _measured++)
-        {
-            FoundRecord record = _records[_measured];
-            int size = store.LoadNextRecord(read, record.Revision).Length;
-            keys[record.Key].Amounts += record.IsLive ? new SpaceAmounts(1, size, 0, 0) : new SpaceAmounts(0, 0, size, 0);
-            bytes += size;
-        }
-
-        return new ReadStep(0, bytes);
+        foreach (FoundRecord record in _records)
+            sizes.Add(record.Revision);
     }
 
-    /// <summary>Gives all complete keys to a tally, and empties the slice.</summary>
-    public ReadStep Drain(SpaceTally tally)
+    /// <summary>Takes the sizes of its records; false if they run out before the last.</summary>
+    public bool TryMeasure(RecordSizes sizes)
+    {
+        Span<FoundName> keys = CollectionsMarshal.AsSpan(_keys);
+        for (; _measured < _records.Count && !sizes.AreAllTaken; _measured++)
+        {
+            FoundRecord record = _records[_measured];
+            int size = sizes.Take(record.Revision);
+            keys[record.Key].Amounts += record.IsLive ? new SpaceAmounts(1, size, 0, 0) : new SpaceAmounts(0, 0, size, 0);
+        }
+
+        return _measured == _records.Count;
+    }
+
+    /// <summary>Gives all complete keys to a tally.</summary>
+    public void AddTo(SpaceTally tally)
     {
         for (int i = 0; i < _keys.Count; i++)
         {
@@ -70,12 +76,6 @@ internal sealed class SpaceSlice(PinnedView view)
             tally.Add(_names.WrittenSpan.Slice(key.Offset, key.Length), _carried);
             _carried = default;
         }
-
-        _names.ResetWrittenCount();
-        _keys.Clear();
-        _records.Clear();
-        _measured = 0;
-        return new ReadStep(_visited);
     }
 
     /// <returns>False if the slice is full before the end of the history.</returns>

@@ -39,7 +39,7 @@ public sealed class SpaceScanTests : IDisposable
             };
             (long revision, long compacted) = (_store.Store.CurrentRevision, Math.Max(0, _store.Store.CompactRevision));
 
-            SpaceResponse counted = Count(request, betweenSteps: () =>
+            SpaceResponse counted = Count(request, readAheadBytes: random.Next(30_000), betweenSteps: () =>
             {
                 Write(random, stem);
                 _store.Store.RunCompactionBatch(random.Next(1, 400));
@@ -74,6 +74,20 @@ public sealed class SpaceScanTests : IDisposable
 
         Assert.InRange(steps, 4_700 / MvccStore.SliceKeys, 100);
         Assert.Equal(NaiveSpace.Count(_store.Backend, request, _store.Store.CurrentRevision, 1_000), counted);
+    }
+
+    [Theory]
+    [InlineData(100_000)]
+    [InlineData(1_000_000)]
+    public void Keys_that_were_written_in_no_order_get_their_own_sizes(long readAheadBytes)
+    {
+        SeededRandom random = new(1);
+        for (int i = 0; i < 15_000; i++)
+            _store.Put($"{random.Next(900)}/{random.Next(20)}", new string('v', random.Next(100)));
+        _store.Backend.CommitNow();
+        SpaceRequest request = new() { Separator = StoreFixture.Bytes("/"), Depth = 1, Limit = 1_000 };
+
+        Assert.Equal(NaiveSpace.Count(_store.Backend, request, _store.Store.CurrentRevision, 0), Count(request, readAheadBytes));
     }
 
     [Fact]
@@ -139,11 +153,11 @@ public sealed class SpaceScanTests : IDisposable
         Assert.Equal(999_980, tally.Finish().OtherPrefixes);
     }
 
-    private SpaceResponse Count(SpaceRequest request, Action? betweenSteps = null)
+    private SpaceResponse Count(SpaceRequest request, long readAheadBytes = 0, Action? betweenSteps = null)
     {
         SpaceQuery query = SpaceQuery.Of(request);
         using SpaceScan scan = new(_store.Store, query);
-        foreach (ReadStep step in scan.Run([SpaceScan.IntervalOf(query)]))
+        foreach (ReadStep step in scan.Run([SpaceScan.IntervalOf(query)], readAheadBytes))
         {
             Assert.InRange(step.Keys, 0, MvccStore.SliceKeys);
             betweenSteps?.Invoke();

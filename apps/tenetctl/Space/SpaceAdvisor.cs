@@ -1,0 +1,106 @@
+using Tenet.CommandLine;
+using Tenet.Ctl.Changes;
+using Tenet.Foundation.Text;
+using Tenet.Offline.Space;
+using Tenet.Protocol.Tenetpb;
+
+namespace Tenet.Ctl.Space;
+
+/// <summary>Says how to get space in a database that is nearly full. It proposes to delete keys only if they take much of the quota themselves.</summary>
+/// <param name="globals">The flags that the commands repeat.</param>
+/// <param name="space">The count of all keys.</param>
+/// <param name="knowsHistory">False if the count has only current versions.</param>
+/// <param name="members">The size of the cluster.</param>
+internal sealed class SpaceAdvisor(GlobalFlags globals, SpaceResponse space, bool knowsHistory, int members)
+{
+    private const double NearlyFull = 0.8;
+
+    /// <summary>What a page needs for a record besides its bytes.</summary>
+    private const int RecordOverheadBytes = 33;
+
+    public static SpaceAdvice WithoutPrefix { get; } = new(["Run usage without a prefix to see what would free how much."], []);
+
+    /// <summary><c>alarm disarm</c> would clear that alarm too.</summary>
+    public static SpaceAdvice WhileCorrupt { get; } = new(["A CORRUPT alarm is raised. Repair that member first, and then run usage again."], []);
+
+    /// <summary>etcd 3.5 does not tell its quota. Its file has reached it, if there is an alarm.</summary>
+    private long Quota => space.QuotaBytes > 0 ? space.QuotaBytes : space.DatabaseBytes;
+
+    private long FreePageBytes => space.DatabaseBytes - space.DatabaseBytesInUse;
+
+    /// <summary>The size of the current keys in full pages. After a defragmentation the file has at most twice as much.</summary>
+    private long KeyBytes => space.Total.LiveBytes + space.Total.Keys * RecordOverheadBytes;
+
+    /// <summary>The prefix to delete. No argument of a command can have a zero byte.</summary>
+    private SpaceRow? Bulk => space.Bulk is { } bulk && !bulk.Name.Span.Contains((byte)0) ? bulk : null;
+
+    private bool KeysMayFillIt => 2 * KeyBytes >= NearlyFull * Quota;
+
+    /// <summary>True if there is little history, few pages are free, and the others are well filled.</summary>
+    private bool OnlyKeysFillIt =>
+        knowsHistory && space.Total.HistoryBytes + FreePageBytes < Quota / 20 && KeyBytes >= 0.75 * space.DatabaseBytesInUse && IsNearlyFull(space);
+
+    public static bool IsNeeded(SpaceResponse space) => space.HasNoSpaceAlarm || IsNearlyFull(space);
+
+    public SpaceAdvice Advise()
+    {
+        List<SpaceRemedy> remedies = [];
+        if (!OnlyKeysFillIt && Cleaning() is { Commands.Count: > 0 } cleaning)
+            remedies.Add(cleaning);
+        if (KeysMayFillIt)
+            remedies.Add(Deleting(isSecond: remedies.Count > 0));
+        return new([.. Findings()], remedies);
+    }
+
+    private static bool IsNearlyFull(SpaceResponse space) =>
+        space.QuotaBytes > 0 && (space.IsQuotaForBytesInUse ? space.DatabaseBytesInUse : space.DatabaseBytes) >= NearlyFull * space.QuotaBytes;
+
+    private IEnumerable<string> Findings()
+    {
+        yield return space.HasNoSpaceAlarm ? "What would free how much:" : "The database is nearly full. What would free how much:";
+        yield return knowsHistory
+            ? Finding(space.Total.HistoryBytes, "a compaction: the history of all keys")
+            : $"{"?",8}  a compaction: the history of all keys, at most {ByteCounts.Format(Math.Max(0, space.DatabaseBytesInUse - KeyBytes))}";
+        if (!space.IsQuotaForBytesInUse)
+            yield return Finding(FreePageBytes, "a defragmentation: the free pages. Only it makes the file smaller, also after the other steps");
+        if (KeysMayFillIt && space.Bulk is { } bulk)
+            yield return Finding(bulk.LiveBytes, $"deleting the {SpaceText.Keys(bulk.Keys)} with the prefix {SpaceText.Name(bulk.Name)}");
+        yield return "A larger --quota-backend-bytes on all members gives space too.";
+
+        static string Finding(long bytes, string step) => $"{ByteCounts.Format(bytes),8}  {step}";
+    }
+
+    private SpaceRemedy Cleaning()
+    {
+        long revision = space.Header.Revision;
+        bool hasHistory = !knowsHistory || (space.Total.HistoryBytes > Quota / 100 && revision > space.CompactRevision);
+        return hasHistory
+            ? new("These commands keep all keys. Older revisions cannot be read afterwards:", [Slow($"compaction --physical {revision}"), .. LastSteps()])
+            : new("These commands keep all keys and their history:", [.. LastSteps()]);
+    }
+
+    private SpaceRemedy Deleting(bool isSecond)
+    {
+        string reason = isSecond ? "If that is not enough, keys must go." : "The keys themselves fill the database.";
+        // Each deletion raises the revision, so its number is not known in advance.
+        string[] steps = [Slow("compaction --physical now"), .. LastSteps()];
+        if (Bulk is not { } bulk)
+            return new($"{reason} Delete those that are not needed, and then run these commands:", steps);
+        string deletion = Slow($"del --prefix {(bulk.Name[0] == '-' ? "-- " : "")}{UndoCommand.Quoted(bulk.Name.Span)}");
+        return new($"{reason} These commands DELETE {SpaceText.Keys(bulk.Keys)} for good. Run them only if nobody needs those:", [deletion, .. steps]);
+    }
+
+    private IEnumerable<string> LastSteps()
+    {
+        if (!space.IsQuotaForBytesInUse)
+            yield return Slow(members > 1 ? "defrag --cluster" : "defrag");
+        if (space.HasNoSpaceAlarm)
+            yield return Command("alarm disarm");
+    }
+
+    /// <summary>A flag beside its variable is an error.</summary>
+    private string Slow(string arguments) =>
+        Environment.GetEnvironmentVariable(EnvironmentFlags.Variable("ETCDCTL", globals.CommandTimeout.Name)) is null ? Command($"--command-timeout=10m {arguments}") : Command(arguments);
+
+    private string Command(string arguments) => string.Join(' ', [CommandTree.Name, .. UndoCommand.ConnectionFlags(globals), arguments]);
+}

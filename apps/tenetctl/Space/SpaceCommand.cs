@@ -1,0 +1,123 @@
+using Google.Protobuf;
+using Tenet.Client.Calls;
+using Tenet.Client.Calls.Methods;
+using Tenet.CommandLine;
+using Tenet.Ctl.Connection;
+using Tenet.Ctl.Output;
+using Tenet.Ctl.Usage;
+using Tenet.Offline.Space;
+using Tenet.Protocol.Errors;
+using Tenet.Protocol.Etcdserverpb;
+using Tenet.Protocol.Tenetpb;
+
+namespace Tenet.Ctl.Space;
+
+/// <summary><c>usage</c></summary>
+internal static class SpaceCommand
+{
+    private static readonly ClientMethod<SpaceRequest, SpaceResponse> Method = ClientMethod.Of<SpaceRequest, SpaceResponse>("/tenetpb.Usage/Space");
+
+    /// <summary>A member may have to read gigabytes from its disk.</summary>
+    private static readonly TimeSpan CountTimeout = TimeSpan.FromMinutes(5);
+
+    public static Command Create(GlobalFlags globals)
+    {
+        Command command = new("usage [options] [prefix]", "Shows which prefixes and keys take the space and get the writes")
+        {
+            Group = CommandGroups.Cluster,
+            Description = $"""
+                Shows keys, bytes and writes for each sub-prefix, and the largest and most rewritten keys. If the database is nearly full, it
+                also says what would free how much, with the commands. It changes nothing.
+
+                {SpaceFlags.Columns}
+
+                It counts only keys that the user may read. From etcd it reads all keys page by page, and history and writes stay unknown.
+                """,
+            Example = """
+                  # What takes the space?
+                  tenetctl usage
+
+                  # Which namespaces of Kubernetes write the most events?
+                  tenetctl usage /registry/events/ --sort writes
+                """,
+        };
+        SpaceFlags flags = new(command.Flags);
+        command.Run = async invocation =>
+        {
+            if (invocation.Arguments.Count > 1)
+                throw new CommandException(ExitCode.BadArguments, "usage command takes at most one argument, the prefix");
+            SpaceRequest request = flags.RequestFor(invocation.Arguments is [var prefix] ? prefix : "");
+            await using Session session = await Session.OpenAsync(globals, invocation);
+            session.WritesWarnings = globals.Debug.Value;
+            OutputFormat format = session.Display.Format;
+            if (format is OutputFormat.Fields or OutputFormat.Protobuf)
+                throw OutputFormats.Unsupported(format);
+            try
+            {
+                (await ReportAsync(session, globals, request, flags.IsByWrites)).Write(session.Console.Out, asJson: format == OutputFormat.Json);
+                return ExitCode.Success;
+            }
+            catch (CallException failure)
+            {
+                throw session.ToCommandException(failure, wrap: _ => Explained(failure));
+            }
+        };
+        return command;
+    }
+
+    private static string Explained(CallException failure) => failure switch
+    {
+        { Code: StatusCode.PermissionDenied } => $"{CallErrors.Text(failure)}: name a prefix that this user may read",
+        { Code: StatusCode.DeadlineExceeded } => UsageErrors.Text(failure),
+        _ => CallErrors.Text(failure),
+    };
+
+    private static async Task<SpaceReport> ReportAsync(Session session, GlobalFlags globals, SpaceRequest request, bool isByWrites)
+    {
+        // This short call comes first, so that an endpoint that is down fails within the usual time.
+        StatusResponse? status = await StatusAsync(session);
+        CallOptions counting = globals.CommandTimeout.IsGiven ? session.Bounded : new() { Timeout = CountTimeout };
+        SpaceReport report = await AskAsync(session, request, counting) is { } space ? new(space, isByWrites) : await ReadAsync(session, request, status, isByWrites);
+        if (!SpaceAdvisor.IsNeeded(report.Space))
+            return report;
+
+        SpaceResponse? whole = report.Space;
+        if (!request.Prefix.IsEmpty)
+            whole = report.KnowsHistory ? await AskAsync(session, new(request) { Prefix = ByteString.Empty }, counting) : null;
+        if (whole is null)
+            return report with { Advice = SpaceAdvisor.WithoutPrefix };
+        MemberListResponse members = await session.TryCallAsync(ClusterMethods.MemberList, new(), session.Bounded);
+        bool isCorrupt = status is not null && PagedSpace.HasAlarm(status, AlarmType.Corrupt);
+        return report with { Advice = isCorrupt ? SpaceAdvisor.WhileCorrupt : new SpaceAdvisor(globals, whole, report.KnowsHistory, members.Members.Count).Advise() };
+    }
+
+    private static async Task<SpaceReport> ReadAsync(Session session, SpaceRequest request, StatusResponse? status, bool isByWrites) => isByWrites
+        ? throw new CommandException(ExitCode.BadFeature, "this member cannot tell the writes: it is etcd, an older Tenet or a gRPC proxy. Leave out --sort")
+        : new(await PagedSpace.CountAsync(session, request, status), IsByWrites: false) { KnowsHistory = false };
+
+    /// <returns>Null if the member does not have the method.</returns>
+    private static async Task<SpaceResponse?> AskAsync(Session session, SpaceRequest request, CallOptions options)
+    {
+        try
+        {
+            return await session.TryCallAsync(Method, request, options);
+        }
+        catch (CallException failure) when (failure.Code == StatusCode.Unimplemented)
+        {
+            return null;
+        }
+    }
+
+    /// <returns>Null if the user may not see it.</returns>
+    private static async Task<StatusResponse?> StatusAsync(Session session)
+    {
+        try
+        {
+            return await session.TryCallAsync(MaintenanceMethods.Status, new(), session.Bounded);
+        }
+        catch (CallException failure) when (failure.Message == EtcdErrors.PermissionDenied.Message)
+        {
+            return null;
+        }
+    }
+}

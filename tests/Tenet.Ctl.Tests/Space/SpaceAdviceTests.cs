@@ -1,0 +1,121 @@
+using System.Text.Json;
+using Google.Protobuf;
+using Tenet.CommandLine;
+using Tenet.Ctl.Space;
+using Tenet.Offline.Space;
+using Tenet.Protocol.Tenetpb;
+using Tenet.State.Apply;
+
+namespace Tenet.Ctl.Tests.Space;
+
+/// <summary>An operator follows the printed commands.</summary>
+public sealed class SpaceAdviceTests
+{
+    [Theory]
+    [InlineData(QuotaMode.File)]
+    [InlineData(QuotaMode.InUse)]
+    public async Task History_is_compacted_and_no_key_is_deleted(QuotaMode mode)
+    {
+        await using SpaceSubject member = await SpaceSubject.TenetAsync(mode);
+        await member.PutAsync("/config/a", 10);
+        await member.FloodAsync(static i => $"/status/{i % 3}");
+
+        string text = await member.RunAsync("usage", "/config/");
+        string[] commands = Assert.Single(await RemediesAsync(member));
+        await SpaceSubject.FollowAsync(commands);
+
+        Assert.Matches(@"\n +\d\.\d MB  a compaction", text);
+        Assert.EndsWith(string.Concat(commands.Select(static command => $"  {command}\n")), text);
+        Assert.Equal(mode == QuotaMode.File, commands.Any(static command => command.EndsWith(" defrag", StringComparison.Ordinal)));
+        Assert.Equal(4, await KeysAfterRecoveryAsync(member));
+    }
+
+    [Theory]
+    [InlineData("/registry/events/")]
+    [InlineData("-it's $(a) `flood` *;/")]
+    [InlineData("\e[2J\n\\é/")]
+    public async Task A_flood_is_deleted_and_nothing_else(string prefix)
+    {
+        await using SpaceSubject member = await SpaceSubject.TenetAsync();
+        foreach (string key in (string[])["/registry/pods/a", "/calico/b", prefix[..^1]])
+            await member.PutAsync(key, 10);
+        await member.FloodAsync(i => $"{prefix}{i}");
+
+        string[] commands = (await RemediesAsync(member))[^1];
+        await SpaceSubject.FollowAsync(commands);
+
+        Assert.EndsWith(" alarm disarm", commands[^1]);
+        Assert.Equal(3, await KeysAfterRecoveryAsync(member));
+    }
+
+    [RealEtcdFact]
+    public async Task For_etcd_the_harmless_commands_come_first_and_both_remedies_work()
+    {
+        await using SpaceSubject etcd = SpaceSubject.Etcd();
+        await etcd.FloodAsync(static i => $"/status/{i % 3}");
+        await SpaceSubject.FollowAsync(Assert.Single(await RemediesAsync(etcd)));
+        Assert.Equal(3, await KeysAfterRecoveryAsync(etcd));
+
+        await etcd.FloodAsync(static i => $"/flood/{i}");
+        string[][] remedies = await RemediesAsync(etcd);
+        Assert.Contains("Run usage without a prefix", await etcd.RunAsync("usage", "/status/"));
+        await SpaceSubject.FollowAsync(remedies[1]);
+
+        Assert.DoesNotContain(remedies[0], static command => command.Contains(" del ", StringComparison.Ordinal));
+        Assert.Equal(4, await KeysAfterRecoveryAsync(etcd));
+    }
+
+    [Fact]
+    public void Near_the_quota_all_members_are_defragmented_and_no_alarm_is_disarmed()
+    {
+        SpaceResponse space = Full(bulk: "/a/");
+        (space.HasNoSpaceAlarm, space.DatabaseBytesInUse, space.Total.LiveBytes) = (false, 100_000, 90_000);
+
+        Assert.True(SpaceAdvisor.IsNeeded(space));
+        Assert.Equal(["tenetctl --command-timeout=10m defrag --cluster"], Assert.Single(Advise(space).Remedies).Commands);
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("/a\0b/")]
+    public void No_deletion_is_proposed_without_a_prefix_that_a_command_can_name(string? bulk)
+    {
+        SpaceRemedy remedy = Assert.Single(Advise(Full(bulk)).Remedies);
+
+        Assert.Contains("Delete those that are not needed", remedy.Text);
+        Assert.Equal(["tenetctl --command-timeout=10m compaction --physical now", "tenetctl --command-timeout=10m defrag --cluster", "tenetctl alarm disarm"], remedy.Commands);
+    }
+
+    private static SpaceResponse Full(string? bulk) => new()
+    {
+        Header = new() { Revision = 9 },
+        Total = new() { Keys = 10, LiveBytes = 900_000 },
+        Bulk = bulk is null ? null : new() { Name = ByteString.CopyFromUtf8(bulk), Keys = 9, LiveBytes = 800_000 },
+        DatabaseBytes = 990_000,
+        DatabaseBytesInUse = 990_000,
+        QuotaBytes = 1_000_000,
+        HasNoSpaceAlarm = true,
+    };
+
+    private static SpaceAdvice Advise(SpaceResponse space) =>
+        new SpaceAdvisor(new GlobalFlags(new Command("test", "").Flags, static () => throw new InvalidOperationException()), space, knowsHistory: true, members: 3).Advise();
+
+    private static async Task<string[][]> RemediesAsync(SpaceSubject member) =>
+    [
+        .. (await member.UsageAsync()).GetProperty("remedies").EnumerateArray()
+            .Select(static remedy => remedy.GetProperty("commands").EnumerateArray().Select(static command => command.GetString()!).ToArray()),
+    ];
+
+    /// <summary>Checks that there is space and no advice, and that a large write is accepted.</summary>
+    private static async Task<int> KeysAfterRecoveryAsync(SpaceSubject member)
+    {
+        // Freed pages count as used until the next commit.
+        await Eventually.TrueAsync("pages are free", async _ => (await member.UsageAsync()).GetProperty("database").GetProperty("bytes_in_use").GetInt64() < 500_000);
+        JsonElement usage = await member.UsageAsync();
+        Assert.Empty(usage.GetProperty("remedies").EnumerateArray());
+        await member.PutAsync("written", 1_000_000);
+        await member.PutAsync("written", 1);
+        Assert.Equal("", await member.RunAsync("alarm", "list"));
+        return usage.GetProperty("total").GetProperty("keys").GetInt32();
+    }
+}
