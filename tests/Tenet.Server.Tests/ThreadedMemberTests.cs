@@ -48,6 +48,22 @@ public sealed class ThreadedMemberTests : IDisposable
     }
 
     [Fact]
+    public async Task A_long_count_of_the_space_ends_when_its_caller_has_gone_and_holds_up_no_compaction()
+    {
+        await using Member member = await Started();
+        using TestCall call = new();
+        using TestCall gone = new();
+        gone.Cancel();
+        for (int batch = 0; batch < 40; batch++)
+            await member.Kv.Txn(new() { Success = { Enumerable.Range(0, 100).Select(i => new RequestOp { RequestPut = TestMember.PutRequest($"{batch}/{i}", "v") }) } }, call);
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await member.Space.Space(new(), gone));
+
+        await member.Kv.Compact(new() { Revision = 41, Physical = true }, call).AsTask().WaitAsync(Eventually.Limit);
+        Assert.Equal(4_000, (await member.Space.Space(new(), call)).Total.Keys);
+    }
+
+    [Fact]
     public async Task A_turn_that_fails_stops_the_member_with_one_line_and_refuses_who_waits()
     {
         await using Member member = await Started();
