@@ -13,6 +13,7 @@ internal static class FuzzTargets
         ["frames"] = static () => new FrameTarget(),
         ["headers"] = static () => new HeaderTarget(),
         ["json"] = static () => new JsonTarget(),
+        ["key-files"] = static () => new KeyFileTarget(),
         ["peer-frames"] = static () => new PeerFrameTarget(),
         ["peer-port"] = static () => new PeerPortTarget(),
         ["wal"] = static () => new WalTarget(),

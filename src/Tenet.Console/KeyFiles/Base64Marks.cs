@@ -54,7 +54,12 @@ internal sealed class Base64Marks
     }
 
     /// <summary>The bytes that an export writes as this text; null if it writes none so.</summary>
-    public static byte[]? Exported(ReadOnlySpan<byte> text) => IsMarked(text) && Decode(text[Mark.Length..]) is { } bytes && IsNeeded(bytes) ? bytes : null;
+    public static byte[]? Exported(ReadOnlySpan<byte> text)
+    {
+        if (!IsMarked(text) || text.ContainsAny(" \t\r\n"u8))
+            return null;
+        return Decode(text[Mark.Length..]) is { } bytes && IsNeeded(bytes) ? bytes : null;
+    }
 
     /// <summary>Notes a marked value.</summary>
     /// <param name="entry">Its place among the entries.</param>

@@ -17,12 +17,13 @@ internal sealed class KeyFileReader
 
     private readonly IParser _events;
     private readonly EntryList _entries;
+    private readonly MarkMeaning _meaning;
     private readonly Base64Marks _marks = new();
     private readonly Dictionary<AnchorName, Scalar> _anchors = [];
     private readonly List<string> _notes = [];
     private long? _markedKeyLine;
 
-    private KeyFileReader(IParser events, KeyFileLimits limits) => (_events, _entries) = (events, new EntryList(limits));
+    private KeyFileReader(IParser events, KeyFileLimits limits, MarkMeaning meaning) => (_events, _entries, _meaning) = (events, new EntryList(limits), meaning);
 
     /// <param name="file">The bytes of the file.</param>
     /// <param name="name">Its name; empty if it has none.</param>
@@ -45,12 +46,14 @@ internal sealed class KeyFileReader
             throw new KeyFileException(1, "The file is empty, or has only comments.");
         if (!events.TryConsume<MappingStart>(out MappingStart? root) || !(root.Tag.IsEmpty || root.Tag == Tags + "map"))
             throw new KeyFileException((root ?? events.Current).Start.Line, "The file must be one mapping of keys to values: lines like /app/name: shop, or a JSON object.");
-        KeyFile read = isAnswer ? new RangeAnswer(events, limits).Read() : new KeyFileReader(events, limits).ReadMapping(meaning);
+        KeyFile read = isAnswer ? new RangeAnswer(events, limits).Read() : new KeyFileReader(events, limits, meaning).ReadMapping();
         SkipEmptyDocuments(events);
         if (events.Current is { } second)
             throw new KeyFileException(second.Start.Line, "A second document begins here. Join the documents, or import each from a file of its own.");
         int lost = text.Span.IndexOf("\uFFFD"u8);
-        return lost < 0 ? read : read with { Notes = [.. read.Notes, $"Line {FileText.LineAt(text.Span, lost)} has the character U+FFFD. A program may have put it there for one that it could not read."] };
+        if (lost < 0)
+            return read;
+        return read with { Notes = [.. read.Notes, $"Line {FileText.LineAt(text.Span, lost)} has the character U+FFFD. A program may have put it there for one that it could not read."] };
     }
 
     /// <summary>The format that the extension of a file's name stands for; null if none.</summary>
@@ -84,13 +87,13 @@ internal sealed class KeyFileReader
     private static KeyFileException Nested(byte[] key, long line) => new(
         line, $"The value of {KeyFileException.Quote(key)} is a mapping or a list. Write each key in full, like /app/db/host, or put the value in quotes to store it as text.");
 
-    private KeyFile ReadMapping(MarkMeaning meaning)
+    private KeyFile ReadMapping()
     {
         while (!_events.TryConsume<MappingEnd>(out _))
             ReadEntry(_events.Current!.Start.Line);
         if (_markedKeyLine is { } line)
             _notes.Add($"Keys that begin with \"{Base64Marks.Mark}\" are decoded to bytes, as exports mean them (the first in line {line}).");
-        if (_marks.Apply(_entries.All, meaning) is { } note)
+        if (_marks.Apply(_entries.All, _meaning) is { } note)
             _notes.Add(note);
         return new KeyFile(_entries.All, _notes);
     }
@@ -123,7 +126,8 @@ internal sealed class KeyFileReader
         // Joined files have a byte order mark in the middle, and text from web pages is indented with no-break spaces.
         if (name is { Style: ScalarStyle.Plain, Value: [var first, ..] } && (char.IsWhiteSpace(first) || QuotedText.IsHidden(first)))
             throw new KeyFileException(line, $"The key begins with the invisible character U+{(int)first:X4}. Remove it, or put the key in quotes.");
-        if (name is not { Style: ScalarStyle.DoubleQuoted, Tag.IsEmpty: true } || Base64Marks.Exported(key) is not { } bytes)
+        bool mayBeMarked = _meaning == MarkMeaning.Unknown ? name.Style == ScalarStyle.DoubleQuoted : _meaning == MarkMeaning.Bytes;
+        if (!mayBeMarked || !name.Tag.IsEmpty || Base64Marks.Exported(key) is not { } bytes)
             return key;
         _markedKeyLine ??= line;
         return bytes;

@@ -37,6 +37,13 @@ internal sealed class KeyFileWriter(Stream stream, KeyFileFormat format, bool is
             _output.Write("\n}\n");
     }
 
+    /// <summary>Ends a file that lacks keys so that no reader accepts it. YAML that just stops would be valid.</summary>
+    public void Abandon()
+    {
+        if (_hasKeys)
+            _output.Write("\n\"This export is incomplete.\n");
+    }
+
     /// <summary>Passes what was written on to the stream. It does not end the file.</summary>
     public void Dispose() => _output.Dispose();
 

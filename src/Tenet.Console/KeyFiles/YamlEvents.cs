@@ -42,6 +42,9 @@ internal sealed class YamlEvents : IParser
         do
             Current = Next();
         while (Current is StreamStart or StreamEnd or DocumentStart or DocumentEnd);
+        // The parser overlooks the colon after a word that begins with *, and would end such a key at the next one.
+        if (Current is Scalar { Style: ScalarStyle.Plain } plain && plain.Value.Contains(": ", StringComparison.Ordinal))
+            throw new KeyFileException(plain.Start.Line, "A key or value with * and a colon needs quotes.");
         if (Current is Scalar scalar)
             Current = WithoutStandIns(scalar);
         return Current is not null;
