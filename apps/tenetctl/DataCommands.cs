@@ -1,5 +1,6 @@
 using Tenet.CommandLine;
 using Tenet.Ctl.Checks;
+using Tenet.Ctl.Files;
 using Tenet.Ctl.Keys;
 using Tenet.Ctl.Leases;
 using Tenet.Ctl.Mirroring;
@@ -20,6 +21,8 @@ internal static class DataCommands
         DeleteCommand.Create(globals),
         TxnCommand.Create(globals),
         CompactionCommand.Create(globals),
+        ExportCommand.Create(globals),
+        ImportCommand.Create(globals),
         WatchCommand.Create(globals),
         LeaseCommand.Create(globals),
         LockCommand.Create(globals),

@@ -6,7 +6,9 @@ namespace Tenet.CommandLine;
 public sealed class InputReader(Stream stream)
 {
     private const int BufferSize = 4096;
-    private readonly Stream _stream = Buffered(stream);
+
+    /// <summary>The buffered stream.</summary>
+    public Stream Stream { get; } = Buffered(stream);
 
     /// <summary>Reads the next line without its line break; null at the end of the input.</summary>
     public string? ReadLine()
@@ -22,7 +24,7 @@ public sealed class InputReader(Stream stream)
     {
         ArrayBufferWriter<byte> line = new();
         int next;
-        while ((next = _stream.ReadByte()) >= 0 && next != '\n')
+        while ((next = Stream.ReadByte()) >= 0 && next != '\n')
             line.Write([(byte)next]);
         ended = next < 0;
         return RawText.Decode(line.WrittenSpan);
@@ -32,7 +34,7 @@ public sealed class InputReader(Stream stream)
     public byte[] ReadAll()
     {
         using MemoryStream all = new();
-        _stream.CopyTo(all);
+        Stream.CopyTo(all);
         return all.ToArray();
     }
 

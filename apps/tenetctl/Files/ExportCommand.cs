@@ -1,0 +1,162 @@
+using Google.Protobuf;
+using Tenet.Client;
+using Tenet.Client.Calls;
+using Tenet.CommandLine;
+using Tenet.Ctl.Changes;
+using Tenet.Ctl.Connection;
+using Tenet.Ctl.Keys;
+using Tenet.Ctl.Output;
+using Tenet.Ctl.Processes;
+using Tenet.Ctl.Times;
+using Tenet.Protocol.Etcdserverpb;
+using Tenet.WebConsole.KeyFiles;
+using KeyValue = Tenet.Protocol.Mvccpb.KeyValue;
+
+namespace Tenet.Ctl.Files;
+
+/// <summary><c>export</c> writes keys and values as they were at one revision.</summary>
+internal sealed class ExportCommand
+{
+    private readonly Flag<string> _output;
+    private readonly Flag<string> _format;
+    private readonly Flag<long> _revision;
+    private readonly Flag<string> _at;
+
+    private ExportCommand(FlagSet flags)
+    {
+        _output = flags.Text("output", 'o', "-", "file to write, which only you can read; - is standard output");
+        _format = flags.Text("format", "", "json or yaml (default: by the file's extension, or else json)");
+        _format.Words = ["json", "yaml"];
+        _revision = flags.Integer("rev", 0, "export the keys as they were at this revision");
+        _at = flags.Text("at", "", "export the keys as they were at this time, such as 10m or 2026-12-24T18:00:00Z");
+    }
+
+    public static Command Create(GlobalFlags globals)
+    {
+        Command command = new("export [options] [prefix]", "Writes keys and their values to a JSON or YAML file")
+        {
+            Group = CommandGroups.KeyValue,
+            Description = """
+                Writes all keys with a prefix and their values as JSON or YAML, as they were at one revision. Without a prefix it writes all keys.
+
+                `import` gives the same bytes back. The file has no leases, history or users.
+                """,
+            Example = "  tenetctl export /app/ -o app.yaml\n  tenetctl export /app/ --at 10m > before.json",
+        };
+        ExportCommand export = new(command.Flags);
+        command.Run = invocation => export.RunAsync(globals, invocation);
+        return command;
+    }
+
+    /// <summary>The question for a password must not become a part of the file.</summary>
+    private static Invocation AskingOnError(Invocation invocation)
+    {
+        CommandConsole console = invocation.Console;
+        CommandConsole asking = new(console.In.Stream, console.Error.Stream, console.Error.Stream) { InputIsTerminal = console.InputIsTerminal, ErrorIsTerminal = console.ErrorIsTerminal };
+        return new(invocation.Command, asking, invocation.Cancellation);
+    }
+
+    private static async Task<Totals> WriteAsync(IAsyncEnumerable<KeyValue> pairs, KeyFileWriter writer, CommandConsole? showsProgress, CancellationToken interruption)
+    {
+        using ProgressLine? progress = showsProgress is null ? null : new(showsProgress);
+        (long keys, long leased, long bytes) = (0, 0, 0);
+        try
+        {
+            await foreach (KeyValue pair in pairs)
+            {
+                interruption.ThrowIfCancellationRequested();
+                writer.Write(pair.Key.Span, pair.Value.Span);
+                leased += pair.Lease == 0 ? 0 : 1;
+                bytes += pair.Key.Length + pair.Value.Length;
+                if (++keys % 1000 == 0)
+                    progress?.Show($"Exporting: {PlanReports.Keys(keys)}");
+            }
+        }
+        catch (Exception failure) when (failure is not IOException)
+        {
+            writer.Abandon();
+            throw;
+        }
+
+        writer.Complete();
+        return new Totals(keys, leased, bytes);
+    }
+
+    private static void Report(OutputWriter error, Totals totals, long revision)
+    {
+        error.Line($"Exported {PlanReports.Keys(totals.Keys)} at revision {revision}.");
+        if (totals.Leased > 0)
+            error.Line($"The file keeps no leases. {PlanReports.Keys(totals.Leased)} had one, and will not expire if an import creates them.");
+        if (totals.Bytes > ImportCommand.Limits.BytesMax / 2 || totals.Keys > ImportCommand.Limits.KeysMax)
+            error.Line($"`import` takes files of up to {ImportCommand.Limits.BytesMax >> 20} MiB and {ImportCommand.Limits.KeysMax:N0} keys. If this one is larger, export prefix by prefix.");
+    }
+
+    private async Task<int> RunAsync(GlobalFlags globals, Invocation invocation)
+    {
+        if (invocation.Arguments.Count > 1)
+            throw new CommandException(ExitCode.BadArguments, "export takes one prefix. Name a file with --output");
+        if (_revision.Value < 0)
+            throw new CommandException(ExitCode.BadArguments, "--rev cannot be negative");
+        PastMoment? moment = PastMoment.Of(_at, _revision);
+        await using Session session = await Session.OpenAsync(globals, AskingOnError(invocation));
+        session.WritesWarnings = false;
+        KeyFileFormat format = FormatOf(session.Display.Format);
+        (ByteString key, ByteString end) = KeyRanges.Of([invocation.Arguments is [var prefix] ? prefix : ""], prefix: true, fromKey: false);
+        KeyPages pages = new(session, key, end);
+        try
+        {
+            long asked = moment is null ? _revision.Value : await moment.ResolveInHistoryAsync(session, key);
+            ResponseHeader header = await pages.HeaderAsync();
+            long revision = asked > 0 ? asked : header.Revision;
+            Report(invocation.Console.Error, await SaveAsync(pages.ReadAsync(header.ClusterId, revision), format, invocation), revision);
+            return ExitCode.Success;
+        }
+        catch (RevisionCompactedException failure)
+        {
+            string advice = moment is null && _revision.Value == 0 ? " during the export. Run it again, or export prefix by prefix" : ". Choose a later one";
+            throw new CommandException(ExitCode.Error, $"the revision has been compacted{advice}", failure);
+        }
+        catch (CallException failure)
+        {
+            throw session.ToCommandException(failure);
+        }
+        catch (OperationCanceledException failure)
+        {
+            throw new CommandException(ExitCode.Interrupted, "the export was interrupted", failure);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw new CommandException(ExitCode.InputOutput, $"cannot write the export: {FileProblem.Text(failure)}", failure);
+        }
+    }
+
+    private async Task<Totals> SaveAsync(IAsyncEnumerable<KeyValue> pairs, KeyFileFormat format, Invocation invocation)
+    {
+        CommandConsole console = invocation.Console;
+        if (_output.Value == "-")
+        {
+            using KeyFileWriter printed = new(console.Out.Stream, format);
+            return await WriteAsync(pairs, printed, console.OutputIsTerminal ? null : console, invocation.Cancellation);
+        }
+
+        // Ctrl+C must not leave the unfinished file behind.
+        using Interruption interruption = new(invocation.Cancellation);
+        using PrivateFile file = new(_output.Value);
+        Totals totals;
+        using (KeyFileWriter writer = new(file.Stream, format))
+            totals = await WriteAsync(pairs, writer, console, interruption.Token);
+        file.Commit();
+        return totals;
+    }
+
+    private KeyFileFormat FormatOf(OutputFormat writeOut)
+    {
+        if (writeOut is not (OutputFormat.Simple or OutputFormat.Json))
+            throw new CommandException(ExitCode.BadFeature, "export writes JSON or YAML. Choose with --format");
+        if (_format.IsGiven)
+            return KeyFileReader.FormatOf($".{_format.Value}") ?? throw new CommandException(ExitCode.BadFeature, $"--format must be json or yaml, not {GoQuote.Text(_format.Value)}");
+        return KeyFileReader.FormatOf(_output.Value) ?? KeyFileFormat.Json;
+    }
+
+    private readonly record struct Totals(long Keys, long Leased, long Bytes);
+}

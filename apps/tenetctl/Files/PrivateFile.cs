@@ -1,0 +1,47 @@
+namespace Tenet.Ctl.Files;
+
+/// <summary>A new file that only its owner can read. It gets its name when it is complete and synced; an older file of that name stays until then.</summary>
+internal sealed class PrivateFile : IDisposable
+{
+    private readonly string _path;
+    private readonly string _partPath;
+
+    /// <exception cref="IOException">It cannot be created.</exception>
+    public PrivateFile(string path)
+    {
+        if (path.Length == 0)
+            throw new IOException("the name of the file is empty");
+        FileInfo named = new(path);
+        _path = (named.LinkTarget is null ? null : named.ResolveLinkTarget(returnFinalTarget: true)?.FullName) ?? named.FullName;
+        if (IsDevice(named.FullName) || IsDevice(_path))
+            throw new IOException($"{path} is no regular file. Leave --output out to write to standard output");
+        if (Directory.Exists(_path))
+            throw new IOException($"{path} is a directory");
+        if (!Directory.Exists(Path.GetDirectoryName(_path)))
+            throw new IOException($"open {path}: no such file or directory");
+        _partPath = $"{_path}.{Random.Shared.Next():x8}.part";
+        FileStreamOptions options = new() { Mode = FileMode.CreateNew, Access = FileAccess.Write, BufferSize = 0 };
+        if (!OperatingSystem.IsWindows())
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        Stream = new FileStream(_partPath, options);
+    }
+
+    public FileStream Stream { get; }
+
+    /// <exception cref="IOException">The file cannot be synced or renamed.</exception>
+    public void Commit()
+    {
+        Stream.Flush(flushToDisk: true);
+        Stream.Dispose();
+        File.Move(_partPath, _path, overwrite: true);
+    }
+
+    public void Dispose()
+    {
+        Stream.Dispose();
+        File.Delete(_partPath);
+    }
+
+    /// <summary>The renaming would replace a device such as <c>/dev/null</c> instead of writing to it.</summary>
+    private static bool IsDevice(string path) => Path.GetDirectoryName(path) is "/dev" or "/dev/fd";
+}
