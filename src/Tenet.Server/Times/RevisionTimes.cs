@@ -163,7 +163,7 @@ internal sealed class RevisionTimes
         string range = $"It knows the times from {Text(_timeline.Oldest)} on";
         return Refusal(second < _timeline.Oldest
             ? $"{unknown}. {range}"
-            : $"{unknown}, because it was stopped or behind between {Text(gap.From)} and {Text(gap.To + 1)}. {range}, these two included. Another member may know more");
+            : $"{unknown}. {range}, but none after {Text(gap.From)} and before {Text(gap.To + 1)}, when it was stopped or behind. Another member may know more");
     }
 
     private long LookUp(long revision)

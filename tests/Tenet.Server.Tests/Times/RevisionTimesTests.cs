@@ -109,7 +109,7 @@ public sealed class RevisionTimesTests
         follower.Start();
         cluster.Settle();
 
-        Assert.Matches(@"stopped or behind between 2026-11-22T12:00:0\dZ and 2026-11-22T12:00:[23]\dZ", Refusal(cluster, follower, At(missed)));
+        Assert.Matches(@"none after 2026-11-22T12:00:0\dZ and before 2026-11-22T12:00:[23]\dZ", Refusal(cluster, follower, At(missed)));
         Assert.Equal(1, RevisionAt(cluster, leader, missed));
         Assert.Matches(@"It knows the times from 2026-11-22T12:00:0\dZ on$", Refusal(cluster, leader, At(missed - 3600)));
         Assert.Contains("still to come", Refusal(cluster, leader, At(missed + 3600)), StringComparison.Ordinal);
