@@ -2,11 +2,13 @@
 # Makes what is released: tenet, tenetctl and tenetutl as single files for each platform, all three as dotnet tools, the libraries as
 # packages, and the checksums of it all. Programs for Linux are native, others bring the runtime. Needs the .NET SDK and gcc; for Linux on
 # another processor also its cross compiler (Debian: gcc-aarch64-linux-gnu, gcc-x86-64-linux-gnu), without which those bring the runtime too.
-# With micromamba, programs for Linux are linked with glibc 2.28 instead of this machine's.
+# The console's editor and charts need Node.js and npm. With micromamba, programs for Linux are linked with glibc 2.28 instead of this machine's.
 #   usage: packaging/release.sh [-o DIR] [RID ...]     (default: artifacts/release, every platform)
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
+# The build fails if the console lacks its editor and charts.
+export TenetRequireBundles=true
 out=artifacts/release
 platforms=()
 while (($# > 0)); do

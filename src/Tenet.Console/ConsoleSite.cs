@@ -24,6 +24,9 @@ internal sealed class ConsoleSite(ConsoleMode mode, Func<bool> authenticationIsO
     /// <summary>The samples for the charts.</summary>
     public const string Samples = Root + "samples";
 
+    /// <summary>The files that the build has bundled with npm packages have names that start with this. A build without Node.js has none.</summary>
+    public const string Bundles = "bundles/";
+
     private const string Page = "index.html";
     private const string LastSlash = "last-slash.js";
     private const string OtherMembers = Root + "at/";
@@ -51,9 +54,9 @@ internal sealed class ConsoleSite(ConsoleMode mode, Func<bool> authenticationIsO
         new("Cache-Control", "no-cache"),
     ];
 
-    /// <summary>The page names all its modules, so a browser loads them at once instead of one after another as they import each other.</summary>
+    /// <summary>The page names all its modules, so a browser loads them at once instead of one after another as they import each other. Bundles are loaded on demand.</summary>
     private static string Modules => string.Concat(typeof(ConsoleSite).Assembly.GetManifestResourceNames()
-        .Where(static name => name.EndsWith(".js", StringComparison.Ordinal))
+        .Where(static name => name.EndsWith(".js", StringComparison.Ordinal) && !name.StartsWith(Bundles, StringComparison.Ordinal))
         .Select(static name => $"<link rel=\"modulepreload\" href=\"console/{name}\">"));
 
     /// <summary>
@@ -121,7 +124,10 @@ internal sealed class ConsoleSite(ConsoleMode mode, Func<bool> authenticationIsO
         if (file is null)
             return null;
         using StreamReader reader = new(file);
-        string text = reader.ReadToEnd().Replace("{{mode}}", mode == ConsoleMode.Write ? "write" : "read", StringComparison.Ordinal).Replace("{{modules}}", Modules, StringComparison.Ordinal);
+        string text = reader.ReadToEnd();
+        // Only the page is a template. Braces in a script stay as they are.
+        if (name == Page)
+            text = text.Replace("{{mode}}", mode == ConsoleMode.Write ? "write" : "read", StringComparison.Ordinal).Replace("{{modules}}", Modules, StringComparison.Ordinal);
         using MemoryStream compressed = new();
         using (GZipStream gzip = new(compressed, CompressionLevel.Optimal))
             gzip.Write(Encoding.UTF8.GetBytes(text));
@@ -132,6 +138,7 @@ internal sealed class ConsoleSite(ConsoleMode mode, Func<bool> authenticationIsO
     {
         ".html" => "text/html; charset=utf-8",
         ".css" => "text/css; charset=utf-8",
+        ".json" => "application/json",
         ".js" => "text/javascript; charset=utf-8",
         _ => "image/svg+xml",
     };

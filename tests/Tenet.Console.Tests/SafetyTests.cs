@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using System.Text;
 using Tenet.Hosting;
 
@@ -38,11 +39,17 @@ public sealed class SafetyTests : IDisposable
     }
 
     [Fact]
-    public void The_whole_console_is_small()
+    public void The_console_is_small_and_loads_its_libraries_on_demand()
     {
         ConsoleSite site = new(ConsoleMode.Read, () => true);
-        int size = typeof(ConsoleSite).Assembly.GetManifestResourceNames().Sum(name => site.Answer(new ConsoleRequest("GET", ConsoleSite.Root + name, "localhost", true))!.Body.Length);
-        Assert.InRange(size, 10_000, 100_000);
+        byte[] Get(string path) => site.Answer(new ConsoleRequest("GET", path, "localhost", true) { Accept = "text/html" })!.Body;
+        using StreamReader reader = new(new GZipStream(new MemoryStream(Get("/")), CompressionMode.Decompress));
+        string page = reader.ReadToEnd();
+        ILookup<bool, int> sizes = typeof(ConsoleSite).Assembly.GetManifestResourceNames()
+            .ToLookup(name => page.Contains($"console/{name}\"", StringComparison.Ordinal), name => Get(ConsoleSite.Root + name).Length);
+        Assert.DoesNotContain(ConsoleSite.Bundles, page);
+        Assert.InRange(sizes[true].Sum(), 10_000, 160_000);
+        Assert.InRange(sizes[false].Sum(), 10_000, 250_000);
     }
 
     [Fact]
