@@ -37,10 +37,10 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
         await window.Row("/config/").ClickAsync();
         await window.Row("shop/").ClickAsync();
         await window.Row("limits").ClickAsync();
-        ILocator value = window.Page.GetByLabel("Value", new() { Exact = true }).Locator("code");
-        await Expect(value).ToHaveTextAsync("{\n  \"max\": 12345678901234567890,\n  \"open\": true\n}");
+        ILocator value = window.Page.GetByLabel("Value", new() { Exact = true });
+        await Expect(value).ToHaveTextAsync("{\n  \"max\": 12345678901234567890,\n  \"open\": true\n}", new() { UseInnerText = true });
         await window.Page.GetByRole(AriaRole.Radio, new() { Name = "YAML" }).ClickAsync();
-        await Expect(value).ToHaveTextAsync("max: 12345678901234567890\nopen: true");
+        await Expect(value).ToHaveTextAsync("max: 12345678901234567890\nopen: true", new() { UseInnerText = true });
         await window.Page.GetByRole(AriaRole.Radio, new() { Name = "Hex" }).ClickAsync();
         await Expect(value).ToContainTextAsync("7b 22 6d 61");
         await window.PictureAsync("keys");
@@ -82,8 +82,8 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
         byte[] map = Field(2, Field(1, Text(1, "settings"), Text(3, "shop")), Field(2, Text(1, "color"), Text(2, "green")));
         await _client.Kv.PutAsync("/registry/configmaps/shop/settings", (byte[])[.. "k8s\0"u8, .. Field(1, Text(1, "v1"), Text(2, "ConfigMap")), .. map]);
         await using Window window = await OpenAsync("keys//registry/configmaps/shop/settings");
-        await Expect(window.Page.GetByLabel("Value", new() { Exact = true }).Locator("code"))
-            .ToHaveTextAsync("apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: settings\n  namespace: shop\ndata:\n  color: green");
+        await Expect(window.Page.GetByLabel("Value", new() { Exact = true }))
+            .ToHaveTextAsync("apiVersion: v1\ndata:\n  color: green\nkind: ConfigMap\nmetadata:\n  name: settings\n  namespace: shop", new() { UseInnerText = true });
         // The folders around a key that is opened by its address are open.
         await Expect(window.Row("settings")).ToBeVisibleAsync();
     }

@@ -1,4 +1,6 @@
 import { h } from './dom.js';
+import { isSecret } from './secrets.js';
+import { behindSecretNote } from './value-notes.js';
 
 // Texts with more differences than this are shown as removed and added as a whole.
 const editsMax = 1500;
@@ -86,8 +88,14 @@ function marked(line, partner) {
   return [part(0, start), h('mark', {}, part(start, a.length - end)), part(a.length - end)];
 }
 
-/** Shows the differences, with three lines around each. */
+/** Shows the differences of two texts. Those of a Secret wait until somebody asks for them. */
 export function showChanges(before, after) {
+  if (before === after || ![before, after].some(isSecret)) return showLineChanges(before, after);
+  return behindSecretNote(false, isShown => isShown ? showLineChanges(before, after) : h('p', { class: 'empty' }, 'The values differ.'));
+}
+
+/** Shows the differences, with three lines around each. */
+export function showLineChanges(before, after) {
   const lines = compare(before, after);
   if (lines.every(([kind]) => kind === ' ')) return h('p', { class: 'empty' }, 'The value is the same.');
   const isNear = lines.map((_, i) => lines.slice(Math.max(0, i - 3), i + 4).some(([kind]) => kind !== ' '));

@@ -1,5 +1,7 @@
 // JSON as it was written: numbers keep all their digits, and names their order, which JSON.parse would lose.
 
+import { fitsBlock, yamlText } from './yaml-text.js';
+
 /** The value as nodes { type: 'object', entries } | { type: 'array', items } | { type: 'text', text } | { type: 'literal', text }; null if it is no JSON. */
 export function parse(text) {
   try {
@@ -33,14 +35,12 @@ export function parse(text) {
     }
     return token[0] === '"' ? { type: 'text', text: JSON.parse(token) } : { type: 'literal', text: token };
   };
-  return node();
-}
-
-/** Nodes of a value of JavaScript. */
-export function nodeOf(value) {
-  if (Array.isArray(value)) return { type: 'array', items: value.map(nodeOf) };
-  if (value && typeof value === 'object') return { type: 'object', entries: Object.entries(value).map(([name, child]) => [name, nodeOf(child)]) };
-  return typeof value === 'string' ? { type: 'text', text: value } : { type: 'literal', text: String(value) };
+  try {
+    return node();
+  } catch {
+    // Nested deeper than the stack.
+    return null;
+  }
 }
 
 const pieces = () => {
@@ -77,18 +77,13 @@ export function toJson(root) {
   return all;
 }
 
-// What YAML would take for something else than this text.
-const needsQuotes = text => !/^[\p{L}_/][\p{L}\p{N} _./@+-]*$/u.test(text) || / $/.test(text) || /^(true|false|null|yes|no|on|off|y|n|~)$/i.test(text);
-
-export const yamlText = text => needsQuotes(text) ? JSON.stringify(text) : text;
-
 /** YAML, in the same pieces. */
 export function toYaml(root) {
   const { all, add } = pieces();
   const write = (node, indent, isInline) => {
     const children = node.entries ?? node.items;
     if (!children) {
-      if (node.type === 'text' && /[^\n]\n/.test(node.text) && !/^\s|[\t\r]|\n\n$| \n/.test(node.text)) {
+      if (node.type === 'text' && fitsBlock(node.text)) {
         const lines = node.text.replace(/\n$/, '').split('\n');
         add('', node.text.endsWith('\n') ? ' |' : ' |-');
         for (const line of lines) add('text', `\n${line && indent}${line}`);

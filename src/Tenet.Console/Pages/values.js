@@ -1,82 +1,142 @@
-import { decode, size, toArray } from './bytes.js';
+// Values on the screen. All functions take bytes.
+import { codeBundle } from './bundles.js';
+import { toArray } from './bytes.js';
+import { showLineChanges } from './diff.js';
 import { h } from './dom.js';
-import { nodeOf, parse, textOf, toJson, toYaml } from './json.js';
-import { isKubernetes, readKubernetes } from './kubernetes.js';
+import { createViewer, languageOf } from './editor.js';
+import { textOf } from './json.js';
+import { encryptionOf, lacksFieldNames, loadFieldNames } from './kubernetes.js';
+import { isSecret } from './secrets.js';
+import { formsOf, imageType, piecesIn, textsToCompare } from './value-forms.js';
+import { behindSecretNote, noted } from './value-notes.js';
 
-// Longer values are shown without colours, and only their beginning.
+export { isSecret } from './secrets.js';
+export { formsOf, previewOf } from './value-forms.js';
+
+/** @import { Pieces } from './value-forms.js' */
+
+// Without the editor's library, longer values are shown without colours, and only their beginning.
 const colouredMax = 300_000;
 const shownMax = 2_000_000;
 
-const images = [
-  ['image/png', /^\x89PNG/],
-  ['image/jpeg', /^\xff\xd8\xff/],
-  ['image/gif', /^GIF8/],
-  ['image/webp', /^RIFF....WEBP/s],
-  ['image/svg+xml', /^\s*(<\?xml[^>]*>\s*)?<svg[\s>]/],
-];
+const noNames = 'The names of Kubernetes\' fields could not be loaded, so fields have their numbers. Open the value again to try once more.';
 
-const imageType = value => images.find(([, start]) => start.test(value.slice(0, 200)))?.[0];
+/** The Secret that somebody has asked to see. It stays so in its other forms, until another value or section is opened. */
+let revealed = '';
+addEventListener('hashchange', () => { revealed = ''; });
 
-/** Objects of a form that is not known yet are shown as bytes. */
-function canRead(value) {
-  try {
-    readKubernetes(value);
-    return true;
-  } catch {
-    return false;
-  }
-}
+/**
+ * The value in one of its forms as pieces that can be shown and copied. A Secret is masked as it is on the screen, so this is no text to edit.
+ * @param {string} value
+ * @param {string} form
+ */
+export const piecesOf = (value, form) => piecesIn(value, form, value === revealed);
 
-/** The forms in which a value can be shown, the best one first: [name, title]. */
-export function formsOf(value) {
-  const text = decode(value);
-  const forms = [];
-  if (isKubernetes(value) && canRead(value)) forms.push(['kubernetes', 'Kubernetes'], ['kubernetes-json', 'JSON']);
-  if (imageType(value)) forms.push(['image', 'Image']);
-  if (text !== null && /^\s*[[{]/.test(text) && parse(text)) forms.push(['json', 'JSON'], ['yaml', 'YAML']);
-  if (text !== null) forms.push(['text', 'Text']);
-  forms.push(['hex', 'Hex']);
-  return forms;
-}
-
-/** The value in one of its forms as pieces [kind, text] that can be shown, compared and copied. */
-export function piecesOf(value, form) {
-  switch (form) {
-    case 'json': return toJson(parse(decode(value)));
-    case 'yaml': return toYaml(parse(decode(value)));
-    case 'kubernetes': return toYaml(nodeOf(readKubernetes(value)));
-    case 'kubernetes-json': return toJson(nodeOf(readKubernetes(value)));
-    case 'text': return [['', decode(value)]];
-    default: return [['', hex(value)]];
-  }
-}
-
+/** @type {(value: string, form: string) => string} */
 export const copyOf = (value, form) => textOf(piecesOf(value, form));
 
-function hex(value) {
-  const lines = [];
-  for (let i = 0; i < Math.min(value.length, 256 * 1024); i += 16) {
-    const part = value.slice(i, i + 16);
-    const digits = Array.from(part, c => c.charCodeAt(0).toString(16).padStart(2, '0'));
-    lines.push(`${i.toString(16).padStart(8, '0')}  ${digits.slice(0, 8).join(' ').padEnd(23)}  ${digits.slice(8).join(' ').padEnd(23)}  ${part.replace(/[^\x20-\x7e]/g, '·')}`);
-  }
-  if (value.length > 256 * 1024) lines.push(`… ${size(value.length - 256 * 1024)} more`);
-  return lines.join('\n');
+/**
+ * An element that shows the value. A form that the value lacks stands for its best one.
+ * @param {string} value
+ * @param {string} wanted
+ * @returns {HTMLElement}
+ */
+export function showValue(value, wanted) {
+  if (value !== revealed) revealed = '';
+  if (value.length === 0) return h('p', { class: 'empty' }, 'The value is empty.');
+  const forms = formsOf(value).map(([name]) => name);
+  const form = forms.includes(wanted) ? wanted : forms[0];
+  if (form === 'image') return showImage(value);
+  const needs = [form !== 'hex' && codeBundle.module === undefined && codeBundle.load(), form !== 'hex' && lacksFieldNames(value) && loadFieldNames()];
+  return after(needs, () => {
+    if (!isSecret(value)) return showText(value, form, false);
+    return behindSecretNote(value === revealed, isShown => {
+      revealed = isShown ? value : '';
+      return showText(value, form, isShown);
+    });
+  });
 }
 
-/** An element that shows the value. */
-export function showValue(value, form) {
-  if (value.length === 0) return h('p', { class: 'empty' }, 'The value is empty.');
-  if (form === 'image') {
-    const address = URL.createObjectURL(new Blob([toArray(value)], { type: imageType(value) }));
-    return h('div', { class: 'image' }, h('img', { src: address, alt: 'The value as an image', load: () => URL.revokeObjectURL(address) }));
+/**
+ * An element with the differences of two values, in the form that fits both.
+ * @param {string | null | undefined} from Nothing if there is no value.
+ * @param {string | null | undefined} to
+ * @returns {HTMLElement}
+ */
+export function showValueChanges(from, to) {
+  const values = [from ?? '', to ?? ''];
+  if (values[0] === values[1]) return showLineChanges('', '');
+  const hasSecret = values.some(isSecret);
+  /** @param {boolean} showsSecret */
+  const changes = showsSecret => {
+    const { form, texts } = textsToCompare(values[0], values[1], showsSecret);
+    if (form === '') return h('p', { class: 'empty' }, hasSecret && !showsSecret ? 'The values differ.' : 'The values differ only after their first 256 kB.');
+    const lines = showLineChanges(...texts);
+    if (form === 'hex') return withEncryptionNote(values, lines);
+    return values.some(lacksFieldNames) ? noted(noNames, lines) : lines;
+  };
+  return after([values.some(lacksFieldNames) && loadFieldNames()], () => hasSecret ? behindSecretNote(false, changes) : changes(false));
+}
+
+/**
+ * The element that `make` returns: at once if nothing is awaited, or else in the place of one that says so.
+ * @param {(Promise<unknown> | false)[]} needs
+ * @param {() => HTMLElement} make
+ */
+function after(needs, make) {
+  if (!needs.some(Boolean)) return make();
+  const place = h('div', { class: 'awaited' }, h('p', { class: 'empty' }, 'Reading…'));
+  Promise.all(needs).then(() => place.replaceChildren(make()));
+  return place;
+}
+
+/** @param {string} value */
+function showImage(value) {
+  const address = URL.createObjectURL(new Blob([toArray(value)], { type: imageType(value) }));
+  return h('div', { class: 'image' }, h('img', { src: address, alt: 'The value as an image', load: () => URL.revokeObjectURL(address) }));
+}
+
+/**
+ * @param {string} value
+ * @param {string} form
+ * @param {boolean} showsSecret
+ * @returns {HTMLElement}
+ */
+function showText(value, form, showsSecret) {
+  let pieces;
+  try {
+    pieces = piecesIn(value, form, showsSecret);
+  } catch (failure) {
+    const cause = /** @type {Error} */ (failure).message;
+    return noted(`This value cannot be read in this form, so these are its bytes. ${cause}`, showText(value, 'hex', showsSecret));
   }
-  const pieces = piecesOf(value, form);
+
+  if (form === 'hex') return withEncryptionNote([value], plain(pieces, false));
   const text = textOf(pieces);
-  const lines = text.slice(0, shownMax).split('\n').length;
-  const numbers = h('div', { class: 'numbers', 'aria-hidden': 'true' }, Array.from({ length: Math.min(lines, 50000) }, (_, i) => i + 1).join('\n'));
-  const code = text.length > colouredMax
-    ? h('code', {}, text.slice(0, shownMax))
-    : h('code', {}, pieces.map(([kind, part]) => kind ? h('span', { class: 'of-' + kind }, part) : part));
-  return h('div', { class: form === 'hex' ? 'value hex' : 'value' }, form !== 'hex' && numbers, h('pre', { tabindex: '0', role: 'region', 'aria-label': 'Value' }, code));
+  const viewer = createViewer(text, form === 'text' ? languageOf(text) : form.endsWith('json') ? 'json' : 'yaml');
+  const element = viewer ? h('div', { class: 'value' }, viewer) : plain(pieces, true);
+  return lacksFieldNames(value) ? noted(noNames, element) : element;
+}
+
+/**
+ * @param {string[]} values
+ * @param {HTMLElement} element
+ */
+function withEncryptionNote(values, element) {
+  const found = values.map(encryptionOf).findLast(Boolean);
+  return found ? noted(`Kubernetes has encrypted this value (${found.provider}, key "${found.key}"). Only its API server can read it.`, element) : element;
+}
+
+/**
+ * @param {Pieces} pieces
+ * @param {boolean} hasNumbers
+ */
+function plain(pieces, hasNumbers) {
+  const text = textOf(pieces);
+  const lines = Math.min(text.slice(0, shownMax).split('\n').length, 50000);
+  const numbers = hasNumbers && h('div', { class: 'numbers', 'aria-hidden': 'true' }, Array.from({ length: lines }, (_, i) => i + 1).join('\n'));
+  const parts = text.length > colouredMax ? text.slice(0, shownMax) : pieces.map(([kind, part]) => kind ? h('span', { class: 'of-' + kind }, part) : part);
+  const region = h('pre', { tabindex: '0', role: 'region', 'aria-label': 'Value' }, h('code', {}, parts));
+  const element = h('div', { class: hasNumbers ? 'value' : 'value hex' }, numbers, region);
+  return text.length > shownMax ? noted('This is only the beginning of the value.', element) : element;
 }
