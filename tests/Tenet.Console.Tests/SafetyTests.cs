@@ -42,7 +42,7 @@ public sealed class SafetyTests : IDisposable
     public void The_console_is_small_and_loads_its_libraries_on_demand()
     {
         ConsoleSite site = new(ConsoleMode.Read, () => true);
-        byte[] Get(string path) => site.Answer(new ConsoleRequest("GET", path, "localhost", true) { Accept = "text/html" })!.Body;
+        byte[] Get(string path) => site.Answer(new ConsoleRequest("GET", path, "localhost", true) { Accept = "text/html" })!.Body.ToArray();
         using StreamReader reader = new(new GZipStream(new MemoryStream(Get("/")), CompressionMode.Decompress));
         string page = reader.ReadToEnd();
         ILookup<bool, int> sizes = typeof(ConsoleSite).Assembly.GetManifestResourceNames()
