@@ -51,20 +51,12 @@ internal readonly record struct CommandSearch(Command Command, IReadOnlyList<str
 
     private static Command? Below(Command command, string word)
     {
-        Command? begun = null;
-        int matches = 0;
-        foreach (Command below in command.Commands)
-        {
-            if (below.Name == word)
-                return below;
-            if (below.Name.StartsWith(word, StringComparison.Ordinal))
-            {
-                begun = below;
-                matches++;
-            }
-        }
-
-        return matches == 1 ? begun : null;
+        List<Command> begun = [.. command.Commands.Where(below => below.Name.StartsWith(word, StringComparison.Ordinal))];
+        if (begun.Find(below => below.Name == word) is { } named)
+            return named;
+        if (begun.Count > 1)
+            begun.RemoveAll(static below => below.YieldsAbbreviations);
+        return begun.Count == 1 ? begun[0] : null;
     }
 
     private static string Unknown(Command command, string word)
