@@ -48,6 +48,7 @@ public sealed class Member : IAsyncDisposable
         Usage = new UsageService(local, requests);
         Space = new SpaceService(local, data, requests);
         Backup = new BackupService(local, requests, tasks.Archive);
+        ArchivedRanges = new ArchivedRangeService(local, data.Store, requests, tasks.Archive);
         _threads = withThreads ? new MemberThreads(engine) : null;
     }
 
@@ -139,6 +140,8 @@ public sealed class Member : IAsyncDisposable
     internal SpaceService Space { get; }
 
     internal BackupService Backup { get; }
+
+    internal ArchivedRangeService ArchivedRanges { get; }
 
     internal MemberEngine Engine => _engine;
 

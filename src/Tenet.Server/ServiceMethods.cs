@@ -67,6 +67,11 @@ public static class ServiceMethods
             UnaryAt<DisconnectRequest, DisconnectResponse>(gate, "tenetpb.Usage/Disconnect", member.Usage.Disconnect),
             UnaryAt<BackupStatusRequest, BackupStatusResponse>(gate, "tenetpb.Backup/Status", member.Backup.Status),
             UnaryAt<BackupCopyRequest, BackupCopyResponse>(gate, "tenetpb.Backup/Copy", member.Backup.Copy),
+            new ServerStreamMethod<ArchivedRangeRequest, ArchivedRangeResponse>(
+                "/tenetpb.History/ArchivedRange",
+                ProtobufCodec<ArchivedRangeRequest>.Instance,
+                ProtobufCodec<ArchivedRangeResponse>.Instance,
+                (request, responses, context) => gate.Stream(context, false, call => member.ArchivedRanges.ArchivedRange(request, responses, call))),
             .. AuthMethods(gate, member.Auth),
             new ServerStreamMethod<SnapshotRequest, SnapshotResponse>(
                 "/etcdserverpb.Maintenance/Snapshot",

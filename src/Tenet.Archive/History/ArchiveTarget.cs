@@ -11,7 +11,12 @@ internal readonly record struct ArchiveTarget(long? Revision, DateTimeOffset? Ti
 /// <param name="Entries">All objects that have one of the entries from the copy's last to <paramref name="Last"/>. They may overlap.</param>
 /// <param name="Last">The last entry that may be needed.</param>
 /// <param name="Revision">The revision at which it ends before that entry; null for none.</param>
-internal sealed record RestoreWay(ObjectName Base, IReadOnlyList<ObjectName> Entries, ulong Last, long? Revision);
+internal sealed record RestoreWay(ObjectName Base, IReadOnlyList<ObjectName> Entries, ulong Last, long? Revision)
+{
+    /// <summary>The object without which another way may succeed. A missing key or an old program is not the fault of one object.</summary>
+    public ObjectName? Blamed(IOException failure) =>
+        failure is UnreadableObjectException { IsLasting: true } ? null : Entries.Prepend(Base).FirstOrDefault(name => UnreadableObjectException.Blames(failure, name));
+}
 
 /// <summary>Two states, and nothing missing in between.</summary>
 internal readonly record struct RestoreWindow(ArchivePoint From, ArchivePoint To);

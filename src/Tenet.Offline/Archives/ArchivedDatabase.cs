@@ -44,10 +44,6 @@ internal sealed class ArchivedDatabase(IFileSystem files, ILog log, IProgressLin
 
     private static RestoreWay? FirstWay(ArchiveCatalog catalog, long? revision, ulong index) => (revision is { } wanted ? catalog.WaysTo(wanted) : catalog.WaysTo(index)).FirstOrDefault();
 
-    /// <summary>The object without which another way may succeed. A missing key or an old program is not the fault of one object.</summary>
-    private static ObjectName? Blamed(RestoreWay way, IOException failure) =>
-        failure is UnreadableObjectException { IsLasting: true } ? null : way.Entries.Prepend(way.Base).FirstOrDefault(name => UnreadableObjectException.Blames(failure, name));
-
     private ArchivePoint Build(ArchiveObjects archive, ArchiveCatalog catalog, long? revision, ulong index, string path, CancellationToken cancellation)
     {
         RestoreWay way = FirstWay(catalog, revision, index) ?? throw catalog.Lack(point => revision is null ? point.Index > index : point.Revision > revision);
@@ -57,7 +53,7 @@ internal sealed class ArchivedDatabase(IFileSystem files, ILog log, IProgressLin
             {
                 return Replay(archive, way, path, cancellation);
             }
-            catch (IOException failure) when (Blamed(way, failure) is { } blamed)
+            catch (IOException failure) when (way.Blamed(failure) is { } blamed)
             {
                 if (failure.InnerException is FileNotFoundException && listings++ < ListingsMax)
                     catalog = ArchiveCatalog.Read(archive, catalog.Cluster, cancellation);

@@ -25,7 +25,7 @@ internal sealed class ArchiveUpkeep : ITurn
     private readonly ArchiveProof _proof;
     private readonly ArchiveReadBack _readBack;
     private readonly Job[] _round;
-    private readonly ProofResources _resources;
+    private readonly Action[] _tidyings;
     private readonly Lock _turn = new();
     private ArchiveCatalog? _catalog;
     private IEnumerator<TimeSpan>? _steps;
@@ -35,10 +35,10 @@ internal sealed class ArchiveUpkeep : ITurn
     private bool _isTidy;
     private bool _isCopying;
 
-    public ArchiveUpkeep(ArchiveContext archive, CopySchedule copies, ArchiveProof proof, ProofResources resources)
+    public ArchiveUpkeep(ArchiveContext archive, CopySchedule copies, ArchiveProof proof, Action[] tidyings)
     {
         (_archive, _member, _status) = (archive, archive.Member, archive.Status);
-        (_copies, _proof, _resources) = (copies, proof, resources);
+        (_copies, _proof, _tidyings) = (copies, proof, tidyings);
         _readBack = new ArchiveReadBack(archive);
         ArchiveRetention retention = new(archive);
         ArchiveMerge merge = new(archive, _readBack);
@@ -212,11 +212,11 @@ internal sealed class ArchiveUpkeep : ITurn
         _catalog = null;
     }
 
-    /// <summary>Deletes what a crash has left of a proof.</summary>
+    /// <summary>Deletes what a crash has left of a restore.</summary>
     private void Tidy()
     {
         if (!_isTidy)
-            Guarded(_resources.Remove);
+            Array.ForEach(_tidyings, tidy => Guarded(tidy));
         _isTidy = true;
     }
 

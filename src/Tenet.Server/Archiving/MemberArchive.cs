@@ -36,8 +36,10 @@ internal sealed class MemberArchive
         _writer = new ArchiveLoop(_archive, _role);
         _copier = new DatabaseCopier(_archive, data.Backend, commits);
         _copies = new CopySchedule(_archive, _copier);
-        ProofResources resources = new(member, data, discard);
-        _upkeep = new ArchiveUpkeep(_archive, _copies, new ArchiveProof(_archive, data.Store, resources), resources);
+        ProofResources forClients = new(member, data, discard, "archive-read");
+        Past = new PastReads(_archive, forClients);
+        ProofResources resources = new(member, data, discard) { Preferred = forClients };
+        _upkeep = new ArchiveUpkeep(_archive, _copies, new ArchiveProof(_archive, data.Store, resources), [resources.Remove, Past.Tidy]);
         Watchdog = new ArchiveWatchdog(_archive, _writer);
         Shells =
         [
@@ -51,6 +53,9 @@ internal sealed class MemberArchive
 
     /// <summary>A turn for a thread that never does.</summary>
     public ITurn Watchdog { get; }
+
+    /// <summary>Past states, for clients.</summary>
+    public PastReads Past { get; }
 
     public ArchiveStatus Status => _archive.Status;
 
@@ -98,8 +103,12 @@ internal sealed class MemberArchive
         SayLack($"the store has not taken them within {GoDuration.Format(timeout)}");
     }
 
-    /// <summary>Ends the upkeep, after the member's last turn.</summary>
-    public void Close() => _upkeep.Close();
+    /// <summary>Ends the upkeep and a client's restore, after the member's last turn.</summary>
+    public void Close()
+    {
+        _upkeep.Close();
+        Past.Close(TurnEndMax);
+    }
 
     private void WriteLast(CancellationToken cancellation)
     {

@@ -12,13 +12,18 @@ internal sealed class ProofPostponedException(string message) : IOException(mess
 /// <param name="member">The member.</param>
 /// <param name="live">Its state.</param>
 /// <param name="discard">Closes a deleted file so that syncs of the log do not wait for it.</param>
-internal sealed class ProofResources(LocalMember member, MemberData live, Action<IFile> discard)
+/// <param name="name">The directory for the copy, within the member's.</param>
+internal sealed class ProofResources(LocalMember member, MemberData live, Action<IFile> discard, string name = "archive-proof")
 {
     /// <summary>So many segments of the log must still fit on the disk.</summary>
     private const int ReservedSegments = 4;
 
     private readonly IFileSystem _files = member.Environment.Files;
-    private readonly string _directory = Path.Combine(member.Options.MemberDirectory, "archive-proof");
+    private readonly string _directory = Path.Combine(member.Options.MemberDirectory, name);
+    private long _memoryBytes;
+
+    /// <summary>Another restore, which gets the memory if there is not enough for both.</summary>
+    public ProofResources? Preferred { get; init; }
 
     public string DatabasePath => Path.Combine(_directory, "db");
 
@@ -38,6 +43,7 @@ internal sealed class ProofResources(LocalMember member, MemberData live, Action
     /// <summary>Deletes the files of a proof, also of one that a crash has ended.</summary>
     public void Remove()
     {
+        Volatile.Write(ref _memoryBytes, 0);
         if (!_files.DirectoryExists(_directory))
             return;
         IFile? database = _files.FileExists(DatabasePath) ? _files.Open(DatabasePath, FileOpenMode.Existing, FileAccess.ReadWrite) : null;
@@ -57,11 +63,14 @@ internal sealed class ProofResources(LocalMember member, MemberData live, Action
         long neededDisk = diskBytes + ReservedSegments * member.Environment.WalSegmentBytes;
         if (_files.FreeBytes(member.Options.MemberDirectory) is { } free && free < neededDisk)
             throw new ProofPostponedException($"it needs {ByteCounts.Format(neededDisk)} free in {member.Options.MemberDirectory}, and there are {ByteCounts.Format(free)}");
-        long spareMemory = member.Memory.ProofBytesBeside(live.Memory.Bytes);
+        long preferred = Preferred is null ? 0 : Volatile.Read(ref Preferred._memoryBytes);
+        long spareMemory = Math.Max(0, member.Memory.ProofBytesBeside(live.Memory.Bytes) - preferred);
         if (memoryBytes > spareMemory)
         {
             throw new ProofPostponedException(
                 $"it needs {ByteCounts.Format(memoryBytes)} of memory for a second key index, and the member can spare {ByteCounts.Format(spareMemory)}; raise its memory limit");
         }
+
+        Volatile.Write(ref _memoryBytes, memoryBytes);
     }
 }

@@ -73,6 +73,19 @@ public abstract class ArchiveTestBase
         return times;
     }
 
+    /// <summary>Has a member read a past state from its archive, as for a client.</summary>
+    private protected static IAsyncEnumerable<ArchivedRangeResponse> Past(TestMember member, ArchiveTarget target, CancellationToken cancellation = default) =>
+        member.Member.Engine.Tasks.Archive!.Past.ReadAsync(
+            target, member.Member.Engine.Data.Store.CurrentRevision, new RangeRequest { Key = ByteString.CopyFrom(0), RangeEnd = ByteString.CopyFrom(0) }, cancellation);
+
+    /// <summary>The revision and the keys of such a state.</summary>
+    private protected static async Task<string> PastAsync(TestMember member, ArchiveTarget target)
+    {
+        List<ArchivedRangeResponse> responses = await Past(member, target).ToListAsync().AsTask().WaitAsync(Eventually.Limit);
+        Assert.Same(responses[^1], Assert.Single(responses, static each => each.IsComplete));
+        return $"{responses[^1].Revision}: {string.Join(' ', responses.SelectMany(static each => each.Kvs).Select(static each => $"{each.Key.ToStringUtf8()}={each.Value.ToStringUtf8()}"))}";
+    }
+
     private protected static string[] Values(int count) => [.. Enumerable.Range(1, count).Select(static number => $"v{number}")];
 
     private protected ArchiveCatalog Catalog() => Timelines.Read(Objects, default).Choose("").Catalog;

@@ -5,6 +5,7 @@ using Tenet.Foundation.Text;
 using Tenet.Offline.Archives;
 using Tenet.Offline.Output;
 using Tenet.Offline.Snapshots;
+using Tenet.Server.Archiving;
 using Tenet.Server.Startup;
 using Tenet.Server.Tests.Support;
 
@@ -56,18 +57,34 @@ public sealed class TimelineTests : ArchiveTestBase
         Assert.Equal("k=later", Keys(default));
     }
 
+    [Fact]
+    public async Task A_restored_cluster_reads_its_parents_past_but_not_what_the_parent_wrote_after_the_restored_state()
+    {
+        using TestMember original = Started();
+        List<DateTimeOffset> times = PutSpaced(original, "a", "b", "abandoned", "abandoned too");
+        using TestMember restored = await RestoredAsync(original, "restored-1", new ArchiveTarget(3, null));
+        PutSpaced(restored, "c", "d");
+
+        Assert.Equal("2: k=a", await PastAsync(restored, new(2, null)));
+        Assert.Equal("3: k=b", await PastAsync(restored, new(3, null)));
+        Assert.Equal("3: k=b", await PastAsync(restored, new(null, times[1])));
+        Assert.Equal("1004: k=c", await PastAsync(restored, new(1004, null)));
+        foreach (ArchiveTarget target in new ArchiveTarget[] { new(4, null), new(500, null), new(null, times[2]) })
+            Assert.Contains("not in the history of this cluster", (await Assert.ThrowsAsync<PastLackException>(() => PastAsync(restored, target))).Message, StringComparison.Ordinal);
+    }
+
     private static string Id(TestMember member) => HexId.Text(member.Member.Engine.Local.ClusterId);
 
     private string[] Clusters() => [.. Store.List("", default).Select(static name => name.Split('/')[0]).Distinct()];
 
-    /// <summary>Restores the latest state of a member's cluster to a new disk, and starts it.</summary>
-    private async Task<TestMember> RestoredAsync(TestMember source, string token)
+    /// <summary>Restores a state of a member's cluster to a new disk, and starts it.</summary>
+    private async Task<TestMember> RestoredAsync(TestMember source, string token, ArchiveTarget target = default)
     {
         SimFileSystem disk = new();
         InitialMap map = InitialMap.Of(TestMember.Options.InitialCluster, "n1", token);
         using ArchiveReader archive = new(Objects, disk, Id(source), NoLog.Instance, default);
-        RestorePlan plan = new(archive, default, HexId.Text(map.ClusterId), members: 1, bump: 1_000);
-        ArchivePoint state = archive.Build(plan.Source, default, "/db", NoProgress.Instance);
+        RestorePlan plan = new(archive, target, HexId.Text(map.ClusterId), members: 1, bump: 1_000);
+        ArchivePoint state = archive.Build(plan.Source, target, "/db", NoProgress.Instance);
         string url = TestMember.Options.AdvertisePeerUrls[0];
         await new SnapshotRestore(disk, NoLog.Instance, NoProgress.Instance).RunAsync(new RestoreOptions
         {
