@@ -7,6 +7,7 @@ using Tenet.Ctl.Mirroring;
 using Tenet.Ctl.Recipes;
 using Tenet.Ctl.Tool;
 using Tenet.Ctl.Transactions;
+using Tenet.Ctl.Undoing;
 using Tenet.Ctl.Watching;
 
 namespace Tenet.Ctl;
@@ -20,6 +21,8 @@ internal static class DataCommands
         PutCommand.Create(globals),
         DeleteCommand.Create(globals),
         TxnCommand.Create(globals),
+        DiffCommand.Create(globals),
+        RollbackCommand.Create(globals),
         CompactionCommand.Create(globals),
         ExportCommand.Create(globals),
         ImportCommand.Create(globals),

@@ -10,9 +10,11 @@ internal readonly record struct Change(KeyValue? Before, KeyValue? After)
 {
     public ByteString Key => (After ?? Before)!.Key;
 
-    public ChangeKind Kind => (Before, After) switch
+    public ChangeKind Kind => AreEqual(Before, After) ? ChangeKind.Equal : WrittenKind;
+
+    /// <summary>The kind of a key that is known to differ. Its values may have been dropped.</summary>
+    public ChangeKind WrittenKind => (Before, After) switch
     {
-        _ when AreEqual(Before, After) => ChangeKind.Equal,
         (null, _) => ChangeKind.Create,
         (_, null) => ChangeKind.Delete,
         _ => ChangeKind.Change,

@@ -29,6 +29,9 @@ internal sealed class ChangePlan(string title, ResponseHeader read) : IDisposabl
     /// <summary>The prefix in the command that undoes the plan. By default it is what all written keys begin with.</summary>
     public ByteString UndoPrefix { get => field ?? _commonPrefix ?? ByteString.Empty; init; }
 
+    /// <summary>How to get the same result again, as the start of a sentence.</summary>
+    public string Repetition { get; init; } = "Run the same command again";
+
     /// <summary>What the preview points out. A command may add its own.</summary>
     public List<KeyNote> Notes { get; } =
     [

@@ -30,13 +30,5 @@ internal sealed class PlanOutcome
 
     public long DoneOf(ChangeKind kind) => _done[(int)kind];
 
-    public void CountDone(Change change) => _done[(int)KindOf(change)]++;
-
-    /// <summary>A plan drops the live values, so they must not be compared again.</summary>
-    private static ChangeKind KindOf(Change change) => change switch
-    {
-        { Before: null } => ChangeKind.Create,
-        { After: null } => ChangeKind.Delete,
-        _ => ChangeKind.Change,
-    };
+    public void CountDone(Change change) => _done[(int)change.WrittenKind]++;
 }

@@ -41,10 +41,10 @@ internal sealed class PlanRunner(Session session, GlobalFlags globals, PlanFlags
         PlanOutcome outcome = await WriteAsync(plan, interruption.Token);
         Show(plan, outcome);
         if (outcome.Stop is { } stop)
-            throw new CommandException(ExitCode.Error, $"{stop}. {outcome.Done:N0} of {PlanReports.Keys(plan.Count)} written; run the same command again for the rest");
+            throw new CommandException(ExitCode.Error, $"{stop}. {outcome.Done:N0} of {PlanReports.Keys(plan.Count)} written. {plan.Repetition} for the rest");
         long open = outcome.Notes.Sum(static note => note.Count);
         if (open > 0)
-            throw new CommandException(ExitCode.Error, $"{open:N0} of {PlanReports.Keys(plan.Count)} skipped or in doubt. Run the same command again for a new preview");
+            throw new CommandException(ExitCode.Error, $"{open:N0} of {PlanReports.Keys(plan.Count)} skipped or in doubt. {plan.Repetition} for a new preview");
     }
 
     private void ShowUnwritten(ChangePlan plan)

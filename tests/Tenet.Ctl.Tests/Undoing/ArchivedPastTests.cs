@@ -1,0 +1,108 @@
+using Tenet.Archive;
+using Tenet.Client.Calls;
+using Tenet.Ctl.Times;
+using Tenet.Foundation.Files;
+using Tenet.Protocol.Authpb;
+using Tenet.Protocol.Errors;
+using Tenet.Protocol.Tenetpb;
+
+namespace Tenet.Ctl.Tests.Undoing;
+
+/// <summary>Compacted history comes from an archive in a directory, through the member.</summary>
+public sealed class ArchivedPastTests : IDisposable
+{
+    private readonly TemporaryDirectory _archive = new();
+
+    public void Dispose() => _archive.Dispose();
+
+    [Fact]
+    public async Task Diff_rollback_and_undo_of_compacted_history_agree_with_a_model()
+    {
+        await using Stage stage = await StartAsync();
+        await new RandomHistory(stage, 5).RunAsync(revision => stage.Client.Kv.CompactAsync(revision));
+    }
+
+    [Fact]
+    public async Task A_user_gets_from_the_archive_only_what_it_may_read()
+    {
+        await using Stage stage = await StartAsync();
+        await stage.PutAsync("/b/k", "secret");
+        long past = await stage.FillAsync(300, new string('v', 5_000));
+        await stage.Client.Kv.CompactAsync(await stage.DeleteAsync("/"));
+        await Users.EnableAsync(stage.Client, ("writer", Permission.Types.Type.Readwrite));
+
+        await using Client.TenetClient writer = new(new Client.TenetClientOptions { Endpoints = [stage.Endpoint], User = "writer", Password = "password" });
+        ArchivedRangeRequest both = new() { Key = Keys.Bytes.Of("/a/"), RangeEnd = Keys.Bytes.Of("/c"), Revision = past };
+        Assert.Equal(EtcdErrors.PermissionDenied.Message, (await RefusalAsync(writer.Invoker, both)).Message);
+        Assert.Equal(EtcdErrors.UserNameIsEmpty.Message, (await RefusalAsync(stage.Client.Invoker, both)).Message);
+        (await stage.RunAsync($"rollback /a/ --to {past} --yes --user writer:password")).Says(0, "from the archive", "Created 300,");
+    }
+
+    [Fact]
+    public async Task Only_root_learns_where_a_damaged_archive_lies_and_the_member_goes_on()
+    {
+        await using Stage stage = await StartAsync();
+        long past = await stage.PutAsync("/a/k", "old");
+        await stage.Client.Kv.CompactAsync(await stage.PutAsync("/a/k", "new"));
+        await Users.EnableAsync(stage.Client, ("reader", Permission.Types.Type.Read));
+        await stage.RunUntilWellAsync("backup status --user root:password");
+        foreach (string copy in Directory.GetFiles(_archive.Path, "*", SearchOption.AllDirectories).Where(static path => path.Contains("/base/", StringComparison.Ordinal)))
+            await File.WriteAllBytesAsync(copy, (await File.ReadAllBytesAsync(copy))[..^10]);
+
+        (await stage.RunAsync($"diff /a/ --from {past} --user root:password")).Says(1, "failed to restore from the archive", _archive.Path);
+        Assert.DoesNotContain(_archive.Path, (await stage.RunAsync($"diff /a/ --from {past} --user reader:password")).Says(1, "the member's log says why").Error, StringComparison.Ordinal);
+        (await stage.RunAsync("get /a/k --user reader:password")).Says(0, "new");
+    }
+
+    [Fact]
+    public async Task An_endpoint_that_cannot_read_the_archive_is_passed_over()
+    {
+        await using Stage stage = await StartAsync();
+        long past = await stage.FillAsync(3);
+        await stage.Client.Kv.CompactAsync(await stage.DeleteAsync("/a/"));
+        string member = stage.Endpoint;
+        await stage.RelayAsync();
+        stage.Endpoint += $",{member}";
+        (await stage.RunAsync($"rollback /a/ --to {past} --yes")).Says(0, "from the archive", "Created 3,");
+    }
+
+    [Fact]
+    public async Task What_the_archive_lacks_is_refused_with_the_reason()
+    {
+        await using Stage stage = await StartAsync();
+        (await stage.RunAsync("diff /a/ --from 1h")).Says(1, "the archive begins later");
+        foreach ((ArchivedRangeRequest request, StatusCode code) in new (ArchivedRangeRequest, StatusCode)[]
+        {
+            (new() { Revision = 1 }, StatusCode.InvalidArgument),
+            (new() { Key = Keys.Bytes.Of("k") }, StatusCode.InvalidArgument),
+            (new() { Key = Keys.Bytes.Of("k"), Revision = -1 }, StatusCode.InvalidArgument),
+            (new() { Key = Keys.Bytes.Of("k"), Revision = 99 }, StatusCode.OutOfRange),
+            (new() { Key = Keys.Bytes.Of("k"), Moment = new() { AgoNanos = long.MinValue } }, StatusCode.OutOfRange),
+            (new() { Key = Keys.Bytes.Of("k"), Moment = new() { UnixNanos = long.MinValue } }, StatusCode.OutOfRange),
+        })
+        {
+            Assert.Equal(code, (await RefusalAsync(stage.Client.Invoker, request)).Code);
+        }
+    }
+
+    [Fact]
+    public async Task Without_an_archive_the_refusal_names_the_oldest_revision()
+    {
+        await using Stage stage = await Stage.StartAsync();
+        await stage.FillAsync(50);
+        await stage.Client.Kv.CompactAsync(37);
+        (await stage.RunAsync("rollback /a/ --to 5 --yes")).Says(1, "the oldest that is left is 37. The member has no archive (--backup-url). Choose that revision");
+        (await stage.RunAsync("diff /a/ --from 37")).Says(0, "14 created");
+    }
+
+    private static Task<CallException> RefusalAsync(ICallInvoker calls, ArchivedRangeRequest request) =>
+        Assert.ThrowsAnyAsync<CallException>(async () => await calls.ServerStreamAsync(HistoryMethods.ArchivedRange, request, CallOptions.None).ToListAsync());
+
+    private async Task<Stage> StartAsync()
+    {
+        Stage stage = await Stage.StartAsync(
+            static options => options with { ArchiveInterval = TimeSpan.FromSeconds(2) }, options => options with { Archive = new DirectoryStore(OsFileSystem.Instance, _archive.Path) });
+        await stage.RunUntilWellAsync("backup now");
+        return stage;
+    }
+}

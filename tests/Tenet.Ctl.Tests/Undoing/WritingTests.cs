@@ -1,0 +1,132 @@
+using Tenet.Client;
+using Tenet.Protocol.Errors;
+using Tenet.Protocol.Etcdserverpb;
+
+namespace Tenet.Ctl.Tests.Undoing;
+
+/// <summary>What happens to a plan after its preview.</summary>
+public sealed class WritingTests
+{
+    [Fact]
+    public async Task Keys_that_change_after_the_preview_are_skipped_and_named()
+    {
+        await using Stage stage = await Stage.StartAsync();
+        long past = await stage.FillAsync(5, "old");
+        await Task.WhenAll(stage.DeleteAsync("/a/000"), stage.DeleteAsync("/a/001"), stage.PutAsync("/a/002", "bad"), stage.PutAsync("/a/003", "bad"), stage.PutAsync("/a/004", "bad"));
+        await Task.WhenAll(stage.PutAsync("/a/x", "bad"), stage.PutAsync("/a/y", "bad"), stage.PutAsync("/a/z", "bad"));
+
+        ToolRun run = await stage.ConfirmAfterAsync($"rollback /a/ --to {past}", () => Task.WhenAll(
+            stage.PutAsync("/a/000", "theirs"), stage.PutAsync("/a/002", "theirs"), stage.DeleteAsync("/a/003"), stage.PutAsync("/a/x", "bad"), stage.DeleteAsync("/a/y")));
+        run.Says(1, "changed after the preview (4):\n  /a/000\n  /a/002\n  /a/003\n  /a/x\nCreated 1, changed 1, deleted 1.\nAlready as planned: 1 key.", $"with --to {past} ");
+        Assert.Equal(["/a/000=theirs", "/a/001=old", "/a/002=theirs", "/a/004=old", "/a/x=bad"], await stage.KeysAsync());
+
+        (await Stage.RunAsync([.. run.Undo, "--yes"])).Says(0);
+        Assert.Equal(["/a/000=theirs", "/a/002=theirs", "/a/004=bad", "/a/x=bad", "/a/z=bad"], await stage.KeysAsync());
+    }
+
+    [Fact]
+    public async Task A_key_whose_lease_ends_after_the_preview_does_not_come_back()
+    {
+        await using Stage stage = await Stage.StartAsync();
+        await stage.GrantAsync(7);
+        await stage.FillAsync(3);
+        await stage.PutAsync("/a/000lock", "", 7);
+        long past = await stage.PutAsync("/a/lock", "", 7);
+        await stage.DeleteAsync("/a/");
+        (await stage.ConfirmAfterAsync($"rollback /a/ --to {past}", () => stage.Client.Leases.RevokeAsync(7))).Says(1, "lease ended after the preview (2):\n  /a/000lock\n  /a/lock\n");
+        Assert.Equal(["/a/000=v", "/a/001=v", "/a/002=v"], await stage.KeysAsync());
+    }
+
+    [Fact]
+    public async Task Transactions_shrink_to_the_limits_and_a_key_that_fits_none_is_named()
+    {
+        await using Stage stage = await Stage.StartAsync(static options => options with { MaxTransactionOperations = 7, MaxRequestBytes = 20_000 });
+        await stage.PutAsync("/a/010large", new string('v', 19_000));
+        long past = await stage.FillAsync(200, new string('v', 4_000));
+        await stage.DeleteAsync("/a/");
+        (await stage.RunAsync($"rollback /a/ --to {past} --yes --max-request-bytes=18000")).Says(1, "of this command (1):\n  /a/010large\nCreated 200,");
+        (await stage.RunAsync($"rollback /a/ --to {past} --yes")).Says(0, "Created 1,");
+    }
+
+    [Fact]
+    public async Task An_interrupted_run_says_what_it_did_and_is_completed_by_the_next()
+    {
+        (Stage stage, long past) = await EmptiedAsync(300);
+        await using Stage _ = stage;
+        using CancellationTokenSource interruption = new();
+        stage.AroundTxn = async send =>
+        {
+            await interruption.CancelAsync();
+            return await send();
+        };
+        (await stage.RunAsync($"rollback /a/ --to {past} --yes", cancellation: interruption.Token)).Says(
+            1, "Created 128,", "Not written: 172 keys.", $"rollback /a/ --to {past + 1}\n", $"interrupted. 128 of 300 keys written. Run the command again with --to {past} ");
+        Assert.Equal(128, (await stage.KeysAsync()).Length);
+        (await stage.RunAsync($"rollback /a/ --to {past} --yes")).Says(0, "172 to create, 0 to change, 0 to delete, 128 equal.");
+        Assert.Equal(300, (await stage.KeysAsync()).Length);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_transaction_without_an_answer_is_found_out_and_takes_effect_once(bool isApplied)
+    {
+        (Stage stage, long past) = await EmptiedAsync(200);
+        await using Stage _ = stage;
+        LoseOnce(stage, send => isApplied ? send() : Task.CompletedTask);
+        (await stage.RunAsync($"rollback /a/ --to {past} --yes")).Says(0, "Created 200,", $"rollback /a/ --to {past + 1}\n");
+        RangeResult all = await stage.Client.Kv.RangeAsync(KeyRange.All);
+        Assert.Equal((200, past + 3), (all.Items.Count, all.Revision));
+    }
+
+    [Fact]
+    public async Task Keys_that_others_write_after_a_lost_answer_stay_theirs()
+    {
+        (Stage stage, long past) = await EmptiedAsync(3);
+        await using Stage _ = stage;
+        LoseOnce(stage, async send =>
+        {
+            await send();
+            await Task.WhenAll(stage.DeleteAsync("/a/000"), stage.PutAsync("/a/001", "theirs"));
+        });
+        (await stage.RunAsync($"rollback /a/ --to {past} --yes")).Says(1, "may have been written (2):\n  /a/000\n  /a/001\nCreated 1,");
+        Assert.Equal(["/a/001=theirs", "/a/002=v"], await stage.KeysAsync());
+    }
+
+    [Fact]
+    public async Task A_transaction_that_cannot_be_found_out_is_reported_as_unknown()
+    {
+        (Stage stage, long past) = await EmptiedAsync(130);
+        await using Stage _ = stage;
+        stage.AroundTxn = static _ => throw EtcdErrors.Timeout.ToException();
+        (await stage.RunAsync($"rollback /a/ --to {past} --yes")).Says(1, "may have been written (128):", "/a/127\nCreated 0,", "Not written: 2 keys.", "To undo", "request timed out");
+    }
+
+    [Theory]
+    [InlineData(true, "Created 128,")]
+    [InlineData(false, "Created 0,")]
+    public async Task A_refusal_for_space_counts_what_was_applied_all_the_same(bool isApplied, string count)
+    {
+        (Stage stage, long past) = await EmptiedAsync(130);
+        await using Stage _ = stage;
+        LoseOnce(stage, send => isApplied ? send() : Task.CompletedTask, EtcdErrors.NoSpace);
+        ToolRun run = (await stage.RunAsync($"rollback /a/ --to {past} --yes")).Says(1, count, "database space exceeded");
+        Assert.DoesNotContain("unknown", run.Out, StringComparison.Ordinal);
+    }
+
+    private static async Task<(Stage Stage, long Past)> EmptiedAsync(int keys)
+    {
+        Stage stage = await Stage.StartAsync();
+        long past = await stage.FillAsync(keys);
+        await stage.DeleteAsync("/a/");
+        await stage.RelayAsync();
+        return (stage, past);
+    }
+
+    private static void LoseOnce(Stage stage, Func<Func<Task<TxnResponse>>, Task> instead, EtcdError? error = null) => stage.AroundTxn = async send =>
+    {
+        stage.AroundTxn = static next => next();
+        await instead(send);
+        throw (error ?? EtcdErrors.Timeout).ToException();
+    };
+}
