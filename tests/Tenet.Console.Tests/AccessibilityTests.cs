@@ -22,6 +22,7 @@ public sealed class AccessibilityTests(Browser browser) : IAsyncLifetime
     private static IReadOnlyList<(string Name, string Place, string Text)> Sections { get; } =
     [
         ("keys", "keys/" + Settings, "\"max\""), ("live", "live", "3 changes"), ("cluster", "cluster", "leader"), ("leases", "leases", "node-7"), ("users", "users", "read /config/…"),
+        ("overview", "overview", "Calls/s"),
     ];
 
     public async Task InitializeAsync()

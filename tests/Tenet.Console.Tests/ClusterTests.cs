@@ -31,7 +31,9 @@ public sealed class ClusterTests(Browser browser)
             await Expect(window.TableRow($"m{other + 1}").Locator(".tag")).ToHaveTextAsync("leader");
             Assert.True(members[other].Member.Status.IsLeader);
 
+            await window.SeesAsync($"Charts of m{watched + 1}");
             await window.ChooseAsync($"Maintain m{leader + 1}", "Defragment…");
+            await Expect(window.Page.GetByRole(AriaRole.Dialog)).ToContainTextAsync(await window.Page.Locator(".cluster-name").InnerTextAsync());
             await window.Button("Defragment").ClickAsync();
             await window.SeesAsync("Defragment: done");
             Assert.Contains("etcd_disk_backend_defrag_duration_seconds_count 1\n", members[leader].Metrics.Text());

@@ -1,4 +1,6 @@
+using System.Globalization;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Microsoft.Playwright;
 using Tenet.Client;
 using Tenet.Hosting;
@@ -50,9 +52,67 @@ public sealed class LiveTests(Browser browser)
         await window.Field("Since revision").FillAsync("2");
         await window.Page.Keyboard.PressAsync("Enter");
         await window.SeesAsync("The changes from revision 2 to 7 were compacted and cannot be shown.");
-        await window.SeesAsync("4 changes");
-        // Nobody knows when these were made.
-        await Expect(window.TableRow("/a").Locator(".time")).ToBeEmptyAsync();
+        await window.SeesAsync("3 changes");
+        await window.Field("Since revision").FillAsync("yesterday");
+        await window.Page.Keyboard.PressAsync("Enter");
+        await window.SeesAsync("\"yesterday\" is not a revision.");
+    }
+
+    [BrowserFact]
+    public async Task One_click_shows_the_last_minutes_with_their_times_and_another_what_a_change_did()
+    {
+        const string Key = "/app/a-key-whose-name-is-long/and-has-many-parts/as-those-of-kubernetes-have/limits";
+        await using Deployment deployment = await Deployment.StartAsync();
+        DateTimeOffset before = DateTimeOffset.UtcNow.AddSeconds(-1);
+        await deployment.Client.Kv.PutAsync(Key, """{"max":100,"open":true}""");
+        await deployment.Client.Kv.PutAsync(Key, """{"max":250,"open":true}""");
+        await deployment.Client.Kv.PutAsync("/hidden", "");
+        DateTimeOffset after = DateTimeOffset.UtcNow.AddSeconds(1);
+        await using Window window = await deployment.OpenAsync(browser, "live", Deployment.Alice);
+        await window.Button("/app/…").ClickAsync();
+        await window.SeesAsync("Waiting for changes");
+        await window.Button("Last 5 minutes").ClickAsync();
+        await window.SeesAsync("2 changes");
+        ILocator row = window.TableRow("250");
+        await Expect(row.Locator(".time")).ToHaveTextAsync(new Regex(@"\d\d:\d\d:\d\d$"));
+        Assert.True(await row.Locator(".name").EvaluateAsync<bool>("cell => cell.scrollWidth <= cell.clientWidth"), "the key is cut");
+
+        await row.ClickAsync();
+        ILocator change = window.Card("The chosen change");
+        await Expect(change.Locator(".removed")).ToContainTextAsync("\"max\": 100");
+        await Expect(change.Locator(".added")).ToContainTextAsync("\"max\": 250");
+        Assert.InRange(DateTimeOffset.Parse((await change.Locator("time").GetAttributeAsync("datetime"))!, CultureInfo.InvariantCulture), before, after);
+        await change.GetByRole(AriaRole.Link, new() { Name = "Open the key" }).ClickAsync();
+        await Expect(window.Page).ToHaveURLAsync($"{deployment.Url}/#keys/{Key}");
+    }
+
+    [BrowserAndEtcdFact]
+    [Trait("Run", "Long")]
+    public async Task With_etcd_only_changes_that_the_page_has_seen_have_a_time()
+    {
+        await using Deployment deployment = await Deployment.StartEtcdAsync();
+        await deployment.Client.Kv.PutAsync("/before", "");
+        await using Window window = await deployment.OpenAsync(browser, "live");
+        await Expect(window.Button("Last 5 minutes")).ToBeHiddenAsync();
+        await window.Field("Since revision").FillAsync("2");
+        await window.Page.Keyboard.PressAsync("Enter");
+        await window.SeesAsync("1 change");
+        await deployment.Client.Kv.PutAsync("/after", "");
+        await Expect(window.TableRow("/after").Locator(".time")).Not.ToBeEmptyAsync();
+        await Expect(window.TableRow("/before").Locator(".time")).ToBeEmptyAsync();
+    }
+
+    [BrowserFact]
+    [Trait("Run", "Long")]
+    public async Task A_stream_that_a_proxy_holds_back_is_not_taken_for_a_quiet_one()
+    {
+        await using TenetMember member = await Browser.StartMemberAsync();
+        await using Window window = await browser.OpenAsync(member.Urls[0], "cluster");
+        await window.Page.RouteAsync("**/v3/watch", _ => { });
+        await window.Page.GetByRole(AriaRole.Link, new() { Name = "Live" }).ClickAsync();
+        await window.SeesAsync("this stream is held back");
+        await window.SeesAsync("proxy_buffering off");
+        await Expect(window.Page.GetByText("Waiting for changes")).ToHaveCountAsync(0);
     }
 
     [BrowserFact]

@@ -24,6 +24,7 @@ public sealed class SafetyTests : IDisposable
             Assert.Equal(await AnswerAsync(without, HttpMethod.Post, path, Key), await AnswerAsync(with, HttpMethod.Post, path, Key));
         Assert.StartsWith("404", await AnswerAsync(without, HttpMethod.Get, "/", null, ("Accept", "text/html")));
         Assert.StartsWith("404", await AnswerAsync(without, HttpMethod.Get, "/console/main.js"));
+        Assert.StartsWith("404", await AnswerAsync(without, HttpMethod.Get, "/?console/last-slash.js"));
     }
 
     [Fact]

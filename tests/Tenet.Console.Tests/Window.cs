@@ -40,6 +40,9 @@ public sealed class Window : IAsyncDisposable
     /// <summary>A row of a table by what stands in it.</summary>
     public ILocator TableRow(string text) => Page.GetByRole(AriaRole.Row).Filter(new() { HasText = text }).First;
 
+    /// <summary>A part of the overview by its title.</summary>
+    public ILocator Card(string title) => Page.GetByRole(AriaRole.Region, new() { Name = title, Exact = true });
+
     public ILocator Button(string name) => Page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
 
     public ILocator Field(string label) => Page.GetByLabel(label, new() { Exact = true });

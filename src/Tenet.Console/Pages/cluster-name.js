@@ -28,6 +28,8 @@ export async function readAbout() {
   try {
     const response = await fetch('console/about', { headers: { 'Tenet-Console': '1' }, signal: AbortSignal.timeout(4000) });
     if (response.ok) about = { ...about, ...await response.json() };
+    // The path of "tenetctl console" is a secret, and must not stand on every screen.
+    if (about.server === 'tenetctl') address = location.host;
   } catch {
     // The address names the cluster meanwhile.
   }

@@ -1,6 +1,7 @@
 // Elements are made by calls. Text is always added as text, so no key or value can become markup.
 
 const icons = {
+  overview: 'M4 4h7v9H4zM15 4h5v5h-5zM15 13h5v7h-5zM4 17h7v3H4z',
   keys: 'M3 6h6M3 12h6M3 18h6M13 6h8M13 12h8M13 18h8',
   live: 'M2 12h4l3-8 5 16 3-8h5',
   cluster: 'M12 3v6M12 9l-6 7M12 9l6 7M9 3h6v4H9zM3 16h6v5H3zM15 16h6v5h-6z',

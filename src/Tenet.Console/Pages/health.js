@@ -83,7 +83,7 @@ function marginOf({ members, leader }) {
 function absences(survey) {
   const silent = survey.members.filter(member => member.name && member.gap?.kind === 'silent');
   if (silent.length === 0) return [];
-  const causes = silent.map(member => (silent.length > 1 ? `${member.title}: ` : '') + sentence(member.gap?.text ?? ''));
+  const causes = [...new Set(silent.map(member => sentence(member.gap?.text ?? '')))];
   return [{
     level: 'warn',
     title: `${namesOf(silent)} ${silent.length === 1 ? 'does' : 'do'} not answer`,
@@ -146,13 +146,14 @@ const laggards = survey => survey.members.filter(member => member.status && lagO
 
 /** @type {(survey: Survey) => Finding[]} */
 function space(survey) {
-  const advice = 'Delete what is not needed, compact, and defragment each member.';
+  const advice = survey.isQuotaForUse ? 'Delete what is not needed, and compact.' : 'Delete what is not needed, compact, and defragment each member.';
   if (hasAlarm(survey, 'NOSPACE')) {
     const text = 'The alarm NOSPACE is raised, so the cluster refuses writes. Reads and deletions work.';
     return [{ level: 'bad', title: 'Out of space', text, advice: `${advice} Then clear the alarm.`, section: 'cluster' }];
   }
 
-  const sizes = survey.members.map(({ title, status }) => ({ title, used: Number(status?.dbSize ?? 0), quota: Number(status?.dbSizeQuota ?? 0) }));
+  const field = survey.isQuotaForUse ? 'dbSizeInUse' : 'dbSize';
+  const sizes = survey.members.map(({ title, status }) => ({ title, used: Number(status?.[field] ?? 0), quota: Number(status?.dbSizeQuota ?? 0) }));
   const [fullest] = sizes.filter(({ quota }) => quota > 0).sort((a, b) => b.used / b.quota - a.used / a.quota);
   if (!fullest || fullest.used < quotaPartMax * fullest.quota) return [];
   return [{

@@ -1,12 +1,18 @@
 import { codes, record, Refusal, stream, user } from './api.js';
-import { decode, endOfPrefix, number, show, size, toAddress, typed } from './bytes.js';
-import { button, download, h, icon, isInUse, tellProblem } from './dom.js';
+import { decode, endOfPrefix, number, show, typed } from './bytes.js';
+import { attempt, button, download, h, icon, isInUse, tellProblem } from './dom.js';
+import { changeCells, changeDetails, changeHeads } from './live-change.js';
+import { heldBackText, isHeldBack } from './live-delay.js';
+import { addTimes, startOfLast } from './live-past.js';
 import { readableParts } from './rights.js';
+import { keepsTimes } from './times.js';
 import { steps, VirtualList } from './virtual-list.js';
 
 // Older changes are forgotten beyond this number, or this size of keys and values.
 const keptMax = 50_000;
 const bytesMax = 100_000_000;
+
+const narrow = matchMedia('(max-width: 760px)');
 
 const sizeOf = change => change.note ? 0 : change.key.length + change.value.length + (change.before?.length ?? 0);
 
@@ -28,19 +34,23 @@ class LiveView {
   #text = h('input', { type: 'search', placeholder: 'Contains', 'aria-label': 'Changes that contain', spellcheck: 'false', autocapitalize: 'off', input: () => this.#filter() });
   #since = h('input', { class: 'revision', inputmode: 'numeric', placeholder: 'now', 'aria-label': 'Since revision', title: 'Begins with older changes, as far as they are not compacted', change: () => this.#restart() });
   #pause = button(() => this.#turn(), { icon: 'pause', text: 'Pause' });
+  #recent = button(() => this.#showLast(300), { icon: 'clock', text: 'Last 5 minutes' });
   #status = h('span', { role: 'status' });
+  #notice = h('div', { class: 'live-notice', role: 'status' });
+  #details = h('section', { class: 'live-details', 'aria-label': 'The chosen change', hidden: true });
   #list = new VirtualList({
     rowHeight: 28, role: 'grid', 'aria-label': 'Changes', make: () => h('div', { role: 'row', class: 'change-row' }), fill: (row, index) => this.#fill(row, index),
-    chosen: change => this.#open(change),
+    chosen: change => this.#open(change), seen: (first, last) => this.#date(first, last),
   });
 
   constructor() {
     this.#list.element.addEventListener('scroll', () => this.#paintSoon(), { passive: true });
     this.element = h('section', { class: 'live' },
-      h('div', { class: 'bar' }, h('label', { class: 'with-icon grow' }, icon('search'), this.#prefix), this.#text, h('label', { class: 'at' }, 'since revision ', this.#since), this.#pause,
-        button(() => this.#clear(), { text: 'Clear' }), button(() => this.#export(), { icon: 'save', text: 'Export' })),
-      this.#list.element, h('div', { class: 'foot' }, this.#status));
+      h('div', { class: 'bar' }, h('label', { class: 'with-icon grow' }, icon('search'), this.#prefix), this.#text, h('label', { class: 'at' }, 'since revision ', this.#since), this.#recent),
+      changeHeads(), this.#notice, this.#list.element, this.#details,
+      h('div', { class: 'foot' }, this.#status, this.#pause, button(() => this.#clear(), { text: 'Clear' }), button(() => this.#export(), { icon: 'save', text: 'Export' })));
     addEventListener('signed-in', () => this.#restart());
+    narrow.addEventListener('change', () => this.#paintSoon());
     // A browser has six connections to an address for all its tabs together, so a tab that nobody looks at gives its own back.
     document.addEventListener('visibilitychange', () => this.#connect());
     this.#restart();
@@ -54,7 +64,8 @@ class LiveView {
     if (steps[event.key] && this.#shown > 0) this.#move(steps[event.key]);
     else if (event.key === 'Enter' && event.target === this.#list.element) this.#open(this.#matching[this.#cursor]);
     else if (event.key === '/') this.#prefix.select();
-    else if (event.key === ' ') this.#turn();
+    else if (event.key === 'Escape' && !this.#details.hidden) this.#close();
+    else if (event.key === ' ' && !event.target.closest('button')) this.#turn();
     else return false;
     return true;
   }
@@ -69,34 +80,70 @@ class LiveView {
     this.#cursor = this.#shown - 1 - index;
     this.#list.reveal(index);
     this.#list.refresh();
+    if (!this.#details.hidden) this.#open(this.#matching[this.#cursor]);
   }
 
   #open(change) {
-    if (change?.key !== undefined) location.hash = `keys/${toAddress(change.key)}`;
+    if (change?.key === undefined) return;
+    this.#cursor = this.#matching.lastIndexOf(change);
+    this.#details.replaceChildren(...changeDetails(change, () => this.#close()));
+    this.#details.hidden = false;
+    this.#list.refresh();
   }
+
+  #close() {
+    this.#details.hidden = true;
+    this.#details.replaceChildren();
+    this.#list.element.focus();
+  }
+
+  async #date(first, last) {
+    if (await addTimes(this.#matching.slice(Math.max(0, this.#shown - last), this.#shown - first))) this.#paintSoon();
+  }
+
+  #showLast = attempt(async seconds => {
+    const { revision, note } = await startOfLast(seconds);
+    this.#since.value = revision;
+    this.#restart();
+    if (note) this.#add({ note });
+  });
 
   #restart() {
     this.#clear();
-    this.#next = Number(this.#since.value) || 0;
-    this.#connect();
+    const since = this.#since.value.replaceAll(',', '').trim();
+    this.#next = Number(since);
+    keepsTimes().then(isKept => { this.#recent.hidden = !isKept; });
+    if (/^\d{0,15}$/.test(since)) return this.#connect();
+    this.#stop?.abort();
+    this.#next = NaN;
+    this.#state = `"${since}" is not a revision. Type a number, or nothing for now.`;
   }
 
   #connect() {
     this.#stop?.abort();
-    if (document.hidden) return;
+    if (document.hidden || Number.isNaN(this.#next)) return;
     this.#stop = new AbortController();
     this.#follow(typed(this.#prefix.value), this.#stop.signal);
   }
 
   async #follow(prefix, signal) {
     const create_request = { key: btoa(prefix || '\0'), range_end: btoa(endOfPrefix(prefix)), prev_kv: true, progress_notify: true };
-    // What happened before has no time that is known here.
+    // What happened before has only the time that the member tells.
     let present = Infinity;
+    this.#state = 'Connecting…';
     while (!signal.aborted) {
+      let isSilent = true;
+      let isHeld = false;
+      isHeldBack(() => isSilent && !signal.aborted).then(is => {
+        isHeld = is;
+        if (is) this.#state = heldBackText();
+        this.#paintSoon();
+      });
       try {
         for await (const answer of stream('watch', { create_request: { ...create_request, start_revision: String(this.#next) } }, signal)) {
           if (signal.aborted) return;
-          this.#state = '';
+          isSilent = false;
+          if (!isHeld) this.#state = '';
           if (answer.created) present = Number(answer.header.revision);
           if (answer.canceled) {
             if (!answer.compact_revision) throw new Refusal(answer.cancel_reason || 'The member ended the watch.', /permission denied/.test(answer.cancel_reason) ? codes.denied : 0);
@@ -115,6 +162,7 @@ class LiveView {
           this.#paintSoon();
         }
       } catch (failure) {
+        isSilent = false;
         if (signal.aborted) return;
         if (failure.code === codes.denied || failure.code === codes.unauthenticated || failure.code === codes.invalid) {
           const isPartial = failure.code === codes.denied && user;
@@ -131,6 +179,7 @@ class LiveView {
   }
 
   #state = '';
+  #said = null;
 
   #add(change) {
     this.#changes.push(change);
@@ -158,6 +207,7 @@ class LiveView {
   #clear() {
     this.#changes = [];
     this.#bytes = 0;
+    this.#details.hidden = true;
     this.#filter();
   }
 
@@ -173,12 +223,18 @@ class LiveView {
     this.#isWaiting = true;
     setTimeout(() => {
       this.#isWaiting = false;
-      if (!this.#isPaused && this.#list.element.scrollTop < 10) this.#shown = this.#matching.length;
+      if (!this.#isPaused && this.#list.element.scrollTop < 10 && this.#details.hidden) this.#shown = this.#matching.length;
+      this.element.style.setProperty('--key-length', this.#matching.reduce((most, change) => Math.max(most, change.key?.length ?? 0), 0));
+      this.#list.rowHeight = narrow.matches ? 48 : 28;
       this.#list.length = this.#shown;
       const held = this.#matching.length - this.#shown;
-      if (!isInUse(this.#status)) this.#status.replaceChildren(
-        ...[this.#state || (this.#matching.length === 0 ? 'Waiting for changes' : this.#matching.length === 1 ? '1 change' : `${number(this.#matching.length)} changes`)].flat(),
-        held > 0 ? ` · ${number(held)} new, held back` : '');
+      const count = this.#matching.reduce((sum, change) => change.note ? sum : sum + 1, 0);
+      this.#status.textContent = (count === 1 ? '1 change' : count > 0 ? `${number(count)} changes` : '') + (held > 0 ? ` · ${number(held)} new, held back` : '');
+      const none = this.#changes.length > 0 ? 'No change contains this text' : 'Waiting for changes';
+      const notice = this.#state || (this.#matching.length === 0 ? none : '');
+      this.#notice.hidden = !notice;
+      this.#notice.classList.toggle('alone', this.#shown === 0);
+      if (notice !== this.#said && !isInUse(this.#notice)) this.#notice.replaceChildren(h('p', {}, this.#said = notice));
     }, 50);
   }
 
@@ -186,20 +242,20 @@ class LiveView {
     const at = this.#shown - 1 - index;
     const change = this.#matching[at];
     element.className = `change-row ${change.what ?? 'note'}${at === this.#cursor ? ' cursor' : ''}`;
+    element.title = change.note ?? show(change.key);
     if (change.note) {
-      element.replaceChildren(h('span', { class: 'name', role: 'gridcell' }, change.note));
+      element.replaceChildren(h('span', { role: 'gridcell' }, change.note));
       return change;
     }
-    const text = decode(change.value);
-    element.replaceChildren(
-      h('span', { class: 'time', role: 'gridcell' }, change.time?.toLocaleTimeString('en-GB') ?? ''), h('span', { class: 'number', role: 'gridcell' }, number(change.revision)), h('span', { class: 'what', role: 'gridcell' }, change.what),
-      h('span', { class: 'name', role: 'gridcell' }, show(change.key)), h('span', { class: 'preview', role: 'gridcell' }, change.what === 'deleted' ? '' : text === null ? size(change.value.length) : text.slice(0, 300)));
+    element.replaceChildren(...changeCells(change));
     return change;
   }
 
-  #export() {
+  async #export() {
+    const changes = this.#matching.filter(change => !change.note);
+    await addTimes(changes);
     const text = bytes => decode(bytes) ?? 'base64:' + btoa(bytes);
-    download('changes.jsonl', this.#matching.filter(change => !change.note).map(({ time, revision, what, key, value, before }) =>
+    download('changes.jsonl', changes.map(({ time, revision, what, key, value, before }) =>
       JSON.stringify({ time, revision, what, key: text(key), ...what !== 'deleted' && { value: text(value) }, ...before !== null && { before: text(before) } }) + '\n').join(''));
   }
 }

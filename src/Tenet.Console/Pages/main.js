@@ -4,6 +4,7 @@ import { openSignIn } from './sign-in.js';
 import { keepSurveying } from './survey.js';
 
 const sections = [
+  ['overview', 'Overview', () => import('./overview.js')],
   ['keys', 'Keys', () => import('./keys.js')],
   ['live', 'Live', () => import('./live.js')],
   ['cluster', 'Cluster', () => import('./cluster.js')],
@@ -15,7 +16,7 @@ const views = new Map();
 let current;
 
 const nav = h('nav', { 'aria-label': 'Sections' }, sections.map(([name, title], i) =>
-  h('a', { href: `#${name}`, title: `${title} (${i + 1})`, 'data-section': name }, icon(name), h('span', {}, title))));
+  h('a', { href: `#${name}`, title: `${title} (${i})`, 'data-section': name }, icon(name), h('span', {}, title))));
 const main = h('main', { id: 'main' });
 document.body.prepend(topBar, h('div', { class: 'rail' }, nav, memberFacts), main);
 
@@ -31,14 +32,14 @@ async function navigate() {
     current = view;
     enter(section[1]);
   }
-  for (const link of nav.children) link.toggleAttribute('aria-current', link.dataset.section === section[0]);
+  for (const link of nav.children) link.ariaCurrent = link.dataset.section === section[0] ? 'page' : null;
   view.show(rest);
 }
 
 const help = () => ask({
   title: 'Keyboard shortcuts',
   body: [h('dl', { class: 'shortcuts' }, [
-    [`1 – ${sections.length}`, 'Go to a section'], ['/', 'Go to the search'], ['↑ ↓ ← →', 'Move, open and close folders'], ['Enter', 'Open a key'], ['n', 'New key'], ['e', 'Edit the value'],
+    [`0 – ${sections.length - 1}`, 'Go to a section'], ['/', 'Go to the search'], ['↑ ↓ ← →', 'Move, open and close folders'], ['Enter', 'Open a key'], ['n', 'New key'], ['e', 'Edit the value'],
     ['h', 'Show the history, or the value'], ['Delete', 'Delete the key'], ['r', 'Read again'], ['Ctrl Enter', 'Save'], ['Esc', 'Leave a field, an editor or a key'], ['?', 'This list'],
   ].map(([keys, what]) => [h('dt', {}, h('kbd', {}, keys)), h('dd', {}, what)]))],
 });
@@ -50,7 +51,7 @@ addEventListener('keydown', event => {
     return;
   }
   if (event.key === '?') help();
-  else if (event.key >= '1' && event.key <= String(sections.length)) location.hash = sections[event.key - 1][0];
+  else if (sections[event.key] && /^\d$/.test(event.key)) location.hash = sections[event.key][0];
   else if (!current?.press?.(event)) return;
   event.preventDefault();
 });

@@ -62,6 +62,7 @@ const answerMilliseconds = 4000;
  * @property {Member[]} members By name. Empty if they could not be listed.
  * @property {Reply<ArchiveStatus>[]} archives
  * @property {Member} [leader] The one that the members name for the latest term.
+ * @property {boolean} [isQuotaForUse] Whether free pages are known not to count for the quota.
  * @property {Error & { code?: number, needsSignIn?: boolean }} [failure] Why the members could not be listed.
  */
 
@@ -141,6 +142,22 @@ async function withStatus(member) {
   return { ...member, status: answer, gap };
 }
 
+/** @type {Promise<boolean> | null} */
+let quotaMode = null;
+addEventListener('signed-in', () => { quotaMode = null; });
+
+/**
+ * The status does not tell --quota-mode. The count of a prefix that nobody uses does, and is asked for once, when a file has half of its quota.
+ * @param {Member[]} members
+ * @returns {Promise<boolean>}
+ */
+async function askQuotaMode(members) {
+  if (!members.some(({ status }) => Number(status?.dbSize) > Number(status?.dbSizeQuota) / 2)) return false;
+  quotaMode ??= call('tenet/usage/space', { prefix: btoa('\0\0\0\0') }, AbortSignal.timeout(answerMilliseconds))
+    .then((/** @type {{ is_quota_for_bytes_in_use?: boolean }} */ answer) => Boolean(answer.is_quota_for_bytes_in_use), () => false);
+  return await quotaMode ?? false;
+}
+
 /** @returns {Promise<Survey>} */
 async function askCluster() {
   /** @type {{ header: { member_id: string, cluster_id: string }, members: Member[] }} */
@@ -158,7 +175,8 @@ async function askCluster() {
   const time = performance.now();
   const led = members.flatMap(member => Number(member.status?.leader ?? 0) ? member.status ?? [] : []);
   const [newest] = led.sort((a, b) => Number(b.raftTerm) - Number(a.raftTerm));
-  return { time, members, leader: members.find(member => member.ID === newest?.leader), archives: await askAll(members, 'tenet/backup/status') };
+  const [archives, isQuotaForUse] = await Promise.all([askAll(members, 'tenet/backup/status'), askQuotaMode(members)]);
+  return { time, members, leader: members.find(member => member.ID === newest?.leader), archives, isQuotaForUse };
 }
 
 /** Makes a new survey. One that is overtaken by a later one is dropped. */

@@ -1,0 +1,118 @@
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Microsoft.Playwright;
+using Tenet.Archive;
+using Tenet.Foundation.Files.Simulation;
+using Tenet.Hosting;
+using static Microsoft.Playwright.Assertions;
+
+namespace Tenet.WebConsole.Tests;
+
+/// <summary>Is the cluster well, and if not, why.</summary>
+[Collection(BrowserGroup.Name)]
+public sealed class HealthTests(Browser browser)
+{
+    [BrowserFact]
+    [Trait("Run", "Long")]
+    public async Task A_cluster_that_loses_one_member_after_another_is_never_called_healthy()
+    {
+        using TemporaryDirectory directory = new();
+        TenetMember[] members = await Task.WhenAll(Browser.ClusterIn(directory).Select(one => TenetMember.StartAsync(one)));
+        try
+        {
+            await Browser.LeaderOfAsync(members);
+            await using Window window = await browser.OpenAsync(members[0].Urls[0], "overview");
+            ILocator health = window.Page.Locator(".health");
+            await Expect(health).ToHaveTextAsync("Healthy");
+            await Expect(window.Card("Heaviest callers")).ToContainTextAsync("at 3 members");
+            await Expect(window.Card("Elections and healing")).ToContainTextAsync("seen by m1, m2 and m3");
+
+            await members[2].StopAsync();
+            await Expect(health).ToHaveTextAsync("m3 does not answer");
+            await Expect(window.Card("Health")).ToContainTextAsync("2 of 3 voters answer. One more failure stops all writes.");
+            await Expect(window.Card("Heaviest callers")).ToContainTextAsync("Not all members are included: m3 did not answer.");
+            await Expect(window.Card("Archive")).ToContainTextAsync("Cannot tell.");
+
+            await members[1].StopAsync();
+            await Expect(window.Card("Health").GetByRole(AriaRole.Heading)).ToHaveTextAsync(["No leader", "m2 and m3 do not answer"]);
+
+            await members[0].StopAsync();
+            await Expect(health).ToHaveTextAsync("Cannot tell");
+            await Expect(window.Card("Members")).ToContainTextAsync("Cannot tell");
+        }
+        finally
+        {
+            await Task.WhenAll(members.Select(member => member.DisposeAsync().AsTask()));
+        }
+    }
+
+    /// <summary>The states take too long to bring about, so the answers of m3 are changed on their way.</summary>
+    [BrowserFact]
+    [Trait("Run", "Long")]
+    public async Task Each_complaint_of_another_member_is_named()
+    {
+        using TemporaryDirectory directory = new();
+        TenetMember[] members = await Task.WhenAll(Browser.ClusterIn(directory).Select(one => TenetMember.StartAsync(one)));
+        try
+        {
+            await Browser.LeaderOfAsync(members);
+            await using Window window = await browser.OpenAsync(members[0].Urls[0], "overview");
+            string path = $"**/console/at/{members[2].Member.Status.MemberId}/v3/maintenance/status";
+            foreach ((string change, string[] titles) in new (string, string[])[]
+            {
+                ("""{"raftAppliedIndex":"9000"}""", ["m1 is behind", "m2 is behind"]),
+                ("""{"dbSize":"900","dbSizeQuota":"1000"}""", ["Near the quota"]),
+                ("""{"leader":"0","errors":["etcdserver: no leader"]}""", ["m3 is cut off"]),
+                ("""{"errors":["memberID:1 alarm:CORRUPT ","healing: comparing"]}""", ["Members have different data", "m3 is healing"]),
+                ("""{"errors":["member m2 heals: needs-operator"]}""", ["m2 cannot heal"]),
+                ("""{"errors":["something new"]}""", ["m3 reports an error"]),
+                ("""{"header":{"member_id":"1"}}""", ["Cannot tell"]),
+                ("{}", ["The cluster is healthy"]),
+            })
+            {
+                await window.Page.RouteAsync(path, route => AnswerAsync(route, change));
+                await window.Page.Keyboard.PressAsync("r");
+                await Expect(window.Card("Health").GetByRole(AriaRole.Heading)).ToHaveTextAsync(titles);
+            }
+
+            await window.Page.UnrouteAllAsync(new() { Behavior = UnrouteBehavior.IgnoreErrors });
+        }
+        finally
+        {
+            await Task.WhenAll(members.Select(member => member.DisposeAsync().AsTask()));
+        }
+    }
+
+    [BrowserFact]
+    [Trait("Run", "Long")]
+    public async Task The_archive_shows_its_last_proof_and_its_problems()
+    {
+        SimFileSystem disk = new();
+        disk.CreateDirectory("/archive");
+        await using Deployment deployment = await Deployment.StartAsync(options => options with
+        {
+            Archive = new DirectoryStore(disk, "/archive"),
+            Member = options.Member with { ArchiveInterval = TimeSpan.FromSeconds(1) },
+        });
+        await deployment.Client.Kv.PutAsync("/app/name", "shop");
+        await using Window window = await deployment.OpenAsync(browser, "overview");
+        ILocator archive = window.Card("Archive");
+        await Expect(archive).ToContainTextAsync(new Regex(@"Archived up to\d+ s agorevision 2Last proof\d+ s ago"));
+        await Expect(archive).ToContainTextAsync("Written by n1 to /archive, not encrypted.");
+        await Expect(window.Page.Locator(".health")).ToHaveTextAsync("Healthy");
+
+        disk.DeleteDirectory("/archive");
+        await deployment.Client.Kv.PutAsync("/app/name", "bank");
+        await Expect(window.Page.Locator(".health")).ToHaveTextAsync("The archive is not well");
+        await Expect(archive.Locator("[data-level=warn]").First).ToBeVisibleAsync();
+    }
+
+    /// <summary>Answers with the member's own answer, in which some fields are replaced.</summary>
+    private static async Task AnswerAsync(IRoute route, string change)
+    {
+        JsonNode status = JsonNode.Parse(await (await route.FetchAsync()).TextAsync())!;
+        foreach ((string name, JsonNode? value) in JsonNode.Parse(change)!.AsObject())
+            status[name] = value!.DeepClone();
+        await route.FulfillAsync(new() { Body = status.ToJsonString() });
+    }
+}
