@@ -18,7 +18,7 @@ internal sealed class RevisionTimes
     private readonly TimesFile _file;
     private readonly Currency _currency;
     private readonly Lock _lock = new();
-    private Timeline _timeline = new();
+    private TimeMarks _marks = new();
     private bool _isReplaced;
     private uint _savedQuiet;
     private (DateTimeOffset Wall, long Timestamp) _lastReading;
@@ -34,8 +34,8 @@ internal sealed class RevisionTimes
         _lastReading = (member.Clock.GetUtcNow(), member.Clock.GetTimestamp());
         try
         {
-            _file.ReadInto(_timeline);
-            _timeline.TakeChanged();
+            _file.ReadInto(_marks);
+            _marks.TakeChanged();
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
@@ -51,7 +51,7 @@ internal sealed class RevisionTimes
         get
         {
             lock (_lock)
-                return _timeline.Oldest;
+                return _marks.Oldest;
         }
     }
 
@@ -68,8 +68,8 @@ internal sealed class RevisionTimes
             bool isCurrent = _currency.Applied(term, now);
 
             // The marks are of another history: somebody has put an older database and log into the directory.
-            if (isCurrent && revision < _timeline.Revision)
-                (_timeline, _isReplaced) = (new Timeline(), true);
+            if (isCurrent && revision < _marks.Revision)
+                (_marks, _isReplaced) = (new TimeMarks(), true);
             Add(revision, isCurrent);
         }
     }
@@ -91,9 +91,9 @@ internal sealed class RevisionTimes
         {
             (DateTimeOffset wall, long now) = ReadClocks();
             _currency.Check(now);
-            _timeline.SetClock(SecondOf(wall));
+            _marks.SetClock(SecondOf(wall));
             if (_currency.IsCurrent(now))
-                _timeline.AddQuiet(SecondOf(_member.State.LeadsAlone ? wall : wall - _currency.SettleTime));
+                _marks.AddQuiet(SecondOf(_member.State.LeadsAlone ? wall : wall - _currency.SettleTime));
         }
     }
 
@@ -123,7 +123,7 @@ internal sealed class RevisionTimes
     public bool Reaches(uint second)
     {
         lock (_lock)
-            return _timeline.Reaches(second);
+            return _marks.Reaches(second);
     }
 
     /// <summary>Gets the last revision that was written before a second began.</summary>
@@ -136,7 +136,7 @@ internal sealed class RevisionTimes
         {
             // The apply loop notes revisions at the end of its turn, and readers see them earlier.
             Add(revision, _currency.IsCurrent(_member.Clock.GetTimestamp()));
-            return _timeline.RevisionBefore(second, out TimeMark gap) ?? throw Unknown(second, gap);
+            return _marks.RevisionBefore(second, out TimeMark gap) ?? throw Unknown(second, gap);
         }
     }
 
@@ -160,8 +160,8 @@ internal sealed class RevisionTimes
     private RefusalException Unknown(uint second, TimeMark gap)
     {
         string unknown = $"this member does not know the revision at {Text(second)}";
-        string range = $"It knows the times from {Text(_timeline.Oldest)} on";
-        return Refusal(second < _timeline.Oldest
+        string range = $"It knows the times from {Text(_marks.Oldest)} on";
+        return Refusal(second < _marks.Oldest
             ? $"{unknown}. {range}"
             : $"{unknown}. {range}, but none after {Text(gap.From)} and before {Text(gap.To + 1)}, when it was stopped or behind. Another member may know more");
     }
@@ -169,17 +169,17 @@ internal sealed class RevisionTimes
     private long LookUp(long revision)
     {
         lock (_lock)
-            return _timeline.SecondOf(revision);
+            return _marks.SecondOf(revision);
     }
 
     private void Add(long revision, bool isCurrent)
     {
-        if (revision <= _timeline.Revision)
+        if (revision <= _marks.Revision)
             return;
         if (isCurrent)
-            _timeline.AddExact(revision, Second);
+            _marks.AddExact(revision, Second);
         else
-            _timeline.AddLate(revision, Second);
+            _marks.AddLate(revision, Second);
     }
 
     private (DateTimeOffset Wall, long Timestamp) ReadClocks()
@@ -197,8 +197,8 @@ internal sealed class RevisionTimes
         {
             bool isWhole = _isReplaced || _file.NeedsRewrite;
             _isReplaced = false;
-            TimeMark[] changed = _timeline.TakeChanged();
-            return (isWhole ? [.. _timeline.Marks] : changed, _timeline.QuietUntil, isWhole);
+            TimeMark[] changed = _marks.TakeChanged();
+            return (isWhole ? [.. _marks.Marks] : changed, _marks.QuietUntil, isWhole);
         }
     }
 }

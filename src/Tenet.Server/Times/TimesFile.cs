@@ -10,7 +10,7 @@ namespace Tenet.Server.Times;
 /// The file <c>member/times</c> (docs/spec/storage.md, "Times of revisions"). Records are appended, and synced only now and then. Those that a
 /// power loss takes only make their times unknown.
 /// </summary>
-internal sealed class TimesFile(IFileSystem files, string directory, ulong clusterId, int recordsMax = 2 * Timeline.CountMaxByDefault)
+internal sealed class TimesFile(IFileSystem files, string directory, ulong clusterId, int recordsMax = 2 * TimeMarks.CountMaxByDefault)
 {
     public const string FileName = "times";
 
@@ -28,7 +28,7 @@ internal sealed class TimesFile(IFileSystem files, string directory, ulong clust
     public bool NeedsRewrite => !_isSound || _records >= recordsMax;
 
     /// <summary>Adds the records before the first damaged one to a timeline.</summary>
-    public void ReadInto(Timeline timeline)
+    public void ReadInto(TimeMarks timeline)
     {
         if (!files.FileExists(_path))
             return;
@@ -79,7 +79,7 @@ internal sealed class TimesFile(IFileSystem files, string directory, ulong clust
 
     private long End => _head.Length + (long)_records * RecordBytes;
 
-    private static int AddRecords(ReadOnlySpan<byte> records, Timeline timeline)
+    private static int AddRecords(ReadOnlySpan<byte> records, TimeMarks timeline)
     {
         int count = 0;
         for (; records.Length >= RecordBytes; records = records[RecordBytes..], count++)

@@ -60,7 +60,7 @@ public sealed class TimesFileTests
     {
         const int CountMax = 64;
         SeededRandom random = new(seed);
-        Timeline timeline = new(CountMax);
+        TimeMarks timeline = new(CountMax);
         TimesFile file = new(_disk, Directory, Cluster, 2 * CountMax);
         (long revision, uint now) = (1, Noon);
         for (int step = 0; step < 2_000; step++)
@@ -81,7 +81,7 @@ public sealed class TimesFileTests
             else
                 file.Append(changed, timeline.QuietUntil);
 
-            Timeline read = Read();
+            TimeMarks read = Read();
             Assert.Equal(timeline.Marks.Skip(1), read.Marks.TakeLast(timeline.Marks.Count - 1));
             Assert.Equal(timeline.QuietUntil, read.QuietUntil);
             Assert.All(read.Marks.Zip(read.Marks.Skip(1)), pair => Assert.True(pair.First.Revision < pair.Second.Revision && pair.First.To <= pair.Second.From));
@@ -91,9 +91,9 @@ public sealed class TimesFileTests
         }
     }
 
-    private Timeline Read(ulong cluster = Cluster)
+    private TimeMarks Read(ulong cluster = Cluster)
     {
-        Timeline timeline = new();
+        TimeMarks timeline = new();
         new TimesFile(_disk, Directory, cluster).ReadInto(timeline);
         return timeline;
     }

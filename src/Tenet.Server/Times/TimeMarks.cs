@@ -2,7 +2,7 @@ namespace Tenet.Server.Times;
 
 /// <summary>Marks in the order of their revisions, which is also that of their times. Not thread-safe.</summary>
 /// <param name="countMax">The oldest marks are dropped beyond this number.</param>
-internal sealed class Timeline(int countMax = Timeline.CountMaxByDefault)
+internal sealed class TimeMarks(int countMax = TimeMarks.CountMaxByDefault)
 {
     /// <summary>2 MiB of marks. A member that writes in every second fills them in 36 hours.</summary>
     public const int CountMaxByDefault = 131_072;
