@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Tenet.Archive;
+using Tenet.Client;
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
 using Tenet.CommandLine;
@@ -107,7 +108,7 @@ internal sealed class PastMoment
 
     private static long Nanos(TimeSpan span) => Math.Clamp(span.Ticks, 0, long.MaxValue / TimeSpan.NanosecondsPerTick) * TimeSpan.NanosecondsPerTick;
 
-    private async Task<long> AskAsync(Session session, ICallInvoker calls) =>
+    private async Task<long> AskAsync(Session session, ClientInvoker calls) =>
         (await calls.UnaryAsync(HistoryMethods.RevisionAt, new RevisionAtRequest { Moment = ToMessage() }, session.Bounded, session.Cancellation)).Revision;
 
     /// <summary>A member that was down at the time does not know it, and etcd knows none. Another endpoint may.</summary>
