@@ -86,7 +86,8 @@ export async function send(path, body, signal = undefined) {
   // A lease that does not exist is a 404 too, but its answer says so.
   if (response.status === 404 && (!refusal.code || refusal.message === 'Not Found')) refusal.code = codes.unimplemented;
   refusal.needsSignIn = refusal.code === codes.unauthenticated || /invalid auth token|user name is empty|revision of auth store is old/.test(refusal.message);
-  if (refusal.needsSignIn) dispatchEvent(new CustomEvent('sign-in-needed'));
+  // Another member forgets tokens when it restarts. That must not interrupt the work at this one.
+  if (refusal.needsSignIn && !path.startsWith('console/at/')) dispatchEvent(new CustomEvent('sign-in-needed'));
   throw refusal;
 }
 

@@ -40,7 +40,7 @@ function paint() {
   if (name.textContent !== clusterName()) name.textContent = clusterName();
   name.title = id ? `Cluster ${id} at ${address}` : address;
   who.textContent = user && `signed in as ${user}`;
-  signIn.hidden = !survey?.failure?.needsSignIn;
+  signIn.hidden = !survey?.failure?.needsSignIn && !survey?.members.some(member => member.gap?.needsSignIn);
 
   const [worst, ...others] = survey ? findingsOf(survey) : [{ level: 'unknown', title: 'Checking…', text: '' }];
   health.dataset.level = worst.level;
@@ -49,7 +49,7 @@ function paint() {
 
   const own = survey?.members.find(member => member.isOwn);
   const facts = own?.status ? [`revision ${number(own.status.header.revision)}`, `version ${own.status.version}`] : [];
-  memberFacts.replaceChildren(...[...own ? [`through ${own.title}`] : [], ...facts].map(text => h('small', {}, text)));
+  memberFacts.replaceChildren(...[...own ? [`member ${own.title}`] : [], ...facts].map(text => h('small', {}, text)));
 }
 
 addEventListener('survey', paint);

@@ -111,7 +111,9 @@ function doubts({ members }) {
     level: 'unknown',
     title: 'Cannot tell',
     text: `${member.title} cannot be asked. ${sentence(member.gap?.text ?? '')}`,
-    advice: 'The members ask each other at their addresses for clients. With an authority of your own, they need `--trusted-ca-file`.',
+    advice: member.gap?.needsSignIn
+      ? 'Sign in again.'
+      : 'The members ask each other at their addresses for clients. With an authority of your own, they need `--trusted-ca-file`.',
   }));
 }
 

@@ -78,8 +78,8 @@ export class SpaceCard extends Card {
   }
 
   recount() {
+    this.#mayPage ||= this.#counts.size > 0;
     this.#counts.clear();
-    this.#mayPage = this.#isPaged;
     this.#count();
   }
 
@@ -160,7 +160,7 @@ export class SpaceCard extends Card {
   /** @param {Space} [space] */
   #place(space) {
     if (!space && !this.#prefix) return null;
-    return h('div', { class: 'place' }, crumbs(space?.total.name || this.#prefix), space && totals(space));
+    return h('div', { class: 'scope' }, crumbs(space?.total.name || this.#prefix), space && totals(space));
   }
 
   #paint() {

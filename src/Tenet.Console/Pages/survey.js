@@ -20,7 +20,7 @@ const answerMilliseconds = 4000;
 
 /**
  * Why a member gave no answer. It is "silent" if it cannot be reached, and "unclear" if what went wrong says nothing about the member.
- * @typedef {{ kind: 'denied' | 'missing' | 'silent' | 'unclear', text: string }} Gap
+ * @typedef {{ kind: 'denied' | 'missing' | 'silent' | 'unclear', text: string, needsSignIn?: boolean }} Gap
  */
 
 /**
@@ -72,8 +72,8 @@ let started = 0;
 let shown = 0;
 
 /**
- * For each call, the members that have refused it for good. They are not asked again, because each refusal would count among their failed calls.
- * @type {Map<string, Gap>}
+ * For each member, the methods that it has refused for good. They are not called again, because each refusal would count among its failed calls.
+ * @type {Map<string, Record<string, Gap>>}
  */
 const refusals = new Map();
 addEventListener('signed-in', () => refusals.clear());
@@ -82,10 +82,11 @@ addEventListener('signed-in', () => refusals.clear());
 export const latestSurvey = () => latest;
 
 /**
- * @param {Error & { code?: number }} failure
+ * @param {Error & { code?: number, needsSignIn?: boolean }} failure
  * @returns {Gap}
  */
-export function gapOf(failure) {
+function gapOf(failure) {
+  if (failure.needsSignIn) return { kind: 'unclear', text: 'It does not know your sign-in, as after a restart.', needsSignIn: true };
   if (failure.code === codes.denied) return { kind: 'denied', text: 'Only root may see this.' };
   if (isMissing(failure)) return { kind: 'missing', text: 'It runs etcd or an older Tenet.' };
   if (failure.name === 'TimeoutError') return { kind: 'silent', text: `No answer within ${answerMilliseconds / 1000} seconds.` };
@@ -120,13 +121,11 @@ async function askMember(member, method) {
  * @returns {Promise<Reply<T>[]>}
  */
 export const askAll = (members, method) => Promise.all(members.filter(member => member.name).map(async member => {
-  // An upgrade changes the version or needs a restart, in which the member is silent.
-  const what = `${method} ${member.ID} ${member.status?.version}`;
-  const gap = member.gap ?? refusals.get(what);
+  const gap = member.gap ?? refusals.get(member.ID)?.[method];
   if (gap) return { member, gap };
   /** @type {Reply<T>} */
   const reply = await askMember(member, method);
-  if (reply.gap?.kind === 'denied' || reply.gap?.kind === 'missing') refusals.set(what, reply.gap);
+  if (reply.gap?.kind === 'denied' || reply.gap?.kind === 'missing') refusals.set(member.ID, { ...refusals.get(member.ID), [method]: reply.gap });
   return reply;
 }));
 
@@ -138,7 +137,8 @@ async function withStatus(member) {
   if (!member.name) return { ...member, gap: { kind: 'silent', text: 'It has been added, and has not started yet.' } };
   /** @type {Reply<Status>} */
   const { answer, gap } = await askMember(member, 'maintenance/status');
-  if (gap?.kind === 'silent') refusals.clear();
+  // It may come back as another program.
+  if (gap?.kind === 'silent') refusals.delete(member.ID);
   return { ...member, status: answer, gap };
 }
 
@@ -194,8 +194,14 @@ export async function survey() {
 /** Makes a survey every five seconds while somebody can see the page. */
 export function keepSurveying() {
   addEventListener('signed-in', survey);
-  document.addEventListener('visibilitychange', () => document.hidden || survey());
-  // Calls that hang must not pile up: a browser has six connections.
-  setInterval(() => document.hidden || shown < started || survey(), 5000);
+  document.addEventListener('visibilitychange', () => {
+    refusals.clear();
+    if (!document.hidden) survey();
+  });
+  setInterval(() => {
+    // Calls that hang must not pile up: a browser has six connections.
+    const isRunning = shown < started;
+    if (!document.hidden && !isRunning && !latest?.failure?.needsSignIn) survey();
+  }, 5000);
   survey();
 }
