@@ -9,7 +9,7 @@ cd -P "$(dirname "$0")/.."
 
 # These are older than this check and stay outside it.
 older=(
-  src/Tenet.Console/Pages/{api,bytes,cluster,diff,dom,entries,json,leases,live,main,rights,sign-in,users,virtual-list}.js
+  src/Tenet.Console/Pages/{api,bytes,cluster,diff,dom,json,leases,live,main,rights,sign-in,users,virtual-list}.js
   src/Tenet.Console/Pages/{keys,key-actions,key-details,key-history,key-list,key-tree,chart}.js
   tests/Tenet.Interop.Tests/OtherClients/grpc_js.js
 )

@@ -57,7 +57,6 @@ public sealed class EtcdTests(Browser browser)
         await using ServedConsole console = new(ConsoleMode.Write, etcd.ClientUrl);
         await using Window window = await browser.OpenAsync(console.Url);
         await window.SignInAsync("alice", "wonder");
-        await window.Button("/app/…").ClickAsync();
         await window.Row("color").ClickAsync();
         await window.SeesAsync("green");
         await Expect(window.Button("Edit")).ToHaveCountAsync(0);

@@ -139,40 +139,6 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
     }
 
     [BrowserFact]
-    [Trait("Run", "Long")]
-    public async Task A_deletion_of_much_data_is_undone_except_for_what_had_ended_meanwhile()
-    {
-        for (int i = 0; i < 120; i++)
-            await _client.Kv.PutAsync($"/large/{i:000}", new string('x', 20_000));
-        long lease = (await _client.Leases.GrantAsync(TimeSpan.FromMinutes(1))).Id;
-        await _client.Kv.PutAsync("/large/leased", "", new PutOptions { LeaseId = lease });
-        await using Window window = await OpenAsync();
-        await window.SeesAsync("121 keys");
-        await window.ChooseAsync("More", "Delete all keys with a prefix…");
-        await window.SeesAsync("This deletes 121 keys");
-
-        // Until the next answer arrives, the count is still that of the previous prefix.
-        TaskCompletionSource isCounted = new();
-        await window.Page.RouteAsync("**/v3/kv/range", async route =>
-        {
-            await isCounted.Task;
-            await route.ContinueAsync();
-        });
-        await window.Field("Keys that begin with").FillAsync("/large/");
-        await window.Field("Keys that begin with").FillAsync("/");
-        await window.Button("Delete").ClickAsync();
-        await window.SeesAsync("Wait until the keys are counted.");
-        isCounted.SetResult();
-        await window.SeesAsync("This deletes 121 keys");
-        await window.Button("Delete").ClickAsync();
-        await window.SeesAsync("No keys");
-        await _client.Leases.RevokeAsync(lease);
-        await window.Button("Undo").ClickAsync();
-        await window.SeesAsync("Brought back 120 keys");
-        await window.SeesAsync("120 keys at revision");
-    }
-
-    [BrowserFact]
     public async Task A_key_is_created_moved_deleted_and_brought_back_with_the_keyboard()
     {
         await using Window window = await OpenAsync();
@@ -187,8 +153,8 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
         await window.ChooseAsync("More for this key", "Move to…");
         await window.Field("Key").FillAsync("/a/second");
         await window.Button("Move").ClickAsync();
-        await window.Row("second").ClickAsync();
         await Expect(window.Page.GetByRole(AriaRole.Heading)).ToHaveTextAsync("/a/second");
+        await window.SeesAsync("version 1");
         Assert.Null(await ValueAsync("/a/first"));
 
         await window.Page.Keyboard.PressAsync("Delete");
@@ -227,7 +193,7 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
         await window.SeesAsync("as of revision 2");
         ILocator value = window.Page.GetByLabel("Value", new() { Exact = true });
         await Expect(value).ToContainTextAsync("\"max\": 1,");
-        await window.Field("Revision").FillAsync("");
+        await window.Field("As of").FillAsync("");
         await window.Page.Keyboard.PressAsync("Enter");
         await Expect(value).ToContainTextAsync("\"max\": 3,");
     }
@@ -247,68 +213,6 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
         await Expect(versions).ToHaveCountAsync(2);
         await versions.Last.ClickAsync();
         await window.SeesAsync("The oldest value that is left");
-    }
-
-    [BrowserFact]
-    [Trait("Run", "Long")]
-    public async Task What_is_exported_can_be_imported_after_it_was_deleted()
-    {
-        byte[] bytes = [0, 255, 10, 13];
-        Dictionary<string, byte[]> all = new()
-        {
-            ["/x/bytes"] = bytes,
-            ["/x/lines: # \"odd\""] = Encoding.UTF8.GetBytes("first\n  second\n\nlast\n"),
-            ["/x/marks"] = Encoding.UTF8.GetBytes("\ufefffirst\u2028second\nthird"),
-            ["/x/separated"] = Encoding.UTF8.GetBytes("first\u2028second\nthird"),
-            ["/x/empty"] = [],
-            ["/x/words"] = Encoding.UTF8.GetBytes("base64:no # 'ü'"),
-        };
-        foreach ((string key, byte[] value) in all)
-            await _client.Kv.PutAsync(key, value);
-        await using Window window = await OpenAsync();
-        foreach (string format in new[] { "JSON", "YAML" })
-        {
-            await window.ChooseAsync("More", $"Export as {format}…");
-            IDownload file = await window.Page.RunAndWaitForDownloadAsync(() => window.Button("Export").ClickAsync());
-            await window.ChooseAsync("More", "Delete all keys with a prefix…");
-            await window.Field("Keys that begin with").FillAsync("/x/");
-            await window.SeesAsync("This deletes 6 keys");
-            await window.Button("Delete").ClickAsync();
-            await window.SeesAsync("No keys");
-            Assert.Null(await _client.Kv.GetAsync("/x/bytes"));
-
-            await window.ChooseAsync("More", "Import…");
-            await window.Page.Locator("input[type=file]").SetInputFilesAsync(await file.PathAsync() is { } path ? new FilePayload { Name = file.SuggestedFilename, MimeType = "text/plain", Buffer = await File.ReadAllBytesAsync(path) } : throw new IOException());
-            await window.Button("Import").ClickAsync();
-            await window.SeesAsync("Imported 6 keys");
-
-            // The same message may still be there from the time before.
-            foreach ((string key, byte[] value) in all)
-                await Eventually.TrueAsync($"{key} is back", async _ => await _client.Kv.GetAsync(key) is { } item && item.Value.Span.SequenceEqual(value));
-            await window.SeesAsync("6 keys at revision");
-        }
-    }
-
-    [BrowserFact]
-    [Trait("Run", "Long")]
-    public async Task A_file_written_by_hand_is_imported_as_YAML_means_it_or_not_at_all()
-    {
-        await using Window window = await OpenAsync();
-        await window.ChooseAsync("More", "Import…");
-        await ImportAsync("/y/a: 1\n/y/b: |+\n  # text\n", "Line 2: a block must begin with | or |- alone.");
-        await ImportAsync("/y/a: 1\n/y/b:\n  c: 2\n", "Line 3 is no key with a value.");
-        Assert.Null(await _client.Kv.GetAsync("/y/a"));
-
-        await ImportAsync("\ufeff---\r\n/y/a: 1 # one\r\n/y/b: | # a script\r\n  # text\r\n", "Imported 2 keys");
-        Assert.Equal("/y/a = 1", $"{await _client.Kv.GetAsync("/y/a")}");
-        Assert.True(await _client.Kv.GetAsync("/y/b") is { } script && script.Value.Span.SequenceEqual("# text\n"u8));
-
-        async Task ImportAsync(string text, string answer)
-        {
-            await window.Page.Locator("input[type=file]").SetInputFilesAsync(new FilePayload { Name = "keys.yaml", MimeType = "text/plain", Buffer = Encoding.UTF8.GetBytes(text) });
-            await window.Button("Import").ClickAsync();
-            await window.SeesAsync(answer);
-        }
     }
 
     [BrowserFact]
@@ -395,6 +299,107 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
     }
 
     [BrowserFact]
+    public async Task A_link_scrolls_the_list_to_its_key_and_a_link_to_a_prefix_lists_its_keys()
+    {
+        await _client.PutAllAsync(1500, i => $"/orders/{i:0000}");
+        await _client.Kv.PutAsync("/users/?prefix=1", "odd");
+        await using Window window = await OpenAsync("keys//orders/1234");
+        await Expect(window.Row("1234")).ToBeInViewportAsync();
+        await Expect(window.Row("1234")).ToHaveAttributeAsync("aria-selected", "true");
+
+        await window.GoToAsync("keys/?prefix=/users/");
+        await window.SeesAsync("1 key at revision");
+        await window.Row("?prefix=1").ClickAsync();
+        await window.SeesAsync("odd");
+
+        // The prefix in the search would hide this key.
+        await window.Page.GetByLabel("Separator of folders").SelectOptionAsync("Plain list");
+        await window.GoToAsync("keys//orders/0900");
+        await Expect(window.Row("/orders/0900")).ToBeInViewportAsync();
+    }
+
+    [BrowserFact]
+    public async Task A_list_that_is_being_read_is_not_called_empty()
+    {
+        await _client.Kv.PutAsync("/a/1", "");
+        await using Window window = await OpenAsync();
+        await window.SeesAsync("1 key at revision");
+        TaskCompletionSource isAnswered = new();
+        await window.Page.RouteAsync("**/v3/kv/range", async route =>
+        {
+            await isAnswered.Task;
+            await route.ContinueAsync();
+        });
+        await window.Field("Prefix").FillAsync("/b");
+        await window.SeesAsync("Reading…");
+        await Expect(window.Page.GetByText("No keys")).ToHaveCountAsync(0);
+        isAnswered.SetResult();
+        await window.SeesAsync("No keys at revision 2");
+    }
+
+    [BrowserFact]
+    public async Task The_list_marks_keys_with_a_lease_and_a_copy_has_none_unless_asked()
+    {
+        long lease = (await _client.Leases.GrantAsync(TimeSpan.FromMinutes(10))).Id;
+        await _client.Kv.PutAsync("plain", "");
+        await _client.Kv.PutAsync("worker", "busy", new PutOptions { LeaseId = lease });
+        await using Window window = await OpenAsync("keys/worker");
+        await Expect(window.Row("worker").Locator(".leased")).ToBeVisibleAsync();
+        await Expect(window.Row("plain").Locator(".leased")).ToHaveCountAsync(0);
+        foreach ((string copy, long expected) in new[] { ("safe", 0), ("bound", lease) })
+        {
+            await window.ChooseAsync("More for this key", "Copy to…");
+            await window.Field("Key").FillAsync(copy);
+            if (expected != 0)
+                await window.Page.GetByLabel("Keep the lease").CheckAsync();
+            await window.InDialog("Copy").ClickAsync();
+            await window.Row(copy).WaitForAsync();
+            Assert.Equal(expected, (await _client.Kv.GetAsync(copy))!.LeaseId);
+        }
+    }
+
+    /// <summary>Browsers have no <c>navigator.clipboard</c> on plain HTTP with a host name.</summary>
+    [BrowserFact]
+    public async Task Copy_works_without_the_clipboard_of_secure_pages()
+    {
+        await _client.Kv.PutAsync("greeting", "hello");
+        await using Window window = await OpenAsync("keys/greeting");
+        await window.Page.EvaluateAsync("delete Navigator.prototype.clipboard");
+        await window.Button("Copy").ClickAsync();
+        await window.SeesAsync("Copied");
+        await window.Field("Keys that contain").PressAsync("Control+V");
+        await Expect(window.Field("Keys that contain")).ToHaveValueAsync("hello");
+    }
+
+    [BrowserFact]
+    public async Task JSON_is_written_only_if_it_was_edited_and_formatted_only_on_demand()
+    {
+        const string Stored = """{"uri":"\/api","note":"a\u003cb, {c}","none":[],"big":12345678901234567890}""" + "\n";
+        await _client.Kv.PutAsync("route", Stored);
+        await using Window window = await OpenAsync("keys/route");
+        foreach (string[] buttons in new string[][] { ["Save"], ["Format", "Compact", "Save"] })
+        {
+            await window.Button("Edit").ClickAsync();
+            foreach (string button in buttons)
+                await window.Button(button).ClickAsync();
+            await Expect(window.Button("Save")).ToHaveCountAsync(0);
+            Assert.Equal(1, (await _client.Kv.GetAsync("route"))!.Version);
+        }
+
+        await window.Button("Edit").ClickAsync();
+        await window.Field("New value").FillAsync("{");
+        await window.Button("Save").ClickAsync();
+        await window.SeesAsync("This is no JSON");
+        await window.Button("Cancel").ClickAsync();
+
+        await window.Button("Edit").ClickAsync();
+        await window.Button("Format").ClickAsync();
+        await window.Button("Save").ClickAsync();
+        await Expect(window.Button("Undo")).ToBeVisibleAsync();
+        Assert.Equal("{\n  \"uri\": \"\\/api\",\n  \"note\": \"a\\u003cb, {c}\",\n  \"none\": [],\n  \"big\": 12345678901234567890\n}\n", await ValueAsync("route"));
+    }
+
+    [BrowserFact]
     public async Task The_first_view_is_light()
     {
         for (int i = 0; i < 1000; i++)
@@ -408,7 +413,7 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
         Assert.InRange(bytes, 10_000, 300_000);
     }
 
-    private Task<Window> OpenAsync(string place = "") => browser.OpenAsync(_member.Urls[0], place);
+    private Task<Window> OpenAsync(string place = "keys") => browser.OpenAsync(_member.Urls[0], place);
 
     private async Task<string?> ValueAsync(string key) => (await _client.Kv.GetAsync(key))?.ValueText;
 }

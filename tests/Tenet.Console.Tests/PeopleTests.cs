@@ -19,7 +19,7 @@ public sealed class PeopleTests(Browser browser)
         await using HeldLock first = await client.Locks.AcquireAsync("deploy");
         Task<HeldLock> second = client.Locks.AcquireAsync("deploy");
         Leadership leader = await client.Elections.CampaignAsync("scheduler", "node-7");
-        // The page asks for the first 500 leases only. That of the holder ends last.
+        // The page lists the 500 leases that end first. That of the holder ends last.
         foreach ((int minutes, string who) in new[] { (90, "the holder"), (1, "the one who waits") })
         {
             long lease = (await client.Leases.GrantAsync(TimeSpan.FromMinutes(minutes))).Id;
@@ -35,6 +35,7 @@ public sealed class PeopleTests(Browser browser)
         await window.TableRow("deploy").Locator("summary").ClickAsync();
         await window.PictureAsync("leases");
         await window.TableRow("deploy").GetByRole(AriaRole.Button, new() { Name = "Release" }).ClickAsync();
+        await Expect(window.Dialog()).ToContainTextAsync("Cluster " + new Uri(member.Urls[0]).Authority);
         await window.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Release" }).ClickAsync();
         await using HeldLock next = await second;
         await Expect(window.TableRow("deploy")).ToContainTextAsync("nobody");
@@ -79,12 +80,72 @@ public sealed class PeopleTests(Browser browser)
 
         await using Window hers = await browser.OpenAsync(member.Urls[0]);
         await hers.SignInAsync("alice", "wonder");
-        await hers.Button("/app/…").ClickAsync();
         await hers.Row("color").ClickAsync();
         await hers.SeesAsync("green");
         Assert.Equal("0 0", await hers.Page.EvaluateAsync<string>("`${localStorage.length + sessionStorage.length} ${document.cookie.length}`"));
         await hers.Page.ReloadAsync();
         await hers.SeesAsync("Sign in");
+    }
+
+    [BrowserFact]
+    [Trait("Run", "Long")]
+    public async Task A_lock_among_many_leases_is_found_with_all_who_wait()
+    {
+        await using TenetMember member = await Browser.StartMemberAsync();
+        await using TenetClient client = member.CreateClient();
+        await Parallel.ForAsync(0, 600, async (_, cancellation) => await client.Leases.GrantAsync(TimeSpan.FromMinutes(10), cancellation: cancellation));
+        for (int i = 0; i <= 150; i++)
+        {
+            long lease = (await client.Leases.GrantAsync(TimeSpan.FromHours(1))).Id;
+            await client.Kv.PutAsync($"/locks/busy/{lease:x}", $"worker {i}", new PutOptions { LeaseId = lease });
+        }
+
+        await using Window window = await browser.OpenAsync(member.Urls[0], "leases");
+        await Expect(window.TableRow("/locks/busy").GetByRole(AriaRole.Cell).Nth(1)).ToHaveTextAsync("worker 0");
+        await Expect(window.TableRow("/locks/busy").Locator("summary")).ToHaveTextAsync("150");
+        await window.SeesAsync("These are the 500 of 751 leases that end first.");
+    }
+
+    [BrowserFact]
+    public async Task A_lock_that_a_user_may_not_read_is_not_denied()
+    {
+        await using Deployment deployment = await Deployment.StartAsync();
+        await using HeldLock held = await deployment.Client.Locks.AcquireAsync("/locks/migrate");
+        await using Window window = await deployment.OpenAsync(browser, "leases", Deployment.Alice);
+        await window.SeesAsync("Not all leases were read, so there may be other locks.");
+        await Expect(window.Page.GetByText("Nobody holds")).ToHaveCountAsync(0);
+        await Expect(window.Page.GetByText("/locks/migrate")).ToHaveCountAsync(0);
+    }
+
+    [BrowserFact]
+    public async Task A_user_sees_all_readable_parts_at_once_also_as_the_user_of_tenetctl()
+    {
+        await using TenetMember member = await Browser.StartMemberAsync();
+        await using TenetClient client = member.CreateClient();
+        foreach (string key in new[] { "/app/a", "/app/b/c", "/shared/motd", "/shared/secret", "/zone/1" })
+            await client.Kv.PutAsync(key, "text of " + key);
+        await client.Auth.AddUserAsync("root", "secret");
+        await client.Auth.AddRoleAsync("root");
+        await client.Auth.GrantRoleAsync("root", "root");
+        await client.Auth.AddUserAsync("alice", "wonder");
+        await client.Auth.AddRoleAsync("app");
+        foreach (KeyRange range in new[] { KeyRange.Prefix("/app/"), KeyRange.Prefix("/app/b/"), KeyRange.Single("/shared/motd"), KeyRange.From("/z") })
+            await client.Auth.GrantPermissionAsync("app", Permission.Types.Type.Read, range);
+        await client.Auth.GrantRoleAsync("alice", "app");
+        await client.Auth.EnableAsync();
+
+        await using ServedConsole console = new(["--endpoints", member.Urls[0], "--write", "--user", "alice:wonder", "--command-timeout=30s", "--dial-timeout=30s"]);
+        await using Window window = await browser.OpenAsync(console.Url);
+        await window.SeesAsync("4 keys that alice may read");
+        await window.Row("/shared/").ClickAsync();
+        await window.Row("motd").ClickAsync();
+        await window.SeesAsync("text of /shared/motd");
+        await Expect(window.Button("Edit")).ToHaveCountAsync(0);
+        await window.Page.GetByLabel("Separator of folders").SelectOptionAsync("Plain list");
+        await Expect(window.Page.GetByRole(AriaRole.Treeitem).Locator(".name")).ToHaveTextAsync(["/app/a", "/app/b/c", "/shared/motd", "/zone/1"]);
+        await window.GoToAsync("users");
+        await window.SeesAsync("You are alice.");
+        await Expect(window.Button("Sign out")).ToHaveCountAsync(0);
     }
 
     [BrowserFact]
@@ -108,7 +169,7 @@ public sealed class PeopleTests(Browser browser)
         await using Window window = await browser.OpenAsync(member.Urls[0], "keys//app/mine");
         await window.SignInAsync("alice", "wonder");
         await Expect(window.Button("Edit")).ToBeVisibleAsync();
-        await window.Button("/app/…").ClickAsync();
+        await window.SeesAsync("2 keys that alice may read");
         await window.Row("shared").ClickAsync();
         await window.SeesAsync("version 1");
         await Expect(window.Button("Edit")).ToHaveCountAsync(0);

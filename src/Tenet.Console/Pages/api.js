@@ -17,6 +17,9 @@ export function actAs(name) {
   user = name;
 }
 
+/** Whether somebody has signed in on this page, and can sign out. */
+export const isSignedIn = () => token !== '';
+
 /** Permissions of a role: { type, from, end } in bytes. The end is empty for one key, and "\0" for the end of all keys. */
 export const permissionsOf = role => (role.perm ?? []).map(({ permType = 'READ', key = '', range_end = '' }) => ({ type: permType, from: atob(key), end: atob(range_end) }));
 
@@ -78,6 +81,7 @@ export async function send(path, body, signal = undefined) {
   try {
     const answer = JSON.parse(text);
     refusal = new Refusal((answer.message || answer.error?.message || answer.error || text).replace(/^etcdserver: /, ''), answer.code ?? answer.error?.code ?? answer.error?.grpc_code);
+    refusal.option = answer.option;
   } catch {
     // A proxy answers with a page of markup.
     const said = text.trim().startsWith('<') ? '' : text.trim();

@@ -1,5 +1,7 @@
 // Elements are made by calls. Text is always added as text, so no key or value can become markup.
 
+import { clusterName } from './cluster-name.js';
+
 const icons = {
   overview: 'M4 4h7v9H4zM15 4h5v5h-5zM15 13h5v7h-5zM4 17h7v3H4z',
   keys: 'M3 6h6M3 12h6M3 18h6M13 6h8M13 12h8M13 18h8',
@@ -23,6 +25,7 @@ const icons = {
   pause: 'M8 5v14M16 5v14',
   play: 'M7 5l12 7-12 7z',
   save: 'M12 4v11M7 11l5 5 5-5M4 20h16',
+  select: 'M4 4h16v16H4zM8 12l3 3 5-6',
   restore: 'M4 11a8 8 0 1 1 2 6M4 4v7h7',
 };
 
@@ -101,14 +104,17 @@ export const attempt = action => async (...args) => {
   }
 };
 
+/** Says which cluster a dialog acts on. */
+export const clusterLine = () => h('p', { class: 'of-cluster' }, icon('cluster'), h('span', {}, 'Cluster ', h('b', {}, clusterName())));
+
 /**
- * Asks in a dialog. `submit` may throw: the dialog then shows why and stays. Resolves to what `submit` returned, or to undefined if it was closed.
+ * Asks in a dialog, which names the cluster if it does anything. `submit` may throw: the dialog then shows why and stays. Resolves to what `submit` returned, or to undefined if it was closed.
  */
 export function ask({ title, body = [], yes, submit, isDangerous = false, isWide = false }) {
   return new Promise(resolve => {
     const problem = h('p', { class: 'problem', role: 'alert' });
     const accept = h('button', { type: 'submit', class: isDangerous ? 'danger' : 'primary' }, yes);
-    const form = h('form', { method: 'dialog' }, h('h2', {}, title), ...body, problem,
+    const form = h('form', { method: 'dialog' }, h('h2', {}, title), yes && clusterLine(), ...body, problem,
       h('footer', {}, yes && button(() => dialog.close(), { text: 'Cancel' }), yes ? accept : button(() => dialog.close(), { text: 'Close' })));
     const dialog = h('dialog', { class: isWide ? 'wide' : false, close: () => { dialog.remove(); resolve(undefined); } }, form);
     form.addEventListener('submit', async event => {
@@ -147,8 +153,21 @@ export function download(name, ...parts) {
   setTimeout(() => URL.revokeObjectURL(link.href), 60000);
 }
 
+function copyByCommand(text) {
+  const fill = event => {
+    event.clipboardData.setData('text/plain', text);
+    event.preventDefault();
+  };
+  addEventListener('copy', fill);
+  const isCopied = document.execCommand('copy');
+  removeEventListener('copy', fill);
+  if (!isCopied) throw new Error('The browser does not let this page copy. Select the text and copy it yourself.');
+}
+
 export const copy = attempt(async text => {
-  await navigator.clipboard.writeText(text);
+  // Over plain HTTP, browsers have only the old command.
+  if (navigator.clipboard) await navigator.clipboard.writeText(text);
+  else copyByCommand(text);
   tell('Copied');
 });
 
@@ -163,15 +182,16 @@ export function repaint(element, ...children) {
   if (name) [...element.querySelectorAll('button, a, summary')].find(one => nameOf(one) === name)?.focus();
 }
 
-/** A menu below a button. `itemsOf` is asked for its items when it opens. */
+/** A menu below or above a button. `itemsOf` is asked for its items when it opens. */
 export function menu(title, itemsOf) {
   const list = h('div', { class: 'menu', popover: true, role: 'menu' });
   const opener = button(() => {
     list.replaceChildren(...itemsOf().filter(Boolean).map(({ text, run, isDangerous }) =>
       h('button', { type: 'button', role: 'menuitem', class: isDangerous && 'danger-text', click: () => { list.hidePopover(); run(); } }, text)));
-    const { right, bottom } = opener.getBoundingClientRect();
+    const { top, right, bottom } = opener.getBoundingClientRect();
     list.togglePopover();
-    list.style.top = `${bottom + 4}px`;
+    const fitsBelow = bottom + 4 + list.offsetHeight <= innerHeight;
+    list.style.top = `${fitsBelow ? bottom + 4 : Math.max(8, top - 4 - list.offsetHeight)}px`;
     list.style.left = `${Math.max(8, right - list.offsetWidth)}px`;
     list.querySelector('button')?.focus();
   }, { icon: 'more', title, class: 'quiet', 'aria-haspopup': 'menu' });

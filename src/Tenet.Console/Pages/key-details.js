@@ -1,10 +1,13 @@
 import { call, isUnchanged, put, range, read, remove, transact } from './api.js';
-import { decode, encode, number, show, size, toArray } from './bytes.js';
-import { ask, attempt, button, choice, copy, download, h, isInUse, menu, tell, tellProblem } from './dom.js';
-import { showChanges } from './diff.js';
+import { decode, number, show, size, toArray } from './bytes.js';
+import { attempt, button, choice, copy, download, h, isInUse, menu, tell, tellProblem } from './dom.js';
 import { moveKey } from './key-actions.js';
+import { editValue } from './key-editing.js';
 import { KeyHistory } from './key-history.js';
+import { rollBackScope } from './key-rollback.js';
+import { linkToKey } from './links.js';
 import { mayWrite, mayWriteSome } from './rights.js';
+import { timeOfRevision } from './times.js';
 import { copyOf, formsOf, showValue } from './values.js';
 
 /** The key that is open: its value, its history, and what can be done with it. */
@@ -19,8 +22,6 @@ export class KeyDetails {
   #tab = 'value';
   #history = null;
   #editor = null;
-  /** The text in the editor, if it has changed. */
-  #draft = () => '';
   /** The key whose value is on the screen. */
   #shown = null;
   #body = h('div', { class: 'body' });
@@ -30,6 +31,7 @@ export class KeyDetails {
     Object.assign(this, { changed, closed, atRevision });
     // Whoever writes goes on.
     addEventListener('signed-in', () => this.#editor || this.open(this.#key, this.#atRevision));
+    addEventListener('keys-changed', () => this.hear(-1));
     this.#paint();
   }
 
@@ -45,18 +47,18 @@ export class KeyDetails {
     else await this.#read();
   }
 
-  /** Reads the key again if the store has changed since. */
+  /** Reads the key again if the store has changed since. The revision is -1 if it is not known. */
   async hear(revision) {
     const isMissing = this.#record === undefined;
-    if (this.#key === null || (!isMissing && (this.#atRevision || revision === this.heard))) return;
+    if (this.#key === null || (!isMissing && (this.#atRevision || (revision > 0 && revision === this.heard)))) return;
     try {
       const now = (await range(this.#key, { keys_only: true })).records[0]?.revision ?? 0;
       // What somebody is about to press stays.
       if (isInUse(this.element)) return;
       this.heard = revision;
       if (!isMissing && now === (this.#record?.revision ?? 0)) return;
-      if (this.#editor) this.#warn();
-      else if (this.#tab === 'value') await this.#read();
+      if (this.#editor) this.#editor.warn();
+      else await Promise.all([this.#history?.refresh(), this.#read()]);
     } catch {
       // The next look tells it again.
     }
@@ -74,7 +76,7 @@ export class KeyDetails {
   }
 
   leaveField(event) {
-    if (this.#editor?.contains(event.target)) this.#stopEditing();
+    if (this.#editor?.element.contains(event.target)) this.#stopEditing();
     return this.element.contains(event.target);
   }
 
@@ -107,15 +109,17 @@ export class KeyDetails {
     const tabs = h('div', { class: 'tabs', role: 'tablist' }, [['value', 'Value'], ['history', 'History']].map(([name, title]) =>
       h('button', { type: 'button', role: 'tab', 'aria-selected': String(this.#tab === name), click: () => this.#turnTo(name) }, title)));
     const fact = (name, value, title = undefined) => h('span', { class: 'fact', title }, h('span', {}, name), ' ', value);
+    const dated = revision => h('b', {}, number(revision), timeOfRevision(revision));
     this.element.replaceChildren(
       h('header', {},
         h('div', { class: 'title' }, button(() => this.closed(), { icon: 'back', title: 'Back to the list', class: 'quiet only-narrow' }), h('h1', {}, show(key)),
           button(() => copy(show(key)), { icon: 'copy', title: 'Copy the key', class: 'quiet' })),
         record ? h('div', { class: 'facts' },
-          fact('size', size(record.value.length)), fact('revision', number(record.revision), 'Revision of the last change'), fact('created', number(record.created), 'Revision at which the key was created'),
-          fact('version', number(record.version), 'Number of writes since it was created'), record.lease && this.#leaseOf(record),
+          fact('size', size(record.value.length)), fact('revision', dated(record.revision), 'Revision of the last change'), fact('created', dated(record.created), 'Revision at which the key was created'),
+          fact('version', number(record.version), 'Number of writes since it was created'), record.lease !== '' && this.#leaseOf(record),
           this.#atRevision > 0 && h('span', { class: 'tag' }, `as of revision ${number(this.#atRevision)}`)) : h('div', { class: 'facts' }, '\u00a0'),
-        h('div', { class: 'bar' }, tabs, h('span', { class: 'grow' }), record && this.#actions(record))),
+        h('div', { class: 'bar' }, tabs, h('span', { class: 'grow' }),
+          record ? this.#actions(record) : record === null && mayWrite(key) && button(() => this.#rollBack(), { icon: 'restore', text: 'Roll back…' }))),
       this.#body);
     if (this.#tab === 'history') this.#showHistory();
     else this.#showValue();
@@ -137,6 +141,7 @@ export class KeyDetails {
         { text: 'Save as a file', run: () => download(show(record.key).split('/').at(-1) || 'value', toArray(record.value)) },
         mayWriteSome() && { text: 'Copy to…', run: () => this.#move(record, false) },
         isWritable && { text: 'Move to…', run: () => this.#move(record, true) },
+        isWritable && { text: 'Roll back…', run: () => this.#rollBack() },
         isWritable && { text: 'Delete', isDangerous: true, run: () => this.#delete() },
       ]),
     ];
@@ -177,60 +182,34 @@ export class KeyDetails {
     value.scrollTop = top ?? 0;
   }
 
-  #edit() {
+  #edit = attempt(async () => {
     if (this.#editor || this.#atRevision || !this.#record) return;
-    this.#tab = 'value';
-    this.#paint();
+    this.#turnTo('value');
     const record = this.#record;
-    const text = decode(record.value);
-    if (text === null) {
-      tell('This value is no text. Import a JSON file that has it as "base64:…", or write it with a program.', undefined, { isProblem: true });
-      return;
-    }
-    // JSON is edited as it is shown, and saved as it is written then.
-    const shown = this.#form === 'json' ? copyOf(record.value, 'json') : text;
-    const area = h('textarea', { class: 'editor', spellcheck: 'false', 'aria-label': 'New value', value: shown });
-    // The browser makes all ends of lines the same.
-    const end = shown.includes('\r\n') ? '\r\n' : '\n';
-    const written = () => area.value.replaceAll('\n', end);
-    const before = written();
-    this.#draft = () => written() === before ? '' : written();
-    const editor = h('div', { class: 'editing' },
-      h('div', { class: 'notice', hidden: before === shown }, 'The lines of this value end in different ways. Saving makes them all end in the same way.'),
-      h('div', { class: 'bar' }, h('span', { class: 'hint' }, h('kbd', {}, 'Ctrl Enter'), ' saves, ', h('kbd', {}, 'Esc'), ' cancels'), h('span', { class: 'grow' }),
-        button(() => this.#stopEditing(), { text: 'Cancel' }), button(() => save(), { text: 'Save', class: 'primary' })), area);
-    this.#editor = editor;
-    let isSaving = false;
-    const save = attempt(async () => {
-      if (isSaving) return;
-      isSaving = true;
-      try {
-        if (this.#form === 'json') JSON.parse(area.value);
-        const value = encode(written());
-        const revision = await transact([isUnchanged(record.key, record.revision)], [put(record.key, value, { ignore_lease: true })]);
-        if (revision) tell('Saved', { text: 'Undo', run: () => this.#restore(record.key, record.value, revision) });
-        else if (!await this.#settle(record.key, value)) return;
+    if (decode(record.value) === null) throw new Error('This value is no text. Export it, change the file and import that, or write the value with a program.');
+    const editor = await editValue(record, {
+      isJson: this.#form !== 'text' && formsOf(record.value).some(([name]) => name === 'json'),
+      left: () => this.#stopEditing(),
+      saved: async revision => {
+        tell('Saved', revision ? { text: 'Undo', run: () => this.#restore(record.key, record.value, revision) } : undefined);
         // Another key may have been opened meanwhile.
         if (this.#editor === editor) {
           this.#editor = null;
           await this.#read();
         }
         this.changed();
-      } finally {
-        isSaving = false;
-      }
+      },
     });
-    area.addEventListener('keydown', event => {
-      if (event.key === 'Enter' && (event.ctrlKey || event.metaKey)) save();
-    });
-    this.#body.replaceChildren(this.#editor);
-    area.focus();
-    area.setSelectionRange(0, 0);
-  }
+    // The editor's code takes a moment to load.
+    if (this.#editor || this.#key !== record.key || this.#tab !== 'value') return;
+    this.#editor = editor;
+    this.#body.replaceChildren(editor.element);
+    editor.focus();
+  });
 
   /** Whoever leaves the editor by mistake can still have the text. */
   #leaveEditor() {
-    const text = this.#editor && this.#draft();
+    const text = this.#editor?.draft();
     this.#editor = null;
     if (text) tell(`${show(this.#key)} was not saved`, { text: 'Copy my text', run: () => copy(text) });
   }
@@ -241,25 +220,8 @@ export class KeyDetails {
     this.#read();
   }
 
-  #warn() {
-    const notice = this.#editor.querySelector('.notice');
-    notice.hidden = false;
-    notice.textContent = 'Somebody has changed this key since you began. Save shows you both values.';
-  }
-
-  /** Somebody else was faster: shows the difference, and lets the person decide. */
-  async #settle(key, mine) {
-    const theirs = await read(key);
-    return ask({
-      title: 'Somebody has changed this key meanwhile',
-      isWide: true,
-      body: [h('p', {}, theirs ? 'What your value would change in theirs:' : 'The key has been deleted. Saving creates it again.'), theirs && showChanges(decode(theirs.value) ?? '', decode(mine))].filter(Boolean),
-      yes: 'Save mine',
-      submit: async () => {
-        if (!await transact([isUnchanged(key, theirs?.revision ?? 0)], [put(key, mine, theirs ? { ignore_lease: true } : {})])) throw new Error('The key has changed again. Close this and save once more.');
-        return true;
-      },
-    });
+  #rollBack() {
+    return rollBackScope({ prefixes: [], keys: [this.#key] }, this.#atRevision ? String(this.#atRevision) : '');
   }
 
   /** Writes an old value again if the key still is as somebody saw it: with its last change at a revision, or 0 if it did not exist. */
@@ -286,6 +248,9 @@ export class KeyDetails {
   });
 
   async #move(record, isMoved) {
-    if (await moveKey(record, isMoved) !== undefined) this.changed();
+    const key = await moveKey(record, isMoved);
+    if (key === undefined) return;
+    this.changed();
+    if (isMoved) location.hash = linkToKey(key);
   }
 }

@@ -1,5 +1,5 @@
-import { range } from './api.js';
 import { endOfPrefix } from './bytes.js';
+import { readableRange } from './readable.js';
 
 const pageMax = 1000;
 
@@ -11,6 +11,7 @@ export class KeyList {
   revision = 0;
   length = 0;
   separator = '';
+  isLoaded = false;
   #rows = new Map();
   /** What is known of the order, sorted: { index, key } says that `index` keys come before `key`. */
   #marks = [];
@@ -32,6 +33,7 @@ export class KeyList {
       const page = await this.#range(this.prefix, end, 200);
       this.revision ||= page.revision;
       this.length = page.count;
+      this.isLoaded = true;
       this.#marks = [{ index: 0, key: this.prefix }, { index: page.count, key: end }];
       this.#take(0, page.records);
       this.changed();
@@ -52,6 +54,12 @@ export class KeyList {
   find({ key }) {
     for (const [index, row] of this.#rows) if (row.key === key) return index;
     return -1;
+  }
+
+  /** The index of a key, which need not have been read; -1 if it does not exist. */
+  async locate(key) {
+    const { count, records } = await this.#range(key, endOfPrefix(this.prefix), 1);
+    return records[0]?.key === key ? this.length - count : -1;
   }
 
   /** Reads what a visible part of the list lacks. Whoever scrolls on meanwhile does not wait for it. */
@@ -101,7 +109,7 @@ export class KeyList {
   }
 
   #range(from, end, limit) {
-    return range(from, { end, limit, keys_only: true, revision: this.revision, signal: this.#stop.signal });
+    return readableRange(from, { end, limit, keys_only: true, revision: this.revision, signal: this.#stop.signal });
   }
 
   #fail(failure) {

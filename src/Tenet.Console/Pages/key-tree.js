@@ -1,7 +1,11 @@
-import { range } from './api.js';
 import { decode, endOfPrefix, show } from './bytes.js';
+import { readableRange } from './readable.js';
+import { isSecret } from './secrets.js';
 
 const pageMax = 5000;
+
+// To find a key in a larger folder, the page lists that key alone.
+const locatedMax = 50_000;
 
 // How much is read at once while values are searched.
 const bytesWanted = 2_000_000;
@@ -19,6 +23,7 @@ export class KeyTree {
   count = 0;
   matches = 0;
   scanned = 0;
+  isLoaded = false;
   #stop = new AbortController();
   #counting = [];
   #counters = 0;
@@ -58,6 +63,17 @@ export class KeyTree {
     return this.rows.findIndex(one => one.folder === folder && one.key === key && !one.end);
   }
 
+  /** Opens the folders around a key and reads up to it. Resolves to its index, to -1 if it does not exist, and to null if it is too far down. */
+  async locate(key) {
+    const holds = row => row.end ? row.from <= key && (row.end === '\0' || key < row.end) : row.folder && !row.isOpen && key.startsWith(row.folder);
+    for (const most = this.rows.length + locatedMax; this.rows.length < most;) {
+      const row = this.rows.find(holds);
+      if (!row || this.refusal || this.#stop.signal.aborted) return this.find({ key });
+      await (row.end ? this.read(row, 2000) : this.toggle(row));
+    }
+    return null;
+  }
+
   /** Opens or closes a folder. */
   async toggle(row) {
     const at = this.rows.indexOf(row);
@@ -86,17 +102,21 @@ export class KeyTree {
   }
 
   /** Reads the keys that a row stands for, some at least. */
-  async read(row) {
-    if (row.isReading) return;
+  read(row, wanted = this.text ? 1 : 200) {
+    if (!row.isReading) row.reading = this.#read(row, wanted);
+    return row.reading;
+  }
+
+  async #read(row, wanted) {
     row.isReading = true;
     try {
       const found = [];
-      const wanted = this.text ? 1 : 200;
       let limit = this.text && !this.searchesValues ? pageMax : 100;
       do {
-        const page = await range(row.from, { end: row.end, limit, keys_only: !this.searchesValues, revision: this.revision, signal: this.#stop.signal });
+        const page = await readableRange(row.from, { end: row.end, limit, keys_only: !this.searchesValues, revision: this.revision, signal: this.#stop.signal });
         this.revision ||= page.revision;
         if (row.from === this.prefix) this.count = page.count;
+        this.isLoaded = true;
         this.scanned += page.records.length;
         const before = found.length;
         for (const record of page.records) this.#take(record, row, found);
@@ -152,6 +172,7 @@ export class KeyTree {
   #matchIn(value) {
     const text = decode(value) ?? value;
     const at = text.toLowerCase().indexOf(this.text);
+    if (at >= 0 && isSecret(value)) return 'in a Secret';
     return at < 0 ? null : `${at > 12 ? '…' : ''}${text.slice(Math.max(0, at - 12), at + 80)}`.replace(/\s+/g, ' ');
   }
 
@@ -166,7 +187,7 @@ export class KeyTree {
     this.#counters++;
     try {
       for (let row = this.#counting.pop(); row; row = this.#counting.pop()) {
-        row.count = (await range(row.folder, { end: endOfPrefix(row.folder), count_only: true, revision: this.revision, signal: this.#stop.signal })).count;
+        row.count = (await readableRange(row.folder, { end: endOfPrefix(row.folder), count_only: true, revision: this.revision, signal: this.#stop.signal })).count;
         this.changed();
       }
     } catch {

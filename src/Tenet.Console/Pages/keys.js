@@ -1,11 +1,18 @@
 import { codes, user } from './api.js';
-import { encode, fromAddress, number, show, toAddress, typed } from './bytes.js';
-import { attempt, button, h, icon, isInUse, menu, tellProblem } from './dom.js';
+import { encode, endOfPrefix, fromAddress, number, show, typed } from './bytes.js';
+import { attempt, button, h, icon, isInUse, menu, tell, tellProblem } from './dom.js';
 import { KeyDetails } from './key-details.js';
-import { deletePrefix, exportPrefix, importKeys, newKey } from './key-actions.js';
+import { newKey } from './key-actions.js';
+import { PlaceBar, placeActions } from './key-place.js';
+import { readLeasesOf } from './key-leases.js';
 import { KeyList } from './key-list.js';
+import { isCompacted, keysText } from './key-scope.js';
+import { KeySelection } from './key-selection.js';
 import { KeyTree } from './key-tree.js';
+import { linkToKey, linkToPrefix, prefixOfLink } from './links.js';
+import { mayReadAll } from './readable.js';
 import { mayWriteSome, only, readableParts } from './rights.js';
+import { revisionOf, timeOfRevision } from './times.js';
 import { steps, VirtualList } from './virtual-list.js';
 
 export const create = () => new KeysView();
@@ -19,6 +26,12 @@ class KeysView {
   #seen = 0;
   #isPainting = false;
   #newest = 0;
+  /** The revision that somebody wants to see; 0 for now. */
+  #at = 0;
+  #selection = new KeySelection();
+  #placeBar = new PlaceBar(this.#selection, () => this.#paint());
+  /** A key that a link has opened, until the list has moved to it. */
+  #linked = null;
 
   constructor() {
     const restart = () => this.#restart();
@@ -28,7 +41,8 @@ class KeysView {
       [['/', 'Folders by /'], [':', 'Folders by :'], ['.', 'Folders by .'], ['-', 'Folders by -'], ['', 'Plain list']].map(([value, text]) => h('option', { value }, text)));
     this.#where = h('select', { 'aria-label': 'Where to search', hidden: true, change: restart }, h('option', { value: '' }, 'In keys'), h('option', { value: 'values' }, 'In keys and values'));
     this.#revision = h('input', {
-      class: 'revision', inputmode: 'numeric', pattern: '[0-9]*', placeholder: 'now', 'aria-label': 'Revision', title: 'Shows the keys as they were at a revision; empty for now', change: restart,
+      class: 'revision', placeholder: 'now', 'aria-label': 'As of', autocomplete: 'off', change: () => this.#travel(),
+      title: 'Shows the keys as they were at a revision or a time, such as 1234, 5m or 14:05; empty for now',
     });
     this.#status = h('span', { class: 'count', role: 'status' });
     this.#refresh = button(restart, { icon: 'refresh', title: 'Read again (r)', class: 'quiet' });
@@ -36,8 +50,8 @@ class KeysView {
       rowHeight: 28, role: 'tree', 'aria-label': 'Keys',
       make: () => h('div', { role: 'treeitem', class: 'key-row' }),
       fill: (row, index) => this.#fill(row, index),
-      chosen: row => this.#choose(row),
-      seen: (first, last) => this.#tree?.see(first, last),
+      chosen: (row, event) => this.#click(row, event),
+      seen: (first, last) => this.#see(first, last),
     });
     this.#list.element.addEventListener('focus', () => {
       if (this.#cursor < 0 && this.#list.element.matches(':focus-visible')) this.#move(Math.max(0, this.#tree.find({ key: this.#selected })));
@@ -47,25 +61,25 @@ class KeysView {
       closed: () => { location.hash = 'keys'; },
       atRevision: revision => {
         this.#revision.value = revision;
-        restart();
+        this.#travel();
       },
     });
     this.element = h('section', { class: 'keys' },
       h('div', { class: 'browser' },
         h('div', { class: 'bar' }, h('label', { class: 'with-icon grow' }, icon('search'), this.#prefix), this.#text),
-        h('div', { class: 'bar small' }, this.#separator, this.#where, h('label', { class: 'at' }, h('span', {}, 'at revision '), this.#revision), h('span', { class: 'grow' }), this.#refresh,
+        h('div', { class: 'bar small' }, this.#separator, this.#where, h('label', { class: 'at' }, h('span', {}, 'as of '), this.#revision), h('span', { class: 'grow' }), this.#refresh,
           only(mayWriteSome, button(() => this.#new(), { icon: 'plus', title: 'New key (n)', class: 'quiet' })),
-          menu('More', () => [
-            { text: 'Export as JSON…', run: () => exportPrefix(this.#place, 'json', this.#tree.revision) },
-            { text: 'Export as YAML…', run: () => exportPrefix(this.#place, 'yaml', this.#tree.revision) },
-            mayWriteSome() && { text: 'Import…', run: async () => await importKeys() && restart() },
-            mayWriteSome() && { text: 'Delete all keys with a prefix…', isDangerous: true, run: async () => await deletePrefix(this.#place, restart) && restart() },
-          ])),
-        this.#list.element,
-        h('div', { class: 'foot' }, this.#status)),
+          button(() => this.#turnSelection(), { icon: 'select', title: 'Select several (Space)', class: 'quiet' }),
+          menu('More', () => placeActions(this.#context))),
+        h('div', { class: 'list-area' }, this.#list.element, this.#blank),
+        h('div', {}, this.#placeBar.element, h('div', { class: 'foot' }, this.#status))),
       this.#details.element);
     addEventListener('revision', event => this.#hear(event.detail));
-    addEventListener('signed-in', restart);
+    addEventListener('signed-in', () => {
+      this.#linked = this.#selected;
+      restart();
+    });
+    addEventListener('keys-changed', restart);
     this.#restart();
   }
 
@@ -80,9 +94,35 @@ class KeysView {
   #details;
   #typing;
 
-  /** The revision that somebody wants to see; 0 for now. */
-  get #at() {
-    return Number(this.#revision.value) || 0;
+  #looking;
+  /** Stands in the list while that has no rows. */
+  #blank = h('p', { class: 'empty', hidden: true });
+
+  /** Goes to the revision or time in the field. A time is looked up once, so that reading again shows the same. */
+  async #travel() {
+    const text = this.#revision.value;
+    try {
+      const revision = ['', '0', 'now'].includes(text.trim()) ? 0 : await revisionOf(text);
+      if (text !== this.#revision.value) return;
+      this.#at = revision;
+      this.#restart();
+    } catch (failure) {
+      tellProblem(failure);
+      // The field must not name another time than the list shows.
+      if (text === this.#revision.value) this.#revision.value = this.#at || '';
+    }
+  }
+
+  /** What the actions on many keys start from. */
+  get #context() {
+    const text = this.#text.value.trim();
+    const search = text ? { text, inValues: this.#where.value !== '' } : undefined;
+    return { place: this.#place, revision: this.#at, search, renamed: to => this.#follow(to) };
+  }
+
+  /** Keeps a folder in sight that was renamed. */
+  #follow(folder) {
+    if (!folder.startsWith(typed(this.#prefix.value))) location.hash = linkToPrefix(folder);
   }
 
   /** The prefix that somebody works on: that of the open folder, or that of the list. */
@@ -92,22 +132,50 @@ class KeysView {
   }
 
   show(rest) {
-    const key = rest ? fromAddress(rest) : null;
+    const prefix = prefixOfLink(rest);
+    if (prefix !== null) {
+      this.#prefix.value = show(prefix);
+      this.#text.value = '';
+      this.#revision.value = '';
+      this.#at = 0;
+      this.#restart();
+    }
+    const key = rest && prefix === null ? fromAddress(rest) : null;
     this.element.classList.toggle('has-key', key !== null);
     if (key === this.#selected) return;
     this.#selected = key;
-    if (key !== null) this.#openFoldersOf(key);
     this.#details.open(key, this.#at);
     this.#paint();
+    this.#linked = key;
+    if (key === null) return;
+    if (this.#next === this.#tree && this.#tree.find({ key }) >= 0) {
+      this.#reveal();
+      return;
+    }
+    // The key is newer than the list, or the search hides it.
+    if (!key.startsWith(typed(this.#prefix.value))) this.#prefix.value = '';
+    this.#text.value = '';
+    this.#restart();
   }
 
-  /** Makes a key visible that was opened by its address. */
-  #openFoldersOf(key) {
-    const { separator } = this.#next;
-    if (!separator || this.#next.find({ key }) >= 0) return;
-    const before = this.#opened.size;
-    for (let at = key.indexOf(separator, 1); at > 0; at = key.indexOf(separator, at + separator.length)) this.#opened.add(key.slice(0, at + separator.length));
-    if (this.#opened.size > before) this.#restart();
+  /** Moves the list to the key that a link has opened. */
+  async #reveal() {
+    const [key, tree] = [this.#linked, this.#tree];
+    if (key === null || !tree.isLoaded) return;
+    const found = tree.find({ key });
+    const index = found >= 0 || tree.text ? found : await tree.locate(key).catch(() => -1);
+    if (key !== this.#linked || tree !== this.#next) return;
+    if (index === null) {
+      this.#prefix.value = show(key);
+      this.#restart();
+      return;
+    }
+    this.#linked = null;
+    if (index < 0) return;
+    this.#cursor = index;
+    this.#list.length = tree.length;
+    this.#list.centre(index);
+    this.#paint();
   }
 
   press(event) {
@@ -115,6 +183,17 @@ class KeysView {
     const isInDetails = this.#details.element.contains(event.target);
     if (steps[event.key] && !isInDetails) {
       this.#move(this.#cursor + steps[event.key]);
+      return true;
+    }
+
+    if (event.key === ' ' && event.target === this.#list.element && row) {
+      this.#selection.toggle(row);
+      this.#paint();
+      return true;
+    }
+    if (this.#selection.isOn && !isInDetails && ['Delete', 'Escape'].includes(event.key)) {
+      if (event.key === 'Delete') this.#placeBar.deleteSelected();
+      else this.#turnSelection();
       return true;
     }
 
@@ -163,10 +242,12 @@ class KeysView {
           return;
         }
         const isPartial = failure.code === codes.denied && user;
-        if (!isPartial && !isRepeated) tellProblem(failure);
+        const isPast = failure.code === codes.outOfRange;
+        if (!isPartial && !isRepeated && !isPast) tellProblem(failure);
         tree.isToRepeat = failure.code === codes.unavailable;
         tree.refusal = isPartial ? readableParts(user, from => { this.#prefix.value = show(from); this.#restart(); }) : [failure.message];
-        if (this.#tree === tree) this.#tell();
+        if (isPast) tree.refusal = [`Revision ${number(settings.revision)} ${isCompacted(failure) ? 'is compacted. "What changed" and "Roll back" can read it from an archive' : 'is in the future'}.`];
+        if (this.#tree === tree) this.#paint();
       },
     });
     this.#next?.stop();
@@ -185,8 +266,12 @@ class KeysView {
       this.#newest = Math.max(this.#newest, tree.revision);
       this.#paint();
     };
-    if (!isSame) take();
-    tree.start().then(() => tree.isToRepeat || take());
+    if (!isSame || !this.#tree.isLoaded) take();
+    tree.start().then(() => {
+      if (tree.isToRepeat) return;
+      take();
+      if (this.#tree === tree) this.#reveal();
+    });
   }
 
   #next;
@@ -198,7 +283,12 @@ class KeysView {
     this.#isPainting = true;
     queueMicrotask(() => {
       this.#isPainting = false;
-      this.#list.length = this.#tree.length;
+      const { length, isLoaded, refusal, text } = this.#tree;
+      this.#list.length = isLoaded ? length : 0;
+      this.#blank.hidden = this.#list.length > 0;
+      this.#blank.textContent = refusal ? 'The list could not be read.' : !isLoaded ? 'Reading…' : text ? 'Nothing was found.' : 'There is nothing to list.';
+      this.#list.element.classList.toggle('selecting', this.#selection.isOn);
+      this.#placeBar.show(this.#context);
       this.#tell();
     });
   }
@@ -210,10 +300,16 @@ class KeysView {
       return;
     }
 
-    const { text, scanned, count, matches, revision, length, isReading } = this.#tree;
+    const { prefix, text, scanned, count, matches, revision, isReading, isLoaded } = this.#tree;
+    if (!isLoaded) {
+      this.#status.replaceChildren();
+      return;
+    }
+
     const behind = this.#at ? 0 : this.#newest - revision;
-    const what = text ? `${number(matches)} of ${number(scanned)} keys${isReading ? ', searching' : ''}` : count === 1 ? '1 key' : `${number(count)} keys`;
-    this.#status.replaceChildren(length === 0 && !text ? 'No keys' : what, revision ? ` at revision ${number(revision)}` : '',
+    const rest = isReading ? ', searching' : scanned < count ? ` (scroll to search ${number(count - scanned)} more)` : '';
+    const what = text ? `${number(matches)} of ${number(scanned)} keys${rest}` : count === 0 ? 'No keys' : keysText(count);
+    this.#status.replaceChildren(what, mayReadAll(prefix, endOfPrefix(prefix)) ? '' : ` that ${user} may read`, revision ? ` at revision ${number(revision)}` : '', this.#at ? timeOfRevision(revision) : '',
       ...revision && behind > 0 ? [' · ', button(() => this.#restart(), { text: `${number(behind)} ${behind === 1 ? 'revision' : 'revisions'} behind, read again`, class: 'link' })] : []);
   }
 
@@ -223,6 +319,16 @@ class KeysView {
     if (this.#next.isToRepeat) this.#restart();
     else this.#tell();
     if (!this.#at) this.#details.hear(revision);
+  }
+
+  #see(first, last) {
+    const tree = this.#tree;
+    tree?.see(first, last);
+    clearTimeout(this.#looking);
+    this.#looking = setTimeout(async () => {
+      const rows = Array.from({ length: last - first }, (_, i) => tree.at(first + i));
+      if (await readLeasesOf(rows, tree)) this.#paint();
+    }, 150);
   }
 
   #fill(element, index) {
@@ -243,19 +349,49 @@ class KeysView {
     const name = show(row.name) || '(empty)';
     const twisty = isFolder ? icon('chevron') : h('span', { class: 'leaf' });
     twisty.style.marginLeft = `${row.depth * 16}px`;
-    element.replaceChildren(twisty, h('span', { class: 'name' }, name),
+    if (this.#selection.isOn) element.setAttribute('aria-checked', String(this.#selection.has(row)));
+    else element.removeAttribute('aria-checked');
+    element.replaceChildren(this.#selection.isOn ? h('span', { class: 'box' }) : '', twisty, h('span', { class: 'name' }, name),
       row.found ? h('span', { class: 'found' }, row.found) : '',
       row.lease ? h('span', { class: 'leased' }, icon('clock')) : '',
       h('span', { class: 'note' }, isFolder ? (row.count ? number(row.count) : '') : `rev ${number(row.revision)}`));
     return row;
   }
 
+  /** While several are selected, a click on a folder opens it, unless it is on its box. */
+  #click(row, event) {
+    const isOnBox = event.clientX - this.#list.element.getBoundingClientRect().left < 36;
+    const picks = event.ctrlKey || event.metaKey || (this.#selection.isOn && (row.key !== undefined || isOnBox));
+    if (!picks && !event.shiftKey) {
+      this.#choose(row);
+      return;
+    }
+    const index = this.#tree.find(row);
+    if (event.shiftKey && index >= 0 && this.#cursor >= 0) this.#selectRows(Math.min(index, this.#cursor), Math.max(index, this.#cursor));
+    else this.#selection.toggle(row);
+    this.#cursor = index;
+    this.#paint();
+  }
+
+  /** An open folder is not taken as a whole, since some of its rows may lie outside. */
+  #selectRows(first, last) {
+    const rows = Array.from({ length: last - first + 1 }, (_, i) => this.#tree.at(first + i));
+    if (rows.includes(undefined)) tell('Some rows in between have not been read. Scroll through them first, or use a prefix.', undefined, { isProblem: true });
+    else for (const row of rows) if (!row.isOpen) this.#selection.add(row);
+  }
+
+  #turnSelection() {
+    if (this.#selection.isOn) this.#selection.end();
+    else this.#selection.isOn = true;
+    this.#paint();
+  }
+
   /** Opens a key, or opens or closes a folder. The list may have been read again since the row was pressed. */
   #choose(row) {
     this.#cursor = this.#tree.find(row);
-    if (row.key !== undefined) location.hash = `keys/${toAddress(row.key)}`;
+    if (row.key !== undefined) location.hash = linkToKey(row.key);
     else if (this.#cursor >= 0) this.#tree.toggle(this.#tree.at(this.#cursor));
-    this.#list.refresh();
+    this.#paint();
   }
 
   #move(to) {
@@ -264,6 +400,7 @@ class KeysView {
     this.#cursor = Math.max(0, Math.min(last, to));
     this.#list.reveal(this.#cursor);
     this.#list.refresh();
+    this.#placeBar.show(this.#context);
   }
 
   /** Closes a folder, or goes to the one around. */
@@ -285,6 +422,6 @@ class KeysView {
     const key = await newKey(this.#place);
     if (key === undefined) return;
     this.#restart();
-    location.hash = `keys/${toAddress(key)}`;
+    location.hash = linkToKey(key);
   });
 }

@@ -1,50 +1,44 @@
-import { call, codes, range } from './api.js';
-import { decode, endOfPrefix, number, show, toAddress } from './bytes.js';
+import { call } from './api.js';
+import { decode, number, show } from './bytes.js';
 import { ask, attempt, button, h, isInUse, repaint, table } from './dom.js';
+import { hex, readLease, readLeases, readLocks } from './lease-reading.js';
+import { linkToKey } from './links.js';
 import { mayWrite, mayWriteSome } from './rights.js';
 
-// Each lease is a question of its own.
-const askedMax = 500;
-
-const hex = id => BigInt(id).toString(16);
+const shownMax = 500;
 
 export const create = () => new LeasesView();
 
-/** A lease with its keys; null if the user may not read them. If it has ended, the time left is negative. */
-async function read(ID) {
-  try {
-    const { TTL = 0, grantedTTL = 0, keys = [] } = await call('lease/timetolive', { ID, keys: true });
-    return { id: ID, left: Number(TTL), granted: Number(grantedTTL), keys: keys.map(atob) };
-  } catch (failure) {
-    if (failure.code === codes.denied) return null;
-    throw failure;
-  }
-}
+const linkTo = (key, text = show(key)) => h('a', { class: 'mono', href: linkToKey(key) }, text);
 
-const linkTo = (key, text = show(key)) => h('a', { class: 'mono', href: `#keys/${toAddress(key)}` }, text);
+const panel = text => h('p', { class: 'panel empty' }, text);
+
+const hint = text => h('p', { class: 'hint' }, text);
 
 /** Leases with their keys, and the locks and elections that are made of them. */
 class LeasesView {
   #locks = h('div');
   #leases = h('div');
   #timer = 0;
+  #stop = new AbortController();
   /** The lists that are open. */
   #opened = new Set();
 
   constructor() {
     this.element = h('section', { class: 'page' },
       h('header', {}, h('h1', {}, 'Locks and elections')), this.#locks, h('header', {}, h('h1', {}, 'Leases')), this.#leases);
-    addEventListener('signed-in', () => this.#look());
+    addEventListener('signed-in', () => this.element.isConnected && this.#look());
   }
 
   show() {
-    clearInterval(this.#timer);
-    this.#timer = setInterval(() => document.hidden || this.#look(true), 5000);
-    this.#look();
+    this.#locks.replaceChildren(panel('Reading…'));
+    this.#leases.replaceChildren(panel('Reading…'));
+    this.#look(false, (read, count) => { this.#leases.firstChild.textContent = `Reading: ${number(read)} of ${number(count)} leases…`; });
   }
 
   hide() {
-    clearInterval(this.#timer);
+    clearTimeout(this.#timer);
+    this.#stop.abort();
   }
 
   press(event) {
@@ -52,48 +46,51 @@ class LeasesView {
     return event.key === 'r';
   }
 
-  #look = attempt(async (isByTimer = false) => {
-    const { leases: ids = [] } = await call('lease/leases');
-    const answers = await Promise.all(ids.slice(0, askedMax).map(({ ID }) => read(ID)));
-    const hidden = answers.filter(answer => answer === null).length;
-    const leases = answers.filter(lease => lease?.left >= 0).sort((a, b) => a.left - b.left);
-    const locks = await this.#locksOf(leases);
-    if (isByTimer && isInUse(this.element)) return;
-    this.#showLocks(locks);
-    repaint(this.#leases, ...[leases.length === 0 ? hidden === 0 && h('p', { class: 'panel empty' }, 'There are no leases. A lease deletes its keys when nobody renews it.') : table(
-      ['Lease', 'Time left', 'Keys', ''],
-      leases.map(lease => [h('span', { class: 'mono' }, hex(lease.id)), this.#timeOf(lease), lease.keys.length === 0 ? 'none' : this.#keysOf(lease), this.#end(lease, 'Revoke', 'Whoever holds it is not asked.')])),
-      hidden > 0 && h('p', { class: 'hint' }, `${number(hidden)} more ${hidden === 1 ? 'lease has' : 'leases have'} keys that you may not read.`),
-      ids.length > askedMax && h('p', { class: 'hint' }, `The first ${number(askedMax)} of ${number(ids.length)} leases.`)].filter(Boolean));
-  });
-
-  /**
-   * The locks as { name, holder, lease, waiting }. Whoever waits for a lock or runs for an election has a key that ends with the number of its lease. The
-   * oldest one is the holder. Its lease may be missing, because it has just ended or must not be read.
-   */
-  async #locksOf(leases) {
-    const byId = new Map(leases.map(lease => [lease.id, lease]));
-    const names = new Set();
-    for (const lease of leases) {
-      for (const key of lease.keys) if (key.endsWith('/' + hex(lease.id))) names.add(key.slice(0, key.lastIndexOf('/') + 1));
+  async #look(isByTimer = false, report = () => {}) {
+    this.hide();
+    this.#stop = new AbortController();
+    const { signal } = this.#stop;
+    const start = performance.now();
+    try {
+      if (!isByTimer || !document.hidden) await this.#read(isByTimer, signal, report);
+    } catch (failure) {
+      if (signal.aborted) return;
+      this.#stop.abort();
+      for (const part of [this.#locks, this.#leases]) part.replaceChildren(panel(`This could not be read: ${failure.message}`));
     }
-    const locks = await Promise.all([...names].sort().map(async name => {
-      // Somebody may read one key of a lock and not the others.
-      const { records } = await range(name, { end: endOfPrefix(name), limit: 100, sort_target: 'CREATE', sort_order: 'ASCEND' }).catch(() => ({ records: [] }));
-      const [holder, ...waiting] = records.filter(record => record.lease && record.key.slice(name.length) === hex(record.lease));
-      return { name, holder, waiting, lease: holder && (byId.get(holder.lease) ?? await read(holder.lease)) };
-    }));
-    return locks.filter(lock => lock.holder);
+    // Many leases take long to read, and must not keep the member busy.
+    this.#timer = setTimeout(() => this.#look(true), Math.max(5000, 5 * (performance.now() - start)));
   }
 
-  #showLocks(locks) {
+  async #read(isByTimer, signal, report) {
+    const { leases, hidden, asked, count } = await readLeases(signal, report);
+    const { locks, unread } = await readLocks(leases, signal);
+    signal.throwIfAborted();
+    if (isByTimer && isInUse(this.element)) return;
+    const gaps = [
+      hidden > 0 && `${number(hidden)} more ${hidden === 1 ? 'lease has' : 'leases have'} keys that you may not read.`,
+      asked < count && `Only ${number(asked)} of ${number(count)} leases were read.`,
+    ].filter(Boolean);
+    repaint(this.#locks, ...[
+      locks.length > 0 ? this.#tableOfLocks(locks) : panel(gaps.length > 0 ? 'No lock or election was found in the leases that were read.' : 'Nobody holds a lock or leads an election.'),
+      unread > 0 && hint(`${number(unread)} more locks are not shown.`),
+      gaps.length > 0 && hint('Not all leases were read, so there may be other locks.')].filter(Boolean));
+    repaint(this.#leases, ...[leases.length === 0 ? gaps.length === 0 && panel('There are no leases. A lease deletes its keys when nobody renews it.') : table(
+      ['Lease', 'Time left', 'Keys', ''],
+      leases.slice(0, shownMax).map(lease => [h('span', { class: 'mono' }, hex(lease.id)), this.#timeOf(lease), lease.keys.length === 0 ? 'none' : this.#keysOf(lease), this.#end(lease, 'Revoke', 'Whoever holds it is not asked.')])),
+      leases.length > shownMax && hint(`These are the ${number(shownMax)} of ${number(leases.length)} leases that end first.`), ...gaps.map(hint)].filter(Boolean));
+  }
+
+  /** The holder's lease may be missing, because it has just ended or must not be read. */
+  #tableOfLocks(locks) {
     const linkToOwner = one => linkTo(one.key, (decode(one.value) ?? '').slice(0, 80) || `lease ${hex(one.lease)}`);
-    repaint(this.#locks, locks.length === 0 ? h('p', { class: 'panel empty' }, 'Nobody holds a lock or leads an election.') : table(
-      ['Name', 'Held by', 'Time left', 'Waiting', ''],
-      locks.map(({ name, holder, lease, waiting }) => [
-        h('strong', { class: 'mono' }, show(name.slice(0, -1))), linkToOwner(holder), lease?.left >= 0 && this.#timeOf(lease),
-        waiting.length === 0 ? 'nobody' : this.#fold(name, number(waiting.length), waiting.map(one => h('div', {}, linkToOwner(one)))),
-        lease?.left >= 0 && this.#end(lease, 'Release', 'The holder loses it without being asked, and may still be at work. The next one who waits gets it.')])));
+    const waitersOf = ({ name, waiting, waitingCount, isCounted }) => {
+      if (waitingCount === 0) return isCounted ? 'nobody' : 'not known';
+      return this.#fold(name, `${isCounted ? '' : 'at least '}${number(waitingCount)}`, waiting.map(one => h('div', {}, linkToOwner(one))));
+    };
+    return table(['Name', 'Held by', 'Time left', 'Waiting', ''], locks.map(lock => [
+      h('strong', { class: 'mono' }, show(lock.name.slice(0, -1))), lock.holder ? linkToOwner(lock.holder) : 'not known', lock.lease?.left >= 0 && this.#timeOf(lock.lease), waitersOf(lock),
+      lock.lease?.left >= 0 && this.#end(lock.lease, 'Release', 'The holder loses it without being asked, and may still be at work. The next one who waits gets it.')]));
   }
 
   #timeOf(lease) {
@@ -103,7 +100,7 @@ class LeasesView {
   /** A lease can be ended by those who may delete all its keys. */
   #end({ id, keys }, text, explanation) {
     return mayWriteSome() && keys.every(mayWrite) && button(attempt(async () => {
-      const count = (await read(id))?.keys.length;
+      const count = (await readLease(id))?.keys.length;
       const body = [h('p', {}, explanation), h('p', {}, count === 1 ? 'The key of this lease is deleted at once.' : `The ${number(count ?? 0)} keys of this lease are deleted at once.`)];
       if (await ask({ title: `${text} ${hex(id)}`, body, yes: text, isDangerous: true, submit: async () => { await call('lease/revoke', { ID: id }); return true; } })) this.#look();
     }), { text });
@@ -111,7 +108,7 @@ class LeasesView {
 
   #keysOf({ id, keys }) {
     const links = keys.slice(0, 1000).map(key => h('div', {}, linkTo(key)));
-    return keys.length <= 3 ? links : this.#fold(id, `${number(keys.length)} keys`, links);
+    return keys.length <= 3 ? links : this.#fold(id, `${number(keys.length)} keys`, [...links, keys.length > links.length && hint(`The first ${number(links.length)} are listed.`)]);
   }
 
   /** A list below a title. It stays open when the page is painted again. */

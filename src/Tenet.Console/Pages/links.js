@@ -1,4 +1,4 @@
-import { toAddress } from './bytes.js';
+import { fromAddress, toAddress } from './bytes.js';
 
 /**
  * @param {string} key In bytes.
@@ -12,3 +12,9 @@ export const linkToKey = key => `#keys/${toAddress(key)}`;
  * @returns {string} The address that lists the keys with the prefix.
  */
 export const linkToPrefix = prefix => `#keys/?prefix=${toAddress(prefix)}`;
+
+/**
+ * @param {string} rest What follows "#keys/" in an address.
+ * @returns {string | null} The prefix, if the address is that of one.
+ */
+export const prefixOfLink = rest => rest.startsWith('?prefix=') ? fromAddress(rest.slice('?prefix='.length)) : null;

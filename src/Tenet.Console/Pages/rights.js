@@ -22,6 +22,9 @@ export function covers(permission, from, end = '') {
 
 const may = (type, from, end) => permissions === null || permissions.some(one => one.type.includes(type) && covers(one, from, end));
 
+/** The permissions to read; null if the user may read everything. */
+export const readPermissions = () => permissions?.filter(one => one.type.includes('READ')) ?? null;
+
 /** Whether the user is root, or nobody has to sign in. */
 export const isRoot = () => permissions === null;
 

@@ -1,8 +1,21 @@
-import { signIn } from './api.js';
+import { about, actAs, call, signIn } from './api.js';
 import { ask, field, h } from './dom.js';
 import { readRights } from './rights.js';
 
 let isOpen = false;
+
+// "tenetctl console" may act as a user. No section starts before the page knows that user's rights.
+const { user: given } = await about();
+if (given) await takeUser(given);
+
+async function takeUser(name) {
+  // etcd tells only root whether authentication is on. While it is off, a name means nothing.
+  const { enabled = false } = await call('auth/status').catch(() => ({ enabled: true }));
+  if (!enabled) return;
+  actAs(name);
+  // Without the rights, the page offers everything and the member refuses what is not allowed.
+  await readRights(name).catch(() => {});
+}
 
 /** Asks for name and password while authentication is on. */
 export async function openSignIn() {

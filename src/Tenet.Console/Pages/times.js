@@ -1,5 +1,6 @@
 import { call, isMissing } from './api.js';
 import { h } from './dom.js';
+import { parseMoment } from './moment.js';
 
 const askedMax = 10_000;
 const keptMax = 100_000;
@@ -11,6 +12,8 @@ let batch = null;
 let isKept = true;
 /** By how many milliseconds the member's clock is ahead of the browser's. */
 let clockAhead = 0;
+/** The earliest time that the member knows, in seconds since 1970. */
+let oldest = 0;
 
 /**
  * @param {number[]} revisions
@@ -20,6 +23,7 @@ async function askFor(revisions) {
   try {
     const answer = await call('tenet/history/times', { revisions: revisions.map(String) });
     if (answer.now_unix_nanos) clockAhead = Number(answer.now_unix_nanos) / 1e6 - Date.now();
+    oldest = Number(answer.oldest_unix_seconds ?? 0);
     revisions.forEach((revision, i) => {
       const seconds = Number(answer.unix_seconds?.[i] ?? 0);
       if (seconds > 0) known.set(revision, new Date(seconds * 1000));
@@ -63,8 +67,14 @@ export async function timesOf(revisions) {
 
 /** @returns {Promise<boolean>} False against etcd and older members, which know no times. */
 export async function keepsTimes() {
-  if (isKept && known.size === 0) await askFor([]);
+  if (isKept) await askFor([]);
   return isKept;
+}
+
+/** @returns {Promise<string>} A recent time that the member knows, as one would type it. Empty if it knows none. */
+export async function recentTime() {
+  if (!await keepsTimes()) return '';
+  return oldest * 1000 > Date.now() + clockAhead - 300_000 ? timeText(new Date(oldest * 1000)) : '5 minutes ago';
 }
 
 /**
@@ -120,5 +130,26 @@ export function timeElement(date) {
   const utc = date.toISOString().replace(/\.\d+Z$/, 'Z');
   const element = h('time', { datetime: utc, title: utc }, timeText(date));
   element.addEventListener('pointerenter', () => { element.title = `${ageText(date)}, ${utc}`; });
+  return element;
+}
+
+/**
+ * @param {string} typed A revision or a time, as `parseMoment` reads them.
+ * @returns {Promise<number>}
+ */
+export async function revisionOf(typed) {
+  const moment = parseMoment(typed);
+  return typeof moment === 'number' ? moment : revisionAt(moment);
+}
+
+/**
+ * @param {number} revision
+ * @returns {HTMLElement} An element that gets the time of the revision if that is known, and else stays empty.
+ */
+export function timeOfRevision(revision) {
+  const element = h('span', { class: 'when' });
+  const time = known.get(revision);
+  if (time) element.append(timeElement(time));
+  else timesOf([revision]).then(times => element.append(...[...times.values()].map(timeElement)));
   return element;
 }

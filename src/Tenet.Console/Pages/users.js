@@ -1,6 +1,6 @@
-import { call, permissionsOf, user } from './api.js';
+import { call, isSignedIn, permissionsOf, user } from './api.js';
 import { endOfPrefix, show, typed } from './bytes.js';
-import { ask, attempt, button, field, h, icon, menu, table } from './dom.js';
+import { ask, button, field, h, icon, menu, table } from './dom.js';
 import { covers, isRoot, mayManage, only } from './rights.js';
 
 export const create = () => new UsersView();
@@ -11,8 +11,8 @@ const verbs = { READ: 'read', WRITE: 'write', READWRITE: 'read and write' };
 
 class UsersView {
   #state = h('div');
-  #users = h('div');
-  #roles = h('div');
+  #users = h('div', {}, h('p', { class: 'panel empty' }, 'Reading…'));
+  #roles = h('div', {}, h('p', { class: 'panel empty' }, 'Reading…'));
   #answer = h('p', { role: 'status' });
   #user = h('select', { 'aria-label': 'User', change: () => this.#judge() });
   #key = h('input', { class: 'mono grow', placeholder: '/app/settings', 'aria-label': 'Key', spellcheck: 'false', input: () => this.#judge() });
@@ -37,7 +37,11 @@ class UsersView {
     return event.key === 'r';
   }
 
-  #look = attempt(async () => {
+  #look = () => this.#read().catch(failure => {
+    for (const part of [this.#users, this.#roles]) part.replaceChildren(h('p', { class: 'panel empty' }, `This could not be read: ${failure.message}`));
+  });
+
+  async #read() {
     // Only root may see others.
     const { enabled = false } = isRoot() ? await call('auth/status') : { enabled: true };
     const { users = [] } = isRoot() ? await call('auth/user/list') : { users: [user] };
@@ -49,7 +53,7 @@ class UsersView {
       h('span', { class: 'grow' }, enabled ? `Authentication is on: everybody has to sign in.${user && ` You are ${user}.`}` : 'Authentication is off: everybody who reaches the cluster may do everything. '
         + (isReady ? '' : 'To switch it on, add the user root and give it the role root.')),
       // The token is only in the memory of this page.
-      user && button(() => location.reload(), { text: 'Sign out' }),
+      isSignedIn() && button(() => location.reload(), { text: 'Sign out' }),
       mayManage() && (enabled || isReady) && button(() => this.#turn(enabled), { text: enabled ? 'Switch off…' : 'Switch on…' })));
     const list = (heads, rows, none) => rows.length === 0 ? h('p', { class: 'panel empty' }, none) : table(heads, rows);
     this.#users.replaceChildren(list(['Name', 'Roles', ''], users.map(name => [h('strong', {}, name), this.#rolesOf.get(name).map(role => h('span', { class: 'tag' }, role)), mayManage() && this.#menuOfUser(name)]), 'There are no users.'));
@@ -61,7 +65,7 @@ class UsersView {
     this.#user.replaceChildren(...users.map(name => h('option', { value: name }, name)));
     if (chosen) this.#user.value = chosen;
     this.#judge();
-  });
+  }
 
   #judge() {
     const user = this.#user.value;

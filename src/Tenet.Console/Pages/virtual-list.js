@@ -25,7 +25,7 @@ export class VirtualList {
   #space = h('div', { class: 'space', role: 'presentation' });
 
   /**
-   * `make` makes an empty row, `fill` fills it for an index and returns the item that it shows then, `chosen` gets the item that was clicked, and
+   * `make` makes an empty row, `fill` fills it for an index and returns the item that it shows then, `chosen` gets the item that was clicked and the event, and
    * `seen` hears which rows are visible.
    */
   constructor({ rowHeight, make, fill, chosen, seen, ...attributes }) {
@@ -40,7 +40,7 @@ export class VirtualList {
       const row = this.#rowOf(event.target);
       const item = row && this.#pressed?.row === row ? this.#pressed.item : row?.item;
       this.#pressed = null;
-      if (item) this.chosen(item);
+      if (item) this.chosen(item, event);
     });
     new ResizeObserver(() => this.refresh()).observe(this.element);
   }
@@ -76,6 +76,12 @@ export class VirtualList {
     const top = index * this.rowHeight;
     if (top < this.#top) this.#goTo(top);
     else if (top + this.rowHeight > this.#top + this.#view) this.#goTo(top + this.rowHeight - this.#view);
+  }
+
+  /** Brings a row to the middle, unless it is visible. */
+  centre(index) {
+    const top = index * this.rowHeight;
+    if (top < this.#top || top + this.rowHeight > this.#top + this.#view) this.#goTo(top - (this.#view - this.rowHeight) / 2);
   }
 
   #rowOf(element) {

@@ -1,0 +1,233 @@
+// The one dialog for all changes of many keys: it shows the plan, asks, writes, and accounts for a run that stops.
+
+import { number } from './bytes.js';
+import { button, clusterLine, field, h, tell } from './dom.js';
+import { keysText, messageOf } from './key-scope.js';
+import { requireRights, settleLeases } from './plan.js';
+import { showAccount, showPlan } from './plan-preview.js';
+import { PlanRun } from './plan-run.js';
+import { planUndo } from './plan-undo.js';
+
+/** @typedef {import('./plan.js').Plan} Plan */
+
+/**
+ * @typedef {object} PlanOptions
+ * @property {string} title
+ * @property {(HTMLElement | false)[]} [fields] An input in any of them makes the plan anew.
+ * @property {(work: import('./key-scope.js').Work) => Promise<Plan | string>} make Gives the plan, or a text that asks for what is missing.
+ * @property {string} [yes] The button that writes. Without it, the plan is only shown.
+ * @property {string} [done] Such as "Deleted". The count follows.
+ * @property {{ text: string, run: () => void } | false} [next] A button that leads on to another dialog.
+ * @property {() => void} [completed] Called if all of the plan was written.
+ */
+
+// To delete or overwrite more keys, one has to type their number.
+const untypedMax = 100;
+
+/** @type {{ title: string, run: PlanRun } | null} */
+let last = null;
+
+/** @returns {{ text: string, run: () => void } | null} A menu item that undoes the last plan that this tab wrote. */
+export function lastUndo() {
+  const written = last;
+  return written && { text: `Undo "${written.title}"…`, run: () => openUndo(written.title, written.run) };
+}
+
+/**
+ * @param {string} title
+ * @param {PlanRun} run
+ * @returns {void}
+ */
+function openUndo(title, run) {
+  openPlan({ title: `Undo: ${title.replace(/^Undo: /, '')}`, make: work => planUndo(run, work), yes: 'Undo', done: 'Restored' });
+}
+
+/**
+ * Opens the dialog. The event "keys-changed" follows whatever it writes.
+ * @param {PlanOptions} options
+ * @returns {void}
+ */
+export function openPlan(options) {
+  new PlanDialog(options).open();
+}
+
+class PlanDialog {
+  #options;
+  /** @type {Plan | null} The plan on the screen, if it is that of the fields and can be written. */
+  #plan = null;
+  #stop = new AbortController();
+  #isWriting = false;
+  #dropsLeases = h('input', { type: 'checkbox' });
+  #leaseChoice = h('label', { class: 'check', hidden: true }, this.#dropsLeases, ' Also write keys whose lease has ended');
+  #fields = h('fieldset', { input: () => this.#preview(300) });
+  #shown = h('div', { class: 'plan-shown' });
+  #progress = h('p', { class: 'hint', role: 'status' });
+  #problem = h('p', { class: 'problem', role: 'alert' });
+  #typed = h('input', { inputmode: 'numeric', autocomplete: 'off', input: () => this.#enable() });
+  #question = h('div');
+  #wanted = '';
+  #accept = h('button', { type: 'submit' });
+  #footer = h('footer');
+  #dialog = h('dialog', { class: 'wide planning' });
+
+  /** @param {PlanOptions} options */
+  constructor(options) {
+    this.#options = options;
+  }
+
+  /** @returns {void} */
+  open() {
+    const { title, fields = [], yes = '' } = this.#options;
+    this.#accept.textContent = yes;
+    this.#fields.append(...fields.filter(Boolean), this.#leaseChoice);
+    const form = h('form', {}, h('h2', {}, title), clusterLine(), this.#fields, this.#shown, this.#progress, this.#problem, this.#question, this.#footer);
+    form.addEventListener('submit', (/** @type {Event} */ event) => {
+      event.preventDefault();
+      if (this.#plan && !this.#accept.disabled) this.#write(new PlanRun(this.#plan), false);
+    });
+    this.#dialog.setAttribute('aria-label', title);
+    this.#dialog.addEventListener('cancel', (/** @type {Event} */ event) => {
+      if (this.#isWriting) event.preventDefault();
+      this.#stop.abort();
+    });
+    this.#dialog.addEventListener('close', () => {
+      this.#stop.abort();
+      this.#dialog.remove();
+    });
+    this.#dialog.append(form);
+    document.body.append(this.#dialog);
+    this.#preview(0);
+    this.#dialog.showModal();
+  }
+
+  /** @returns {import('./key-scope.js').Work} */
+  #begin() {
+    this.#stop.abort();
+    this.#stop = new AbortController();
+    const { signal } = this.#stop;
+    this.#plan = null;
+    this.#problem.textContent = '';
+    this.#question.replaceChildren();
+    this.#enable();
+    return { signal, report: text => { if (!signal.aborted) this.#progress.textContent = text; } };
+  }
+
+  /**
+   * @param {string} text
+   * @param {() => void} [then]
+   * @returns {HTMLElement}
+   */
+  #closer(text, then = () => {}) {
+    return button(() => {
+      this.#dialog.close();
+      then();
+    }, { text });
+  }
+
+  /**
+   * @param {number} delay How long to wait for more typing, in milliseconds.
+   * @returns {Promise<void>}
+   */
+  async #preview(delay) {
+    const { yes, next, make } = this.#options;
+    const work = this.#begin();
+    this.#fields.disabled = false;
+    this.#shown.replaceChildren();
+    this.#footer.replaceChildren(...yes ? [this.#closer('Cancel'), this.#accept] : [next ? this.#closer(next.text, next.run) : '', this.#closer('Close')]);
+    work.report('Reading…');
+    await new Promise(resolve => { setTimeout(resolve, delay); });
+    try {
+      work.signal.throwIfAborted();
+      const made = await make(work);
+      const plan = typeof made !== 'string' && yes ? await settleLeases(made, this.#dropsLeases.checked, work) : made;
+      work.signal.throwIfAborted();
+      work.report(typeof plan === 'string' ? plan : '');
+      if (typeof plan !== 'string') this.#offer(plan);
+    } catch (failure) {
+      if (work.signal.aborted) return;
+      work.report('');
+      this.#problem.textContent = messageOf(failure);
+      this.#footer.prepend(button(() => this.#preview(0), { text: 'Try again' }));
+    }
+  }
+
+  /**
+   * @param {Plan} plan
+   * @returns {void}
+   */
+  #offer(plan) {
+    this.#shown.replaceChildren(showPlan(plan, !this.#options.yes));
+    this.#leaseChoice.hidden = !plan.endedLeases;
+    if (!this.#options.yes) return;
+    const changes = plan.steps.flat();
+    requireRights(changes.map(one => one.key));
+    if (changes.length === 0) this.#progress.textContent = 'There is nothing to write.';
+    const lost = changes.filter(one => one.before).length;
+    const isLarge = lost > untypedMax || (plan.isEverything && lost > 1);
+    const warning = plan.isEverything ? 'These are all the keys that you can see.' : `This deletes or overwrites ${keysText(lost)}.`;
+    this.#wanted = isLarge ? String(lost) : '';
+    this.#typed.value = '';
+    if (isLarge) this.#question.replaceChildren(field(`${warning} Type ${lost} to go on.`, this.#typed));
+    this.#accept.className = lost > 0 ? 'danger' : 'primary';
+    this.#plan = changes.length > 0 ? plan : null;
+    this.#enable();
+  }
+
+  /** @returns {void} */
+  #enable() {
+    this.#accept.disabled = this.#plan === null || this.#typed.value.replace(/[,\s]/g, '') !== this.#wanted;
+  }
+
+  /**
+   * @param {PlanRun} run
+   * @param {boolean} skipsOvertaken
+   * @returns {Promise<void>}
+   */
+  async #write(run, skipsOvertaken) {
+    const work = this.#begin();
+    /** @type {(event: Event) => void} */
+    const stay = event => event.preventDefault();
+    this.#fields.disabled = true;
+    this.#footer.replaceChildren(button(() => this.#stop.abort(), { text: 'Stop' }));
+    this.#isWriting = true;
+    addEventListener('beforeunload', stay);
+    await run.write(work, skipsOvertaken);
+    removeEventListener('beforeunload', stay);
+    this.#isWriting = false;
+    dispatchEvent(new CustomEvent('keys-changed'));
+    this.#account(run);
+  }
+
+  /**
+   * @param {PlanRun} run
+   * @returns {void}
+   */
+  #account(run) {
+    const { title, done, completed } = this.#options;
+    const undo = () => openUndo(title, run);
+    const mayHaveWritten = run.done.length + run.uncertain.length > 0;
+    if (mayHaveWritten) last = { title, run };
+    if (run.isComplete) {
+      this.#dialog.close();
+      tell(`${done} ${keysText(run.done.length)}. The revision before was ${number(run.done[0].revision - 1)}.`, { text: 'Undo', run: undo });
+      completed?.();
+      return;
+    }
+    this.#progress.textContent = '';
+    this.#problem.textContent = run.reason ? `Stopped: ${run.reason}` : 'Some keys were not written.';
+    this.#shown.replaceChildren(showAccount(run));
+    const isOvertaken = run.overtaken.length > 0;
+    this.#footer.replaceChildren(...[
+      mayHaveWritten && this.#closer('Undo…', undo),
+      button(() => this.#preview(0), { text: 'Preview again' }),
+      run.waiting.length > 0 && button(() => this.#write(run, isOvertaken), { text: isOvertaken ? 'Go on without changed keys' : 'Go on' }),
+      this.#closer('Close'),
+    ].filter(Boolean));
+    // A browser lets a second Escape close any dialog.
+    if (!this.#dialog.isConnected) {
+      document.body.append(this.#dialog);
+      this.#dialog.showModal();
+    }
+    this.#footer.lastChild.focus();
+  }
+}

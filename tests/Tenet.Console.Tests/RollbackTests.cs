@@ -1,0 +1,127 @@
+using System.Globalization;
+using Microsoft.Playwright;
+using Tenet.Client;
+using static Microsoft.Playwright.Assertions;
+
+namespace Tenet.WebConsole.Tests;
+
+/// <summary>The past of keys: its times, what has changed since, and the way back.</summary>
+[Collection(BrowserGroup.Name)]
+public sealed class RollbackTests(Browser browser) : MemberTestBase(browser)
+{
+    [BrowserFact]
+    public async Task What_changed_since_a_time_is_listed_and_rolled_back()
+    {
+        await Store.PutAllAsync(3, i => $"/app/{i}");
+        await Store.Kv.PutAsync("/other", "1");
+        string time = await KeySteps.TimeBetweenWritesAsync();
+        await Store.Kv.PutAsync("/app/0", "changed");
+        await Store.Kv.DeleteAsync("/app/1");
+        await Store.Kv.PutAsync("/app/3", "new");
+        await Store.Kv.PutAsync("/other", "2");
+        await using Window window = await OpenAsync();
+
+        await window.Field("As of").FillAsync(time);
+        await window.Page.Keyboard.PressAsync("Enter");
+        await window.SeesAsync("4 keys at revision 3");
+        await window.Row("/app/").ClickAsync();
+        await Expect(window.Page.GetByRole(AriaRole.Treeitem).Locator(".name")).ToHaveTextAsync(["/app/", "0", "1", "2", "/other"]);
+        await window.Field("As of").FillAsync("");
+        await window.Page.Keyboard.PressAsync("Enter");
+        await window.SeesAsync("4 keys at revision 7");
+
+        await window.GoToAsync("keys/?prefix=/app/");
+        await window.SeesAsync("3 keys at revision 7");
+        await window.Button("What changed…").ClickAsync();
+        // The member is younger than five minutes, so the dialog begins with the earliest time that it knows.
+        await window.SeesAsync("is compared with the present");
+        await window.Field("Since").FillAsync(time);
+        await window.CountsAsync("1 deleted, 1 changed, 1 new, 1 equal");
+        await Expect(window.Dialog().Locator("summary").Filter(new() { HasText = "/app/3" }).Locator("time")).ToBeVisibleAsync();
+        await window.InDialog("Roll back…").ClickAsync();
+        await window.AcceptAsync("1 to delete, 1 to change, 1 to create, 1 equal", "Roll back");
+        await window.SeesAsync("Rolled back 3 keys. The revision before was 7.");
+        await Store.HoldsAsync("/app/0=0", "/app/1=1", "/app/2=2", "/other=2");
+
+        await window.OpenRollbackAsync("/app/", time);
+        await window.CountsAsync("3 equal");
+        await Expect(window.InDialog("Roll back")).ToBeDisabledAsync();
+    }
+
+    [BrowserFact]
+    public async Task A_past_that_cannot_be_read_is_refused_with_the_reason()
+    {
+        await Store.Kv.PutAsync("/app/a", "1");
+        await Store.Kv.PutAsync("/app/a", "2");
+        await Store.Kv.CompactAsync(3);
+        await using Window window = await OpenAsync();
+        await window.OpenRollbackAsync("/app/", "");
+        (string When, string Reason)[] cases =
+        [
+            ("soon", "\"soon\" is neither a revision nor a time"), ("3 hours ago", "It knows the times from"),
+            ("2026-02-30", "is neither a revision nor a time"), ("99", "has not reached revision 99"), ("2", "Revision 2 is compacted, and "),
+        ];
+        foreach ((string when, string reason) in cases)
+        {
+            await window.Field("Back to").FillAsync(when);
+            await Expect(window.Dialog().GetByRole(AriaRole.Alert)).ToContainTextAsync(reason);
+            await Expect(window.InDialog("Roll back")).ToBeDisabledAsync();
+        }
+    }
+
+    [BrowserFact]
+    public async Task A_key_whose_lease_has_ended_comes_back_only_on_demand()
+    {
+        long lease = (await Store.Leases.GrantAsync(TimeSpan.FromMinutes(10))).Id;
+        await Store.Kv.PutAsync("leader", "node-1", new PutOptions { LeaseId = lease });
+        await Store.Leases.RevokeAsync(lease);
+        await using Window window = await OpenAsync("keys/leader");
+        await window.Button("Roll back…").ClickAsync();
+        await window.Field("Back to").FillAsync("2");
+        await window.CountsAsync("1 left out");
+        await Expect(window.InDialog("Roll back")).ToBeDisabledAsync();
+        await window.Field("Also write keys whose lease has ended").CheckAsync();
+        await window.AcceptAsync("1 to create", "Roll back");
+        await Store.HoldsAsync("leader=node-1");
+        await window.SeesAsync("node-1");
+    }
+
+    [BrowserFact]
+    public async Task A_key_and_its_history_have_times()
+    {
+        DateTimeOffset start = DateTimeOffset.UtcNow;
+        await Store.Kv.PutAsync("limits", "1");
+        await Store.Kv.PutAsync("limits", "2");
+        await using Window window = await OpenAsync("keys/limits");
+        await Expect(window.Page.Locator(".facts time")).ToHaveCountAsync(2);
+        await window.Page.GetByRole(AriaRole.Tab, new() { Name = "History" }).ClickAsync();
+        ILocator times = window.Page.GetByRole(AriaRole.Option).Locator("time");
+        await Expect(times).ToHaveCountAsync(2);
+        DateTimeOffset shown = DateTimeOffset.Parse((await times.First.GetAttributeAsync("datetime"))!, CultureInfo.InvariantCulture);
+        Assert.InRange(shown, start.AddSeconds(-1), DateTimeOffset.UtcNow.AddSeconds(1));
+    }
+
+    /// <summary>A proxy that buffers answers lets nothing of a watch through.</summary>
+    [BrowserFact]
+    [Trait("Run", "Long")]
+    public async Task Without_a_watch_the_history_has_the_versions_and_says_what_it_lacks()
+    {
+        for (int i = 1; i <= 30; i++)
+            await Store.Kv.PutAsync("count", $"{i}");
+        await Store.Kv.PutAsync("gone", "");
+        await Store.Kv.DeleteAsync("gone");
+        await using Window window = await OpenAsync("keys/count");
+        await window.Page.RouteAsync("**/v3/watch", _ => { });
+        await window.Page.GetByRole(AriaRole.Tab, new() { Name = "History" }).ClickAsync();
+        ILocator versions = window.Page.GetByRole(AriaRole.Listbox, new() { Name = "Revisions" }).GetByRole(AriaRole.Option);
+        await window.SeesAsync("no watch gets through");
+        await Expect(versions).ToHaveCountAsync(25);
+        await window.Button("Read older versions").ClickAsync();
+        await Expect(versions).ToHaveCountAsync(30);
+        await Store.Kv.PutAsync("count", "31");
+        await Expect(versions.First).ToContainTextAsync("version 31");
+
+        await window.GoToAsync("keys/gone");
+        await window.SeesAsync("The key does not exist now. Whether it did before is not known.");
+    }
+}

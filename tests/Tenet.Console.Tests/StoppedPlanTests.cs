@@ -1,0 +1,113 @@
+using Microsoft.Playwright;
+using Tenet.Hosting;
+using static Microsoft.Playwright.Assertions;
+
+namespace Tenet.WebConsole.Tests;
+
+/// <summary>Changes of many keys that do not go through. The page writes 100 keys with each transaction.</summary>
+[Collection(BrowserGroup.Name)]
+public sealed class StoppedPlanTests(Browser browser) : MemberTestBase(browser)
+{
+    [BrowserFact]
+    public async Task A_key_that_changed_after_the_preview_stops_the_run_and_is_never_touched()
+    {
+        await using Window window = await PreviewDeletionAsync();
+        await Store.Kv.PutAsync("/a/150", "newer");
+        await Store.Kv.PutAsync("/a/new", "unseen");
+        await window.InDialog("Delete").ClickAsync();
+        await window.CountsAsync("100 of 250 done");
+        await Expect(window.Dialog().Locator(".plan-group > summary")).ToHaveTextAsync(["1 changed by somebody else and left alone", "100 done", "149 not done"]);
+        await window.SeesAsync("/a/150");
+        Assert.Equal(152, (await Store.ContentAsync()).Length);
+
+        await window.InDialog("Go on without changed keys").ClickAsync();
+        await window.CountsAsync("249 of 250 done");
+        await Store.HoldsAsync("/a/150=newer", "/a/new=unseen", "/b=");
+    }
+
+    [BrowserTheory]
+    [InlineData(true, "200 to create")]
+    [InlineData(false, "100 to create")]
+    public async Task A_write_without_an_answer_is_called_uncertain_and_Undo_finds_out(bool arrives, string undone)
+    {
+        await using Window window = await PreviewDeletionAsync();
+        string[] before = await Store.ContentAsync();
+        int writes = 0;
+        await window.Page.RouteAsync("**/v3/kv/txn", async route =>
+        {
+            if (++writes != 2)
+            {
+                await route.ContinueAsync();
+                return;
+            }
+
+            if (arrives)
+                await route.FetchAsync();
+            await route.AbortAsync();
+        });
+        await window.InDialog("Delete").ClickAsync();
+        await window.SeesAsync("Stopped: The member does not answer.");
+        await Expect(window.Dialog().Locator(".plan-group > summary")).ToHaveTextAsync(["100 not confirmed, so perhaps done", "100 done", "50 not done"]);
+        await window.InDialog("Undo…").ClickAsync();
+        await window.AcceptAsync(undone, "Undo");
+        await Store.HoldsAsync(before);
+    }
+
+    [BrowserFact]
+    public async Task Stop_waits_for_the_transaction_that_is_under_way_and_the_run_can_go_on()
+    {
+        await using Window window = await PreviewDeletionAsync();
+        TaskCompletionSource isStopped = new();
+        await window.Page.RouteAsync("**/v3/kv/txn", async route =>
+        {
+            await isStopped.Task;
+            await route.ContinueAsync();
+        });
+        await window.InDialog("Delete").ClickAsync();
+        await window.SeesAsync("Writing: 0 of 250 keys");
+        await window.InDialog("Stop").ClickAsync();
+        isStopped.SetResult();
+        await window.CountsAsync("100 of 250 done");
+        Assert.Equal(151, (await Store.ContentAsync()).Length);
+        await window.InDialog("Go on").ClickAsync();
+        await window.SeesAsync("Deleted 250 keys");
+        await Store.HoldsAsync("/b=");
+    }
+
+    /// <summary>A forwarded port or a proxy leads elsewhere while the dialog is open.</summary>
+    [BrowserFact]
+    public async Task Nothing_is_written_to_another_cluster_than_the_page_was_opened_for()
+    {
+        TenetOptions options = TenetOptions.InMemory();
+        await using TenetMember other = await TenetMember.StartAsync(options with
+        {
+            Member = options.Member with { InitialClusterToken = "other" },
+            Console = ConsoleMode.Write,
+            ListenClientUrls = [Server.EtcdUrl.Parse("http://127.0.0.1:0")],
+        });
+        await using Client.TenetClient client = other.CreateClient();
+        await using Window window = await OpenAsync();
+        await window.ChooseAsync("More", "Import…");
+        await window.PickFileAsync("/env: staging\n");
+        await window.CountsAsync("1 to create");
+        await window.Page.RouteAsync("**/v3/**", async route =>
+            await route.FulfillAsync(new() { Response = await route.FetchAsync(new() { Url = other.Urls[0] + new Uri(route.Request.Url).AbsolutePath }) }));
+        // The page trusts an answer for a second.
+        await window.Page.EvaluateAsync("() => { const now = performance.now.bind(performance); performance.now = () => now() + 2000; }");
+        await window.InDialog("Import").ClickAsync();
+        await Expect(window.Dialog().GetByRole(AriaRole.Alert)).ToContainTextAsync("Reload the page to go on.");
+        await client.HoldsAsync();
+        await Store.HoldsAsync();
+        await window.Page.UnrouteAllAsync(new() { Behavior = UnrouteBehavior.IgnoreErrors });
+    }
+
+    private async Task<Window> PreviewDeletionAsync()
+    {
+        await Store.PutAllAsync(250, i => $"/a/{i:000}");
+        await Store.Kv.PutAsync("/b", "");
+        Window window = await OpenAsync();
+        await window.OpenDeletionAsync("/a/");
+        await window.Page.GetByLabel("Type 250 to go on").FillAsync("250");
+        return window;
+    }
+}
