@@ -50,7 +50,7 @@ public sealed class ImportTests(Browser browser) : MemberTestBase(browser)
             await Expect(window.InDialog("Import")).ToBeDisabledAsync();
         }
 
-        await window.PickFileAsync("keys.json", Encoding.UTF8.GetBytes("{\n  \"APP_KEY\": \"base64:/w==\"\n}\n"));
+        await window.PickFileAsync("APP_KEY: base64:/w==\n");
         await window.Page.GetByLabel("Values that begin with").SelectOptionAsync("Keep as written");
         await window.AcceptAsync("1 to create", "Import");
         await Store.HoldsAsync("APP_KEY=base64:/w==");

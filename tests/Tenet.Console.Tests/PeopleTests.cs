@@ -107,12 +107,12 @@ public sealed class PeopleTests(Browser browser)
     }
 
     [BrowserFact]
-    public async Task A_lock_that_a_user_may_not_read_is_not_denied()
+    public async Task A_user_who_may_not_read_a_lock_is_not_told_that_there_is_none()
     {
         await using Deployment deployment = await Deployment.StartAsync();
         await using HeldLock held = await deployment.Client.Locks.AcquireAsync("/locks/migrate");
         await using Window window = await deployment.OpenAsync(browser, "leases", Deployment.Alice);
-        await window.SeesAsync("Not all leases were read, so there may be other locks.");
+        await window.SeesAsync("the member lists leases only to a user who may read the keys of all of them");
         await Expect(window.Page.GetByText("Nobody holds")).ToHaveCountAsync(0);
         await Expect(window.Page.GetByText("/locks/migrate")).ToHaveCountAsync(0);
     }

@@ -1,4 +1,4 @@
-import { call } from './api.js';
+import { call, codes } from './api.js';
 import { decode, number, show } from './bytes.js';
 import { ask, attempt, button, h, isInUse, repaint, table } from './dom.js';
 import { hex, readLease, readLeases, readLocks } from './lease-reading.js';
@@ -56,7 +56,8 @@ class LeasesView {
     } catch (failure) {
       if (signal.aborted) return;
       this.#stop.abort();
-      for (const part of [this.#locks, this.#leases]) part.replaceChildren(panel(`This could not be read: ${failure.message}`));
+      const why = failure.code === codes.denied ? 'the member lists leases only to a user who may read the keys of all of them.' : failure.message;
+      for (const part of [this.#locks, this.#leases]) part.replaceChildren(panel(`This could not be read: ${why}`));
     }
     // Many leases take long to read, and must not keep the member busy.
     this.#timer = setTimeout(() => this.#look(true), Math.max(5000, 5 * (performance.now() - start)));
