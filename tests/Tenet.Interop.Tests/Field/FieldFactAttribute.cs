@@ -12,3 +12,11 @@ internal sealed class FieldFactAttribute : FactAttribute
         Skip = Binaries.Missing() ?? (Array.Find(needed, static path => !Path.Exists(path)) is { } missing ? $"needs {missing}: run eng/get-field.sh" : null);
     }
 }
+
+/// <summary>A test that needs kube-apiserver, kubectl, etcdctl and one more program.</summary>
+[AttributeUsage(AttributeTargets.Method)]
+internal sealed class KubernetesFactAttribute : FactAttribute
+{
+    public KubernetesFactAttribute(string program) =>
+        Skip = Binaries.Missing() ?? (Array.Find([.. ApiServer.Needs, program], static path => !Path.Exists(path)) is { } missing ? $"needs {missing}: run ./dev tools" : null);
+}
