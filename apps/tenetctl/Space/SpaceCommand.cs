@@ -25,6 +25,7 @@ internal static class SpaceCommand
         Command command = new("usage [options] [prefix]", "Shows which prefixes and keys take the space and get the writes")
         {
             Group = CommandGroups.Cluster,
+            YieldsAbbreviations = true,
             Description = $"""
                 Shows keys, bytes and writes for each sub-prefix, and the largest and most rewritten keys. If the database is nearly full, it
                 also says what would free how much, with the commands. It changes nothing.

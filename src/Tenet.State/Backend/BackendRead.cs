@@ -74,9 +74,9 @@ public sealed class BackendRead : IDisposable
 
     /// <summary>
     /// Same as <see cref="TryGetRecord"/>, optimised for many records in a row: keys that were written together are neighbours in the file,
-    /// so the next record is often at the cursor's next position.
+    /// so the next record is often at the cursor's next position. So many positions as <paramref name="triesMax"/> are tried before a search.
     /// </summary>
-    internal bool TryGetNextRecord(StoredRevision key, out ReadOnlySpan<byte> value)
+    internal bool TryGetNextRecord(StoredRevision key, out ReadOnlySpan<byte> value, int triesMax = 1)
     {
         if (_open.TryGetLogged(key.Revision, out ReadOnlyMemory<byte> logged) || _sealed.TryGetLogged(key.Revision, out logged))
         {
@@ -98,7 +98,7 @@ public sealed class BackendRead : IDisposable
         }
 
         _records ??= stored.Cursor();
-        _recordsAtLast = (_recordsAtLast && _records.Next() && _records.Key.SequenceEqual(bytes))
+        _recordsAtLast = (_recordsAtLast && TryAdvance(_records, bytes, triesMax))
             || (_records.Seek(bytes) && _records.Key.SequenceEqual(bytes));
         if (_recordsAtLast)
             value = _records.Value;
@@ -114,6 +114,17 @@ public sealed class BackendRead : IDisposable
             return;
         _disposed = true;
         _committed.Release();
+    }
+
+    private static bool TryAdvance(BoltCursor cursor, ReadOnlySpan<byte> key, int triesMax)
+    {
+        for (int tries = 0; tries < triesMax && cursor.Next(); tries++)
+        {
+            if (cursor.Key.SequenceEqual(key))
+                return true;
+        }
+
+        return false;
     }
 
     private static IOverlayCursor? Overlay(BatchView view, Bucket bucket, ReadOnlySpan<byte> start)

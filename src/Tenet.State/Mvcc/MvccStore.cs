@@ -137,9 +137,9 @@ public sealed partial class MvccStore : IDisposable
     }
 
     /// <summary>Same as <see cref="LoadRecord"/>, optimised for many records in a row.</summary>
-    internal ReadOnlySpan<byte> LoadNextRecord(BackendRead read, Revision revision)
+    internal ReadOnlySpan<byte> LoadNextRecord(BackendRead read, Revision revision, int triesMax = 1)
     {
-        if (!read.TryGetNextRecord(new StoredRevision(revision, IsTombstone: false), out ReadOnlySpan<byte> record))
+        if (!read.TryGetNextRecord(new StoredRevision(revision, IsTombstone: false), out ReadOnlySpan<byte> record, triesMax))
             throw Missing(revision);
         return record;
     }

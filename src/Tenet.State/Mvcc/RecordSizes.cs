@@ -14,6 +14,7 @@ internal sealed class RecordSizes
     public const int RecordBytes = 18;
 
     private const int RunRecords = 4_096;
+    private const int PageBytes = 4_096;
     private const int StepBytes = 256 * 1024;
 
     private readonly List<Run> _runs = [];
@@ -62,10 +63,13 @@ internal sealed class RecordSizes
     private static ReadStep ReadSome(MvccStore store, PinnedView view, PriorityQueue<Run, long> heads)
     {
         using BackendRead read = store.OpenRead(view);
-        long bytes = 0;
+        (long bytes, int size) = (0, 0);
         for (int records = 0; records < MvccStore.SliceKeys && bytes < StepBytes && heads.TryPeek(out Run? run, out _); records++)
         {
-            bytes += run.Head.Size = store.LoadNextRecord(read, run.Head.Revision).Length;
+            // Passing over a page of small records costs less than a search.
+            int triesMax = Math.Clamp(PageBytes / (size + 1), 1, 16);
+            run.Head.Size = size = store.LoadNextRecord(read, run.Head.Revision, triesMax).Length;
+            bytes += size;
             _ = run.MoveNext() ? heads.DequeueEnqueue(run, run.Head.Place) : heads.Dequeue();
         }
 

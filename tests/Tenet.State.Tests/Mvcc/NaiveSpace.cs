@@ -63,7 +63,7 @@ internal static class NaiveSpace
         Writes = rows.Sum(static row => row.Writes),
     };
 
-    private static IEnumerable<SpaceRow> Keys(Backend backend, long revision, long compacted)
+    private static SpaceRow[] Keys(Backend backend, long revision, long compacted)
     {
         SortedDictionary<string, SpaceRow> keys = new(StringComparer.Ordinal);
         using BackendRead read = backend.OpenRead();
@@ -80,6 +80,6 @@ internal static class NaiveSpace
             row.Writes += at.Main > compacted ? 1 : 0;
         }
 
-        return keys.Values;
+        return [.. keys.Values];
     }
 }
