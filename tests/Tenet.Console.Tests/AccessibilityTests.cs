@@ -70,6 +70,13 @@ public sealed class AccessibilityTests(Browser browser) : IAsyncLifetime
         await window.PictureAsync($"history-{colors}".ToLowerInvariant());
         await window.Page.Keyboard.PressAsync("n");
         await RefuseViolationsAsync(window, "dialog");
+        await window.Page.Keyboard.PressAsync("Escape");
+        await window.OpenRollbackAsync("/", "2");
+        await window.CountsAsync("1 to change");
+        await window.Dialog().GetByText(Settings).ClickAsync();
+        await Expect(window.Dialog().Locator(".added").First).ToBeVisibleAsync();
+        await RefuseViolationsAsync(window, "preview");
+        await window.PictureAsync($"rollback-{colors}".ToLowerInvariant());
     }
 
     [BrowserFact]

@@ -77,6 +77,16 @@ public sealed class DeployedKeysTests(Browser browser)
         await window.SeesAsync("The past values come from the archive.");
         await window.AcceptAsync("1 to change, 2 equal", "Roll back");
         await client.HoldsAsync(first);
+
+        // The member says so of a time that it has forgotten.
+        await ArchivedAsync(client);
+        string time = await KeySteps.TimeBetweenWritesAsync();
+        await client.Kv.DeleteAsync("/app/1");
+        await ArchivedAsync(client);
+        await window.Page.RouteAsync("**/revision-at", route => route.FulfillAsync(new() { Status = 400, Body = """{"code":11,"message":"not known"}""" }));
+        await window.OpenRollbackAsync("/app/", time);
+        await window.AcceptAsync("1 to create, 2 equal", "Roll back");
+        await client.HoldsAsync(first);
     }
 
     private static async Task ArchivedAsync(TenetClient client)

@@ -1,3 +1,4 @@
+using Microsoft.Playwright;
 using Tenet.Client;
 using Tenet.Hosting;
 
@@ -22,5 +23,5 @@ public abstract class MemberTestBase(Browser browser) : IAsyncLifetime
         await Member.DisposeAsync();
     }
 
-    protected Task<Window> OpenAsync(string place = "keys") => browser.OpenAsync(Member.Urls[0], place);
+    protected Task<Window> OpenAsync(string place = "keys", BrowserNewContextOptions? options = null) => browser.OpenAsync(Member.Urls[0], place, options);
 }

@@ -101,6 +101,45 @@ public sealed class RollbackTests(Browser browser) : MemberTestBase(browser)
         Assert.InRange(shown, start.AddSeconds(-1), DateTimeOffset.UtcNow.AddSeconds(1));
     }
 
+    [BrowserFact]
+    public async Task Times_are_read_as_people_type_them_in_the_zone_of_the_browser()
+    {
+        await using Window window = await OpenAsync(options: new() { TimezoneId = "Europe/Berlin" });
+        Dictionary<string, string> meanings = new()
+        {
+            ["1,234"] = "1234",
+            ["5 Minutes ago"] = "300 s",
+            ["an hour ago"] = "3600 s",
+            ["1h30m"] = "5400 s",
+            ["0:05"] = "2026-02-28T23:05:00.000Z",
+            ["yesterday 14:05:30"] = "2026-02-28T13:05:30.000Z",
+            ["2025-07-01"] = "2025-06-30T22:00:00.000Z",
+            ["2025-07-01T14:05:00+01:00"] = "2025-07-01T13:05:00.000Z",
+            ["@1700000000"] = "2023-11-14T22:13:20.000Z",
+            ["0"] = "refused",
+            ["5 months ago"] = "refused",
+            ["1h30"] = "refused",
+            ["25:00"] = "refused",
+            ["2025-13-01"] = "refused",
+        };
+        string[] read = await window.Page.EvaluateAsync<string[]>(
+            """
+            async texts => {
+              const { parseMoment } = await import('/console/moment.js');
+              return texts.map(text => {
+                try {
+                  const moment = parseMoment(text, new Date('2026-02-28T23:30:00Z'));
+                  return moment.toISOString?.() ?? (moment.agoSeconds ? `${moment.agoSeconds} s` : String(moment));
+                } catch (failure) {
+                  return failure.message.includes('neither a revision nor a time') ? 'refused' : failure.message;
+                }
+              });
+            }
+            """,
+            meanings.Keys.ToArray());
+        Assert.Equal(meanings.Values, read);
+    }
+
     /// <summary>A proxy that buffers answers lets nothing of a watch through.</summary>
     [BrowserFact]
     [Trait("Run", "Long")]

@@ -45,10 +45,6 @@ export async function samples() {
   return response.ok ? response.json() : null;
 }
 
-/** What the server says of itself: { name, server, user }. It is empty if the server does not say. */
-export const about = () => fetch(addressOf('console/about'), { headers: { 'Tenet-Console': '1' }, signal: AbortSignal.timeout(10000) })
-  .then(response => response.ok ? response.json() : {}).catch(() => ({}));
-
 const changes = /(kv\/(put|txn|deleterange|compaction)|grant|revoke|add|delete|remove|update|promote|changepw|enable|disable|defragment|transfer-leadership)$/;
 
 function checkCluster(answer = undefined) {

@@ -17,7 +17,7 @@ import { readableRange } from './readable.js';
 async function planDeletion(scope, work) {
   const { records, revision } = await readScope(scope, work, { keysOnly: true });
   const { count } = await readableRange('', { end: '\0', count_only: true, revision, signal: work.signal });
-  const notes = [...notesOnRights(scope), 'Undo can bring them back until the history is compacted, and after that from an archive.'];
+  const notes = [...notesOnRights(scope), 'Undo can bring them back until the history is compacted. After that it needs an archive.'];
   const plan = planOf(records.map(before => ({ key: before.key, before, after: null })), records.length > 0 ? notes : []);
   return { ...plan, valuesAt: revision, isEverything: count === records.length };
 }

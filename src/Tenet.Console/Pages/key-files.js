@@ -120,6 +120,11 @@ export function importKeys() {
     base64Field.hidden = true;
   };
   const picker = h('input', { type: 'file', accept: '.json,.yaml,.yml', input: forgetChoice });
+  // A browser does not tell if the same file is chosen again, as it is after a correction.
+  picker.addEventListener('click', () => {
+    picker.value = '';
+    picker.dispatchEvent(new Event('input', { bubbles: true }));
+  });
   const prefix = bytesInput('', { placeholder: 'nothing' });
   const replaces = checkbox('Replace keys that exist', true);
   forgetChoice();

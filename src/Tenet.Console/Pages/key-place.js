@@ -52,9 +52,9 @@ export class PlaceBar {
     menu('More for this folder', () => placeActions(this.#context)));
   #delete = button(() => this.deleteSelected(), { icon: 'trash', text: 'Delete…', class: 'danger-text' });
   #more = menu('More for the selection', () => this.#selectionActions());
-  #ofSelection = h('div', { class: 'bar small', hidden: true }, this.#count, this.#delete, this.#more,
+  #ofSelection = h('div', { class: 'bar small' }, this.#count, this.#delete, this.#more,
     button(() => this.#end(), { icon: 'close', title: 'End the selection (Esc)', class: 'quiet' }));
-  element = h('div', { class: 'place' }, this.#ofPlace, this.#ofSelection);
+  element = h('div', { class: 'place' }, this.#ofPlace);
 
   /**
    * @param {import('./key-selection.js').KeySelection} selection
@@ -72,8 +72,8 @@ export class PlaceBar {
   show(context) {
     const { isOn, isEmpty, text } = this.#selection;
     this.#context = context;
-    this.#ofPlace.hidden = isOn;
-    this.#ofSelection.hidden = !isOn;
+    const bar = isOn ? this.#ofSelection : this.#ofPlace;
+    if (this.element.firstChild !== bar) this.element.replaceChildren(bar);
     this.#name.textContent = show(context.place) || 'all keys';
     this.#count.textContent = text;
     this.#delete.hidden = isEmpty || !mayWriteSome();

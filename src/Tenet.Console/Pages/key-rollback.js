@@ -1,17 +1,18 @@
 // What has changed since a time, and the way back to it.
 
-import { codes } from './api.js';
 import { number, show, typed } from './bytes.js';
 import { field, h } from './dom.js';
 import { bytesInput } from './key-fields.js';
-import { codeOf, notesOnRights, readPast, readScope, scopeOfPrefix } from './key-scope.js';
+import { readPast } from './key-past.js';
+import { notesOnRights, readScope, scopeOfPrefix } from './key-scope.js';
 import { changesBetween, planOf } from './plan.js';
 import { openPlan } from './plan-dialog.js';
 import { mayWriteSome } from './rights.js';
-import { recentTime, revisionOf, timesOf, timeText } from './times.js';
+import { recentTime, timesOf, timeText } from './times.js';
 
 /** @typedef {import('./key-scope.js').Scope} Scope */
 /** @typedef {import('./key-scope.js').Work} Work */
+/** @typedef {import('./readable.js').Stored} Stored */
 
 /**
  * @param {string} label
@@ -28,18 +29,17 @@ async function momentField(label, when) {
 
 /**
  * @param {Scope} scope
- * @param {number} revision
+ * @param {string} when
  * @param {Work} work
- * @returns {Promise<{ past: import('./readable.js').Stored[], now: import('./readable.js').Stored[], notes: string[] }>}
+ * @returns {Promise<{ past: Stored[], now: Stored[], revision: number, notes: string[] }>}
  */
-async function readBoth(scope, revision, work) {
-  const past = await readPast(scope, revision, work).catch(failure => {
-    throw codeOf(failure) === codes.outOfRange ? new Error(`The cluster has not reached revision ${number(revision)}.`) : failure;
-  });
+async function readBoth(scope, when, work) {
+  const { records, revision, isArchived } = await readPast(scope, when, work);
   const now = await readScope(scope, work);
   const time = (await timesOf([revision])).get(revision);
   const compared = `Revision ${number(revision)}${time ? ` (written ${timeText(time)})` : ''} is compared with the present, revision ${number(now.revision)}.`;
-  return { past: past.records, now: now.records, notes: [compared, ...past.notes, ...notesOnRights(scope)] };
+  const notes = [compared, ...isArchived ? ['The past values come from the archive.'] : [], ...notesOnRights(scope)];
+  return { past: records, now: now.records, revision, notes };
 }
 
 /**
@@ -58,7 +58,7 @@ async function openRollback(title, scopeField, scopeOf, when) {
       const scope = scopeOf();
       if (!scope) return 'Enter the beginning of the keys to roll back.';
       if (!moment.input.value.trim()) return moment.question;
-      const { past, now, notes } = await readBoth(scope, await revisionOf(moment.input.value), work);
+      const { past, now, notes } = await readBoth(scope, moment.input.value, work);
       return planOf(changesBetween(now, past).map(change => ({ ...change, dated: change.before?.revision })), notes);
     },
     yes: 'Roll back',
@@ -103,8 +103,7 @@ export async function showChangesSince(place, when = '') {
     make: async work => {
       shown = '';
       if (!moment.input.value.trim()) return moment.question;
-      const revision = await revisionOf(moment.input.value);
-      const { past, now, notes } = await readBoth(scopeOfPrefix(typed(prefix.value)), revision, work);
+      const { past, now, revision, notes } = await readBoth(scopeOfPrefix(typed(prefix.value)), moment.input.value, work);
       if (!work.signal.aborted) shown = String(revision);
       return planOf(changesBetween(past, now).map(change => ({ ...change, dated: change.after?.revision })), notes);
     },

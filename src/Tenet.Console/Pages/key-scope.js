@@ -1,8 +1,8 @@
 // The keys that an action is for, and how they are read.
 
-import { call, codes, isMissing, range, record, stream } from './api.js';
+import { call, codes, range, record } from './api.js';
 import { decode, endOfPrefix, number, show } from './bytes.js';
-import { mayReadAll, readablePartsOf, readableRange } from './readable.js';
+import { mayReadAll, readableRange } from './readable.js';
 
 /** @typedef {import('./readable.js').Stored} Stored */
 /** @typedef {{ text: string, inValues: boolean }} Search */
@@ -41,7 +41,7 @@ function isFound({ key, value }, { text, inValues }) {
 }
 
 /** Keys that were read, up to what a tab can hold. */
-class Collected {
+export class Collected {
   /** @type {Stored[]} */
   records = [];
   #bytes = 0;
@@ -126,49 +126,3 @@ export const isTooLarge = failure => /too many operations|request is too large|l
 
 /** @type {(failure: unknown) => boolean} */
 export const isCompacted = failure => codeOf(failure) === codes.outOfRange && messageOf(failure).includes('compacted');
-
-/**
- * Reads keys from the member's archive, for a revision that is compacted.
- * @param {import('./readable.js').Part[]} parts
- * @param {number} revision
- * @param {Work} work
- * @param {(stored: Stored) => boolean} [isWanted]
- * @returns {Promise<Stored[]>}
- */
-export async function readArchived(parts, revision, { signal, report }, isWanted = () => true) {
-  const found = new Collected();
-  report('Reading the archive…');
-  try {
-    for (const { from, end } of parts.flatMap(part => readablePartsOf(part.from, part.end))) {
-      let isComplete = false;
-      for await (const answer of stream('tenet/history/archived-range', { key: btoa(from), range_end: btoa(end), revision }, signal)) {
-        found.add((answer.kvs ?? []).map(record).filter(isWanted));
-        report(`Reading the archive: ${answer.progress || keysText(found.records.length)}…`);
-        isComplete = answer.is_complete === true;
-      }
-      if (!isComplete) throw new Error('the answer broke off');
-    }
-  } catch (failure) {
-    if (signal.aborted) throw failure;
-    const why = isMissing(failure) ? 'this cluster has no archive.' : `the archive did not give it: ${messageOf(failure)}`;
-    throw new Error(`Revision ${number(revision)} is compacted, and ${why}`, { cause: failure });
-  }
-  return found.records;
-}
-
-/**
- * Reads the keys of a scope as they were: from the history, or from the archive where that is compacted.
- * @param {Scope} scope It has no search.
- * @param {number} revision
- * @param {Work} work
- * @returns {Promise<{ records: Stored[], notes: string[] }>}
- */
-export async function readPast(scope, revision, work) {
-  try {
-    return { records: (await readScope(scope, work, { revision })).records, notes: [] };
-  } catch (failure) {
-    if (!isCompacted(failure)) throw failure;
-  }
-  const parts = [...scope.prefixes.map(from => ({ from, end: endOfPrefix(from) })), ...scope.keys.map(from => ({ from, end: `${from}\0` }))];
-  return { records: await readArchived(parts, revision, work), notes: ['That revision is compacted. The past values come from the archive.'] };
-}

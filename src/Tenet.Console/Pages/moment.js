@@ -41,6 +41,7 @@ function dateOf(text, now) {
 export function parseMoment(typed, now = new Date()) {
   const text = typed.trim().toLowerCase();
   if (/^([1-9]\d{0,14}|[1-9]\d{0,2}(,\d{3}){1,4})$/.test(text)) return Number(text.replaceAll(',', ''));
+  if (/^@\d{1,10}$/.test(text)) return new Date(Number(text.slice(1)) * 1000);
   const moment = durationOf(text) ?? dateOf(text, now);
   if (moment === null) throw new Error(`"${typed}" is neither a revision nor a time. Write it like 1234, 5 minutes ago, 14:05 or 2026-03-01 14:05.`);
   return moment;

@@ -1,4 +1,5 @@
-import { isCompacted, readArchived, readKeys } from './key-scope.js';
+import { readCompacted } from './key-past.js';
+import { isCompacted, readKeys } from './key-scope.js';
 import { isSame, leaveOut } from './plan.js';
 
 /** @typedef {import('./plan.js').Change} Change */
@@ -23,7 +24,7 @@ async function readBefore({ plan, done }, changes, work) {
     if (!isCompacted(failure)) throw failure;
   }
   const wanted = new Set(keys);
-  const records = await readArchived([{ from: keys[0], end: `${keys.at(-1)}\0` }], revision, work, one => wanted.has(one.key));
+  const { records } = await readCompacted([{ from: keys[0], end: `${keys.at(-1)}\0` }], revision, work, one => wanted.has(one.key));
   return new Map(records.map(one => [one.key, one]));
 }
 

@@ -8,12 +8,6 @@ let other = '';
 let heardAt = -Infinity;
 
 /**
- * The cluster that answered first.
- * @returns {string} Its ID in hexadecimal, as etcdctl prints it. Empty before the first answer.
- */
-export const clusterId = () => first;
-
-/**
  * Notes which cluster an answer came from.
  * @param {{ cluster_id?: string } | undefined} header The header of the answer.
  * @returns {void}

@@ -1,12 +1,13 @@
-import { about, actAs, call, signIn } from './api.js';
+import { actAs, call, signIn } from './api.js';
+import { clusterFacts, readAbout } from './cluster-name.js';
 import { ask, field, h } from './dom.js';
 import { readRights } from './rights.js';
 
 let isOpen = false;
 
 // "tenetctl console" may act as a user. No section starts before the page knows that user's rights.
-const { user: given } = await about();
-if (given) await takeUser(given);
+for (let tries = 0; tries < 3; tries++) await readAbout();
+if (clusterFacts().user) await takeUser(clusterFacts().user);
 
 async function takeUser(name) {
   // etcd tells only root whether authentication is on. While it is off, a name means nothing.

@@ -77,17 +77,20 @@ export async function recentTime() {
   return oldest * 1000 > Date.now() + clockAhead - 300_000 ? timeText(new Date(oldest * 1000)) : '5 minutes ago';
 }
 
+/** @type {(milliseconds: number) => string} */
+const nanos = milliseconds => String(BigInt(Math.round(milliseconds)) * 1_000_000n);
+
+/** @type {(moment: Date | { agoSeconds: number }) => object} A time as the members' calls take it. */
+export const momentMessage = moment => moment instanceof Date ? { unix_nanos: nanos(moment.getTime()) } : { ago_nanos: nanos(moment.agoSeconds * 1000) };
+
 /**
  * The revision that was current at a time. It may be compacted. A time that is not known is refused, with the range that is.
  * @param {Date | { agoSeconds: number }} moment
  * @returns {Promise<number>}
  */
 export async function revisionAt(moment) {
-  /** @type {(milliseconds: number) => string} */
-  const nanos = milliseconds => String(BigInt(Math.round(milliseconds)) * 1_000_000n);
-  const when = moment instanceof Date ? { unix_nanos: nanos(moment.getTime()) } : { ago_nanos: nanos(moment.agoSeconds * 1000) };
   try {
-    return Number((await call('tenet/history/revision-at', { moment: when })).revision);
+    return Number((await call('tenet/history/revision-at', { moment: momentMessage(moment) })).revision);
   } catch (failure) {
     if (isMissing(failure)) throw new Error('This cluster does not know the times of its revisions. Give a revision.', { cause: failure });
     throw failure;
