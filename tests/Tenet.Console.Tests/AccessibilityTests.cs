@@ -184,7 +184,7 @@ public sealed class AccessibilityTests(Browser browser) : IAsyncLifetime
         await window.Page.EvaluateAsync("place => { location.hash = place; }", place);
         if (place == "live")
         {
-            await window.Field("Since revision").FillAsync("2");
+            await window.Field("Since").FillAsync("2");
             await window.Page.Keyboard.PressAsync("Enter");
         }
 

@@ -28,7 +28,7 @@ public sealed class EtcdTests(Browser browser)
         await Expect(window.Page.GetByRole(AriaRole.Listbox, new() { Name = "Revisions" }).GetByRole(AriaRole.Option)).ToHaveCountAsync(3);
 
         await window.Page.Keyboard.PressAsync("2");
-        await window.Field("Since revision").FillAsync("3");
+        await window.Field("Since").FillAsync("3");
         await window.Page.Keyboard.PressAsync("Enter");
         await window.SeesAsync("2 changes");
         etcd.Control("put", "/app/size", "9");

@@ -49,13 +49,13 @@ public sealed class LiveTests(Browser browser)
             await client.Kv.PutAsync("/a", $"{i}");
         await client.Kv.CompactAsync(8);
         await using Window window = await browser.OpenAsync(member.Urls[0], "live");
-        await window.Field("Since revision").FillAsync("2");
+        await window.Field("Since").FillAsync("2");
         await window.Page.Keyboard.PressAsync("Enter");
         await window.SeesAsync("The changes from revision 2 to 7 were compacted and cannot be shown.");
         await window.SeesAsync("3 changes");
-        await window.Field("Since revision").FillAsync("yesterday");
+        await window.Field("Since").FillAsync("soon");
         await window.Page.Keyboard.PressAsync("Enter");
-        await window.SeesAsync("\"yesterday\" is not a revision.");
+        await window.SeesAsync("\"soon\" is neither a revision nor a time.");
     }
 
     [BrowserFact]
@@ -94,12 +94,15 @@ public sealed class LiveTests(Browser browser)
         await deployment.Client.Kv.PutAsync("/before", "");
         await using Window window = await deployment.OpenAsync(browser, "live");
         await Expect(window.Button("Last 5 minutes")).ToBeHiddenAsync();
-        await window.Field("Since revision").FillAsync("2");
+        await window.Field("Since").FillAsync("2");
         await window.Page.Keyboard.PressAsync("Enter");
         await window.SeesAsync("1 change");
         await deployment.Client.Kv.PutAsync("/after", "");
         await Expect(window.TableRow("/after").Locator(".time")).Not.ToBeEmptyAsync();
         await Expect(window.TableRow("/before").Locator(".time")).ToBeEmptyAsync();
+        await window.Field("Since").FillAsync("5m");
+        await window.Page.Keyboard.PressAsync("Enter");
+        await window.SeesAsync("This cluster does not know the times of its revisions.");
     }
 
     [BrowserFact]

@@ -1,7 +1,7 @@
 import { call, callAt, samples, stream } from './api.js';
 import { number, size, toArray } from './bytes.js';
 import { chart, Series } from './chart.js';
-import { clusterFacts, clusterName } from './cluster-name.js';
+import { clusterFacts } from './cluster-name.js';
 import { ask, attempt, button, download, field, h, icon, isInUse, menu, repaint, table, tell } from './dom.js';
 import { levelOf } from './health.js';
 import { isRoot, mayManage, only } from './rights.js';
@@ -9,8 +9,6 @@ import { latestSurvey, survey } from './survey.js';
 
 const hex = id => BigInt(id).toString(16);
 const seconds = value => value < 0.001 ? `${(value * 1e6).toFixed(0)} µs` : value < 1 ? `${(value * 1000).toFixed(value < 0.01 ? 1 : 0)} ms` : `${value.toFixed(1)} s`;
-const where = () => h('p', { class: 'in-cluster' }, 'Cluster ', h('strong', {}, clusterName()));
-
 export const create = () => new ClusterView();
 
 class ClusterView {
@@ -85,7 +83,7 @@ class ClusterView {
     const order = (text, title, explanation, yes, run, isDangerous = false) => ({
       text, isDangerous,
       run: async () => {
-        const isDone = await ask({ title, body: [where(), h('p', {}, explanation)], yes, isDangerous, submit: async () => { await run(); return true; } });
+        const isDone = await ask({ title, body: [h('p', {}, explanation)], yes, isDangerous, submit: async () => { await run(); return true; } });
         if (isDone) {
           tell(`${yes}: done`);
           this.#look();
@@ -150,7 +148,7 @@ class ClusterView {
     const isDone = await ask({
       title: 'Compact the history',
       isDangerous: true,
-      body: [where(), h('p', {}, 'This removes old values up to a revision. Keys keep their present values; history, old revisions and watchers that start further back are lost.'), field('Up to revision', revision)],
+      body: [h('p', {}, 'This removes old values up to a revision. Keys keep their present values; history, old revisions and watchers that start further back are lost.'), field('Up to revision', revision)],
       yes: 'Compact',
       submit: async () => { await call('kv/compaction', { revision: revision.value }); return true; },
     });
@@ -162,7 +160,7 @@ class ClusterView {
     const isVoter = h('input', { type: 'checkbox' });
     const added = await ask({
       title: 'Add a member',
-      body: [where(), h('p', {}, 'This tells the cluster of a new member. Start it afterwards with --initial-cluster-state=existing. As a learner it gets all data and has no vote until you promote it, so it cannot cost the cluster its majority.'),
+      body: [h('p', {}, 'This tells the cluster of a new member. Start it afterwards with --initial-cluster-state=existing. As a learner it gets all data and has no vote until you promote it, so it cannot cost the cluster its majority.'),
         field('Its address for other members', url), h('label', { class: 'check' }, isVoter, ' Give it a vote at once')],
       yes: 'Add',
       submit: () => call('cluster/member/add', { peerURLs: [url.value], isLearner: !isVoter.checked }),

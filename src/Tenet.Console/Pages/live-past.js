@@ -1,7 +1,8 @@
 // The times of the changes in the section Live.
 
 import { call } from './api.js';
-import { revisionAt, timesOf, timeText } from './times.js';
+import { parseMoment } from './moment.js';
+import { keepsTimes, revisionAt, timesOf, timeText } from './times.js';
 
 /** @typedef {import('./live-change.js').Change} Change */
 
@@ -30,7 +31,7 @@ export async function addTimes(changes) {
  * @param {number} agoSeconds
  * @returns {Promise<{ revision: number, note?: string }>}
  */
-export async function startOfLast(agoSeconds) {
+async function startOfLast(agoSeconds) {
   const { header, oldest_unix_seconds: seconds = 0, now_unix_nanos: nanos } = await call('tenet/history/times');
   const [oldest, now] = [Number(seconds), Number(nanos) / 1e9];
   if (oldest <= now - agoSeconds) return { revision: await revisionAt({ agoSeconds }) + 1 };
@@ -41,4 +42,16 @@ export async function startOfLast(agoSeconds) {
   if (revision <= firstWrite) return { revision };
   const first = earlier.get(revision) ?? new Date(oldest * 1000);
   return { revision, note: `This member knows no times before ${timeText(first)}, so earlier changes are not shown.` };
+}
+
+/**
+ * @param {string} typed A time or a revision. Nothing means now.
+ * @returns {Promise<{ revision: number, note?: string }>} The first revision to show, which is 0 for now, and what is lacking before it.
+ */
+export async function startOf(typed) {
+  if (['', '0', 'now'].includes(typed.trim())) return { revision: 0 };
+  const moment = parseMoment(typed);
+  if (typeof moment === 'number') return { revision: moment };
+  if (moment instanceof Date || !await keepsTimes()) return { revision: await revisionAt(moment) + 1 };
+  return startOfLast(moment.agoSeconds);
 }

@@ -1,9 +1,9 @@
 import { codes, record, Refusal, stream, user } from './api.js';
 import { decode, endOfPrefix, number, show, typed } from './bytes.js';
-import { attempt, button, download, h, icon, isInUse, tellProblem } from './dom.js';
+import { button, download, h, icon, isInUse, tellProblem } from './dom.js';
 import { changeCells, changeDetails, changeHeads } from './live-change.js';
 import { heldBackText, isHeldBack } from './live-delay.js';
-import { addTimes, startOfLast } from './live-past.js';
+import { addTimes, startOf } from './live-past.js';
 import { readableParts } from './rights.js';
 import { keepsTimes } from './times.js';
 import { steps, VirtualList } from './virtual-list.js';
@@ -22,8 +22,9 @@ export const create = () => new LiveView();
 class LiveView {
   #changes = [];
   #bytes = 0;
-  /** The revision from which on changes are still to be told; 0 for now. */
-  #next = 0;
+  /** The revision from which on changes are still to be told; 0 for now, and null while that is not known. */
+  #next = null;
+  #start = null;
   #matching = [];
   #shown = 0;
   #cursor = -1;
@@ -32,9 +33,9 @@ class LiveView {
   #isWaiting = false;
   #prefix = h('input', { type: 'search', placeholder: 'Prefix', 'aria-label': 'Prefix', spellcheck: 'false', autocapitalize: 'off', change: () => this.#restart() });
   #text = h('input', { type: 'search', placeholder: 'Contains', 'aria-label': 'Changes that contain', spellcheck: 'false', autocapitalize: 'off', input: () => this.#filter() });
-  #since = h('input', { class: 'revision', inputmode: 'numeric', placeholder: 'now', 'aria-label': 'Since revision', title: 'Begins with older changes, as far as they are not compacted', change: () => this.#restart() });
+  #since = h('input', { class: 'revision', placeholder: 'now', autocapitalize: 'off', 'aria-label': 'Since', title: 'Begins with older changes: a time or a revision, such as 5m, 14:05 or 1234', change: () => this.#restart() });
   #pause = button(() => this.#turn(), { icon: 'pause', text: 'Pause' });
-  #recent = button(() => this.#showLast(300), { icon: 'clock', text: 'Last 5 minutes' });
+  #recent = button(() => { this.#since.value = '5m'; this.#restart(); }, { icon: 'clock', text: 'Last 5 minutes' });
   #status = h('span', { role: 'status' });
   #notice = h('div', { class: 'live-notice', role: 'status' });
   #details = h('section', { class: 'live-details', 'aria-label': 'The chosen change', hidden: true });
@@ -46,7 +47,7 @@ class LiveView {
   constructor() {
     this.#list.element.addEventListener('scroll', () => this.#paintSoon(), { passive: true });
     this.element = h('section', { class: 'live' },
-      h('div', { class: 'bar' }, h('label', { class: 'with-icon grow' }, icon('search'), this.#prefix), this.#text, h('label', { class: 'at' }, 'since revision ', this.#since), this.#recent),
+      h('div', { class: 'bar' }, h('label', { class: 'with-icon grow' }, icon('search'), this.#prefix), this.#text, h('label', { class: 'at' }, 'since ', this.#since), this.#recent),
       changeHeads(), this.#notice, this.#list.element, this.#details,
       h('div', { class: 'foot' }, this.#status, this.#pause, button(() => this.#clear(), { text: 'Clear' }), button(() => this.#export(), { icon: 'save', text: 'Export' })));
     addEventListener('signed-in', () => this.#restart());
@@ -101,27 +102,25 @@ class LiveView {
     if (await addTimes(this.#matching.slice(Math.max(0, this.#shown - last), this.#shown - first))) this.#paintSoon();
   }
 
-  #showLast = attempt(async seconds => {
-    const { revision, note } = await startOfLast(seconds);
-    this.#since.value = revision;
-    this.#restart();
-    if (note) this.#add({ note });
-  });
-
-  #restart() {
+  async #restart() {
     this.#clear();
-    const since = this.#since.value.replaceAll(',', '').trim();
-    this.#next = Number(since);
-    keepsTimes().then(isKept => { this.#recent.hidden = !isKept; });
-    if (/^\d{0,15}$/.test(since)) return this.#connect();
     this.#stop?.abort();
-    this.#next = NaN;
-    this.#state = `"${since}" is not a revision. Type a number, or nothing for now.`;
+    this.#next = null;
+    this.#state = 'Connecting…';
+    keepsTimes().then(isKept => { this.#recent.hidden = !isKept; });
+    const start = this.#start = startOf(this.#since.value);
+    const { revision, note, message } = await start.catch(failure => failure);
+    if (start !== this.#start) return;
+    if (note) this.#add({ note });
+    this.#next = revision ?? null;
+    this.#state = message ?? this.#state;
+    this.#paintSoon();
+    this.#connect();
   }
 
   #connect() {
     this.#stop?.abort();
-    if (document.hidden || Number.isNaN(this.#next)) return;
+    if (document.hidden || this.#next === null) return;
     this.#stop = new AbortController();
     this.#follow(typed(this.#prefix.value), this.#stop.signal);
   }

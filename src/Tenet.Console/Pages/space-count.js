@@ -1,7 +1,8 @@
 // What takes the space below a prefix: asked of a member of Tenet, or counted page by page where the server cannot tell.
 
-import { call, codes, permissionsOf, range, user } from './api.js';
+import { call, codes, range } from './api.js';
 import { endOfPrefix } from './bytes.js';
+import { mayReadAll, readablePartsOf } from './readable.js';
 
 /** Rows in each list. */
 const rowsMax = 50;
@@ -113,7 +114,7 @@ function addTo(sum, row) {
 const folderOf = (key, from) => key.slice(0, key.indexOf('/', Math.max(from, 1)) + 1);
 
 /** Adds up keys that come in their order. The keys of a sub-prefix then come together, so only one sum is open at a time. */
-export class Tally {
+class Tally {
   #prefix;
   #total = rowOf();
   /** @type {Row | null} */
@@ -180,42 +181,6 @@ export class Tally {
   }
 }
 
-/** @typedef {{ from: string, end: string }} KeyRange The end is not included. "\0" is the end of all keys. */
-
-/** @type {(a: string, b: string) => boolean} */
-const endsBefore = (a, b) => a !== '\0' && (b === '\0' || a < b);
-
-/**
- * @param {string} prefix
- * @param {KeyRange[] | null} readable Null for all keys. An empty end stands for one key.
- * @returns {KeyRange[]} The readable parts of the prefix, in order and without overlap.
- */
-export function partsOf(prefix, readable) {
-  const whole = { from: prefix || '\0', end: endOfPrefix(prefix) };
-  const cut = (readable ?? [whole]).map(({ from, end }) => ({ from, end: end || `${from}\0` }))
-    .map(({ from, end }) => ({ from: from > whole.from ? from : whole.from, end: endsBefore(end, whole.end) ? end : whole.end }))
-    .filter(({ from, end }) => end === '\0' || from < end)
-    .sort((a, b) => a.from < b.from ? -1 : 1);
-  /** @type {KeyRange[]} */
-  const parts = [];
-  for (const part of cut) {
-    const last = parts.at(-1);
-    if (!last || endsBefore(last.end, part.from)) parts.push(part);
-    else if (endsBefore(last.end, part.end)) last.end = part.end;
-  }
-
-  return parts;
-}
-
-/** @returns {Promise<KeyRange[] | null>} What the user may read. Null if that is everything. */
-async function readableRanges() {
-  if (!user) return null;
-  const { roles = [] } = await call('auth/user/get', { name: user });
-  if (roles.includes('root')) return null;
-  const read = await Promise.all(roles.map((/** @type {string} */ role) => call('auth/role/get', { role })));
-  return read.flatMap(permissionsOf).filter(({ type }) => type.includes('READ'));
-}
-
 /**
  * Reads all keys of a prefix with their values, at one revision while that lasts.
  * @param {string} prefix
@@ -224,10 +189,10 @@ async function readableRanges() {
  * @returns {Promise<Space>}
  */
 export async function countSpace(prefix, signal, progress) {
-  const parts = partsOf(prefix, await readableRanges());
+  const parts = readablePartsOf(prefix, endOfPrefix(prefix));
   const tally = new Tally(prefix);
   let [revision, all, done, isMixed] = [0, 0, 0, false];
-  /** @type {(from: string, options: object) => ReturnType<typeof range>} */
+  /** @type {(from: string, options: object) => Promise<{ records: import('./readable.js').Stored[], count: number, more: boolean }>} */
   const read = async (from, options) => {
     const page = await range(from, { ...options, revision, signal }).catch((/** @type {{ code?: number }} */ failure) => {
       if (failure.code !== codes.outOfRange || revision === 0) throw failure;
@@ -257,6 +222,5 @@ export async function countSpace(prefix, signal, progress) {
     }
   }
 
-  const isWhole = JSON.stringify(parts) === JSON.stringify(partsOf(prefix, null));
-  return { ...tally.finish(), revision, isRestricted: !isWhole, isPaged: true, isMixed };
+  return { ...tally.finish(), revision, isRestricted: !mayReadAll(prefix, endOfPrefix(prefix)), isPaged: true, isMixed };
 }
