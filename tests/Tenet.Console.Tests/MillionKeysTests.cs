@@ -21,7 +21,10 @@ public sealed class MillionKeysTests(Browser browser)
                 request.Success.Add(new RequestOp { RequestPut = new PutRequest { Key = Google.Protobuf.ByteString.CopyFromUtf8($"/items/{i:0000000}") } });
             await client.Invoker.UnaryAsync(Client.Calls.Methods.KvMethods.Txn, request, new Client.Calls.CallOptions { Timeout = TimeSpan.FromMinutes(1) }, cancellation);
         });
-        await using Window window = await browser.OpenAsync(member.Urls[0]);
+        await using Window window = await browser.OpenAsync(member.Urls[0], "overview");
+        await Assertions.Expect(window.Card("Space and writes")).ToContainTextAsync("1,000,000 keys");
+        await window.Page.GetByRole(AriaRole.Link, new() { Name = "Keys", Exact = true }).ClickAsync();
+        await window.Page.GetByRole(AriaRole.Tree).WaitForAsync();
         await window.SeesAsync("1,000,000 keys");
         await window.Page.EvaluateAsync("performance.clearResourceTimings()");
         await window.Page.GetByLabel("Separator of folders").SelectOptionAsync("Plain list");

@@ -28,6 +28,7 @@ export function rounded(value) {
  * @returns {string} In the one unit that fits.
  */
 export function span(seconds) {
+  if (seconds < 0.001) return '< 1 ms';
   if (seconds < 1) return `${Math.round(seconds * 1000)} ms`;
   if (seconds < 10) return `${seconds.toFixed(1)} s`;
   if (seconds < 120) return `${Math.floor(seconds)} s`;

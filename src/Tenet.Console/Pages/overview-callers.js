@@ -106,7 +106,7 @@ export class CallersCard extends Card {
     const seconds = Math.max(1, Math.round(Math.max(...pairs.map(pair => pair.seconds))));
     const whole = all.length > 0 ? 'ready' : 'empty';
     this.show(isWhole ? whole : 'partial', note, all.length > 0 ? table : message('No such calls.'),
-      footnote(`The last ${counted(seconds, 'second')} at ${counted(pairs.length, 'member')}. This page's own calls count too. CPU is a part of one core.`,
+      footnote(`The last ${seconds} s at ${counted(pairs.length, 'member')}. This page's own calls count too. CPU is a part of one core.`,
         all.length > shownMax && ` ${number(all.length - shownMax)} more are in `, all.length > shownMax && h('code', {}, 'tenetctl top --cluster')));
   }
 }
