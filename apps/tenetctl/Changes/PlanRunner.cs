@@ -37,7 +37,7 @@ internal sealed class PlanRunner(Session session, GlobalFlags globals, PlanFlags
             Ask(plan);
 
         // Until the outcome is printed, Ctrl+C must not end the process.
-        using Interruption interruption = new(session.Cancellation);
+        using Interruption interruption = new(hasPrinted: true, session.Cancellation);
         PlanOutcome outcome = await WriteAsync(plan, interruption.Token);
         Show(plan, outcome);
         if (outcome.Stop is { } stop)

@@ -12,11 +12,21 @@ internal sealed class Interruption : IDisposable
     private readonly PosixSignalRegistration[] _registrations;
 
     public Interruption(CancellationToken cancellation)
+        : this(hasPrinted: false, cancellation)
+    {
+    }
+
+    /// <param name="hasPrinted">
+    /// True if the command has printed something. The runtime has then recorded an ignored SIGINT and would not catch it, so it stays ignored.
+    /// </param>
+    /// <param name="cancellation">Cancels the token too.</param>
+    public Interruption(bool hasPrinted, CancellationToken cancellation)
     {
         _source = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         // Shell scripts start background processes with this signal ignored; it must still release locks. Called before any signal is
         // registered, because the runtime then records which ones are ignored.
-        PosixProcess.StopIgnoring(Interrupt);
+        if (!hasPrinted)
+            PosixProcess.StopIgnoring(Interrupt);
         ProcessSignals.Register();
         _registrations = [PosixSignalRegistration.Create(PosixSignal.SIGINT, Taken), PosixSignalRegistration.Create(PosixSignal.SIGTERM, Taken)];
     }

@@ -1,4 +1,5 @@
 using Tenet.Archive;
+using Tenet.Client;
 using Tenet.Client.Calls;
 using Tenet.Ctl.Times;
 using Tenet.Foundation.Files;
@@ -31,7 +32,7 @@ public sealed class ArchivedPastTests : IDisposable
         await stage.Client.Kv.CompactAsync(await stage.DeleteAsync("/"));
         await Users.EnableAsync(stage.Client, ("writer", Permission.Types.Type.Readwrite));
 
-        await using Client.TenetClient writer = new(new Client.TenetClientOptions { Endpoints = [stage.Endpoint], User = "writer", Password = "password" });
+        await using TenetClient writer = new(new TenetClientOptions { Endpoints = [stage.Endpoint], User = "writer", Password = "password" });
         ArchivedRangeRequest both = new() { Key = Keys.Bytes.Of("/a/"), RangeEnd = Keys.Bytes.Of("/c"), Revision = past };
         Assert.Equal(EtcdErrors.PermissionDenied.Message, (await RefusalAsync(writer.Invoker, both)).Message);
         Assert.Equal(EtcdErrors.UserNameIsEmpty.Message, (await RefusalAsync(stage.Client.Invoker, both)).Message);
@@ -95,7 +96,7 @@ public sealed class ArchivedPastTests : IDisposable
         (await stage.RunAsync("diff /a/ --from 37")).Says(0, "14 created");
     }
 
-    private static Task<CallException> RefusalAsync(ICallInvoker calls, ArchivedRangeRequest request) =>
+    private static Task<CallException> RefusalAsync(ClientInvoker calls, ArchivedRangeRequest request) =>
         Assert.ThrowsAnyAsync<CallException>(async () => await calls.ServerStreamAsync(HistoryMethods.ArchivedRange, request, CallOptions.None).ToListAsync());
 
     private async Task<Stage> StartAsync()

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Tenet.Client;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
@@ -64,6 +65,33 @@ public sealed class WritingTests
         Assert.Equal(128, (await stage.KeysAsync()).Length);
         (await stage.RunAsync($"rollback /a/ --to {past} --yes")).Says(0, "172 to create, 0 to change, 0 to delete, 128 equal.");
         Assert.Equal(300, (await stage.KeysAsync()).Length);
+    }
+
+    [Theory]
+    [InlineData("--default-signal=INT", "INT", 1)]
+    [InlineData("--ignore-signal=INT", "TERM", 1)]
+    [InlineData("--ignore-signal=INT", "INT", 0)]
+    public async Task No_signal_ends_the_process_before_it_has_said_what_it_did(string start, string signal, int exitCode)
+    {
+        (Stage stage, long past) = await EmptiedAsync(2_000);
+        await using Stage _ = stage;
+        string[] line =
+        [
+            start, "dotnet", "exec", "--runtimeconfig", Path.ChangeExtension(typeof(Stage).Assembly.Location, "runtimeconfig.json"), typeof(CommandTree).Assembly.Location,
+            $"--endpoints={stage.Endpoint}", "--command-timeout=30s", "--dial-timeout=30s", "rollback", "/a/", $"--to={past}", "--yes",
+        ];
+        TaskCompletionSource<int> started = new();
+        stage.AroundTxn = async send =>
+        {
+            using Process kill = Process.Start("sh", ["-c", $"kill -{signal} {await started.Task}"]);
+            await kill.WaitForExitAsync();
+            return await send();
+        };
+        using Process tool = Process.Start(new ProcessStartInfo("env", line) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+        started.SetResult(tool.Id);
+        string[] texts = await Task.WhenAll(tool.StandardOutput.ReadToEndAsync(), tool.StandardError.ReadToEndAsync());
+        await tool.WaitForExitAsync();
+        new ToolRun(tool.ExitCode, texts[0], texts[1]).Says(exitCode, FormattableString.Invariant($"Created {(await stage.KeysAsync()).Length:N0},"), "To undo");
     }
 
     [Theory]
