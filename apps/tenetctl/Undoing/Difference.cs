@@ -1,9 +1,11 @@
 using Google.Protobuf;
 using Tenet.Client;
 using Tenet.Client.Calls;
+using Tenet.Client.Calls.Methods;
 using Tenet.CommandLine;
 using Tenet.Ctl.Changes;
 using Tenet.Ctl.Connection;
+using Tenet.Protocol.Etcdserverpb;
 using KeyValue = Tenet.Protocol.Mvccpb.KeyValue;
 
 namespace Tenet.Ctl.Undoing;
@@ -11,8 +13,8 @@ namespace Tenet.Ctl.Undoing;
 /// <summary>The keys that differ between two states, and when they were written.</summary>
 internal sealed class Difference(Compared compared) : IDisposable
 {
-    /// <summary>The revision of a deletion is looked up for so many keys.</summary>
-    private const int DeletionsMax = 100_000;
+    /// <summary>So many deletions are watched. A watch has all those of a revision in memory at once.</summary>
+    private const int DeletionsMax = 50_000;
 
     private readonly ChangeSpool _changes = new();
     private readonly long[] _counts = new long[Enum.GetValues<ChangeKind>().Length];
@@ -52,12 +54,14 @@ internal sealed class Difference(Compared compared) : IDisposable
     /// <summary>The keys that differ, in order.</summary>
     public IEnumerable<Change> Read() => _changes.Read();
 
-    /// <summary>The revision of a key's last write, or of its first deletion; 0 if it is not known.</summary>
+    /// <summary>The revision of a key's last write, or of a deletion; 0 if it is not known.</summary>
     public long RevisionOf(Change change) => change.After?.ModRevision ?? _deletedAt.GetValueOrDefault(change.Key);
 
     public async Task FindTimesAsync(Session session, ByteString prefix)
     {
-        if (_deletedAt.Count > 0)
+        if (CountOf(ChangeKind.Delete) > DeletionsMax)
+            await FindOneDeletionAsync(session, Read().First(static change => change.After is null).Key);
+        else if (_deletedAt.Count > 0)
             await FindDeletionsAsync(session, prefix);
         Times = await RevisionTimes.AskAsync(session, Read().Select(RevisionOf).Concat([From.Revision, To.Revision]));
     }
@@ -77,7 +81,28 @@ internal sealed class Difference(Compared compared) : IDisposable
         _changes.Add(dropsValues ? new Change(WithoutValue(change.Before), WithoutValue(change.After)) : change);
     }
 
-    /// <summary>Only a watch tells when a key was deleted. Each of these keys was, so the watch ends when it has seen them all.</summary>
+    /// <summary>Finds by bisection a revision at which a key has disappeared.</summary>
+    private async Task FindOneDeletionAsync(Session session, ByteString key)
+    {
+        (long present, long absent) = (From.Revision, To.Revision);
+        try
+        {
+            while (absent - present > 1)
+            {
+                long middle = present + ((absent - present) / 2);
+                RangeResponse found = await session.TryCallAsync(KvMethods.Range, new() { Key = key, Revision = middle, CountOnly = true }, session.Bounded);
+                (present, absent) = found.Count > 0 ? (middle, absent) : (present, middle);
+            }
+
+            _deletedAt[key] = absent;
+        }
+        catch (CallException)
+        {
+            // It is shown without a revision.
+        }
+    }
+
+    /// <summary>A watch tells when keys were deleted. Each of these keys was, so the watch ends when it has seen them all.</summary>
     private async Task FindDeletionsAsync(Session session, ByteString prefix)
     {
         using CancellationTokenSource silence = CancellationTokenSource.CreateLinkedTokenSource(session.Cancellation);

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Google.Protobuf;
+using Tenet.Client;
 using Tenet.Ctl.Undoing;
 
 namespace Tenet.Ctl.Tests.Undoing;
@@ -54,6 +55,19 @@ public sealed class DiffTests
         (await stage.RunAsync($"diff /a/ --from @{then.ToUnixTimeSeconds()}")).Says(0, "3 deleted");
         (await stage.RunAsync($"rollback /a/ --to @{then.ToUnixTimeSeconds()} --yes")).Says(0, "to revision 4 (written ", "Created 3,");
         (await stage.RunAsync("rollback /a/ --to 1h --yes")).Says(1, "'1h': ", "The member has no archive");
+    }
+
+    [Fact]
+    public async Task The_first_key_of_a_mass_deletion_tells_when_it_was()
+    {
+        await using Stage stage = await Stage.StartAsync(static options => options with { MaxTransactionOperations = 1_000 });
+        foreach (int[] numbers in Enumerable.Range(0, 51_000).Chunk(1_000))
+            await stage.Client.Kv.Txn().Then([.. numbers.Select(static number => Operation.Put($"/a/{number}", ""))]).CommitAsync();
+        long past = await stage.PutAsync("/b/", "");
+        await Task.WhenAll(stage.PutAsync("/b/", ""), stage.PutAsync("/b/", ""));
+        long deleted = await stage.DeleteAsync("/a/");
+        await Task.WhenAll(stage.PutAsync("/b/", ""), stage.PutAsync("/b/", ""));
+        (await stage.RunAsync($"diff /a/ --from {past} --keys-only")).Says(0, $"deleted  /a/0  (revision {deleted}, ", "deleted  /a/1\n", "51,000 deleted");
     }
 
     [Theory]
