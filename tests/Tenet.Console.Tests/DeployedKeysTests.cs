@@ -1,4 +1,3 @@
-using Microsoft.Playwright;
 using Tenet.Archive;
 using Tenet.Client;
 using Tenet.Protocol.Authpb;
