@@ -20,3 +20,11 @@ internal sealed class BrowserAndEtcdFactAttribute : FactAttribute
 {
     public BrowserAndEtcdFactAttribute() => Skip = Browser.WhyNone ?? new RealEtcdFactAttribute().Skip;
 }
+
+/// <summary>A test that needs Chromium, and a console that was built with its editor and charts.</summary>
+[AttributeUsage(AttributeTargets.Method)]
+internal sealed class BrowserAndBundlesFactAttribute : FactAttribute
+{
+    public BrowserAndBundlesFactAttribute() =>
+        Skip = Browser.WhyNone ?? (typeof(ConsoleSite).Assembly.GetManifestResourceInfo(ConsoleSite.Bundles + "code.js") is null ? "needs a build with Node.js and npm" : null);
+}

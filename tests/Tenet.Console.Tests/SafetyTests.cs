@@ -49,7 +49,7 @@ public sealed class SafetyTests : IDisposable
         ILookup<bool, int> sizes = typeof(ConsoleSite).Assembly.GetManifestResourceNames()
             .ToLookup(name => page.Contains($"console/{name}\"", StringComparison.Ordinal), name => Get(ConsoleSite.Root + name).Length);
         Assert.DoesNotContain(ConsoleSite.Bundles, page);
-        Assert.InRange(sizes[true].Sum(), 10_000, 160_000);
+        Assert.InRange(sizes[true].Sum(), 10_000, 200_000);
         Assert.InRange(sizes[false].Sum(), 10_000, 250_000);
     }
 

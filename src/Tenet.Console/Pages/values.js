@@ -30,13 +30,29 @@ addEventListener('hashchange', () => { revealed = ''; });
  * @param {string} value
  * @param {string} form
  */
-export const piecesOf = (value, form) => piecesIn(value, form, value === revealed);
+export function piecesOf(value, form) {
+  try {
+    return piecesIn(value, formFor(value, form), value === revealed);
+  } catch {
+    return piecesIn(value, 'hex', value === revealed);
+  }
+}
+
+/**
+ * A form that the value lacks stands for its best one.
+ * @param {string} value
+ * @param {string} wanted
+ */
+function formFor(value, wanted) {
+  const forms = formsOf(value).map(([name]) => name);
+  return forms.includes(wanted) ? wanted : forms[0];
+}
 
 /** @type {(value: string, form: string) => string} */
 export const copyOf = (value, form) => textOf(piecesOf(value, form));
 
 /**
- * An element that shows the value. A form that the value lacks stands for its best one.
+ * An element that shows the value.
  * @param {string} value
  * @param {string} wanted
  * @returns {HTMLElement}
@@ -44,8 +60,7 @@ export const copyOf = (value, form) => textOf(piecesOf(value, form));
 export function showValue(value, wanted) {
   if (value !== revealed) revealed = '';
   if (value.length === 0) return h('p', { class: 'empty' }, 'The value is empty.');
-  const forms = formsOf(value).map(([name]) => name);
-  const form = forms.includes(wanted) ? wanted : forms[0];
+  const form = formFor(value, wanted);
   if (form === 'image') return showImage(value);
   const needs = [form !== 'hex' && codeBundle.module === undefined && codeBundle.load(), form !== 'hex' && lacksFieldNames(value) && loadFieldNames()];
   return after(needs, () => {
