@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using Microsoft.Playwright;
-using Tenet.Hosting;
 using static Microsoft.Playwright.Assertions;
 
 namespace Tenet.WebConsole.Tests;
