@@ -142,7 +142,7 @@ public sealed class LiveTests(Browser browser)
 
             await using Window history = await browser.OpenAsync(members[watched].Urls[0], "keys//while-away");
             await history.Page.GetByRole(AriaRole.Tab, new() { Name = "History" }).ClickAsync();
-            await history.SeesAsync("No change of this key is left");
+            await history.SeesAsync("The member has reported no change of this key");
 
             await members[leader].DisposeAsync();
             members[leader] = await TenetMember.StartAsync(options[leader]);

@@ -124,7 +124,9 @@ public sealed class UpkeepTests(Browser browser) : IDisposable
 
     private async Task<JsonElement> CallAsync(string url, string method, object request)
     {
-        using HttpResponseMessage answer = await _http.PostAsJsonAsync($"{url}/v3/{method}", request);
+        // With its length, as a browser sends it.
+        using StringContent body = new(JsonSerializer.Serialize(request));
+        using HttpResponseMessage answer = await _http.PostAsync(new Uri($"{url}/v3/{method}"), body);
         Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
         return await answer.Content.ReadFromJsonAsync<JsonElement>();
     }
