@@ -1,4 +1,5 @@
 using System.Collections.Specialized;
+using System.Text;
 using System.Text.Json;
 using System.Web;
 using Tenet.WebConsole.KeyFiles;
@@ -29,62 +30,51 @@ internal sealed class ConsoleFiles(KeyFileLimits limits)
     /// <param name="cancellation">Ends the wait for the body.</param>
     public async Task<ConsoleReply> AnswerAsync(string path, string query, Stream body, CancellationToken cancellation)
     {
+        using MemoryStream answer = new();
+        ConsoleReply reply = await AnswerAsync(path, query, body, answer, cancellation);
+        return reply.Status == 200 ? reply with { Body = answer.GetBuffer().AsMemory(0, (int)answer.Length) } : reply;
+    }
+
+    /// <summary>The same, but the body of an answer with status 200 goes to <paramref name="answer"/>. After a refusal, what that got is void.</summary>
+    public async Task<ConsoleReply> AnswerAsync(string path, string query, Stream body, Stream answer, CancellationToken cancellation)
+    {
         NameValueCollection options = HttpUtility.ParseQueryString(query);
         try
         {
             ReadOnlyMemory<byte> bytes = await limits.ReadAsync(body, cancellation);
-            return path == ReadPath ? Read(bytes, options) : Write(bytes, options);
-        }
-        catch (KeyFileException refusal) when (refusal.Problem == KeyFileProblem.MarkInDoubt)
-        {
-            return Json(400, json =>
-            {
-                json.WriteNumber("code", 3);
-                json.WriteString("message", refusal.Message);
-                json.WriteString("option", MarkOption);
-            });
+            KeyFileFormat format = path == ReadPath ? Read(bytes, options, answer) : Write(bytes, options, answer);
+            return new ConsoleReply(200, format == KeyFileFormat.Json ? "application/json" : "application/yaml", default, IsGzip: false);
         }
         catch (KeyFileException refusal)
         {
-            return refusal.Problem == KeyFileProblem.TooLarge ? ConsoleReply.Refusal(413, 8, refusal.Message) : ConsoleReply.Refusal(400, 3, refusal.Message);
+            return refusal.Problem switch
+            {
+                KeyFileProblem.TooLarge => ConsoleReply.Refusal(413, 8, refusal.Message),
+                KeyFileProblem.MarkInDoubt => AskingForMeaning(refusal.Message),
+                _ => ConsoleReply.Refusal(400, 3, refusal.Message),
+            };
         }
     }
 
-    private static ConsoleReply Json(int status, Action<Utf8JsonWriter> writeFields)
-    {
-        using MemoryStream body = new();
-        using (Utf8JsonWriter json = new(body))
-        {
-            json.WriteStartObject();
-            writeFields(json);
-            json.WriteEndObject();
-        }
+    private static ConsoleReply AskingForMeaning(string message) =>
+        new(400, "application/json", Encoding.UTF8.GetBytes($"{{\"code\":3,\"message\":\"{JsonEncodedText.Encode(message)}\",\"option\":\"{MarkOption}\"}}"), IsGzip: false);
 
-        return Reply(status, "application/json", body);
-    }
-
-    private static ConsoleReply Reply(int status, string type, MemoryStream body) => new(status, type, body.GetBuffer().AsMemory(0, (int)body.Length), IsGzip: false);
-
-    private static ConsoleReply Write(ReadOnlyMemory<byte> request, NameValueCollection options)
+    private static KeyFileFormat Write(ReadOnlyMemory<byte> request, NameValueCollection options, Stream answer)
     {
         KeyFileFormat format = KeyFileReader.FormatOf($".{options["format"]}") ?? throw new KeyFileException("The format must be json or yaml.");
-        using MemoryStream file = new();
-        using (KeyFileWriter writer = new(file, format, isContinued: options["continued"] == "1"))
+        using KeyFileWriter writer = new(answer, format, isContinued: options["continued"] == "1");
+        try
         {
-            try
-            {
-                WriteEntries(request.Span, writer);
-            }
-            catch (Exception problem) when (problem is JsonException or FormatException or InvalidOperationException)
-            {
-                throw new KeyFileException("The request must be {\"entries\":[{\"key\":…,\"value\":…}]}, with keys and values in base64.");
-            }
-
-            if (options["more"] != "1")
-                writer.Complete();
+            WriteEntries(request.Span, writer);
+        }
+        catch (Exception problem) when (problem is JsonException or FormatException or InvalidOperationException)
+        {
+            throw new KeyFileException("The request must be {\"entries\":[{\"key\":…,\"value\":…}]}, with keys and values in base64.");
         }
 
-        return Reply(200, format == KeyFileFormat.Json ? "application/json" : "application/yaml", file);
+        if (options["more"] != "1")
+            writer.Complete();
+        return format;
     }
 
     /// <summary>Goes through the request without a tree of it, which could be many times as large.</summary>
@@ -125,28 +115,29 @@ internal sealed class ConsoleFiles(KeyFileLimits limits)
             throw new JsonException();
     }
 
-    private ConsoleReply Read(ReadOnlyMemory<byte> bytes, NameValueCollection options)
+    private KeyFileFormat Read(ReadOnlyMemory<byte> bytes, NameValueCollection options, Stream answer)
     {
         MarkMeaning meaning = Base64Marks.MeaningOf(options[MarkOption] ?? "") ?? throw new KeyFileException($"The option {MarkOption} must be text or bytes.");
         KeyFile file = KeyFileReader.Read(bytes, options["name"] ?? "", limits, meaning);
-        return Json(200, json =>
+        using Utf8JsonWriter json = new(answer);
+        json.WriteStartObject();
+        json.WriteStartArray("entries");
+        foreach (KeyFileEntry entry in file.Entries)
         {
-            json.WriteStartArray("entries");
-            foreach (KeyFileEntry entry in file.Entries)
-            {
-                json.WriteStartObject();
-                json.WriteBase64String("key", entry.Key);
-                json.WriteBase64String("value", entry.Value);
-                json.WriteNumber("line", entry.Line);
-                json.WriteEndObject();
-                json.Flush();
-            }
+            json.WriteStartObject();
+            json.WriteBase64String("key", entry.Key);
+            json.WriteBase64String("value", entry.Value);
+            json.WriteNumber("line", entry.Line);
+            json.WriteEndObject();
+            json.Flush();
+        }
 
-            json.WriteEndArray();
-            json.WriteStartArray("notes");
-            foreach (string note in file.Notes)
-                json.WriteStringValue(note);
-            json.WriteEndArray();
-        });
+        json.WriteEndArray();
+        json.WriteStartArray("notes");
+        foreach (string note in file.Notes)
+            json.WriteStringValue(note);
+        json.WriteEndArray();
+        json.WriteEndObject();
+        return KeyFileFormat.Json;
     }
 }

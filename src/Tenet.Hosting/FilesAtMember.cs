@@ -12,7 +12,7 @@ namespace Tenet.Hosting;
 /// </summary>
 internal static class FilesAtMember
 {
-    private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan TurnMax = TimeSpan.FromMinutes(1);
 
     /// <summary>One for the process, because members in one process share its memory.</summary>
@@ -22,26 +22,43 @@ internal static class FilesAtMember
     {
         IHttpRequestFeature request = features.GetRequiredFeature<IHttpRequestFeature>();
         IHttpRequestLifetimeFeature lifetime = features.GetRequiredFeature<IHttpRequestLifetimeFeature>();
-        if (await RefuseAsync(member, request.Headers.Authorization.ToString(), lifetime.RequestAborted) is { } refusal)
-            return ReplyOf(ConsoleReply.Refusal(401, 16, refusal.Message));
-        if (!await Turns.WaitAsync(WaitMax, lifetime.RequestAborted))
-            return ReplyOf(ConsoleReply.Refusal(503, 14, "The member is busy with another file. Try again."));
+        await using Stream body = features.GetRequiredFeature<IRequestBodyPipeFeature>().Reader.AsStream(leaveOpen: true);
+        CancellationToken gone = lifetime.RequestAborted;
+        if (await CheckUserAsync(member, request.Headers.Authorization.ToString(), gone) is { } refusal)
+            return await RefuseAsync(ConsoleReply.Refusal(401, 16, refusal.Message), body, gone);
+        if (!await Turns.WaitAsync(WaitMax, gone))
+            return await RefuseAsync(ConsoleReply.Refusal(503, 14, "The member is busy with another file. Try again."), body, gone);
         Turn turn = new(lifetime);
+        ConsoleReply reply;
         try
         {
-            await using Stream body = features.GetRequiredFeature<IRequestBodyPipeFeature>().Reader.AsStream(leaveOpen: true);
-            return ReplyOf(await ConsoleFiles.ForMember.AnswerAsync(path, request.QueryString, body, lifetime.RequestAborted)) with { Held = turn };
+            await using BufferWriterStream answer = new(turn.Answer);
+            reply = await ConsoleFiles.ForMember.AnswerAsync(path, request.QueryString, body, answer, gone);
         }
         catch
         {
             turn.Dispose();
             throw;
         }
+
+        if (reply.Status == 200)
+            return ReplyOf(reply) with { Pooled = turn.Answer, Held = turn };
+        turn.Dispose();
+        return await RefuseAsync(reply, body, gone);
     }
 
     private static EndpointReply ReplyOf(ConsoleReply reply) => new(reply.Status, reply.ContentType, reply.Body) { Headers = ConsoleSite.Headers };
 
-    private static async ValueTask<EtcdError?> RefuseAsync(Member member, string token, CancellationToken cancellation)
+    /// <summary>Discards the rest of the request first. A client that is still sending reports a broken connection instead of the refusal.</summary>
+    private static async Task<EndpointReply> RefuseAsync(ConsoleReply refusal, Stream body, CancellationToken gone)
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(gone);
+        deadline.CancelAfter(WaitMax);
+        await body.CopyToAsync(Stream.Null, deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return ReplyOf(refusal);
+    }
+
+    private static async ValueTask<EtcdError?> CheckUserAsync(Member member, string token, CancellationToken cancellation)
     {
         if (token.Length == 0)
             return member.AuthenticationIsOn ? EtcdErrors.UserNameIsEmpty : null;
@@ -64,11 +81,15 @@ internal static class FilesAtMember
 
         public Turn(IHttpRequestLifetimeFeature lifetime) => _abort = _deadline.Token.Register(lifetime.Abort);
 
+        /// <summary>In pieces, because an array that grows would need three times the memory.</summary>
+        public PooledBody Answer { get; } = new();
+
         public void Dispose()
         {
             // This waits for an abort that has begun, so that it cannot hit the next request of the connection.
             _abort.Dispose();
             _deadline.Dispose();
+            Answer.Dispose();
             Turns.Release();
         }
     }
