@@ -27,13 +27,14 @@ public sealed class CommandProgram
     /// </summary>
     public async Task<int> RunAsync(IReadOnlyList<string> words, CommandConsole console, CancellationToken cancellation = default)
     {
+        bool isOutputLost = false;
         try
         {
             return await DispatchAsync(words, console, cancellation);
         }
         catch (CommandException exception)
         {
-            console.Out.Flush();
+            isOutputLost = !TryFlush(console.Out);
             console.Error.Line($"Error: {TerminalText.Safe(exception.Message)}");
             return exception.ExitCode;
         }
@@ -43,7 +44,8 @@ public sealed class CommandProgram
         }
         finally
         {
-            console.Out.Flush();
+            if (!isOutputLost)
+                console.Out.Flush();
             console.Error.Flush();
         }
     }
@@ -79,6 +81,20 @@ public sealed class CommandProgram
             console.Out.Flush();
             console.Error.Write($"Error: {TerminalText.Safe(exception.Message)}\n{UsageText.Usage(command)}\n{ErrorEnding(exception.Message)}");
             return ExitCode.Error;
+        }
+    }
+
+    /// <summary>A command that has failed because the disk is full must still be able to say so.</summary>
+    private static bool TryFlush(OutputWriter output)
+    {
+        try
+        {
+            output.Flush();
+            return true;
+        }
+        catch (IOException)
+        {
+            return false;
         }
     }
 

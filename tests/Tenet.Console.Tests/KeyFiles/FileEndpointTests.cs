@@ -44,6 +44,7 @@ public sealed class FileEndpointTests : IDisposable
         string large = "a: b\n#" + new string('x', 4 << 20);
         Assert.Matches("^413 .*larger than 4 MiB.*tenetctl import", await PostAsync(member.Urls[0], "read", large));
         Assert.Equal(Entry, await PostAsync(served.Url, "read", large));
+        Assert.Equal(Entry, await PostAsync(member.Urls[0], "read", "a: b"));
     }
 
     [Fact]

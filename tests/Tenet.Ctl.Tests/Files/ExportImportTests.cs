@@ -74,6 +74,16 @@ public sealed class ExportImportTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_export_to_a_full_disk_says_so()
+    {
+        await RunAsync("put", "a", "1");
+        using FullDisk output = new();
+        using MemoryStream error = new();
+        Assert.Equal(6, await CommandTree.Create(null).RunAsync(["--endpoints", _endpoint, "export"], new CommandConsole(Stream.Null, output, error)));
+        Assert.Equal("Error: cannot write the export: No space left on device\n", Encoding.UTF8.GetString(error.ToArray()));
+    }
+
+    [Fact]
     public async Task The_preview_lists_new_changed_and_equal_keys_and_nothing_is_written_without_a_yes()
     {
         const string File = "new: 1\nchanged: 2\nequal: 3";
@@ -200,6 +210,11 @@ public sealed class ExportImportTests : IAsyncLifetime
         using MemoryStream error = new();
         int code = await CommandTree.Create(null).RunAsync(["--endpoints", _endpoint, "--command-timeout=60s", .. words], new CommandConsole(input, output, error) { InputIsTerminal = isTerminal });
         return (code, Encoding.UTF8.GetString(output.ToArray()), Encoding.UTF8.GetString(error.ToArray()));
+    }
+
+    private sealed class FullDisk : MemoryStream
+    {
+        public override void Write(byte[] buffer, int offset, int count) => throw new IOException("No space left on device");
     }
 
     /// <summary>Says yes, after something else has happened.</summary>
