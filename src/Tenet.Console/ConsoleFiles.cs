@@ -15,11 +15,15 @@ internal sealed class ConsoleFiles(KeyFileLimits limits)
     private const string Advice = "Use \"tenetctl import\" or \"tenetctl export\" for it.";
     private const string MarkOption = "base64";
 
-    /// <summary>A member has little memory to spare.</summary>
-    public static ConsoleFiles ForMember { get; } = new(new KeyFileLimits(4 << 20, 50_000, Advice));
-
     /// <summary>The limit of <c>tenetctl console</c> is what a browser can handle.</summary>
     public static ConsoleFiles ForTool { get; } = new(new KeyFileLimits(64 << 20, 1_000_000, Advice));
+
+    /// <summary>The worst request needs about 15 times its size, so a member takes 1 MiB for each 40 MiB of its heap, and 4 MiB at most.</summary>
+    public static ConsoleFiles ForMember(long heapBytes)
+    {
+        int mebibytes = (int)Math.Clamp(heapBytes / (40 << 20), 1, 4);
+        return new(new KeyFileLimits(mebibytes << 20, mebibytes * 12_500, Advice));
+    }
 
     public static bool Serves(string method, string path) => method == "POST" && path is ReadPath or WritePath;
 

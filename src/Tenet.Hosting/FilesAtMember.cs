@@ -33,7 +33,7 @@ internal static class FilesAtMember
         try
         {
             await using BufferWriterStream answer = new(turn.Answer);
-            reply = await ConsoleFiles.ForMember.AnswerAsync(path, request.QueryString, body, answer, gone);
+            reply = await ConsoleFiles.ForMember(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes).AnswerAsync(path, request.QueryString, body, answer, gone);
         }
         catch
         {

@@ -48,6 +48,14 @@ public sealed class FileEndpointTests : IDisposable
     }
 
     [Fact]
+    public async Task A_member_with_little_memory_takes_smaller_files()
+    {
+        using MemoryStream file = new(new byte[2 << 20]);
+        ConsoleReply reply = await ConsoleFiles.ForMember(48 << 20).AnswerAsync("/console/files/read", "", file, CancellationToken.None);
+        Assert.Contains("larger than 1 MiB", Encoding.UTF8.GetString(reply.Body.Span));
+    }
+
+    [Fact]
     public async Task A_member_with_authentication_converts_only_for_a_user()
     {
         await using TenetMember member = await Browser.StartMemberAsync();
