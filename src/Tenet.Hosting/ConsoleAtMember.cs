@@ -3,6 +3,7 @@ using System.Globalization;
 using System.IO.Pipelines;
 using System.Net;
 using System.Net.Security;
+using System.Security.Authentication;
 using Microsoft.AspNetCore.Http.Features;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
@@ -27,6 +28,7 @@ internal sealed class ConsoleAtMember : IDisposable
     private readonly SampleRing _samples = new();
     private readonly Timer _sampling;
     private readonly TlsSettings _tls;
+    private readonly string _peerCaFile;
     private readonly ILog _log;
     private readonly Lazy<MemberCalls> _calls;
 
@@ -35,14 +37,16 @@ internal sealed class ConsoleAtMember : IDisposable
     /// <param name="member">The member.</param>
     /// <param name="metrics">Its metrics, for the charts.</param>
     /// <param name="tls">The TLS settings of client URLs, which other members are expected to share.</param>
+    /// <param name="peerCaFile">The CA of the peers; empty for none.</param>
     /// <param name="log">Receives a line if a certificate cannot be read.</param>
-    public ConsoleAtMember(ConsoleMode mode, string name, Member member, MetricRegistry metrics, TlsSettings tls, ILog log)
+    public ConsoleAtMember(ConsoleMode mode, string name, Member member, MetricRegistry metrics, TlsSettings tls, string peerCaFile, ILog log)
     {
         _site = new ConsoleSite(mode, () => member.AuthenticationIsOn);
         _name = name;
         _member = member;
         _metrics = metrics;
         _tls = tls;
+        _peerCaFile = peerCaFile;
         _log = log;
         _calls = new Lazy<MemberCalls>(Connect);
         // The first sample is delayed, so that it does not compete with the member's start.
@@ -110,6 +114,28 @@ internal sealed class ConsoleAtMember : IDisposable
     private MemberCalls Connect()
     {
         TlsClient tls = new(_tls, _log);
-        return new MemberCalls(host => tls.Options(host, SslApplicationProtocol.Http11));
+        if (_tls.TrustedCaFile.Length > 0 || _peerCaFile.Length == 0)
+            return new MemberCalls(host => tls.Options(host, SslApplicationProtocol.Http11));
+
+        // Clusters with passwords have no CA for clients. Whoever has a certificate of the peers' CA is trusted with all data anyway.
+        TlsClient peers = new(_tls with { TrustedCaFile = _peerCaFile }, _log);
+        return new MemberCalls(host => TrustingEither(tls.Options(host, SslApplicationProtocol.Http11), peers.Options(host, SslApplicationProtocol.Http11)));
+    }
+
+    private static SslClientAuthenticationOptions TrustingEither(SslClientAuthenticationOptions options, SslClientAuthenticationOptions other)
+    {
+        RemoteCertificateValidationCallback usual = options.RemoteCertificateValidationCallback!;
+        options.RemoteCertificateValidationCallback = (sender, certificate, chain, errors) =>
+        {
+            try
+            {
+                return other.RemoteCertificateValidationCallback!(sender, certificate, chain, errors);
+            }
+            catch (AuthenticationException)
+            {
+                return usual(sender, certificate, chain, errors);
+            }
+        };
+        return options;
     }
 }

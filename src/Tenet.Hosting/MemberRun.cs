@@ -127,7 +127,9 @@ internal sealed class MemberRun : IAsyncDisposable
             StartLines.Serving(options, member, log);
             await WaitUntilReadyAsync(member, cancellation);
             InProcessHost host = options.Host ?? new InProcessNetwork().AddHost(TenetOptions.OwnAddress);
-            console = options.Console == ConsoleMode.Off || !options.JsonGateway ? null : new ConsoleAtMember(options.Console, options.ClusterName, member, metrics, plan.Tls, log);
+            console = options.Console == ConsoleMode.Off || !options.JsonGateway
+                ? null
+                : new ConsoleAtMember(options.Console, options.ClusterName, member, metrics, plan.Tls, options.PeerTls.TrustedCaFile, log);
             GrpcServer server = await GrpcServer.StartAsync(ServerOptions(options, plan, member, pages, console, host, metrics, log), cancellation);
             // Unlike etcd 3.5: a plain peer port must not be a way around client certificates.
             if (!plan.Tls.ClientCertAuth && plan.Tls.TrustedCaFile.Length == 0)

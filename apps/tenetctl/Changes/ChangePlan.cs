@@ -10,7 +10,7 @@ namespace Tenet.Ctl.Changes;
 internal sealed class ChangePlan(string title, ResponseHeader read) : IDisposable
 {
     private readonly ChangeSpool[] _spools = [new(), new(), new()];
-    private ByteString? _commonPrefix;
+    private readonly CoveringPrefixes _written = new();
 
     /// <summary>The kinds that write, in the order of writing. Deletions come last, so that a run that is interrupted has lost least.</summary>
     public static IReadOnlyList<ChangeKind> Kinds { get; } = [ChangeKind.Create, ChangeKind.Change, ChangeKind.Delete];
@@ -26,11 +26,8 @@ internal sealed class ChangePlan(string title, ResponseHeader read) : IDisposabl
     /// <summary>The number of keys to write.</summary>
     public long Count => _spools.Sum(static spool => spool.Count);
 
-    /// <summary>The prefix in the command that undoes the plan. By default it is what all written keys begin with.</summary>
-    public ByteString UndoPrefix { get => field ?? _commonPrefix ?? ByteString.Empty; init; }
-
-    /// <summary>How to get the same result again, as the start of a sentence.</summary>
-    public string Repetition { get; init; } = "Run the same command again";
+    /// <summary>The prefixes whose rollback undoes the plan. By default they are taken from the written keys.</summary>
+    public IReadOnlyList<ByteString> UndoPrefixes { get => field ?? _written.All; init; }
 
     /// <summary>What the preview points out. A command may add its own.</summary>
     public List<KeyNote> Notes { get; } =
@@ -54,7 +51,7 @@ internal sealed class ChangePlan(string title, ResponseHeader read) : IDisposabl
 
         if (live is { Lease: not 0 } && wanted is not { Lease: not 0 })
             Notes[wanted is null ? 0 : 1].Add(change.Key);
-        _commonPrefix = CommonPrefix(_commonPrefix ?? change.Key, change.Key);
+        _written.Add(change.Key);
         KeyValue? guard = live is null ? null : new() { Key = live.Key, ModRevision = live.ModRevision };
         _spools[(int)kind].Add(new(guard, wanted));
     }
@@ -68,10 +65,4 @@ internal sealed class ChangePlan(string title, ResponseHeader read) : IDisposabl
     public void Complete() => Array.ForEach(_spools, static spool => spool.Flush());
 
     public void Dispose() => Array.ForEach(_spools, static spool => spool.Dispose());
-
-    private static ByteString CommonPrefix(ByteString prefix, ByteString key)
-    {
-        int length = prefix.Span.CommonPrefixLength(key.Span);
-        return length == prefix.Length ? prefix : ByteString.CopyFrom(prefix.Span[..length]);
-    }
 }

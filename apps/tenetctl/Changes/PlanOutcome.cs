@@ -14,9 +14,11 @@ internal sealed class PlanOutcome
 
     public KeyNote TooLarge { get; } = new("too_large", "Skipped, because they exceed --max-request-bytes of the members or of this command");
 
+    public KeyNote Denied { get; } = new("denied", "Skipped, because this user may not write them or another key of their lease. Root can write them");
+
     public KeyNote Unknown { get; } = new("unknown", "Outcome unknown. These keys may have been written");
 
-    public IReadOnlyList<KeyNote> Notes => [Conflicts, LeaseEnded, TooLarge, Unknown];
+    public IReadOnlyList<KeyNote> Notes => [Conflicts, LeaseEnded, TooLarge, Denied, Unknown];
 
     /// <summary>A revision from just before the first write; 0 if certainly nothing was written.</summary>
     public long RevisionBefore { get; set; }

@@ -44,7 +44,7 @@ internal static class PlanReports
         if (plan.Count > outcome.Reached)
             output.Line($"Not written: {Keys(plan.Count - outcome.Reached)}.");
         if (undo is not null)
-            output.Line($"To undo this, and all later changes under the prefix:\n  {undo}");
+            output.Line($"To undo this, and all later changes {UndoScope(plan)}:\n  {undo.ReplaceLineEndings("\n  ")}");
         output.Flush();
     }
 
@@ -85,6 +85,13 @@ internal static class PlanReports
     }
 
     private static IEnumerable<Change> Shown(ChangePlan plan, ChangeKind kind, long shownMax) => plan.Read(kind).Take((int)Math.Min(shownMax, int.MaxValue));
+
+    private static string UndoScope(ChangePlan plan) => plan.UndoPrefixes switch
+    {
+        [{ IsEmpty: true }] => "to any key of the cluster",
+        [_] => "under the prefix",
+        _ => "under these prefixes",
+    };
 
     private static string Verb(ChangeKind kind) => kind.ToString().ToLowerInvariant();
 

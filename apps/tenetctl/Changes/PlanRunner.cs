@@ -80,7 +80,8 @@ internal sealed class PlanRunner(Session session, GlobalFlags globals, PlanFlags
 
     private void Show(ChangePlan plan, PlanOutcome outcome)
     {
-        string? undo = outcome.RevisionBefore == 0 ? null : UndoCommand.Text(globals, plan.UndoPrefix.Span, outcome.RevisionBefore);
+        IEnumerable<string> commands = plan.UndoPrefixes.Select(prefix => UndoCommand.Text(globals, prefix.Span, outcome.RevisionBefore));
+        string? undo = outcome.RevisionBefore == 0 ? null : string.Join('\n', commands);
         if (IsJson)
             PlanReports.WriteJson(session.Console.Out, plan, flags.ShownMax, outcome, undo);
         else

@@ -65,6 +65,12 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Change
         _ => exception.Message,
     };
 
+    /// <summary>True if other keys of the batch may still be written. To put a key with a lease, a user must be allowed to write all keys of that lease.</summary>
+    private static bool MayConcernSome(CallException refusal, Change[] batch) =>
+        refusal is TooLargeException
+        || refusal.Message == EtcdErrors.LeaseNotFound.Message
+        || (refusal.Code == StatusCode.PermissionDenied && batch.Any(static change => change.After is { Lease: not 0 }));
+
     private static long GuardOf(KeyValue? key) => key?.ModRevision ?? 0;
 
     private static long SizeOf(Change change) => OverheadBytes + (2L * change.Key.Length) + (change.After?.Value.Length ?? 0);
@@ -113,7 +119,7 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Change
             while (batch.Length > 0 && !await TrySendAsync(batch))
                 batch = await SortOutAsync(batch);
         }
-        catch (CallException refusal) when (refusal is TooLargeException || refusal.Message == EtcdErrors.LeaseNotFound.Message)
+        catch (CallException refusal) when (MayConcernSome(refusal, batch))
         {
             if (_inDoubt.Length > 0)
                 throw;
@@ -234,6 +240,12 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Change
         if (refusal is TooLargeException)
         {
             _outcome.TooLarge.Add(change.Key);
+            return;
+        }
+
+        if (refusal.Code == StatusCode.PermissionDenied)
+        {
+            _outcome.Denied.Add(change.Key);
             return;
         }
 

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Tenet.Client;
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
 using Tenet.CommandLine;
@@ -96,7 +97,7 @@ internal static class SpaceCommand
         ? throw new CommandException(ExitCode.BadFeature, "this member cannot tell the writes: it is etcd, an older Tenet or a gRPC proxy. Leave out --sort")
         : new(await PagedSpace.CountAsync(session, request, status), IsByWrites: false) { KnowsHistory = false };
 
-    /// <returns>Null if the member does not have the method.</returns>
+    /// <returns>Null if no endpoint has the method.</returns>
     private static async Task<SpaceResponse?> AskAsync(Session session, SpaceRequest request, CallOptions options)
     {
         try
@@ -105,8 +106,28 @@ internal static class SpaceCommand
         }
         catch (CallException failure) when (failure.Code == StatusCode.Unimplemented)
         {
-            return null;
+            return await AskOthersAsync(session, request, options);
         }
+    }
+
+    /// <summary>In a mixed cluster, the answer must not depend on which endpoint had the turn.</summary>
+    private static async Task<SpaceResponse?> AskOthersAsync(Session session, SpaceRequest request, CallOptions options)
+    {
+        foreach (string endpoint in session.Addresses.Count > 1 ? session.Addresses : [])
+        {
+            ClientInvoker member = session.Calls.At(endpoint);
+            try
+            {
+                await member.UnaryAsync(ClusterMethods.MemberList, new(), session.Bounded, session.Cancellation);
+                return await member.UnaryAsync(Method, request, options, session.Cancellation);
+            }
+            catch (CallException failure) when (failure is UnavailableException or { Code: StatusCode.Unimplemented })
+            {
+                // The next one may answer.
+            }
+        }
+
+        return null;
     }
 
     /// <returns>Null if the user may not see it.</returns>

@@ -32,7 +32,7 @@ internal sealed class RollbackPlanner(Session session, ByteString prefix)
         string keys = prefix.IsEmpty ? "ALL keys" : $"prefix {GoQuote.Bytes(prefix.Span)}";
         ChangePlan plan = new($"Rollback of {keys} to {compared.From.Describe(times.Of(compared.From.Revision))}", compared.Header)
         {
-            UndoPrefix = prefix,
+            UndoPrefixes = [prefix],
             // A duration would mean a later state by then.
             Repetition = $"Run the command again with --to {compared.From.Revision}",
         };

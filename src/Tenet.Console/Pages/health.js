@@ -113,7 +113,7 @@ function doubts({ members }) {
     text: `${member.title} cannot be asked. ${sentence(member.gap?.text ?? '')}`,
     advice: member.gap?.needsSignIn
       ? 'Sign in again.'
-      : 'The members ask each other at their addresses for clients. With an authority of your own, they need `--trusted-ca-file`.',
+      : 'The members ask each other at their client URLs, and must trust the certificates there. `tenetctl console --cacert …` asks each member itself.',
   }));
 }
 

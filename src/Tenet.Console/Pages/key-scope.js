@@ -87,6 +87,8 @@ export async function readScope({ prefixes, keys, search }, { signal, report }, 
     }
   }
   for (const key of keys) take(await range(key, options));
+  // Only a read gives a revision.
+  if (prefixes.length > 0 && !options.revision) throw new Error('You may not read any key with this prefix.');
   return { records: found.records, revision: options.revision };
 }
 

@@ -163,6 +163,33 @@ public sealed class RollbackTests
         Assert.DoesNotContain("password", run.Out, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_lease_that_has_a_forbidden_key_holds_back_only_its_own_keys()
+    {
+        await using Stage stage = await Stage.StartAsync();
+        await stage.GrantAsync(7);
+        await stage.PutAsync("/b/k", "secret", lease: 7);
+        await stage.PutAsync("/a/leased", "old", lease: 7);
+        await stage.PutAsync("/a/a", "old");
+        long past = await stage.PutAsync("/a/z", "old");
+        await stage.DeleteAsync("/a/");
+        await Users.EnableAsync(stage.Client, ("writer", Permission.Types.Type.Readwrite));
+
+        (await stage.RunAsync($"rollback /a/ --to {past} --yes --user writer:password")).Says(1, "Root can write them (1):\n  /a/leased\n", "Created 2,");
+    }
+
+    [Theory]
+    [InlineData("/app/x1 /team/x2 /app/x3", "/app/x /team/x2")]
+    [InlineData("foo /b foot foo/x", "foo /b")]
+    [InlineData("/0 /1 /2 /3 /4 /5 /6 /7 /8 /9 /a/x", "/")]
+    public void The_undo_of_an_import_covers_its_keys_and_little_else(string keys, string prefixes)
+    {
+        CoveringPrefixes covering = new();
+        foreach (string key in keys.Split(' '))
+            covering.Add(Google.Protobuf.ByteString.CopyFromUtf8(key));
+        Assert.Equal(prefixes, string.Join(' ', covering.All.Select(static prefix => prefix.ToStringUtf8())));
+    }
+
     [Theory]
     [InlineData("/a/b-1.c", "/a/b-1.c")]
     [InlineData("/a b/$(x)*", "'/a b/$(x)*'")]
