@@ -78,7 +78,7 @@ public sealed class HealthTests(Browser browser)
             // A member that has restarted does not know the page's token.
             await window.Page.RouteAsync(path, route => route.FulfillAsync(new() { Status = 401, Body = """{"code":16,"message":"etcdserver: invalid auth token"}""" }));
             await window.Page.Keyboard.PressAsync("r");
-            await Expect(window.Card("Health")).ToContainTextAsync("m3 cannot be asked. It does not know your sign-in");
+            await Expect(window.Card("Health")).ToContainTextAsync("m3 cannot be asked. It does not accept your sign-in");
             await Expect(window.Page.GetByRole(AriaRole.Dialog)).ToHaveCountAsync(0);
             await Expect(window.Button("Sign in")).ToBeVisibleAsync();
             await window.Page.UnrouteAllAsync(new() { Behavior = UnrouteBehavior.IgnoreErrors });

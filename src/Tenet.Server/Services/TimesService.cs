@@ -23,7 +23,7 @@ internal sealed class TimesService(LocalMember member, MemberData data, MemberRe
         // No later write has been applied here. Either there is none, or this member is behind.
         if (!Times.Reaches(second))
             await requests.Reads.WaitAsync(context.Cancellation);
-        long revision = Times.RevisionBefore(second, data.Store.CurrentRevision);
+        Times.FindRevisionBefore(second, data.Store.CurrentRevision, out long revision).ThrowIfRefused();
         return new RevisionAtResponse { Header = requests.Headers.New(), Revision = revision, UnixNanos = UnixNanos.Of(DateTimeOffset.FromUnixTimeSeconds(second)) };
     }
 
@@ -46,7 +46,11 @@ internal sealed class TimesService(LocalMember member, MemberData data, MemberRe
     private DateTimeOffset TimeOf(Moment? moment)
     {
         if (moment is { WhenCase: Moment.WhenOneofCase.AgoNanos, AgoNanos: >= 0 })
-            return Times.Before(TimeSpan.FromTicks(moment.AgoNanos / TimeSpan.NanosecondsPerTick));
+        {
+            Times.CountBack(TimeSpan.FromTicks(moment.AgoNanos / TimeSpan.NanosecondsPerTick), out DateTimeOffset past).ThrowIfRefused();
+            return past;
+        }
+
         if (moment is not { WhenCase: Moment.WhenOneofCase.UnixNanos })
             throw Refusal(StatusCode.InvalidArgument, "the request needs a moment: unix_nanos, or ago_nanos that are not negative");
         DateTimeOffset time = DateTimeOffset.UnixEpoch.AddTicks(moment.UnixNanos / TimeSpan.NanosecondsPerTick);

@@ -129,35 +129,39 @@ internal sealed class RevisionTimes
     /// <summary>Gets the last revision that was written before a second began.</summary>
     /// <param name="second">The second.</param>
     /// <param name="revision">The member's revision. Unless <see cref="Reaches"/> holds, it must have been read after a linearizable wait.</param>
-    /// <exception cref="RefusalException">That is not known.</exception>
-    public long RevisionBefore(uint second, long revision)
+    /// <param name="found">The answer.</param>
+    /// <returns>Null, or why that is not known.</returns>
+    public EtcdError? FindRevisionBefore(uint second, long revision, out long found)
     {
         lock (_lock)
         {
             // The apply loop notes revisions at the end of its turn, and readers see them earlier.
             Add(revision, _currency.IsCurrent(_member.Clock.GetTimestamp()));
-            return _marks.RevisionBefore(second, out TimeMark gap) ?? throw Unknown(second, gap);
+            found = _marks.RevisionBefore(second, out TimeMark gap) ?? 0;
+            return found == 0 ? Unknown(second, gap) : null;
         }
     }
 
     /// <summary>Gets the time that lies a duration back.</summary>
-    /// <exception cref="RefusalException">The clock was set in between, so the marks would give the state of another time.</exception>
-    public DateTimeOffset Before(TimeSpan ago)
+    /// <returns>Null, or a refusal if the clock was set in between: the marks would then give the state of another time.</returns>
+    public EtcdError? CountBack(TimeSpan ago, out DateTimeOffset time)
     {
         lock (_lock)
         {
             (DateTimeOffset wall, long now) = ReadClocks();
-            if (_steppedAt is { } at && _member.Clock.GetElapsedTime(at, now) is var since && since < ago)
-                throw Refusal($"this member's clock was set {(long)since.TotalSeconds} seconds ago, so it cannot count further back. Type a time or a revision");
-            return wall - ago;
+            time = wall - ago;
+            TimeSpan? sinceStep = _steppedAt is { } at ? _member.Clock.GetElapsedTime(at, now) : null;
+            return sinceStep < ago
+                ? Refusal($"this member's clock was set {(long)sinceStep.Value.TotalSeconds} seconds ago, so it cannot count further back. Type a time or a revision")
+                : null;
         }
     }
 
-    private static RefusalException Refusal(string text) => new EtcdError(StatusCode.OutOfRange, text).ToException();
+    private static EtcdError Refusal(string text) => new(StatusCode.OutOfRange, text);
 
     private static string Text(uint second) => DateTimeOffset.FromUnixTimeSeconds(second).ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
 
-    private RefusalException Unknown(uint second, TimeMark gap)
+    private EtcdError Unknown(uint second, TimeMark gap)
     {
         string unknown = $"this member does not know the revision at {Text(second)}";
         string range = $"It knows the times from {Text(_marks.Oldest)} on";
