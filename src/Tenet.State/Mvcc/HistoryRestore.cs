@@ -30,7 +30,7 @@ internal sealed class HistoryRestore(Backend backend, IParallelRunner runner)
         using BackendRead read = backend.OpenRead();
         FinishedCompaction = ReadMetaRevision(read, MetaKeys.FinishedCompactRevision);
         ScheduledCompaction = ReadMetaRevision(read, MetaKeys.ScheduledCompactRevision);
-        long last = RestoreRecords(FirstRevision(read));
+        long last = RestoreRecords(new Revision(FirstRevision(read), 0));
 
         // The scheduled compaction counts too: if the newest record was a deletion that got compacted, nothing else remembers the revision.
         CurrentRevision = Math.Max(Math.Max(1, last), Math.Max(FinishedCompaction, ScheduledCompaction));
@@ -53,21 +53,21 @@ internal sealed class HistoryRestore(Backend backend, IParallelRunner runner)
 
     // The next parts are decoded while the previous ones are indexed. The number of revisions in a part depends on how many records the previous
     // parts had, so compacted revisions cost almost nothing.
-    private long RestoreRecords(long next)
+    private long RestoreRecords(Revision next)
     {
         int parallelism = Math.Max(1, runner.Parallelism);
         RestorePart[] decoded = [];
         long last = 0;
         long width = RecordsPerPart;
-        while (next < long.MaxValue || decoded.Length > 0)
+        while (next.Main < long.MaxValue || decoded.Length > 0)
         {
             RestorePart[] indexing = decoded;
-            var parts = new RestorePart[next < long.MaxValue ? parallelism : 0];
+            var parts = new RestorePart[next.Main < long.MaxValue ? parallelism : 0];
             for (int i = 0; i < parts.Length; i++)
             {
-                long end = next > long.MaxValue - width ? long.MaxValue : next + width;
+                long end = next.Main > long.MaxValue - width ? long.MaxValue : next.Main + width;
                 parts[i] = new RestorePart(next, end);
-                next = end;
+                next = new Revision(end, 0);
             }
 
             runner.Run(parts.Length + 1, job =>
@@ -77,17 +77,31 @@ internal sealed class HistoryRestore(Backend backend, IParallelRunner runner)
                 else
                     parts[job - 1].Decode(backend);
             });
-            decoded = parts;
             if (parts.Length == 0)
                 break;
-            foreach (RestorePart part in parts)
+            decoded = UpToFirstFull(parts);
+            foreach (RestorePart part in decoded)
                 last = Math.Max(last, part.LastRevision);
-            if (parts[^1].ReachedEnd)
-                next = long.MaxValue;
-            width = NextWidth(width, parts);
+            if (decoded[^1].Rest is { } rest)
+                (next, width) = (rest, Math.Max(1, width / 8));
+            else if (decoded[^1].ReachedEnd)
+                next = new Revision(long.MaxValue, 0);
+            else
+                width = NextWidth(width, decoded);
         }
 
         return last;
+    }
+
+    /// <summary>A part that is full leaves a gap, so those after it are decoded again.</summary>
+    private static RestorePart[] UpToFirstFull(RestorePart[] parts)
+    {
+        int full = Array.FindIndex(parts, static part => part.Rest is not null);
+        if (full < 0)
+            return parts;
+        foreach (RestorePart part in parts[(full + 1)..])
+            part.Release();
+        return parts[..(full + 1)];
     }
 
     private static long NextWidth(long width, RestorePart[] parts)

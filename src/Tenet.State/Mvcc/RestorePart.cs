@@ -6,10 +6,14 @@ using Tenet.State.Mvcc.Index;
 namespace Tenet.State.Mvcc;
 
 /// <summary>The records of a range of revisions, decoded and sorted by key.</summary>
-/// <param name="from">The first revision.</param>
+/// <param name="from">The first record.</param>
 /// <param name="end">The revision after the last one; the largest number means no limit.</param>
-internal sealed class RestorePart(long from, long end)
+internal sealed class RestorePart(Revision from, long end)
 {
+    // One revision can have any number of records. A member must be able to start within the memory limit with which it wrote them.
+    private const int RecordsMax = 64 * 1024;
+    private const int KeyBytesMax = 4 << 20;
+
     private RestoredRecord[] _records = new RestoredRecord[1024];
     private int _recordsEnd;
     private int[] _order = [];
@@ -24,6 +28,9 @@ internal sealed class RestorePart(long from, long end)
     /// <summary>True if there is no record after the range.</summary>
     public bool ReachedEnd { get; private set; }
 
+    /// <summary>The first record of the range that did not fit; null if all did.</summary>
+    public Revision? Rest { get; private set; }
+
     public ref readonly RestoredRecord InKeyOrder(int index) => ref _records[_order[index]];
 
     public ReadOnlySpan<byte> KeyOf(in RestoredRecord record) => _keys.AsSpan(record.KeyOffset, record.KeyLength);
@@ -32,15 +39,16 @@ internal sealed class RestorePart(long from, long end)
     {
         using BackendRead read = backend.OpenRead();
         var start = new byte[Revision.KeyLength];
-        new Revision(from, 0).Write(start);
+        from.Write(start);
         BackendCursor cursor = read.Scan(Bucket.Key, start);
         ReachedEnd = true;
         while (cursor.MoveNext())
         {
             if (!Revision.TryRead(cursor.Key, out Revision revision, out bool tombstone) || revision.Sub > int.MaxValue)
                 throw new CorruptionException(backend.Path, 0, "a revision as key in bucket key", Convert.ToHexString(cursor.Key));
-            if (revision.Main >= end)
+            if (revision.Main >= end || _recordsEnd == RecordsMax || _keysEnd > KeyBytesMax)
             {
+                Rest = revision.Main < end ? revision : null;
                 ReachedEnd = false;
                 break;
             }

@@ -92,6 +92,38 @@ public class RandomHistoryTests
         Assert.Equal(hash, restored.HashKv(0).Response!.Hash);
     }
 
+    [Theory]
+    [InlineData(1, 10, 1_100)]
+    [InlineData(3, 10, 1_100)]
+    [InlineData(3, 4_000, 20)]
+    public void Large_transactions_come_back_whole_in_bounded_parts(int threads, int keyLength, int transactions)
+    {
+        using StoreFixture store = new();
+        for (int i = 0; i < transactions; i++)
+        {
+            IEnumerable<string> keys = Enumerable.Range(0, 128).Select(j => $"{j:d3}/{i:d4}".PadRight(keyLength, '.'));
+            TxnRequest request = new() { Success = { keys.Select(static key => new RequestOp { RequestPut = new() { Key = StoreFixture.Bytes(key) } }) } };
+            Assert.Null(store.Kv.Txn(request).Error);
+        }
+
+        long filled = store.Store.CurrentRevision;
+        store.Delete("000", "120");
+        store.Put("last", "v");
+        store.Backend.CommitNow();
+        RestorePart first = new(new Revision(1, 0), long.MaxValue);
+        first.Decode(store.Backend);
+        Assert.InRange(first.Count, 1, transactions * 128 / 2);
+
+        using MvccStore restored = MvccStore.Restore(store.Backend, store.Leases, new ThreadedRunner(threads));
+        Assert.Equal(store.Store.CurrentRevision, restored.CurrentRevision);
+        foreach (long revision in new[] { filled, 0 })
+        {
+            using RangeResult after = new KvExecutor(restored, store.Leases)
+                .Range(new RangeRequest { Key = StoreFixture.Bytes("\0"), RangeEnd = StoreFixture.Bytes("\0"), Revision = revision }).Response!;
+            Assert.Equal(store.Get("\0", "\0", revision), after.ToResponse());
+        }
+    }
+
     private static string RandomKey(SeededRandom random) => $"k{random.Next(KeySpace):d2}";
 
     private static void Act(SeededRandom random, StoreFixture store, NaiveHistory model)
