@@ -29,6 +29,9 @@ internal sealed class ChangePlan(string title, ResponseHeader read) : IDisposabl
     /// <summary>The prefixes whose rollback undoes the plan. By default they are taken from the written keys.</summary>
     public IReadOnlyList<ByteString> UndoPrefixes { get => field ?? _written.All; init; }
 
+    /// <summary>How to get the same result again, as the start of a sentence.</summary>
+    public string Repetition { get; init; } = "Run the same command again";
+
     /// <summary>What the preview points out. A command may add its own.</summary>
     public List<KeyNote> Notes { get; } =
     [

@@ -8,7 +8,6 @@ using Tenet.Foundation.Randomness;
 using Tenet.Fuzz.Worlds;
 using Tenet.Json;
 using Tenet.Protocol.Calls;
-using Tenet.Rpc.Gateway;
 using Tenet.TestSupport.Http2;
 using Tenet.TestSupport.Mutation;
 

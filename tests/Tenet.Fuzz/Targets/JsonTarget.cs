@@ -4,7 +4,6 @@ using Google.Protobuf.Reflection;
 using Tenet.Foundation.Randomness;
 using Tenet.Json;
 using Tenet.Protocol.Etcdserverpb;
-using Tenet.Rpc.Gateway;
 using Tenet.TestSupport.Mutation;
 
 namespace Tenet.Fuzz.Targets;

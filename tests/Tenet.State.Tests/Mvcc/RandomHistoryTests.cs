@@ -103,7 +103,7 @@ public class RandomHistoryTests
         {
             IEnumerable<string> keys = Enumerable.Range(0, 128).Select(j => $"{j:d3}/{i:d4}".PadRight(keyLength, '.'));
             TxnRequest request = new() { Success = { keys.Select(static key => new RequestOp { RequestPut = new() { Key = StoreFixture.Bytes(key) } }) } };
-            Assert.Null(store.Kv.Txn(request).Error);
+            Assert.Null(store.Kv.Execute(request).Error);
         }
 
         long filled = store.Store.CurrentRevision;
