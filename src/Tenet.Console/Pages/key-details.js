@@ -170,7 +170,7 @@ export class KeyDetails {
       return;
     }
     const forms = formsOf(record.value);
-    this.#form = this.#preferred.get(forms[0][0]) ?? forms[0][0];
+    this.#form = (forms.find(([form]) => form === this.#preferred.get(forms[0][0])) ?? forms[0])[0];
     const value = h('div', { class: 'scroll' }, showValue(record.value, this.#form));
     const top = this.#shown === record.key ? this.#body.querySelector(':scope > .scroll')?.scrollTop : 0;
     this.#shown = record.key;
