@@ -163,12 +163,16 @@ public sealed class ConfigurationTests
         string[] others =
         [
             "config-file", "version", "help", "console", "quota-mode", "read-only", "backup-url", "backup-interval", "backup-retention", "backup-key-file", "self-heal", "enable-grpc-reflection", "client-cert-allowed-cn",
-            "cluster-version", "memory-limit",
+            "cluster-version", "memory-limit", "cluster-name",
         ];
         Assert.Equal(
             FlagTable.Groups.SelectMany(group => group.Flags).Select(flag => flag.Name).Except(others).Order(StringComparer.Ordinal),
             EveryFlag.Select(row => row.Split(' ', '=')[0]).Distinct().Order(StringComparer.Ordinal));
     }
+
+    [Fact]
+    public void The_cluster_has_the_name_that_is_given() =>
+        Assert.Equal("production", Configuration.Options(FlagParserTests.Parsed(["--cluster-name=production"])).ClusterName);
 
     [Theory]
     [InlineData("", ConsoleMode.Read)]
