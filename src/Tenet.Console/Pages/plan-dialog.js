@@ -206,7 +206,8 @@ class PlanDialog {
     const { title, done, completed } = this.#options;
     const undo = () => openUndo(title, run);
     const mayHaveWritten = run.done.length + run.uncertain.length > 0;
-    if (mayHaveWritten) last = { title, run };
+    // An Undo that fails at once must stay in the menu.
+    if (run.done.length > 0) last = { title, run };
     if (run.isComplete) {
       this.#dialog.close();
       tell(`${done} ${keysText(run.done.length)}. The revision before was ${number(run.done[0].revision - 1)}.`, { text: 'Undo', run: undo });
