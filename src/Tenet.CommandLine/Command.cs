@@ -43,7 +43,7 @@ public sealed class Command
     public bool IsHidden { get; init; }
 
     /// <summary>True if an abbreviation that also fits another command means that one. A new command then takes none from the older ones.</summary>
-    public bool YieldsAbbreviations { get; init; }
+    internal bool YieldsAbbreviations { get; init; }
 
     /// <summary>True if the usage line contains <c>[flags]</c>.</summary>
     public bool ShowsFlagsInUse { get; init; } = true;

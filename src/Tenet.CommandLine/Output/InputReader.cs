@@ -8,7 +8,7 @@ public sealed class InputReader(Stream stream)
     private const int BufferSize = 4096;
 
     /// <summary>The buffered stream.</summary>
-    public Stream Stream { get; } = Buffered(stream);
+    internal Stream Stream { get; } = Buffered(stream);
 
     /// <summary>Reads the next line without its line break; null at the end of the input.</summary>
     public string? ReadLine()

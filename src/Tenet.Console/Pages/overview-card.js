@@ -99,7 +99,7 @@ export const partialNote = replies => lacking(replies) && warning(`Not all membe
 
 /**
  * A table of a name and its figures, which stays a table on a phone.
- * @param {[title: string, kind?: string][]} columns The kind is a class: "minor" columns are left out where there is no room.
+ * @param {[title: string, kind?: string][]} columns The kind is a class: "minor" columns are left out on a narrow screen.
  * @param {Part[][]} rows
  * @returns {HTMLElement}
  */
