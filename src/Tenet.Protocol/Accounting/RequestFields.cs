@@ -2,6 +2,7 @@ using System.Buffers;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Reflection;
+using Tenet.Protocol.Tenetpb;
 using Tenet.Protocol.V3electionpb;
 
 namespace Tenet.Protocol.Accounting;
@@ -35,6 +36,7 @@ internal static class RequestFields
         MessageInField1,
         MessageInField2,
         MessageInField3,
+        MessageInField4,
         MessageInField5,
     }
 
@@ -64,9 +66,10 @@ internal static class RequestFields
     private static Shape ShapeOf<T>() =>
         typeof(T) == typeof(TxnRequest) ? Shape.Transaction
         : typeof(T) == typeof(WatchRequest) ? Shape.Watch
-        : typeof(T) == typeof(ProclaimRequest) || typeof(T) == typeof(ResignRequest) ? Shape.MessageInField1
+        : typeof(T) == typeof(ProclaimRequest) || typeof(T) == typeof(ResignRequest) || typeof(T) == typeof(RevisionAtRequest) ? Shape.MessageInField1
         : typeof(T) == typeof(AuthRoleGrantPermissionRequest) ? Shape.MessageInField2
         : typeof(T) == typeof(AuthUserAddRequest) ? Shape.MessageInField3
+        : typeof(T) == typeof(ArchivedRangeRequest) ? Shape.MessageInField4
         : typeof(T) == typeof(ServerReflectionRequest) ? Shape.MessageInField5
         : Shape.Flat;
 
@@ -76,7 +79,8 @@ internal static class RequestFields
         (Shape.Transaction, 2 or 3) => Shape.Operation,
         (Shape.Operation, 4) => Shape.Transaction,
         (Shape.Operation or Shape.Watch, 1 or 2 or 3) => Shape.Flat,
-        (Shape.Transaction or Shape.MessageInField1, 1) or (Shape.MessageInField2, 2) or (Shape.MessageInField3, 3) or (Shape.MessageInField5, 5) => Shape.Flat,
+        (Shape.Transaction or Shape.MessageInField1, 1) or (Shape.MessageInField2, 2) or (Shape.MessageInField3, 3) => Shape.Flat,
+        (Shape.MessageInField4, 4) or (Shape.MessageInField5, 5) => Shape.Flat,
         _ => null,
     };
 

@@ -24,7 +24,12 @@ internal sealed class KeyFileTarget : FuzzTarget
     public override void Run(SeededRandom random)
     {
         (byte[] Key, byte[] Value)[] pairs =
-            [.. Enumerable.Range(0, random.Next(5)).Select(_ => (Key: Bytes(random), Bytes(random))).Where(static pair => pair.Key.Length > 0).DistinctBy(static pair => Convert.ToHexString(pair.Key))];
+        [
+            .. Enumerable.Range(0, random.Next(5))
+                .Select(_ => (Key: Bytes(random), Bytes(random)))
+                .Where(static pair => pair.Key.Length > 0)
+                .DistinctBy(static pair => Convert.ToHexString(pair.Key)),
+        ];
         using MemoryStream stream = new();
         using (KeyFileWriter writer = new(stream, random.Chance(0.3) ? KeyFileFormat.Json : KeyFileFormat.Yaml))
         {
