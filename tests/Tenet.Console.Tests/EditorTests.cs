@@ -35,6 +35,21 @@ public sealed class EditorTests(Browser browser) : IAsyncLifetime
         await TypeInAwkwardAsync(window);
     }
 
+    /// <summary>The window fails the test if the security policy is violated.</summary>
+    [BrowserAndBundlesFact]
+    public async Task Typing_over_coloured_text_keeps_to_the_security_policy()
+    {
+        await using Window window = await EditAsync("key", """{"name":"shop"}""" + "\n");
+        await Expect(window.Page.Locator(".editing .of-name")).ToBeVisibleAsync();
+        await window.Field("New value").FillAsync("""{"port":1}""");
+        await Expect(window.Page.Locator(".editing .of-name")).ToHaveTextAsync("\"port\"");
+        await window.Page.Keyboard.PressAsync("Control+a");
+        await window.Page.Keyboard.TypeAsync("[1]");
+        await window.Button("Save").ClickAsync();
+        await window.SeesAsync("Saved");
+        Assert.Equal("[1]", Encoding.UTF8.GetString((await _client.Kv.GetAsync("key"))!.Value.Span));
+    }
+
     [BrowserFact]
     public async Task Without_the_libraries_the_editor_is_a_text_area_and_charts_show_figures()
     {

@@ -22,7 +22,7 @@ public sealed class Window : IAsyncDisposable
         {
             // The browser reports refusals, which the tests look at themselves.
             if (message.Type == "error" && !message.Text.StartsWith("Failed to load resource", StringComparison.Ordinal))
-                _problems.Enqueue(message.Text);
+                _problems.Enqueue($"{message.Text} at {message.Location}");
         };
         page.Request += (_, request) =>
         {
@@ -75,6 +75,6 @@ public sealed class Window : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await Page.Context.CloseAsync();
-        Assert.Empty(_problems);
+        Assert.True(_problems.IsEmpty, string.Join('\n', _problems));
     }
 }

@@ -37,11 +37,30 @@ const colours = HighlightStyle.define([
  * @property {(warning: string) => void} [onCheck] Gets what is wrong with the syntax, or an empty text.
  */
 
+/**
+ * Chromium replaces a selection by text with an inline style, which the security policy forbids. So the editor does that itself.
+ * @param {InputEvent} event
+ * @param {EditorView} view
+ * @returns {boolean} Whether the event is handled.
+ */
+function typeOverSelection(event, view) {
+  const selection = document.getSelection();
+  const range = selection?.rangeCount ? selection.getRangeAt(0) : null;
+  if (event.inputType !== 'insertText' || event.data === null || !range || range.collapsed) return false;
+  // The editor learns of a selection a moment after the browser has it.
+  if (view.state.selection.main.empty) {
+    view.dispatch({ selection: { anchor: view.posAtDOM(range.startContainer, range.startOffset), head: view.posAtDOM(range.endContainer, range.endOffset) } });
+  }
+  view.dispatch(view.state.replaceSelection(event.data), { userEvent: 'input.type', scrollIntoView: true });
+  return true;
+}
+
 /** @param {Options} options */
 function forEditing({ language, onChange, onCheck }) {
   return [
     history(),
     bracketMatching(),
+    EditorView.domEventHandlers({ beforeinput: typeOverSelection }),
     // Tab is not bound, so it leaves the editor. Ctrl+Enter saves.
     keymap.of([...defaultKeymap.filter(binding => binding.key !== 'Mod-Enter' && binding.key !== 'Escape'), ...historyKeymap]),
     EditorView.updateListener.of(update => update.docChanged && onChange?.()),
