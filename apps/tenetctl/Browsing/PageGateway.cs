@@ -26,10 +26,8 @@ internal static class PageGateway
     {
         if (context.Request.HttpMethod != "POST" || !GatewayBindings.ByPath.TryGetValue(ConsoleSite.CallOf(path, out string member), out string? name))
             return ConsoleReply.Text(404, "404 page not found");
-        if (context.Request.ContentLength64 is < 0 or > BodyBytesMax)
-            return ConsoleReply.Refusal(413, (int)StatusCode.ResourceExhausted, "The request is too large, or has no Content-Length.");
-        byte[] body = new byte[context.Request.ContentLength64];
-        await context.Request.InputStream.ReadExactlyAsync(body, cancellation);
+        if (await ReadBodyAsync(context.Request.InputStream, cancellation) is not { } body)
+            return ConsoleReply.Refusal(413, (int)StatusCode.ResourceExhausted, "The request is too large.");
         MethodDescriptor method = GatewayBindings.Methods[name];
         try
         {
@@ -49,6 +47,21 @@ internal static class PageGateway
         {
             return Refusal(failure, isRead: ConsoleSite.IsRead(ConsoleSite.CallOf(path, out _)));
         }
+    }
+
+    /// <returns>Null if it is too large.</returns>
+    private static async Task<byte[]?> ReadBodyAsync(Stream input, CancellationToken cancellation)
+    {
+        using MemoryStream body = new();
+        byte[] part = new byte[16 * 1024];
+        for (int count = await input.ReadAsync(part, cancellation); count > 0; count = await input.ReadAsync(part, cancellation))
+        {
+            if (body.Length + count > BodyBytesMax)
+                return null;
+            body.Write(part, 0, count);
+        }
+
+        return body.ToArray();
     }
 
     private static async Task<ConsoleReply?> StreamAsync(
