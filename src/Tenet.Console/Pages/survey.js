@@ -86,7 +86,9 @@ export const latestSurvey = () => latest;
  * @returns {Gap}
  */
 function gapOf(failure) {
-  if (failure.needsSignIn) return { kind: 'unclear', text: 'It does not accept your sign-in. It has restarted, or it takes no certificate for a user.', needsSignIn: true };
+  if (failure.needsSignIn) {
+    return { kind: 'unclear', text: 'It does not accept your sign-in. It has restarted, or it takes no certificate for a user.', needsSignIn: true };
+  }
   if (failure.code === codes.denied) return { kind: 'denied', text: 'Only root may see this.' };
   if (isMissing(failure)) return { kind: 'missing', text: 'It runs etcd or an older Tenet.' };
   if (failure.name === 'TimeoutError') return { kind: 'silent', text: `No answer within ${answerMilliseconds / 1000} seconds.` };
