@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Microsoft.Playwright;
 using Tenet.Client;
 using Tenet.Hosting;
@@ -58,8 +59,8 @@ public sealed class ClusterTests(Browser browser)
         await using TenetClient client = member.CreateClient();
         await client.Kv.PutAsync("a", new string('x', 100_000));
         await using Window window = await browser.OpenAsync(member.Urls[0], "cluster");
-        // The member has kept what the charts show.
-        await Expect(window.Page.Locator(".chart").Filter(new() { HasText = "Memory" })).ToContainTextAsync("MB");
+        // The member has kept what the charts show. Its memory is that of this process, which earlier tests may have grown beyond a gigabyte.
+        await Expect(window.Page.Locator(".chart").Filter(new() { HasText = "Memory" })).ToContainTextAsync(new Regex(@"^Memory[1-9][0-9.]* [MG]B"));
         IDownload file = await window.Page.RunAndWaitForDownloadAsync(() => window.Button("Snapshot").ClickAsync());
         byte[] snapshot = await File.ReadAllBytesAsync(await file.PathAsync());
         // Pages of a database, and the checksum that restoring asks for.
