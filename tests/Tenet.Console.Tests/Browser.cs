@@ -81,8 +81,26 @@ public sealed class Browser : IAsyncLifetime
     public async Task<Window> OpenAsync(string url, string place = "keys", BrowserNewContextOptions? options = null)
     {
         IBrowserContext context = await _browser!.NewContextAsync(options ?? new() { ViewportSize = new() { Width = 1280, Height = 800 }, IgnoreHTTPSErrors = true });
+        if (int.TryParse(Environment.GetEnvironmentVariable("TENET_BROWSER_DELAYS"), out int seed))
+            await DelayCallsAsync(context, seed);
         Window window = new(await context.NewPageAsync(), new Uri(url));
         await window.Page.GotoAsync($"{url}/#{place}");
         return window;
     }
+
+    /// <summary>Holds back every third call of the page or so, as a busy machine does. Answers then arrive in another order than they were asked for.</summary>
+    private static Task DelayCallsAsync(IBrowserContext context, int seed) => context.AddInitScriptAsync($$"""
+        {
+          const send = fetch;
+          let state = {{seed}} >>> 0;
+          const next = () => (state = Math.imul(state, 1664525) + 1013904223 >>> 0) / 2 ** 32;
+          const pause = () => next() < 0.17 ? new Promise(resolve => setTimeout(resolve, next() * 700)) : undefined;
+          window.fetch = async (...request) => {
+            await pause();
+            const response = await send(...request);
+            await pause();
+            return response;
+          };
+        }
+        """);
 }

@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+using Microsoft.Playwright;
 using Tenet.Archive;
 using Tenet.Client;
 using Tenet.Protocol.Authpb;
@@ -110,6 +112,7 @@ public sealed class DeployedKeysTests(Browser browser)
         Window window = await deployment.OpenAsync(browser, user: Deployment.Alice);
         await window.SeesAsync("1 key that alice may read");
         await window.ChooseAsync("More", "Import…");
+        await Expect(window.Page.Locator(".cluster-name")).ToHaveTextAsync(new Regex(@" \([0-9a-f]{8}\)$"));
         await Expect(window.Dialog().Locator(".of-cluster b")).ToHaveTextAsync(await window.Page.Locator(".cluster-name").InnerTextAsync());
         await window.PickFileAsync("/app/city: Zürich\n/secret: 2\n");
         await window.SeesAsync("alice may not change 1 key of these, such as /secret.");
@@ -126,7 +129,10 @@ public sealed class DeployedKeysTests(Browser browser)
         await window.AcceptAsync("2 to delete", "Delete");
         await client.HoldsAsync("/secret=1", "/shared/motd=hello");
 
-        await window.OpenRollbackAsync("/", when);
+        await window.OpenRollbackAsync("/secret", when);
+        await Expect(window.Dialog().GetByRole(AriaRole.Alert)).ToHaveTextAsync("You may not read any key with this prefix.");
+        await Expect(window.InDialog("Roll back")).ToBeDisabledAsync();
+        await window.Field("Keys that begin with").FillAsync("/");
         await window.SeesAsync("This covers only the keys that you may read.");
         await Expect(window.Page.GetByText("/secret")).ToHaveCountAsync(0);
         await window.AcceptAsync("2 to create, 1 equal", "Roll back");

@@ -1,31 +1,15 @@
 using System.Text;
 using Microsoft.Playwright;
 using Tenet.Client;
-using Tenet.Hosting;
 using static Microsoft.Playwright.Assertions;
 
 namespace Tenet.WebConsole.Tests;
 
 /// <summary>The editor, the viewer and the charts, with their libraries and without.</summary>
 [Collection(BrowserGroup.Name)]
-public sealed class EditorTests(Browser browser) : IAsyncLifetime
+public sealed class EditorTests(Browser browser) : MemberTestBase(browser)
 {
     private const string Awkward = "\ufeffone\r\ntwo\0\nthree\rfour\r\n";
-
-    private TenetMember _member = null!;
-    private TenetClient _client = null!;
-
-    public async Task InitializeAsync()
-    {
-        _member = await Browser.StartMemberAsync();
-        _client = _member.CreateClient();
-    }
-
-    public async Task DisposeAsync()
-    {
-        await _client.DisposeAsync();
-        await _member.DisposeAsync();
-    }
 
     [BrowserAndBundlesFact]
     public async Task An_edit_changes_only_what_was_typed()
@@ -47,22 +31,22 @@ public sealed class EditorTests(Browser browser) : IAsyncLifetime
         await window.Page.Keyboard.TypeAsync("[1]");
         await window.Button("Save").ClickAsync();
         await window.SeesAsync("Saved");
-        Assert.Equal("[1]", Encoding.UTF8.GetString((await _client.Kv.GetAsync("key"))!.Value.Span));
+        Assert.Equal("[1]", Encoding.UTF8.GetString((await Store.Kv.GetAsync("key"))!.Value.Span));
     }
 
     [BrowserFact]
     public async Task Without_the_libraries_the_editor_is_a_text_area_and_charts_show_figures()
     {
-        await _client.Kv.PutAsync("key", Awkward);
-        await using Window window = await browser.OpenAsync(_member.Urls[0], "leases");
+        await Store.Kv.PutAsync("key", Awkward);
+        await using Window window = await OpenAsync("leases");
         await window.Page.RouteAsync("**/bundles/*", static route => route.FulfillAsync(new() { Status = 404 }));
-        await window.Page.GotoAsync(_member.Urls[0] + "/#keys/key");
+        await window.Page.GotoAsync(Member.Urls[0] + "/#keys/key");
         await Expect(window.Page.Locator(".value pre")).ToContainTextAsync("three");
         await window.Button("Edit").ClickAsync();
         await Expect(window.Page.Locator(".editing textarea")).ToBeFocusedAsync();
         await TypeInAwkwardAsync(window);
 
-        await window.Page.GotoAsync(_member.Urls[0] + "/#cluster");
+        await window.Page.GotoAsync(Member.Urls[0] + "/#cluster");
         await Expect(window.Page.Locator(".chart").Filter(new() { HasText = "Memory" }).Locator(".plot")).ToContainTextAsync("MB, highest");
     }
 
@@ -94,8 +78,8 @@ public sealed class EditorTests(Browser browser) : IAsyncLifetime
     [BrowserAndBundlesFact]
     public async Task A_large_value_has_colours_is_searched_to_its_end_and_is_folded()
     {
-        await _client.Kv.PutAsync("large", $"[{string.Join(',', Enumerable.Range(0, 60_000).Select(static i => $$"""{"id":"e{{i}}"}"""))}]");
-        await using Window window = await browser.OpenAsync(_member.Urls[0], "keys/large");
+        await Store.Kv.PutAsync("large", $"[{string.Join(',', Enumerable.Range(0, 60_000).Select(static i => $$"""{"id":"e{{i}}"}"""))}]");
+        await using Window window = await OpenAsync("keys/large");
         ILocator name = window.Field("Value").Locator(".of-name").First;
         await Expect(name).ToHaveCSSAsync("color", "rgb(11, 92, 173)");
         await window.Page.EmulateMediaAsync(new() { ColorScheme = ColorScheme.Dark });
@@ -116,7 +100,7 @@ public sealed class EditorTests(Browser browser) : IAsyncLifetime
     [BrowserAndBundlesFact]
     public async Task A_chart_tells_the_value_under_the_pointer_has_none_in_a_gap_and_follows_its_width()
     {
-        await using Window window = await browser.OpenAsync(_member.Urls[0], "leases");
+        await using Window window = await OpenAsync("leases");
         // Samples every 10 s for ten minutes, but none in the middle.
         await window.Page.EvaluateAsync("""
             async () => {
@@ -140,8 +124,8 @@ public sealed class EditorTests(Browser browser) : IAsyncLifetime
 
     private async Task<Window> EditAsync(string key, string value)
     {
-        await _client.Kv.PutAsync(key, value);
-        Window window = await browser.OpenAsync(_member.Urls[0], "keys/" + key);
+        await Store.Kv.PutAsync(key, value);
+        Window window = await OpenAsync("keys/" + key);
         await window.Button("Edit").ClickAsync();
         await Expect(window.Field("New value")).ToBeFocusedAsync();
         return window;
@@ -157,7 +141,7 @@ public sealed class EditorTests(Browser browser) : IAsyncLifetime
 
     private async Task IsStoredAsync(string key, string value)
     {
-        await Eventually.TrueAsync("the value is saved", async _ => (await _client.Kv.GetAsync(key))!.Version == 2);
-        Assert.Equal(value, Encoding.UTF8.GetString((await _client.Kv.GetAsync(key))!.Value.Span));
+        await Eventually.TrueAsync("the value is saved", async _ => (await Store.Kv.GetAsync(key))!.Version == 2);
+        Assert.Equal(value, Encoding.UTF8.GetString((await Store.Kv.GetAsync(key))!.Value.Span));
     }
 }

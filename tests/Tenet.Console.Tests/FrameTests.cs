@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Microsoft.Playwright;
+using Tenet.Hosting;
 using static Microsoft.Playwright.Assertions;
 
 namespace Tenet.WebConsole.Tests;
@@ -29,6 +30,46 @@ public sealed class FrameTests(Browser browser)
         await Expect(window.Page).ToHaveURLAsync(deployment.Url + "/#keys//env");
         await window.SignInAsync(Deployment.Root, Deployment.Password);
         await window.SeesAsync("this is staging");
+    }
+
+    [BrowserFact]
+    public async Task A_refusal_from_before_the_sign_in_does_not_ask_for_the_password_again()
+    {
+        await using Deployment deployment = await Deployment.StartAsync();
+        await using Window window = await browser.OpenAsync(deployment.Url, "leases");
+        await Expect(window.Dialog()).ToBeVisibleAsync();
+        TaskCompletionSource<IRoute> held = new();
+        await window.Page.RouteAsync("**/v3/kv/range", route => held.SetResult(route), new() { Times = 1 });
+        await window.Page.EvaluateAsync("async () => { const { range } = await import('./console/api.js'); window.early = range('/app/a'); }");
+        IRoute early = await held.Task;
+        await window.SignInAsync(Deployment.Root, Deployment.Password);
+        await Expect(window.Dialog()).ToHaveCountAsync(0);
+
+        await early.FallbackAsync();
+
+        Assert.Equal(0, await window.Page.EvaluateAsync<int>("async () => (await window.early).count"));
+        await Expect(window.Dialog()).ToHaveCountAsync(0);
+    }
+
+    [BrowserFact]
+    public async Task A_dialog_that_is_opened_at_once_gets_the_name_of_the_cluster()
+    {
+        await using TenetMember member = await Browser.StartMemberAsync();
+        await using Window window = await browser.OpenAsync(member.Urls[0]);
+        TaskCompletionSource isAnswered = new();
+        await window.Page.RouteAsync("**/cluster/member/list", async route =>
+        {
+            await isAnswered.Task;
+            await route.FallbackAsync();
+        });
+        await window.Page.ReloadAsync();
+        await window.ChooseAsync("More", "Delete keys…");
+        ILocator name = window.Dialog().Locator(".of-cluster b");
+        await Expect(name).ToHaveTextAsync(new Uri(member.Urls[0]).Authority);
+
+        isAnswered.SetResult();
+
+        await Expect(name).ToContainTextAsync($"({$"{member.Member.Status.ClusterId:x}"[..8]})");
     }
 
     [BrowserAndEtcdFact]

@@ -2,7 +2,6 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Microsoft.Playwright;
 using Tenet.Client;
-using Tenet.Hosting;
 using Tenet.Protocol.Etcdserverpb;
 using Xunit.Abstractions;
 using static Microsoft.Playwright.Assertions;
@@ -10,29 +9,14 @@ using static Microsoft.Playwright.Assertions;
 namespace Tenet.WebConsole.Tests;
 
 [Collection(BrowserGroup.Name)]
-public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyncLifetime
+public sealed class KeysTests(Browser browser, ITestOutputHelper output) : MemberTestBase(browser)
 {
-    private TenetMember _member = null!;
-    private TenetClient _client = null!;
-
-    public async Task InitializeAsync()
-    {
-        _member = await Browser.StartMemberAsync();
-        _client = _member.CreateClient();
-    }
-
-    public async Task DisposeAsync()
-    {
-        await _client.DisposeAsync();
-        await _member.DisposeAsync();
-    }
-
     [BrowserFact]
     public async Task Keys_are_a_tree_and_a_value_is_shown_in_the_forms_that_fit_it()
     {
-        await _client.Kv.PutAsync("/config/shop/limits", """{"max":12345678901234567890,"open":true}""");
-        await _client.Kv.PutAsync("/config/shop/motd", "hello");
-        await _client.Kv.PutAsync("/users/1", "one");
+        await Store.Kv.PutAsync("/config/shop/limits", """{"max":12345678901234567890,"open":true}""");
+        await Store.Kv.PutAsync("/config/shop/motd", "hello");
+        await Store.Kv.PutAsync("/users/1", "one");
         await using Window window = await OpenAsync();
         await window.Row("/config/").ClickAsync();
         await window.Row("shop/").ClickAsync();
@@ -50,10 +34,10 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
     public async Task A_key_and_value_with_markup_are_shown_as_text()
     {
         const string Markup = "<img src=x onerror=alert(1)><script>alert(2)</script>";
-        await _client.Kv.PutAsync(Markup, Markup);
+        await Store.Kv.PutAsync(Markup, Markup);
         const string Odd = "C:\\xfer\u200b";
-        await _client.Kv.PutAsync(Odd, "");
-        await _client.Kv.PutAsync("picture", """<svg xmlns="http://www.w3.org/2000/svg" onload="alert(3)"><script>alert(4)</script><rect width="9" height="9"/></svg>""");
+        await Store.Kv.PutAsync(Odd, "");
+        await Store.Kv.PutAsync("picture", """<svg xmlns="http://www.w3.org/2000/svg" onload="alert(3)"><script>alert(4)</script><rect width="9" height="9"/></svg>""");
         await using Window window = await OpenAsync();
         await window.Page.GetByLabel("Separator of folders").SelectOptionAsync("Plain list");
         await window.Row("onerror").ClickAsync();
@@ -80,7 +64,7 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
         static byte[] Field(int number, params byte[][] parts) => [(byte)((number << 3) | 2), (byte)parts.Sum(part => part.Length), .. parts.SelectMany(part => part)];
         static byte[] Text(int number, string text) => Field(number, Encoding.UTF8.GetBytes(text));
         byte[] map = Field(2, Field(1, Text(1, "settings"), Text(3, "shop")), Field(2, Text(1, "color"), Text(2, "green")));
-        await _client.Kv.PutAsync("/registry/configmaps/shop/settings", (byte[])[.. "k8s\0"u8, .. Field(1, Text(1, "v1"), Text(2, "ConfigMap")), .. map]);
+        await Store.Kv.PutAsync("/registry/configmaps/shop/settings", (byte[])[.. "k8s\0"u8, .. Field(1, Text(1, "v1"), Text(2, "ConfigMap")), .. map]);
         await using Window window = await OpenAsync("keys//registry/configmaps/shop/settings");
         await Expect(window.Page.GetByLabel("Value", new() { Exact = true }))
             .ToHaveTextAsync("apiVersion: v1\ndata:\n  color: green\nkind: ConfigMap\nmetadata:\n  name: settings\n  namespace: shop", new() { UseInnerText = true });
@@ -91,13 +75,13 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
     [BrowserFact]
     public async Task An_edit_is_refused_if_somebody_else_has_changed_the_key_meanwhile()
     {
-        await _client.Kv.PutAsync("greeting", "hello\r\nyou");
+        await Store.Kv.PutAsync("greeting", "hello\r\nyou");
         await using Window window = await OpenAsync("keys/greeting");
         await window.Button("Edit").ClickAsync();
         await window.Field("New value").FillAsync("good morning\nyou");
         // Whoever has to sign in again goes on writing.
         await window.Page.EvaluateAsync("dispatchEvent(new CustomEvent('signed-in'))");
-        await _client.Kv.PutAsync("greeting", "good evening");
+        await Store.Kv.PutAsync("greeting", "good evening");
         await window.Button("Save").ClickAsync();
         await window.SeesAsync("Somebody has changed this key meanwhile");
         Assert.Equal("good evening", await ValueAsync("greeting"));
@@ -110,8 +94,8 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
     [Trait("Run", "Long")]
     public async Task Undo_and_Delete_mean_the_key_that_somebody_sees()
     {
-        await _client.Kv.PutAsync("first", "1");
-        await _client.Kv.PutAsync("second", "2");
+        await Store.Kv.PutAsync("first", "1");
+        await Store.Kv.PutAsync("second", "2");
         await using Window window = await OpenAsync("keys/first");
         foreach (bool isChanged in new[] { false, true })
         {
@@ -124,7 +108,7 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
             await window.Row("second").ClickAsync();
             await window.SeesAsync("created 3");
             if (isChanged)
-                await _client.Kv.PutAsync("first", "newer");
+                await Store.Kv.PutAsync("first", "newer");
             await window.Button("Undo").ClickAsync();
             await window.SeesAsync(isChanged ? "Somebody has changed first since." : "Restored");
             Assert.Equal(isChanged ? "newer" : "1", await ValueAsync("first"));
@@ -165,13 +149,32 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
         Assert.Equal("1", await ValueAsync("/a/second"));
     }
 
+    [BrowserTheory]
+    [InlineData("Delete", "Deleted new")]
+    [InlineData("e", "cancels")]
+    public async Task The_keyboard_acts_on_the_open_key_before_the_list_has_reached_it(string pressed, string expected)
+    {
+        await Store.Kv.PutAsync("marked", "1");
+        await using Window window = await OpenAsync();
+        await window.Row("marked").ClickAsync();
+        await window.SeesAsync("created 2");
+        await Store.Kv.PutAsync("new", "2");
+        // Only the list reads ranges of keys.
+        await window.Page.RouteAsync("**/v3/kv/range", static route => route.Request.PostData!.Contains("range_end", StringComparison.Ordinal) ? Task.CompletedTask : route.FallbackAsync());
+        await window.GoToAsync("keys/new");
+        await window.SeesAsync("created 3");
+        await window.Page.Keyboard.PressAsync(pressed);
+        await window.SeesAsync(expected);
+        Assert.Equal("1", await ValueAsync("marked"));
+    }
+
     [BrowserFact]
     public async Task The_history_shows_each_change_and_restores_an_old_value()
     {
         for (int i = 1; i <= 4; i++)
-            await _client.Kv.PutAsync("limits", $"{{\"max\":{i},\"min\":0}}");
-        await _client.Kv.DeleteAsync("limits");
-        await _client.Kv.PutAsync("limits", """{"max":9,"min":0}""");
+            await Store.Kv.PutAsync("limits", $"{{\"max\":{i},\"min\":0}}");
+        await Store.Kv.DeleteAsync("limits");
+        await Store.Kv.PutAsync("limits", """{"max":9,"min":0}""");
         await using Window window = await OpenAsync("keys/limits");
         await window.Page.GetByRole(AriaRole.Tab, new() { Name = "History" }).ClickAsync();
         ILocator versions = window.Page.GetByRole(AriaRole.Listbox, new() { Name = "Revisions" }).GetByRole(AriaRole.Option);
@@ -202,10 +205,10 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
     public async Task History_begins_with_the_oldest_value_that_compaction_has_left()
     {
         for (int i = 1; i <= 4; i++)
-            await _client.Kv.PutAsync("count", $"{i}");
-        await _client.Kv.PutAsync("other", "");
-        await _client.Kv.CompactAsync(6);
-        await _client.Kv.PutAsync("count", "5");
+            await Store.Kv.PutAsync("count", $"{i}");
+        await Store.Kv.PutAsync("other", "");
+        await Store.Kv.CompactAsync(6);
+        await Store.Kv.PutAsync("count", "5");
         await using Window window = await OpenAsync("keys/count");
         await window.SeesAsync("version 5");
         await window.Page.Keyboard.PressAsync("h");
@@ -220,7 +223,7 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
     public async Task Keys_are_found_by_prefix_and_by_text()
     {
         for (int i = 0; i < 300; i++)
-            await _client.Kv.PutAsync($"/orders/{i:000}", "");
+            await Store.Kv.PutAsync($"/orders/{i:000}", "");
         await using Window window = await OpenAsync();
         await window.SeesAsync("300 keys");
         await window.Page.Keyboard.PressAsync("/");
@@ -233,7 +236,7 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
 
         // A press takes the focus from the field, so the keys are read again before the mouse is released. What was pressed is opened all the same.
         await window.Row("/orders/177").HoverAsync();
-        await _client.Kv.DeleteAsync("/orders/077");
+        await Store.Kv.DeleteAsync("/orders/077");
         await window.Page.Mouse.DownAsync();
         await window.SeesAsync("2 of 299 keys");
         await window.Page.Mouse.UpAsync();
@@ -255,8 +258,8 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
     public async Task Values_are_searched_too_if_somebody_asks_for_it()
     {
         for (int i = 0; i < 300; i++)
-            await _client.Kv.PutAsync($"/orders/{i:000}", $$"""{"total":{{i}},"city":"{{(i == 250 ? "Łódź" : "Oslo")}}"}""");
-        await _client.Kv.PutAsync("/pods/łódź", "");
+            await Store.Kv.PutAsync($"/orders/{i:000}", $$"""{"total":{{i}},"city":"{{(i == 250 ? "Łódź" : "Oslo")}}"}""");
+        await Store.Kv.PutAsync("/pods/łódź", "");
         await using Window window = await OpenAsync();
         await window.Field("Keys that contain").FillAsync("łódź");
         await window.SeesAsync("1 of 301 keys");
@@ -278,7 +281,7 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
             TxnRequest request = new();
             for (int j = i; j < i + 100; j++)
                 request.Success.Add(new RequestOp { RequestPut = new PutRequest { Key = Google.Protobuf.ByteString.CopyFromUtf8($"/items/{j:00000}") } });
-            await _client.Invoker.UnaryAsync(Client.Calls.Methods.KvMethods.Txn, request, new Client.Calls.CallOptions());
+            await Store.Invoker.UnaryAsync(Client.Calls.Methods.KvMethods.Txn, request, new Client.Calls.CallOptions());
         }
 
         await using Window window = await OpenAsync();
@@ -301,8 +304,8 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
     [BrowserFact]
     public async Task A_link_scrolls_the_list_to_its_key_and_a_link_to_a_prefix_lists_its_keys()
     {
-        await _client.PutAllAsync(1500, i => $"/orders/{i:0000}");
-        await _client.Kv.PutAsync("/users/?prefix=1", "odd");
+        await Store.PutAllAsync(1500, i => $"/orders/{i:0000}");
+        await Store.Kv.PutAsync("/users/?prefix=1", "odd");
         await using Window window = await OpenAsync("keys//orders/1234");
         await Expect(window.Row("1234")).ToBeInViewportAsync();
         await Expect(window.Row("1234")).ToHaveAttributeAsync("aria-selected", "true");
@@ -321,7 +324,7 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
     [BrowserFact]
     public async Task A_list_that_is_being_read_is_not_called_empty()
     {
-        await _client.Kv.PutAsync("/a/1", "");
+        await Store.Kv.PutAsync("/a/1", "");
         await using Window window = await OpenAsync();
         await window.SeesAsync("1 key at revision");
         TaskCompletionSource isAnswered = new();
@@ -340,9 +343,9 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
     [BrowserFact]
     public async Task The_list_marks_keys_with_a_lease_and_a_copy_has_none_unless_asked()
     {
-        long lease = (await _client.Leases.GrantAsync(TimeSpan.FromMinutes(10))).Id;
-        await _client.Kv.PutAsync("plain", "");
-        await _client.Kv.PutAsync("worker", "busy", new PutOptions { LeaseId = lease });
+        long lease = (await Store.Leases.GrantAsync(TimeSpan.FromMinutes(10))).Id;
+        await Store.Kv.PutAsync("plain", "");
+        await Store.Kv.PutAsync("worker", "busy", new PutOptions { LeaseId = lease });
         await using Window window = await OpenAsync("keys/worker");
         await Expect(window.Row("worker").Locator(".leased")).ToBeVisibleAsync();
         await Expect(window.Row("plain").Locator(".leased")).ToHaveCountAsync(0);
@@ -354,7 +357,7 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
                 await window.Page.GetByLabel("Keep the lease").CheckAsync();
             await window.InDialog("Copy").ClickAsync();
             await window.Row(copy).WaitForAsync();
-            Assert.Equal(expected, (await _client.Kv.GetAsync(copy))!.LeaseId);
+            Assert.Equal(expected, (await Store.Kv.GetAsync(copy))!.LeaseId);
         }
     }
 
@@ -362,7 +365,7 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
     [BrowserFact]
     public async Task Copy_works_without_the_clipboard_of_secure_pages()
     {
-        await _client.Kv.PutAsync("greeting", "hello");
+        await Store.Kv.PutAsync("greeting", "hello");
         await using Window window = await OpenAsync("keys/greeting");
         await window.Page.EvaluateAsync("delete Navigator.prototype.clipboard");
         await window.Button("Copy").ClickAsync();
@@ -375,7 +378,7 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
     public async Task JSON_is_written_only_if_it_was_edited_and_formatted_only_on_demand()
     {
         const string Stored = """{"uri":"\/api","note":"a\u003cb, {c}","none":[],"big":12345678901234567890}""" + "\n";
-        await _client.Kv.PutAsync("route", Stored);
+        await Store.Kv.PutAsync("route", Stored);
         await using Window window = await OpenAsync("keys/route");
         foreach (string[] buttons in new string[][] { ["Save"], ["Format", "Compact", "Save"] })
         {
@@ -383,7 +386,7 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
             foreach (string button in buttons)
                 await window.Button(button).ClickAsync();
             await Expect(window.Button("Save")).ToHaveCountAsync(0);
-            Assert.Equal(1, (await _client.Kv.GetAsync("route"))!.Version);
+            Assert.Equal(1, (await Store.Kv.GetAsync("route"))!.Version);
         }
 
         await window.Button("Edit").ClickAsync();
@@ -403,7 +406,7 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
     public async Task The_first_view_is_light()
     {
         for (int i = 0; i < 1000; i++)
-            await _client.Kv.PutAsync($"/orders/{i:000}", "");
+            await Store.Kv.PutAsync($"/orders/{i:000}", "");
         await using Window window = await OpenAsync();
         await window.Row("/orders/").WaitForAsync();
         // How long it took depends on what else the machine does, so that is only told.
@@ -413,7 +416,5 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : IAsyn
         Assert.InRange(bytes, 10_000, 300_000);
     }
 
-    private Task<Window> OpenAsync(string place = "keys") => browser.OpenAsync(_member.Urls[0], place);
-
-    private async Task<string?> ValueAsync(string key) => (await _client.Kv.GetAsync(key))?.ValueText;
+    private async Task<string?> ValueAsync(string key) => (await Store.Kv.GetAsync(key))?.ValueText;
 }

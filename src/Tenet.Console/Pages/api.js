@@ -86,6 +86,8 @@ export async function send(path, body, signal = undefined) {
   // A lease that does not exist is a 404 too, but its answer says so.
   if (response.status === 404 && (!refusal.code || refusal.message === 'Not Found')) refusal.code = codes.unimplemented;
   refusal.needsSignIn = refusal.code === codes.unauthenticated || /invalid auth token|user name is empty|revision of auth store is old/.test(refusal.message);
+  // Somebody has signed in since the call went out. It was not carried out, and its refusal must not ask for the password again.
+  if (refusal.needsSignIn && token !== (headers.Authorization ?? '')) return send(path, body, signal);
   // Another member forgets tokens when it restarts. That must not interrupt the work at this one.
   if (refusal.needsSignIn && !path.startsWith('console/at/')) dispatchEvent(new CustomEvent('sign-in-needed'));
   throw refusal;

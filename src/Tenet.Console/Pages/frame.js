@@ -37,7 +37,11 @@ function paint() {
   const { id, address } = clusterFacts();
   // Tabs cut a title at its end.
   document.title = `${clusterName()} · ${section} · Tenet`;
-  if (name.textContent !== clusterName()) name.textContent = clusterName();
+  // A dialog may have been opened before the cluster's ID was known.
+  for (const shown of [name, ...document.querySelectorAll('.of-cluster b')]) {
+    if (shown.textContent !== clusterName()) shown.textContent = clusterName();
+  }
+
   name.title = id ? `Cluster ${id} at ${address}` : address;
   who.textContent = user && `signed in as ${user}`;
   signIn.hidden = !survey?.failure?.needsSignIn && !survey?.members.some(member => member.gap?.needsSignIn);

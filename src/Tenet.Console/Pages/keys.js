@@ -144,6 +144,8 @@ class KeysView {
     this.element.classList.toggle('has-key', key !== null);
     if (key === this.#selected) return;
     this.#selected = key;
+    // The list may need a while to reach the key. Until then no other row is marked, or Delete and "e" would go to that one.
+    if (key !== null && this.#tree.at(this.#cursor)?.key !== key) this.#cursor = -1;
     this.#details.open(key, this.#at);
     this.#paint();
     this.#linked = key;
