@@ -2,8 +2,13 @@ using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Microsoft.Playwright;
 using Tenet.Archive;
+using Tenet.Client;
+using Tenet.Client.Calls;
+using Tenet.Client.Calls.Methods;
 using Tenet.Foundation.Files.Simulation;
 using Tenet.Hosting;
+using Tenet.Protocol.Etcdserverpb;
+using Tenet.State.Apply;
 using static Microsoft.Playwright.Assertions;
 
 namespace Tenet.WebConsole.Tests;
@@ -46,7 +51,76 @@ public sealed class HealthTests(Browser browser)
         }
     }
 
-    /// <summary>The states take too long to bring about, so the answers of m3 are changed on their way.</summary>
+    [BrowserTheory]
+    [InlineData(QuotaMode.File, "Near the quota")]
+    [InlineData(QuotaMode.InUse, "Healthy")]
+    public async Task Free_pages_are_near_the_quota_only_where_they_count(QuotaMode mode, string afterCompaction)
+    {
+        await using Deployment deployment = await Deployment.StartAsync(options => options with
+        {
+            Member = options.Member with { QuotaBackendBytes = 4_000_000, QuotaMode = mode, BackendBatchLimit = 1 },
+        });
+        TenetClient client = deployment.Client;
+        for (int i = 0; await BytesInUseAsync() < 3_300_000; i++)
+            await client.Kv.PutAsync($"/flood/{i}", new string('x', 20_000));
+        await using Window window = await deployment.OpenAsync(browser, "overview");
+        await Expect(window.Card("Health")).ToContainTextAsync(new Regex(@"^Near the quotaThe database of n1 has 3\.\d MB of 4\.0 MB"));
+
+        await client.Kv.DeleteAsync(KeyRange.Prefix("/flood/"));
+        await client.Kv.CompactAsync(await client.RevisionAsync(), physical: true);
+        await Eventually.TrueAsync("the pages are free", async _ =>
+        {
+            await client.Kv.PutAsync("/kept/last", "");
+            return await BytesInUseAsync() < 1_000_000;
+        });
+        await using Window later = await deployment.OpenAsync(browser, "overview");
+        await Expect(later.Page.Locator(".health")).ToHaveTextAsync(afterCompaction);
+
+        async Task<long> BytesInUseAsync() => (await client.Invoker.UnaryAsync(MaintenanceMethods.Status, new(), CallOptions.None)).DbSizeInUse;
+    }
+
+    [BrowserFact]
+    public async Task The_alarm_CORRUPT_is_shown_until_it_is_cleared()
+    {
+        await using Deployment deployment = await Deployment.StartAsync();
+        await using Window window = await deployment.OpenAsync(browser, "overview");
+        await window.SeesAsync("The cluster is healthy");
+        AlarmRequest alarm = new() { Action = AlarmRequest.Types.AlarmAction.Activate, Alarm = AlarmType.Corrupt, MemberID = deployment.Member.Member.Status.MemberId };
+        await deployment.Client.Invoker.UnaryAsync(MaintenanceMethods.Alarm, alarm, CallOptions.None);
+        await Expect(window.Card("Health").GetByRole(AriaRole.Heading).First).ToHaveTextAsync("Members have different data");
+        await deployment.Client.Maintenance.DisarmAsync(new() { Alarm = alarm.Alarm, MemberID = alarm.MemberID });
+        await window.SeesAsync("The cluster is healthy");
+    }
+
+    [BrowserFact]
+    [Trait("Run", "Long")]
+    public async Task A_member_that_has_lost_its_disk_is_healing_and_is_not_to_be_replaced_by_hand()
+    {
+        using TemporaryDirectory directory = new();
+        TenetOptions[] options = Browser.ClusterIn(directory);
+        TenetMember[] members = await Task.WhenAll(options.Select(one => TenetMember.StartAsync(one)));
+        try
+        {
+            await Browser.LeaderOfAsync(members);
+            await using Window window = await browser.OpenAsync(members[0].Urls[0], "overview");
+            await window.SeesAsync("The cluster is healthy");
+            await members[2].DisposeAsync();
+            Directory.Delete(directory["m3"], recursive: true);
+            Task<TenetMember> healing = TenetMember.StartAsync(options[2]);
+
+            await Expect(window.Card("Health").GetByRole(AriaRole.Heading)).ToHaveTextAsync(["m3 is healing"]);
+            await Expect(window.Card("Health")).ToContainTextAsync("One more failure stops all writes.");
+            await Expect(window.Card("Health")).Not.ToContainTextAsync("member replace");
+            members[2] = await healing;
+            await window.SeesAsync("The cluster is healthy");
+        }
+        finally
+        {
+            await Task.WhenAll(members.Select(member => member.DisposeAsync().AsTask()));
+        }
+    }
+
+    /// <summary>Some states take too long to bring about, so the answers of m3 are changed on their way.</summary>
     [BrowserFact]
     [Trait("Run", "Long")]
     public async Task Each_complaint_of_another_member_is_named()

@@ -79,9 +79,13 @@ function marginOf({ members, leader }) {
   return leader ? `${count}, but a leader is still named: the members may reach each other, and only not at their addresses for clients.` : `${count}.`;
 }
 
-/** @type {(survey: Survey) => Finding[]} */
+/**
+ * A member that heals from a lost disk does not answer either. It must be left alone, so `healing` speaks for it.
+ * @type {(survey: Survey) => Finding[]}
+ */
 function absences(survey) {
-  const silent = survey.members.filter(member => member.name && member.gap?.kind === 'silent');
+  const healers = healingStatesOf(survey);
+  const silent = survey.members.filter(member => member.name && member.gap?.kind === 'silent' && !healers.has(member.title));
   if (silent.length === 0) return [];
   const causes = [...new Set(silent.map(member => sentence(member.gap?.text ?? '')))];
   return [{
@@ -178,8 +182,8 @@ function corruption(survey) {
   }];
 }
 
-/** @type {(survey: Survey) => Finding[]} */
-function healing({ members }) {
+/** @type {(survey: Survey) => Map<string, string>} By the member's name. */
+function healingStatesOf({ members }) {
   /** @type {Map<string, string>} */
   const states = new Map();
   for (const member of members) {
@@ -191,10 +195,17 @@ function healing({ members }) {
     }
   }
 
-  return [...states].map(([name, state]) => state.startsWith('needs-operator')
-    ? { level: 'bad', title: `${name} cannot heal`, text: `Its data is damaged. Its state is ${sentenceEnd(state)}`, advice: 'Its log says what to run.' }
-    : { level: 'warn', title: `${name} is healing`, text: `Its data is damaged or lost. Its state is ${sentenceEnd(state)}`, advice: 'Leave it running.' });
+  return states;
 }
+
+/** @type {(survey: Survey) => Finding[]} */
+const healing = survey => [...healingStatesOf(survey)].map(([name, state]) => {
+  const isSilent = survey.members.some(member => member.title === name && member.gap?.kind === 'silent');
+  const facts = `Its state is ${sentenceEnd(state)}${isSilent ? ` It serves no clients. ${marginOf(survey)}` : ''}`;
+  return state.startsWith('needs-operator')
+    ? { level: 'bad', title: `${name} cannot heal`, text: `Its data is damaged. ${facts}`, advice: 'Its log says what to run.' }
+    : { level: 'warn', title: `${name} is healing`, text: `Its data is damaged or lost. ${facts}`, advice: 'Leave it running.' };
+});
 
 /** @type {(text: string) => string} */
 const sentenceEnd = text => text.replace(/\.?\s*$/, '.');
