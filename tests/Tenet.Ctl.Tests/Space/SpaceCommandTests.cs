@@ -121,6 +121,23 @@ public sealed class SpaceCommandTests
     }
 
     [RealEtcdFact]
+    public async Task Among_endpoints_of_etcd_and_Tenet_it_is_Tenet_that_counts()
+    {
+        await using SpaceSubject etcd = SpaceSubject.Etcd();
+        await using SpaceSubject tenet = await SpaceSubject.TenetAsync();
+        await FillAsync(etcd);
+        await FillAsync(tenet);
+
+        // Which endpoint has the first turn is up to the client.
+        foreach (string endpoints in Enumerable.Repeat(new[] { $"{etcd.Url},{tenet.Url}", $"{tenet.Url},{etcd.Url}" }, 4).SelectMany(static both => both))
+        {
+            (int code, string output, string error) = await Tool.RunAsync([$"--endpoints={endpoints}", "--dial-timeout=30s", "usage", "--sort=writes", "-w", "json"]);
+            Assert.True(code == 0, error);
+            Assert.Equal("/registry/leases/", Names(JsonElement.Parse(output))[0]);
+        }
+    }
+
+    [RealEtcdFact]
     public async Task Reading_from_etcd_outlasts_large_values_and_a_compaction()
     {
         await using SpaceSubject etcd = SpaceSubject.Etcd(quotaBytes: 1 << 30);

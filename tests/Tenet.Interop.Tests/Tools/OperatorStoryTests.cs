@@ -9,6 +9,7 @@ namespace Tenet.Interop.Tests.Tools;
 public sealed class OperatorStoryTests : IDisposable
 {
     private const string Password = "the-password-of-root";
+    private const string WhatEtcdDoes = "etcd knows neither its callers nor the times of revisions";
 
     private readonly Scratch _scratch = new();
     private string _operator = "";
@@ -16,8 +17,16 @@ public sealed class OperatorStoryTests : IDisposable
 
     public void Dispose() => _scratch.Dispose();
 
-    [TenetOnlyFact("etcd knows neither its callers nor the times of revisions")]
-    public async Task A_flood_is_found_and_removed_and_a_deleted_prefix_comes_back()
+    [TenetOnlyFact(WhatEtcdDoes)]
+    public Task A_flood_is_found_and_removed_and_a_deleted_prefix_comes_back() => TellAsync(TimeSpan.FromSeconds(5), static age => $"{(int)age.TotalSeconds - 1}s");
+
+    [TenetOnlyFact(WhatEtcdDoes)]
+    [Trait("Run", "Long")]
+    public Task The_prefix_comes_back_as_it_was_two_minutes_ago() => TellAsync(TimeSpan.FromSeconds(122), static _ => "2m");
+
+    /// <param name="quiet">How long nothing is written before somebody deletes the prefix.</param>
+    /// <param name="ago">What the operator types, from the time since the flood was deleted.</param>
+    private async Task TellAsync(TimeSpan quiet, Func<TimeSpan, string> ago)
     {
         await using ServerProcess member = await StartAsync();
         await RunAsync($"printf 'a\\0b\\r\\n\\xff' | {_operator} put $'/config/\\xfe odd' && {_operator} put /config/database 'host: db'");
@@ -46,9 +55,9 @@ public sealed class OperatorStoryTests : IDisposable
         Assert.DoesNotContain("What would free", await RunAsync($"{_operator} usage"));
 
         // Somebody deletes a prefix. A member knows its times to the second, so the state before has to last a few.
-        await Eventually.TrueAsync("the keys are some seconds old", () => unchanged.Elapsed > TimeSpan.FromSeconds(5));
+        await Eventually.TrueAsync("the keys are old enough", _ => Task.FromResult(unchanged.Elapsed > quiet), quiet + Eventually.Limit);
         Assert.Equal("2\n", await RunAsync($"{_operator} del --prefix /config/"));
-        await RunAsync($"{_operator} rollback /config/ --to {(int)unchanged.Elapsed.TotalSeconds - 1}s --yes");
+        await RunAsync($"{_operator} rollback /config/ --to {ago(unchanged.Elapsed)} --yes");
 
         Assert.Equal(2, configuration.Length);
         Assert.Equal(configuration, await ConfigurationAsync());
