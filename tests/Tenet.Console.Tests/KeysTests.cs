@@ -118,7 +118,7 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : Membe
         // Another key is marked than the one that is open.
         await window.Page.Keyboard.PressAsync("ArrowUp");
         await window.Page.Keyboard.PressAsync("Delete");
-        await Expect(window.Page.GetByRole(AriaRole.Heading)).ToHaveTextAsync("first");
+        await Expect(window.Field("Open key").GetByRole(AriaRole.Heading)).ToHaveTextAsync("first");
         Assert.Equal("2", await ValueAsync("second"));
     }
 
@@ -137,7 +137,7 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : Membe
         await window.ChooseAsync("More for this key", "Move to…");
         await window.Field("Key").FillAsync("/a/second");
         await window.Button("Move").ClickAsync();
-        await Expect(window.Page.GetByRole(AriaRole.Heading)).ToHaveTextAsync("/a/second");
+        await Expect(window.Field("Open key").GetByRole(AriaRole.Heading)).ToHaveTextAsync("/a/second");
         await window.SeesAsync("version 1");
         Assert.Null(await ValueAsync("/a/first"));
 
@@ -240,7 +240,7 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : Membe
         await window.Page.Mouse.DownAsync();
         await window.SeesAsync("2 of 299 keys");
         await window.Page.Mouse.UpAsync();
-        await Expect(window.Page.GetByRole(AriaRole.Heading)).ToHaveTextAsync("/orders/177");
+        await Expect(window.Field("Open key").GetByRole(AriaRole.Heading)).ToHaveTextAsync("/orders/177");
 
         // After a failure, the keys are read again as soon as the member says how it is.
         await window.Page.RouteAsync("**/v3/kv/range", route => route.AbortAsync());

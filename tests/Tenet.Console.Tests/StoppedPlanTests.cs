@@ -90,14 +90,26 @@ public sealed class StoppedPlanTests(Browser browser) : MemberTestBase(browser)
         await window.ChooseAsync("More", "Import…");
         await window.PickFileAsync("/env: staging\n");
         await window.CountsAsync("1 to create");
+        // A proxy that is reloaded keeps its open streams, so this one goes on bringing answers of the first cluster.
+        await window.Page.EvaluateAsync(
+            """
+            async () => {
+              const { stream } = await import('./console/api.js');
+              window.changes = stream('watch', { create_request: { key: btoa('/watched') } });
+              await window.changes.next();
+            }
+            """);
         await window.Page.RouteAsync("**/v3/**", async route =>
             await route.FulfillAsync(new() { Response = await route.FetchAsync(new() { Url = other.Urls[0] + new Uri(route.Request.Url).AbsolutePath }) }));
         // The page trusts an answer for a second.
         await window.Page.EvaluateAsync("() => { const now = performance.now.bind(performance); performance.now = () => now() + 2000; }");
+        await Store.Kv.PutAsync("/watched", "1");
+        // The stream throws if a survey has already met the other cluster.
+        await window.Page.EvaluateAsync("async () => { await window.changes.next().catch(() => {}); }");
         await window.InDialog("Import").ClickAsync();
         await Expect(window.Dialog().GetByRole(AriaRole.Alert)).ToContainTextAsync("Reload the page to go on.");
         await client.HoldsAsync();
-        await Store.HoldsAsync();
+        await Store.HoldsAsync("/watched=1");
         await window.Page.UnrouteAllAsync(new() { Behavior = UnrouteBehavior.IgnoreErrors });
     }
 

@@ -47,16 +47,18 @@ export async function samples() {
 
 const changes = /(kv\/(put|txn|deleterange|compaction)|grant|revoke|add|delete|remove|update|promote|changepw|enable|disable|defragment|transfer-leadership)$/;
 
-function checkCluster(answer = undefined) {
-  hearCluster(answer?.header);
+function checkCluster(answer = undefined, askedAt = -Infinity) {
+  hearCluster(answer?.header, askedAt);
   if (whyStopped()) throw new Refusal(whyStopped(), codes.precondition);
   return answer;
 }
 
+/** Returns the response, and when the call went out. */
 async function post(method, request, signal) {
   // The answer to a change would tell too late that it went to another cluster.
   if (changes.test(method) && isClusterInDoubt()) await call('cluster/member/list', {}, signal).catch(() => {});
-  return send(method.startsWith('console/') ? method : 'v3/' + method, JSON.stringify(request), signal);
+  const askedAt = performance.now();
+  return { askedAt, response: await send(method.startsWith('console/') ? method : 'v3/' + method, JSON.stringify(request), signal) };
 }
 
 /** Posts a text or a file to a path below the page, and returns the response. Throws a Refusal unless it succeeds. */
@@ -93,14 +95,18 @@ export async function send(path, body, signal = undefined) {
   throw refusal;
 }
 
-export const call = async (method, request = {}, signal = undefined) => checkCluster(await (await post(method, request, signal)).json());
+export async function call(method, request = {}, signal = undefined) {
+  const { askedAt, response } = await post(method, request, signal);
+  return checkCluster(await response.json(), askedAt);
+}
 
 /** Calls another member, by way of this one. */
 export const callAt = (id, method, request = {}, signal = undefined) => call(`console/at/${id}/v3/${method}`, request, signal);
 
 /** The answers of a stream, one after another, until it ends or is aborted. */
 export async function* stream(method, request, signal) {
-  const reader = (await post(method, request, signal)).body.pipeThrough(new TextDecoderStream()).getReader();
+  const { askedAt, response } = await post(method, request, signal);
+  const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
   let rest = '';
   try {
     for (;;) {
@@ -112,7 +118,7 @@ export async function* stream(method, request, signal) {
         if (!line) continue;
         const answer = JSON.parse(line);
         if (answer.error) throw new Refusal(answer.error.message, answer.error.code ?? answer.error.grpc_code);
-        yield checkCluster(answer.result);
+        yield checkCluster(answer.result, askedAt);
       }
     }
   } finally {

@@ -1,22 +1,23 @@
 // A proxy or a forwarded port can lead to another cluster while the page stays open. What the page shows belongs to the first one.
 
-// A change that follows an answer so soon needs no check of its own.
+// A change that follows an answered call so soon needs no check of its own.
 const trustedMilliseconds = 1000;
 
 let first = '';
 let other = '';
-let heardAt = -Infinity;
+let confirmedAt = -Infinity;
 
 /**
  * Notes which cluster an answer came from.
  * @param {{ cluster_id?: string } | undefined} header The header of the answer.
+ * @param {number} askedAt When the call went out, by `performance.now()`. A slow answer or an open stream says nothing about where calls go after that.
  * @returns {void}
  */
-export function hearCluster(header) {
+export function hearCluster(header, askedAt) {
   if (!header?.cluster_id || header.cluster_id === '0') return;
   const id = BigInt(header.cluster_id).toString(16);
   first ||= id;
-  if (id === first) heardAt = performance.now();
+  if (id === first) confirmedAt = Math.max(confirmedAt, askedAt);
   else other = id;
 }
 
@@ -27,4 +28,4 @@ export function hearCluster(header) {
 export const whyStopped = () => other && `This address leads to the cluster ${other}, but the page was opened for ${first}. Reload the page to go on.`;
 
 /** @returns {boolean} Whether a change should first ask which cluster answers. */
-export const isClusterInDoubt = () => first !== '' && performance.now() - heardAt > trustedMilliseconds;
+export const isClusterInDoubt = () => first !== '' && performance.now() - confirmedAt > trustedMilliseconds;
