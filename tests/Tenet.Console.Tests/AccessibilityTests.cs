@@ -175,8 +175,14 @@ public sealed class AccessibilityTests(Browser browser) : IAsyncLifetime
         // A key covers the list, and is left again.
         await ShowAsync(window, Sections[0].Place, Sections[0].Text);
         await window.Button("Back to the list").TapAsync();
+        await Assertions.Expect(window.Row("limits")).ToHaveCSSAsync("height", "40px");
         await window.Row("limits").TapAsync();
         await window.SeesAsync("\"max\"");
+
+        // Copy would take the stored value, not the text in the editor.
+        await window.Button("Edit").TapAsync();
+        await window.Button("Save").WaitForAsync();
+        await Assertions.Expect(window.Button("Copy")).ToBeHiddenAsync();
     }
 
     private static async Task ShowAsync(Window window, string place, string text)

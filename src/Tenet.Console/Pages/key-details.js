@@ -135,8 +135,8 @@ export class KeyDetails {
     const form = () => this.#form;
     const isWritable = mayWrite(record.key);
     return [
-      button(() => copy(copyOf(record.value, form() === 'image' ? 'hex' : form())), { icon: 'copy', text: 'Copy' }),
-      isWritable && !this.#atRevision && button(() => this.#edit(), { icon: 'edit', text: 'Edit', title: 'Edit (e)' }),
+      button(() => copy(copyOf(record.value, form() === 'image' ? 'hex' : form())), { icon: 'copy', text: 'Copy', class: 'for-stored' }),
+      isWritable && !this.#atRevision && button(() => this.#edit(), { icon: 'edit', text: 'Edit', title: 'Edit (e)', class: 'for-stored' }),
       menu('More for this key', () => [
         { text: 'Save as a file', run: () => download(show(record.key).split('/').at(-1) || 'value', toArray(record.value)) },
         mayWriteSome() && { text: 'Copy to…', run: () => this.#move(record, false) },

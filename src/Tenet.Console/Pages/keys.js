@@ -15,6 +15,9 @@ import { mayWriteSome, only, readableParts } from './rights.js';
 import { revisionOf, timeOfRevision } from './times.js';
 import { steps, VirtualList } from './virtual-list.js';
 
+/** A finger needs more height than a mouse. */
+const rowHeight = matchMedia('(pointer: coarse)').matches ? 40 : 28;
+
 export const create = () => new KeysView();
 
 class KeysView {
@@ -47,12 +50,13 @@ class KeysView {
     this.#status = h('span', { class: 'count', role: 'status' });
     this.#refresh = button(restart, { icon: 'refresh', title: 'Read again (r)', class: 'quiet' });
     this.#list = new VirtualList({
-      rowHeight: 28, role: 'tree', 'aria-label': 'Keys',
+      rowHeight, role: 'tree', 'aria-label': 'Keys',
       make: () => h('div', { role: 'treeitem', class: 'key-row' }),
       fill: (row, index) => this.#fill(row, index),
       chosen: (row, event) => this.#click(row, event),
       seen: (first, last) => this.#see(first, last),
     });
+    this.#list.element.style.setProperty('--row-height', `${rowHeight}px`);
     this.#list.element.addEventListener('focus', () => {
       if (this.#cursor < 0 && this.#list.element.matches(':focus-visible')) this.#move(Math.max(0, this.#tree.find({ key: this.#selected })));
     });
