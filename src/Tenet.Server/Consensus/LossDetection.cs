@@ -30,10 +30,9 @@ internal sealed class LossDetection(LocalMember member, RaftNode node)
         // A heartbeat's commit index is never beyond what its receiver has confirmed.
         if (message is not Heartbeat heartbeat || heartbeat.Term < node.Term || heartbeat.Commit <= node.LastIndex)
             return null;
-
-        // Two voters cannot replace each other. They need not: the other one has every acknowledged entry, and nobody leads without its vote.
-        if (configuration.Voters.Count <= 2 && configuration.Voters.Contains(node.Id))
-            return null;
-        return new LossEvidence($"this member has confirmed entry {heartbeat.Commit} to the leader, but its log ends at entry {node.LastIndex}", heartbeat.Commit - 1);
+        return new LossEvidence($"this member has confirmed entry {heartbeat.Commit} to the leader, but its log ends at entry {node.LastIndex}", heartbeat.Commit - 1)
+        {
+            MayBeOneOfTwo = configuration.Voters.Count <= 2 && configuration.Voters.Contains(node.Id),
+        };
     }
 }

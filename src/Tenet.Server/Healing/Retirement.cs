@@ -8,6 +8,9 @@ namespace Tenet.Server.Healing;
 /// <summary>Ends the use of an ID that has lost entries or was removed. It leaves a report if the next start may ask for a new one.</summary>
 internal sealed class Retirement(LocalMember member, MemberData data, HealingProgress progress) : IHealingTask
 {
+    /// <summary>A leader steps down after one whole election timeout without a majority, which is within two.</summary>
+    private const int SilentElections = 3;
+
     /// <summary>How long a removed member asks for a member list before it stops without one.</summary>
     private static readonly TimeSpan AskingMax = TimeSpan.FromMinutes(1);
 
@@ -25,15 +28,32 @@ internal sealed class Retirement(LocalMember member, MemberData data, HealingPro
     public async Task RunAsync()
     {
         if (member.Healing.Loss is { } loss)
-            throw Lost(loss);
+            throw loss.MayBeOneOfTwo ? await OutwaitLeaderAsync(loss) : Lost(loss);
         DamageReport report = progress.Report(Succession.WasReplaced) with { ShortUpTo = ulong.MaxValue, IsEmpty = IsBlank };
-        SurveyQuestion question = new(report.PeerUrls.Union(PeerSurvey.ConfiguredUrls(member.Options)), member.ClusterId, HealingState.Healthy, member.Options.BootstrapTimeout);
         _firstAskedAt ??= member.Clock.GetTimestamp();
-        PeerSurvey survey = await PeerSurvey.TakeAsync(member.Options, member.Environment, question, member.StoppingToken);
+        PeerSurvey survey = await SurveyAsync(report);
         if (Succession.HasReplaced(survey, member.MemberId) || HasPlaceAtOwnUrls(survey))
             throw Restart(report);
         if (IsRemovedForGood(survey) || member.Clock.GetElapsedTime(_firstAskedAt.Value) > AskingMax)
             throw new MemberRemovedException();
+    }
+
+    private Task<PeerSurvey> SurveyAsync(DamageReport report)
+    {
+        SurveyQuestion question = new(report.PeerUrls.Union(PeerSurvey.ConfiguredUrls(member.Options)), member.ClusterId, HealingState.Healthy, member.Options.BootstrapTimeout);
+        return PeerSurvey.TakeAsync(member.Options, member.Environment, question, member.StoppingToken);
+    }
+
+    /// <summary>
+    /// Two voters cannot replace each other. They need not: the other one has every acknowledged entry, and nobody leads without its vote. It steps down
+    /// while this member is mute, and sends the lost entries in its next term. Only the peers can tell whether there still are just two.
+    /// </summary>
+    private async Task<Exception> OutwaitLeaderAsync(LossEvidence loss)
+    {
+        if (ReplacementRequest.HasMajorityWithout(await SurveyAsync(progress.Report(loss.Text)), member.MemberId))
+            return Lost(loss);
+        await Task.Delay(SilentElections * member.Options.ElectionTimeout, member.Clock, member.StoppingToken);
+        return new HealingRestartException(loss.Text);
     }
 
     /// <summary>The peer that has said "removed" may be gone by now, and only a list from after the removal shows whether there is a successor.</summary>

@@ -211,7 +211,11 @@ internal sealed record HealingStep(HealingState State, string Next);
 /// <param name="Text">The proof, for the operator.</param>
 /// <param name="ShortUpTo">A log that ends at or before this index lacks entries.</param>
 /// <param name="IsFoundedAgain">True if the member has founded a cluster of one with the IDs of a cluster that still runs.</param>
-internal sealed record LossEvidence(string Text, ulong ShortUpTo, bool IsFoundedAgain = false);
+internal sealed record LossEvidence(string Text, ulong ShortUpTo, bool IsFoundedAgain = false)
+{
+    /// <summary>True if the member's own list has at most two voters. The lost entries may have added more.</summary>
+    public bool MayBeOneOfTwo { get; init; }
+}
 
 /// <summary>A peer's database in a file beside this member's.</summary>
 /// <param name="Path">The file.</param>

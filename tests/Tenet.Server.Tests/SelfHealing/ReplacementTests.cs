@@ -69,9 +69,11 @@ public sealed class ReplacementTests
     }
 
     [Theory]
-    [InlineData(3)]
-    [InlineData(2)]
-    public void A_member_whose_log_has_lost_its_end_does_not_vote_again_unless_that_is_safe(int members)
+    [InlineData(3, 6)]
+    [InlineData(3, 0)]
+    [InlineData(2, 6)]
+    [InlineData(2, 0)]
+    public void A_member_whose_log_has_lost_its_end_does_not_vote_again_unless_that_is_safe(int members, int secondsAway)
     {
         TestCluster cluster = Filled(members);
         ClusterMemberUnderTest forgetful = cluster.FollowerOf(cluster.Leader);
@@ -80,10 +82,27 @@ public sealed class ReplacementTests
         cluster.Settle();
         forgetful.Stop();
         Write(forgetful.Disk, LogFile, earlier);
-        cluster.RunFor(TimeSpan.FromSeconds(6));
+        cluster.RunFor(TimeSpan.FromSeconds(secondsAway));
 
         // Of two voters the other one has everything, and nobody leads without it.
         RequireHeals(cluster, forgetful, keepsId: members == 2);
+    }
+
+    [Fact]
+    public void A_disk_from_the_time_of_two_voters_is_replaced_in_a_cluster_of_three()
+    {
+        TestCluster cluster = Filled(2);
+        ClusterMemberUnderTest forgetful = cluster.FollowerOf(cluster.Leader);
+        SimFileSystem earlier = forgetful.Disk.Clone();
+        (ClusterMemberUnderTest third, ClusterMember description) = cluster.Newcomer(isLearner: false);
+        cluster.Change(cluster.Leader, ConfChangeType.AddNode, description);
+        third.Heal();
+        cluster.PutMany(cluster.Leader, 40);
+        cluster.Settle();
+        forgetful.CutPower(earlier);
+        cluster.RunFor(TimeSpan.FromSeconds(6));
+
+        RequireHeals(cluster, forgetful, keepsId: false);
     }
 
     [Fact]
