@@ -128,6 +128,11 @@ internal sealed class ExportCommand
         {
             throw new CommandException(ExitCode.InputOutput, $"cannot write the export: {FileProblem.Text(failure)}", failure);
         }
+        catch (ArgumentOutOfRangeException failure) when (failure.ParamName == "value")
+        {
+            // This is how .NET reports EFBIG.
+            throw new CommandException(ExitCode.InputOutput, "cannot write the export: file too large. Choose another file system, or export prefix by prefix", failure);
+        }
     }
 
     private async Task<Totals> SaveAsync(IAsyncEnumerable<KeyValue> pairs, KeyFileFormat format, Invocation invocation)

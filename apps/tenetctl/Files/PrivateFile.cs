@@ -1,3 +1,6 @@
+using System.Runtime.InteropServices;
+using Tenet.Foundation.Files;
+
 namespace Tenet.Ctl.Files;
 
 /// <summary>A new file that only its owner can read. It gets its name when it is complete and synced; an older file of that name stays until then.</summary>
@@ -5,6 +8,7 @@ internal sealed class PrivateFile : IDisposable
 {
     private readonly string _path;
     private readonly string _partPath;
+    private readonly PosixSignalRegistration? _hangUp;
 
     /// <exception cref="IOException">It cannot be created.</exception>
     public PrivateFile(string path)
@@ -13,7 +17,7 @@ internal sealed class PrivateFile : IDisposable
             throw new IOException("the name of the file is empty");
         FileInfo named = new(path);
         _path = (named.LinkTarget is null ? null : named.ResolveLinkTarget(returnFinalTarget: true)?.FullName) ?? named.FullName;
-        if (IsDevice(named.FullName) || IsDevice(_path))
+        if (IsSpecial(named.FullName) || IsSpecial(_path))
             throw new IOException($"{path} is no regular file. Leave --output out to write to standard output");
         if (Directory.Exists(_path))
             throw new IOException($"{path} is a directory");
@@ -24,6 +28,11 @@ internal sealed class PrivateFile : IDisposable
         if (!OperatingSystem.IsWindows())
             options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         Stream = new FileStream(_partPath, options);
+        if (OperatingSystem.IsWindows())
+            return;
+        // A lost terminal and SIGQUIT end the process without disposing anything.
+        _hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, _ => File.Delete(_partPath));
+        AppDomain.CurrentDomain.ProcessExit += DeletePart;
     }
 
     public FileStream Stream { get; }
@@ -40,8 +49,13 @@ internal sealed class PrivateFile : IDisposable
     {
         Stream.Dispose();
         File.Delete(_partPath);
+        _hangUp?.Dispose();
+        AppDomain.CurrentDomain.ProcessExit -= DeletePart;
     }
 
-    /// <summary>The renaming would replace a device such as <c>/dev/null</c> instead of writing to it.</summary>
-    private static bool IsDevice(string path) => Path.GetDirectoryName(path) is "/dev" or "/dev/fd";
+    /// <summary>The renaming would replace a device, a named pipe or the file behind a descriptor, instead of writing to it.</summary>
+    private static bool IsSpecial(string path) =>
+        Path.GetDirectoryName(path) is "/dev" or "/dev/fd" || path.StartsWith("/proc/", StringComparison.Ordinal) || (OperatingSystem.IsLinux() && Posix.IsSpecialFile(path));
+
+    private void DeletePart(object? sender, EventArgs exit) => File.Delete(_partPath);
 }

@@ -5,7 +5,7 @@ namespace Tenet.Foundation.Files;
 
 /// <summary>
 /// System calls that .NET does not offer: fdatasync, directory sync, both kinds of locks, preallocation, read-only mappings beyond the end
-/// of a file, memory locks, thread priorities.
+/// of a file, memory locks, thread priorities, the type of a file.
 /// </summary>
 internal static unsafe partial class Posix
 {
@@ -33,6 +33,13 @@ internal static unsafe partial class Posix
     private const int MapShared = 1;
     private const int ProcessPriority = 0;
     private const int OfdSetLock = 37;
+    private const int CurrentDirectory = -100;
+    private const uint StatxType = 1;
+    private const int StatxBytes = 256;
+    private const int StatxModeOffset = 28;
+    private const int TypeMask = 0xF000;
+    private const int RegularType = 0x8000;
+    private const int DirectoryType = 0x4000;
     private const short ReadLock = 0;
     private const short WriteLock = 1;
 
@@ -188,6 +195,13 @@ internal static unsafe partial class Posix
             throw Error(call, path);
     }
 
+    /// <summary>True if the path leads to a pipe, a socket or a device (Linux). False also if that cannot be told.</summary>
+    public static bool IsSpecialFile(string path)
+    {
+        byte* status = stackalloc byte[StatxBytes];
+        return statx(CurrentDirectory, path, 0, StatxType, status) == 0 && (*(ushort*)(status + StatxModeOffset) & TypeMask) is not (RegularType or DirectoryType);
+    }
+
     private static IOException Error(string call, string path)
     {
         int error = Marshal.GetLastPInvokeError();
@@ -206,6 +220,10 @@ internal static unsafe partial class Posix
     // The C function is variadic. On Linux a third argument is passed like any other.
     [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int open(string path, int flags, uint mode);
+
+    // Unlike stat, it has one layout on every architecture.
+    [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int statx(int directory, string path, int flags, uint mask, byte* status);
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int close(int descriptor);
