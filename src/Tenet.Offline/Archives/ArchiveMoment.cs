@@ -19,13 +19,13 @@ internal static class ArchiveMoment
     }
 
     /// <exception cref="CommandException">It is neither a time nor a duration, it is ambiguous, or it is still to come.</exception>
-    public static DateTimeOffset Time(string text) => Time(text, DateTimeOffset.UtcNow, TimeZoneInfo.Local);
+    public static DateTimeOffset Time(string text) => Time(text, DateTimeOffset.UtcNow, LocalZone.Find());
 
     /// <inheritdoc cref="Time(string)"/>
     /// <param name="text">What was typed.</param>
     /// <param name="now">What durations count back from.</param>
-    /// <param name="local">The zone of a time that names none.</param>
-    public static DateTimeOffset Time(string text, DateTimeOffset now, TimeZoneInfo local)
+    /// <param name="local">The zone of a time that names none; null if it is not known.</param>
+    public static DateTimeOffset Time(string text, DateTimeOffset now, TimeZoneInfo? local)
     {
         string words = string.Join(' ', text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
         DateTimeOffset time;

@@ -12,12 +12,13 @@ internal static partial class CalendarTime
     private const string Clock = @"[0-9]{1,2}:[0-9]{1,2}(?::[0-9]{1,2}(?:[.,][0-9]+)?)?(?: ?[AP]M)?";
     private const string Offset = "[-+][0-9]{1,2}(?::?[0-9]{2})?";
     private const string Month = "(?:JAN|FEB|MAR|APR|MAY|JUN|JUL|AUG|SEP|OCT|NOV|DEC)";
+    private const string UnknownZone = "has no zone, and TZ names none that this machine has: add UTC or an offset, as in 2026-12-24 18:00 +01:00";
 
     /// <param name="text">Has single spaces between its words.</param>
-    /// <param name="local">The zone of a time that names none.</param>
+    /// <param name="local">The zone of a time that names none; null if it is not known.</param>
     /// <returns>Null if the text is no time.</returns>
     /// <exception cref="FormatException">It is ambiguous. The message goes after the text.</exception>
-    public static DateTimeOffset? Parse(string text, TimeZoneInfo local)
+    public static DateTimeOffset? Parse(string text, TimeZoneInfo? local)
     {
         text = Rewrite(text.ToUpperInvariant());
         if (!TryRead(text, out DateTime time))
@@ -30,7 +31,7 @@ internal static partial class CalendarTime
         if (HasUnclearOrder(text))
             throw new FormatException("is ambiguous, because the order of day, month and year is not clear: type the date as in 2026-12-24");
         if (time.Kind == DateTimeKind.Unspecified)
-            return InZone(time, local);
+            return InZone(time, local ?? throw new FormatException(UnknownZone));
         return DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.None, out DateTimeOffset zoned) ? zoned : null;
     }
 
