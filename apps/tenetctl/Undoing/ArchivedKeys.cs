@@ -47,6 +47,9 @@ internal sealed class ArchivedKeys(Session session, ulong clusterId)
         _ => $"The archive could not be read: {CallErrors.Text(refusal)}",
     };
 
+    /// <summary>True if the archive may well have the keys, and only this attempt has failed.</summary>
+    public static bool MayPass(CallException refusal) => refusal.Code is StatusCode.Aborted or StatusCode.ResourceExhausted or StatusCode.Unavailable or StatusCode.DeadlineExceeded;
+
     private static int Weight(CallException refusal) => refusal.Code switch
     {
         StatusCode.Unimplemented => 0,

@@ -120,7 +120,7 @@ internal sealed class PrefixComparison(Session session, ByteString prefix) : IDi
         }
         catch (CommandException unknown) when (unknown.InnerException is CallException { Code: StatusCode.OutOfRange })
         {
-            return await FetchAsync(() => new() { Key = _key, RangeEnd = _end, Moment = moment.ToMessage() }, header, why => Task.FromResult($"{unknown.Message}. {why}"));
+            return await FetchAsync(() => new() { Key = _key, RangeEnd = _end, Moment = moment.ToMessage() }, header, refusal => Task.FromResult($"{unknown.Message}. {ArchivedKeys.Explain(refusal)}"));
         }
     }
 
@@ -128,14 +128,19 @@ internal sealed class PrefixComparison(Session session, ByteString prefix) : IDi
     {
         if (state.Archived is not null || !await IsCompactedAsync(state.Revision))
             return state;
-        return await FetchAsync(
-            () => new() { Key = _key, RangeEnd = _end, Revision = state.Revision },
-            header,
-            async why => $"revision {state.Revision} has been compacted, and the oldest that is left is {await OldestAfterAsync(state.Revision)}. {why}. "
-                + "Choose that revision or a later one, or take the keys from a backup");
+        return await FetchAsync(() => new() { Key = _key, RangeEnd = _end, Revision = state.Revision }, header, refusal => ExplainCompactedAsync(state.Revision, refusal));
     }
 
-    private async Task<PrefixState> FetchAsync(Func<ArchivedRangeRequest> request, ResponseHeader header, Func<string, Task<string>> refusal)
+    private async Task<string> ExplainCompactedAsync(long revision, CallException refusal)
+    {
+        long oldest = await OldestAfterAsync(revision);
+        string advice = ArchivedKeys.MayPass(refusal)
+            ? "Try again when that is mended, or name the endpoint of another member"
+            : $"Choose revision {oldest} or a later one, or take the keys from a backup";
+        return $"revision {revision} has been compacted, and the oldest that is left is {oldest}. {ArchivedKeys.Explain(refusal)}. {advice}";
+    }
+
+    private async Task<PrefixState> FetchAsync(Func<ArchivedRangeRequest> request, ResponseHeader header, Func<CallException, Task<string>> explain)
     {
         try
         {
@@ -145,7 +150,7 @@ internal sealed class PrefixComparison(Session session, ByteString prefix) : IDi
         }
         catch (CallException failure)
         {
-            throw new CommandException(ExitCode.Error, await refusal(ArchivedKeys.Explain(failure)), failure);
+            throw new CommandException(ExitCode.Error, await explain(failure), failure);
         }
     }
 

@@ -20,6 +20,9 @@ internal sealed class PastSearch(ArchiveContext archive, ArchiveTarget target, l
     /// <summary>The restore that continues the timeline of the state; null if the state is in this cluster's own timeline.</summary>
     private TimelineOrigin? _restore;
 
+    /// <summary>Why the last object that was to be compared could not be read; null if all could.</summary>
+    private IOException? _uncompared;
+
     /// <summary>True if the state may be among the entries that have not been archived yet.</summary>
     public bool IsAheadOfArchive()
     {
@@ -96,11 +99,12 @@ internal sealed class PastSearch(ArchiveContext archive, ArchiveTarget target, l
         ulong applied = archive.Member.State.AppliedIndex;
         IEnumerable<ObjectName> lastOfWay = way?.Entries.OrderByDescending(static each => each.Last.Index).Take(1) ?? [];
         IEnumerable<ObjectName> newest = catalog.Entries.Where(each => each.First <= applied).OrderByDescending(static each => each.Last.Index).Take(ComparedObjectsMax);
+        _uncompared = null;
         Likeness likeness = lastOfWay.Union(newest).Select(Compare).FirstOrDefault(static each => each is Likeness.Same or Likeness.Different);
         if (likeness == Likeness.Different)
             throw new PastLackException($"the archive has the history of another cluster with the ID {archive.Cluster}. tenetctl backup status says more");
         if (likeness != Likeness.Same)
-            throw new PastLackException("this member cannot tell whether the archive has its own history, because its log has none of the last entries there. Ask another member");
+            throw _uncompared ?? new PastLackException("this member cannot tell whether the archive has its own history, because its log has none of the last entries there. Ask another member");
     }
 
     private Likeness Compare(ObjectName name)
@@ -112,6 +116,7 @@ internal sealed class PastSearch(ArchiveContext archive, ArchiveTarget target, l
         catch (IOException failure) when (failure is not UnreadableObjectException { IsLasting: true } && UnreadableObjectException.Blames(failure, name))
         {
             // Another object may tell.
+            _uncompared = failure;
             return Likeness.Unknown;
         }
     }

@@ -87,12 +87,24 @@ public sealed class ArchivedPastTests : IDisposable
     }
 
     [Fact]
+    public async Task An_archive_that_cannot_be_read_is_no_reason_to_give_up_the_revision()
+    {
+        await using Stage stage = await StartAsync();
+        await stage.FillAsync(5);
+        await stage.Client.Kv.CompactAsync(5);
+        await stage.RunUntilWellAsync("diff /a/ --from 3");
+        foreach (string path in Directory.GetFiles(_archive.Path, "*", SearchOption.AllDirectories))
+            await File.WriteAllTextAsync(path, "damaged");
+        (await stage.RunAsync("diff /a/ --from 3")).Says(1, "Try again when that is mended");
+    }
+
+    [Fact]
     public async Task Without_an_archive_the_refusal_names_the_oldest_revision()
     {
         await using Stage stage = await Stage.StartAsync();
         await stage.FillAsync(50);
         await stage.Client.Kv.CompactAsync(37);
-        (await stage.RunAsync("rollback /a/ --to 5 --yes")).Says(1, "the oldest that is left is 37. The member has no archive (--backup-url). Choose that revision");
+        (await stage.RunAsync("rollback /a/ --to 5 --yes")).Says(1, "the oldest that is left is 37. The member has no archive (--backup-url). Choose revision 37 or");
         (await stage.RunAsync("diff /a/ --from 37")).Says(0, "14 created");
     }
 

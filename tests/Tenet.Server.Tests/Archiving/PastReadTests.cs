@@ -82,6 +82,22 @@ public sealed class PastReadTests : ArchiveTestBase
     }
 
     [Fact]
+    public async Task A_store_that_lists_but_does_not_read_is_named_as_the_cause()
+    {
+        FailingStore store = new(Store);
+        using TestMember member = Started(store);
+        PutSpaced(member, "a", "b");
+        store.BeforeRead = static name =>
+        {
+            if (ObjectName.Parse(name) is not null)
+                throw new IOException("connection refused");
+        };
+        Assert.Contains("connection refused", (await Assert.ThrowsAnyAsync<IOException>(() => PastAsync(member, new(2, null)))).Message, StringComparison.Ordinal);
+        store.BeforeRead = null;
+        Assert.Equal("2: k=a", await PastAsync(member, new(2, null)));
+    }
+
+    [Fact]
     public async Task A_restore_that_would_fill_the_disk_is_refused()
     {
         using TestMember member = Started();
