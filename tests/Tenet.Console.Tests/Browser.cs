@@ -89,7 +89,7 @@ public sealed class Browser : IAsyncLifetime
     }
 
     /// <summary>Holds back every third call of the page or so, as a busy machine does. Answers then arrive in another order than they were asked for.</summary>
-    private static Task DelayCallsAsync(IBrowserContext context, int seed) => context.AddInitScriptAsync($$"""
+    private static async Task DelayCallsAsync(IBrowserContext context, int seed) => await context.AddInitScriptAsync($$"""
         {
           const send = fetch;
           let state = {{seed}} >>> 0;

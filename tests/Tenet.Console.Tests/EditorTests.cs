@@ -1,6 +1,5 @@
 using System.Text;
 using Microsoft.Playwright;
-using Tenet.Client;
 using static Microsoft.Playwright.Assertions;
 
 namespace Tenet.WebConsole.Tests;
