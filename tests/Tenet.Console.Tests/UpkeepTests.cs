@@ -51,6 +51,31 @@ public sealed class UpkeepTests(Browser browser) : IDisposable
         }
     }
 
+    [BrowserFact]
+    public async Task An_order_reaches_its_member_although_the_command_takes_its_endpoints_in_turn()
+    {
+        TenetMember[] members = await Task.WhenAll(Browser.ClusterIn(_directory).Select(one => TenetMember.StartAsync(one)));
+        try
+        {
+            await using ServedConsole console = new(ConsoleMode.Write, [.. members.Select(static member => member.Urls[0])]);
+            await using Window window = await browser.OpenAsync(console.Url, "cluster");
+            for (int round = 0; round < 9; round++)
+            {
+                int leader = await Browser.LeaderOfAsync(members);
+                string next = $"m{((leader + 1) % 3) + 1}";
+                await Expect(window.TableRow($"m{leader + 1}").Locator(".tag")).ToHaveTextAsync("leader");
+                await window.ChooseAsync($"Maintain {next}", "Make leader…");
+                await window.Button("Make leader").ClickAsync();
+                await Expect(window.Dialog()).ToHaveCountAsync(0);
+                await Expect(window.TableRow(next).Locator(".tag")).ToHaveTextAsync("leader");
+            }
+        }
+        finally
+        {
+            await Task.WhenAll(members.Select(member => member.DisposeAsync().AsTask()));
+        }
+    }
+
     [BrowserAndEtcdFact]
     public async Task An_etcd_cluster_is_maintained_from_the_console()
     {

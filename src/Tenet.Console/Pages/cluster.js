@@ -1,11 +1,11 @@
-import { call, callAt, samples, stream } from './api.js';
+import { call, samples, stream } from './api.js';
 import { number, size, toArray } from './bytes.js';
 import { chart, Series } from './chart.js';
 import { clusterFacts } from './cluster-name.js';
 import { ask, attempt, button, download, field, h, icon, isInUse, menu, repaint, table, tell } from './dom.js';
 import { levelOf } from './health.js';
 import { isRoot, mayManage, only } from './rights.js';
-import { latestSurvey, survey } from './survey.js';
+import { latestSurvey, orderMember, survey } from './survey.js';
 
 const hex = id => BigInt(id).toString(16);
 const seconds = value => value < 0.001 ? `${(value * 1e6).toFixed(0)} µs` : value < 1 ? `${(value * 1000).toFixed(value < 0.01 ? 1 : 0)} ms` : `${value.toFixed(1)} s`;
@@ -78,8 +78,6 @@ class ClusterView {
 
   #menuOf(member, isLeader) {
     const name = member.name || hex(member.ID);
-    // Behind "tenetctl console", another member may answer now than before.
-    const defragment = async () => (await call('maintenance/status')).header.member_id === member.ID ? call('maintenance/defragment') : callAt(member.ID, 'maintenance/defragment');
     const order = (text, title, explanation, yes, run, isDangerous = false) => ({
       text, isDangerous,
       run: async () => {
@@ -92,9 +90,9 @@ class ClusterView {
     });
     return menu(`Maintain ${name}`, () => [
       member.status && order('Defragment…', `Defragment ${name}`, 'This gives unused space of the database file back to the file system. While it runs, the member may answer more slowly; etcd answers nothing. Do one member after another, the leader last.',
-        'Defragment', defragment),
+        'Defragment', () => orderMember(member.ID, 'maintenance/defragment')),
       member.status && !isLeader && !member.isLearner && order('Make leader…', `Make ${name} the leader`, 'Writes wait for a moment while the leadership changes.', 'Make leader',
-        () => this.#leader === this.#own ? call('maintenance/transfer-leadership', { targetID: member.ID }) : callAt(this.#leader, 'maintenance/transfer-leadership', { targetID: member.ID })),
+        () => orderMember(this.#leader, 'maintenance/transfer-leadership', { targetID: member.ID })),
       member.isLearner && order('Promote…', `Promote ${name}`, 'The learner gets a vote. From then on, writes need a majority that counts it.', 'Promote', () => call('cluster/member/promote', { ID: member.ID })),
       order('Remove…', `Remove ${name}`, 'The member leaves the cluster for good and stops. It cannot come back with its data directory. The others must have a majority without it.', 'Remove', () => call('cluster/member/remove', { ID: member.ID }), true),
     ]);

@@ -1,7 +1,7 @@
 // Asks all members how they are. The frame, the overview and the section Cluster show the same survey, so they never disagree.
 
 import { call, callAt, codes, isMissing } from './api.js';
-import { noteMembers, readAbout } from './cluster-name.js';
+import { clusterFacts, noteMembers, readAbout } from './cluster-name.js';
 
 const answerMilliseconds = 4000;
 
@@ -113,6 +113,22 @@ async function askMember(member, method) {
   } catch (failure) {
     return { member, gap: gapOf(/** @type {Error} */ (failure)) };
   }
+}
+
+/**
+ * Gives an order that only one member may get. "tenetctl console" sends each call to its next endpoint, so there the order goes to the member's own URL.
+ * That is out of reach behind a forwarded port, where one member answers all calls.
+ * @param {string} id
+ * @param {string} method
+ * @param {object} [request]
+ * @returns {Promise<unknown>}
+ */
+export async function orderMember(id, method, request = {}) {
+  /** @type {(status: Promise<Status>) => Promise<boolean>} */
+  const isIts = async status => (await status).header.member_id === id;
+  const takesTurns = clusterFacts().server === 'tenetctl' && latest?.members.length !== 1;
+  const usesOwnUrl = takesTurns && await isIts(callAt(id, 'maintenance/status', {}, AbortSignal.timeout(answerMilliseconds))).catch(() => false);
+  return usesOwnUrl || !await isIts(call('maintenance/status')) ? callAt(id, method, request) : call(method, request);
 }
 
 /**
