@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net.Http.Headers;
 using System.Net.Security;
+using System.Net.Sockets;
 using Tenet.Foundation.Certificates;
 using Tenet.Foundation.Net;
 
@@ -96,7 +97,7 @@ internal sealed class MemberCalls(Func<string, SslClientAuthenticationOptions?> 
                 OpenSsl.Require("TLS");
             return (await _hosts.GetOrAdd(name, Connect).SendAsync(request, cancellation), "", true);
         }
-        catch (Exception failure) when (failure is HttpRequestException or IOException or NotSupportedException)
+        catch (Exception failure) when (failure is HttpRequestException or SocketException or IOException or NotSupportedException)
         {
             // Certificates may have been renewed: the next call reads them again.
             _hosts.TryRemove(name, out _);

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using Google.Protobuf;
 using Tenet.Peer.Framing;
@@ -266,6 +267,30 @@ public sealed class PageTests : IAsyncLifetime
         Assert.True(await _node.Transport.Client.IsDowngradeEnabledAsync(_node.Url, CancellationToken.None));
         _node.Member.Downgrade = static () => throw EtcdErrors.Timeout.ToException();
         Assert.Equal((500, "failed linearized read: etcdserver: request timed out\n"), await SendAsync(Request("GET", "/downgrade/enabled")));
+    }
+
+    /// <summary>A process that ends resets the connections that it has not accepted yet. The reset may meet any step of the request.</summary>
+    [Fact]
+    public async Task A_peer_that_resets_new_connections_is_an_ordinary_failure()
+    {
+        using Socket listener = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        listener.Listen();
+        using CancellationTokenSource done = new();
+        Task resetting = Task.Run(async () =>
+        {
+            while (true)
+            {
+                using Socket accepted = await listener.AcceptAsync(done.Token);
+                accepted.LingerState = new LingerOption(enable: true, seconds: 0);
+            }
+        });
+
+        for (int attempt = 0; attempt < 2000; attempt++)
+            await Assert.ThrowsAsync<PeerRequestException>(() => _node.Transport.Client.GetVersionsAsync($"http://{listener.LocalEndPoint}", CancellationToken.None));
+
+        await done.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => resetting);
     }
 
     [Fact]

@@ -1,3 +1,5 @@
+using System.Net.Sockets;
+
 namespace Tenet.TestSupport;
 
 /// <summary>Waits for conditions that come about by themselves, instead of sleeping.</summary>
@@ -40,7 +42,7 @@ internal static class Eventually
                 if (await attempt(complaint) is { } found)
                     return found;
             }
-            catch (Exception failure) when (failure is HttpRequestException or IOException or TaskCanceledException or TimeoutException)
+            catch (Exception failure) when (failure is HttpRequestException or SocketException or IOException or TaskCanceledException or TimeoutException)
             {
                 complaint.Text = failure.Message;
             }

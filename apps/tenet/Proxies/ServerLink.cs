@@ -86,7 +86,7 @@ internal sealed class ServerLink
         timeout.CancelAfter(MetricsMax);
         Server[] servers = [.. _servers];
         Random.Shared.Shuffle(servers);
-        HttpRequestException? last = null;
+        Exception? last = null;
         foreach (Server server in servers)
         {
             using SocketsHttpHandler handler = new()
@@ -100,7 +100,7 @@ internal sealed class ServerLink
             {
                 return await http.GetByteArrayAsync(new Uri("http://" + server.Authority + "/metrics"), timeout.Token);
             }
-            catch (HttpRequestException failure)
+            catch (Exception failure) when (failure is HttpRequestException or SocketException)
             {
                 last = failure;
             }

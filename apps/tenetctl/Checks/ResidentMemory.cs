@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net.Security;
+using System.Net.Sockets;
 using Tenet.Client.Calls;
 using Tenet.CommandLine;
 
@@ -27,7 +28,7 @@ internal static class ResidentMemory
 
             output.Line($"could not find: {Metric}");
         }
-        catch (HttpRequestException exception)
+        catch (Exception exception) when (exception is HttpRequestException or SocketException)
         {
             output.Line($"fetch error: {FailureText.Of(exception)}");
         }

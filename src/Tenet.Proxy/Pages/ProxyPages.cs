@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Google.Protobuf;
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
@@ -36,7 +37,7 @@ internal sealed class ProxyPages(Upstream upstream, Func<CancellationToken, Task
         {
             return new EndpointReply(200, "text/plain; version=0.0.4", await serverMetrics(request.Cancellation));
         }
-        catch (Exception failure) when (failure is HttpRequestException or IOException || (failure is OperationCanceledException && !request.Cancellation.IsCancellationRequested))
+        catch (Exception failure) when (failure is HttpRequestException or SocketException or IOException || (failure is OperationCanceledException && !request.Cancellation.IsCancellationRequested))
         {
             log.Warn("failed to read the metrics of an etcd server", new LogField("error", failure.Message));
             return EndpointReply.Error(500, "Internal server error");

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net.Sockets;
 using Google.Protobuf;
 using Tenet.Foundation.Randomness;
 using Tenet.Interop.Tests.Wire;
@@ -157,7 +158,7 @@ internal sealed class ClusterLoad : IAsyncDisposable
         {
             reply = await call(request);
         }
-        catch (Exception failure) when (failure is HttpRequestException or IOException or OperationCanceledException)
+        catch (Exception failure) when (failure is HttpRequestException or SocketException or IOException or OperationCanceledException)
         {
             return false;
         }

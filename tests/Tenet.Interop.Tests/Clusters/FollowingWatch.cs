@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Google.Protobuf;
 using Tenet.Foundation.Randomness;
 using Tenet.Interop.Tests.Wire;
@@ -69,7 +70,7 @@ internal sealed class FollowingWatch : IAsyncDisposable
                 while (await watch.ReadAsync().WaitAsync(MaxWait, _stop.Token) is { } response)
                     Note(response, member);
             }
-            catch (Exception failure) when (failure is HttpRequestException or IOException or OperationCanceledException or TimeoutException)
+            catch (Exception failure) when (failure is HttpRequestException or SocketException or IOException or OperationCanceledException or TimeoutException)
             {
                 // Elsewhere, then.
             }

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Tenet.Interop.Tests.Processes;
 
 namespace Tenet.Interop.Tests.Clusters;
@@ -48,7 +49,7 @@ public sealed class FullDiskTests
             {
                 await cluster.Members[0].Client.PutAsync($"grows/{i}", value);
             }
-            catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException)
+            catch (Exception failure) when (failure is HttpRequestException or SocketException or OperationCanceledException)
             {
                 // Nobody leads at the moment.
             }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using System.Net.Sockets;
 using Google.Protobuf;
 using Tenet.Foundation.Randomness;
 using Tenet.Interop.Tests.Processes;
@@ -56,7 +57,7 @@ public sealed class CrashTests
                             enough.TrySetResult();
                     }
                 }
-                catch (HttpRequestException)
+                catch (Exception failure) when (failure is HttpRequestException or SocketException)
                 {
                     // The server is dead, as was wanted; the write in flight may or may not be there.
                 }

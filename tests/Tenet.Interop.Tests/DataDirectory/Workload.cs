@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Google.Protobuf;
 using Tenet.Foundation.Randomness;
 using Tenet.Interop.Tests.Processes;
@@ -35,7 +36,7 @@ internal sealed class Workload(ServerProcess server, SeededRandom random)
                             enough.TrySetResult();
                     }
                 }
-                catch (HttpRequestException)
+                catch (Exception failure) when (failure is HttpRequestException or SocketException)
                 {
                     // The server is dead, as was wanted.
                 }

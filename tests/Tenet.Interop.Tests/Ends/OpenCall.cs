@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Net;
+using System.Net.Sockets;
 using System.Text.Json;
 using System.Threading.Channels;
 using Google.Protobuf;
@@ -76,7 +77,7 @@ internal sealed class OpenCall : IDisposable
             (int status, string text) = GrpcClient.StatusOf(response);
             return $"{status} {text}";
         }
-        catch (Exception failure) when (failure is HttpRequestException or IOException)
+        catch (Exception failure) when (failure is HttpRequestException or SocketException or IOException)
         {
             for (Exception? cause = failure; cause is not null; cause = cause.InnerException)
             {
