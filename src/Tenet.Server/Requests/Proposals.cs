@@ -49,9 +49,20 @@ internal sealed class Proposals(LocalMember member, RequestIdGenerator ids, Auth
             request.Header.AuthRevision = who.Revision;
         }
 
-        return Admission.Encode(request, member.Options.MaxRequestBytes) is { } data
-            ? Post(new PendingRequest(id, request, data, context, startedAt, member.Environment.CompleteOnPool) { LeaderTerm = leaderTerm, Span = RequestSpans.Parent })
-            : EtcdErrors.RequestTooLarge;
+        PendingRequest waiter;
+        try
+        {
+            if (Admission.Encode(request, member.Options.MaxRequestBytes) is not { } data)
+                return EtcdErrors.RequestTooLarge;
+            waiter = new(id, request, data, context, startedAt, member.Environment.CompleteOnPool) { LeaderTerm = leaderTerm, Span = RequestSpans.Parent };
+        }
+        catch (OutOfMemoryException) when (context is not null)
+        {
+            // A small heap may refuse a large array for a moment. Nothing was proposed, so the caller can try again.
+            return member.Usage.ShedReason;
+        }
+
+        return Post(waiter);
     }
 
     private static ValueTask<ApplyOutcome> ResultOf(Outcome<PendingRequest> submitted) =>
