@@ -75,7 +75,13 @@ internal sealed class Site : IAsyncDisposable
 
     public Task RevokeAsync() => ChangeAsync(() => Root.Auth.RevokePermissionAsync(User, KeyRange.Prefix(Prefix)), "not granted");
 
-    public Task<PutResult> PutAsync(string key, string value) => Wait.RepeatAsync(() => Keys.PutAsync(key, value));
+    /// <summary>A put that timed out at a frozen leader is applied when that member runs again. The condition keeps it from overwriting a later one.</summary>
+    public Task PutAsync(string key, string value) => Wait.UntilAsync(async () =>
+    {
+        KeyValue? read = await Wait.RepeatAsync(() => Keys.GetAsync(key));
+        Condition unchanged = read is null ? Condition.Missing(key) : Condition.Unchanged(read);
+        return (await Wait.RepeatAsync(() => Keys.Txn().If(unchanged).Then(Operation.Put(key, value)).CommitAsync())).Succeeded;
+    }, $"{key} is {value}");
 
     /// <summary>Causes exactly one event, even if the call is repeated.</summary>
     public Task<TxnResult> CreateAsync(string key) => Wait.RepeatAsync(() => Keys.Txn().If(Condition.Missing(key)).Then(Operation.Put(key, "")).CommitAsync());
@@ -91,7 +97,7 @@ internal sealed class Site : IAsyncDisposable
 
     public async Task CompactAsync()
     {
-        PutResult last = await PutAsync("other", "");
+        PutResult last = await AdvanceAsync();
         await ChangeAsync(() => Root.Kv.CompactAsync(last.Revision), "has been compacted");
     }
 
@@ -102,7 +108,7 @@ internal sealed class Site : IAsyncDisposable
         await using (FileStream file = File.Create(_directory["backup.db"]))
             await Root.Maintenance.SnapshotAsync(file);
         for (int round = 0; round < 10; round++)
-            await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => PutAsync("other", "")));
+            await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => AdvanceAsync()));
     }
 
     /// <summary>Prepares the new data directories first, so that the outage is short and leases do not simply expire.</summary>
@@ -133,6 +139,8 @@ internal sealed class Site : IAsyncDisposable
     }
 
     private static Task<StatusResponse> StatusAsync(Member member) => Wait.RepeatAsync(() => member.Root.Maintenance.StatusAsync(member.Url));
+
+    private Task<PutResult> AdvanceAsync() => Wait.RepeatAsync(() => Keys.PutAsync("other", ""));
 
     private string[] ClusterFlags(Member member) =>
     [
