@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
-using System.Net.Sockets;
 using System.Text.Json;
 using Google.Protobuf;
 using Tenet.Foundation.Text;
@@ -178,11 +177,9 @@ internal sealed class PeerClient(HttpMessageInvoker requests) : IPeerClient
             byte[] body = await PeerAnswer.BytesAsync(response, AnswerBytesMax, cancellation);
             return new Answer(url, response.StatusCode, PeerHeaders.Find(response, PeerHeaders.ClusterId), body);
         }
-        catch (Exception failure) when (failure is HttpRequestException or SocketException or IOException)
+        catch (Exception failure) when (failure is HttpRequestException or IOException)
         {
-            // HttpClient lets a SocketException through if a new connection is reset before its first use.
-            bool isUnsent = failure is SocketException
-                or HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError };
+            bool isUnsent = failure is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError };
             throw new PeerRequestException($"{url}: {failure.Message}", failure) { IsUnsent = isUnsent };
         }
         catch (OperationCanceledException failure) when (failure.InnerException is TimeoutException && !cancellation.IsCancellationRequested)

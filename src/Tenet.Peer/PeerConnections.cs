@@ -65,7 +65,7 @@ internal sealed class PeerConnections : HttpMessageHandler
             ? target
             : null;
 
-    protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         Uri target = request.RequestUri!;
         HttpMessageInvoker connections = target.Scheme switch
@@ -79,7 +79,15 @@ internal sealed class PeerConnections : HttpMessageHandler
         // The HTTP client sends plain HTTP; Connect adds TLS.
         if (target.Scheme != "http")
             request.RequestUri = new UriBuilder(target) { Scheme = "http", Port = target.Port }.Uri;
-        return connections.SendAsync(request, cancellationToken);
+        try
+        {
+            return await connections.SendAsync(request, cancellationToken);
+        }
+        catch (SocketException failure)
+        {
+            // HttpClient lets it through if a new connection is reset before its first use.
+            throw new HttpRequestException(HttpRequestError.ConnectionError, failure.Message, failure);
+        }
     }
 
     protected override void Dispose(bool disposing)

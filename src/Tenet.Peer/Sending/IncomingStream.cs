@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
@@ -104,7 +103,7 @@ internal sealed class IncomingStream : IAsyncDisposable
 
             isOpen = true;
         }
-        catch (Exception failure) when (failure is HttpRequestException or SocketException or IOException || IsTimeout(failure))
+        catch (Exception failure) when (failure is HttpRequestException or IOException || IsTimeout(failure))
         {
             _link.Urls.Unreachable(url);
             _link.Activity.Deactivate("dial", _kind.Name(), failure is OperationCanceledException ? "i/o timeout" : failure.Message);

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Net;
 using System.Net.Http.Headers;
-using System.Net.Sockets;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
 using Tenet.Peer.Framing;
@@ -125,7 +124,7 @@ internal sealed class SnapshotSender(PeerContext context, PeerLink link) : IAsyn
             timeout.CancelAfter(context.Options.ReadTimeout);
             return await PeerAnswer.ProblemAsync(response, context, link.HexId, url, timeout.Token);
         }
-        catch (Exception failure) when (failure is HttpRequestException or SocketException or IOException)
+        catch (Exception failure) when (failure is HttpRequestException or IOException)
         {
             return failure.InnerException?.Message ?? failure.Message;
         }
