@@ -68,6 +68,12 @@ public sealed class UpkeepTests(Browser browser) : IDisposable
                 await window.Button("Make leader").ClickAsync();
                 await Expect(window.Dialog()).ToHaveCountAsync(0);
                 await Expect(window.TableRow(next).Locator(".tag")).ToHaveTextAsync("leader");
+
+                int chosen = round % 3;
+                await window.ChooseAsync($"Maintain m{chosen + 1}", "Defragment…");
+                await window.Button("Defragment").ClickAsync();
+                await Expect(window.Dialog()).ToHaveCountAsync(0);
+                Assert.Contains($"etcd_disk_backend_defrag_duration_seconds_count {(round / 3) + 1}\n", members[chosen].Metrics.Text());
             }
         }
         finally

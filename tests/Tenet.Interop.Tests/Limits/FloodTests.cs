@@ -38,15 +38,15 @@ public sealed class FloodTests
             PutRequest put = PutOf(1_000_000);
             TxnRequest transaction = new() { Success = { new RequestOp { RequestPut = put } } };
             await cluster.LeaderAsync();
-            int[][] statuses = await Task.WhenAll(cluster.Members.SelectMany(static member => Enumerable.Repeat(member, 8)).Select(async member =>
+            Ending[][] endings = await Task.WhenAll(cluster.Members.SelectMany(static member => Enumerable.Repeat(member, 8)).Select(async member =>
             {
                 using EtcdClient client = new(member.ClientPort, TimeSpan.FromMinutes(2));
-                int[] seen = new int[24];
+                Ending[] seen = new Ending[24];
                 for (int i = 0; i < seen.Length; i++)
-                    seen[i] = i % 2 == 0 ? (await client.PutAsync(put)).Status : (await client.TxnAsync(transaction)).Status;
+                    seen[i] = i % 2 == 0 ? EndingOf(await client.PutAsync(put)) : EndingOf(await client.TxnAsync(transaction));
                 return seen;
             }));
-            AssertServedOrRefused(statuses);
+            AssertServedOrRefused(endings);
             await cluster.ConvergedAsync(TimeSpan.FromMinutes(2));
         });
 
@@ -122,20 +122,23 @@ public sealed class FloodTests
     private static async Task WriteAtAsync(IEnumerable<ClusterMember> members)
     {
         PutRequest put = PutOf(1_000_000);
-        int[][] statuses = await Task.WhenAll(members.Select(async member =>
+        Ending[][] endings = await Task.WhenAll(members.Select(async member =>
         {
             using EtcdClient client = new(member.ClientPort, TimeSpan.FromMinutes(2));
-            return await Task.WhenAll(Enumerable.Range(0, 150).Select(async _ => (await client.PutAsync(put)).Status));
+            return await Task.WhenAll(Enumerable.Range(0, 150).Select(async _ => EndingOf(await client.PutAsync(put))));
         }));
-        AssertServedOrRefused(statuses);
+        AssertServedOrRefused(endings);
     }
 
     /// <summary>A write is served, refused as too many, timed out or shed.</summary>
-    private static void AssertServedOrRefused(int[][] statuses)
+    private static void AssertServedOrRefused(Ending[][] endings)
     {
-        Assert.All(statuses.SelectMany(static some => some), static status => Assert.True(status is 0 or 2 or 14, $"status {status}"));
-        Assert.Contains(0, statuses.SelectMany(static some => some));
+        Assert.All(endings.SelectMany(static some => some), static ending => Assert.True(ending.Status is 0 or 2 or 14, $"status {ending.Status}: {ending.Text}"));
+        Assert.Contains(endings.SelectMany(static some => some), static ending => ending.Status == 0);
     }
+
+    private static Ending EndingOf<T>(GrpcReply<T> reply)
+        where T : class => new(reply.Status, reply.Text);
 
     /// <summary>Sends calls, a hundred on each connection, and resets them when the member has read them.</summary>
     private static void GiveUp(Uri uri, int calls, byte[] request, HeaderBlock head)
@@ -181,4 +184,6 @@ public sealed class FloodTests
 
         return rounds;
     }
+
+    private readonly record struct Ending(int Status, string Text);
 }
