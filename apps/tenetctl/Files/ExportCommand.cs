@@ -140,6 +140,7 @@ internal sealed class ExportCommand
         CommandConsole console = invocation.Console;
         if (_output.Value == "-")
         {
+            BrokenPipe.EndsProcess(console);
             using KeyFileWriter printed = new(console.Out.Stream, format);
             return await WriteAsync(pairs, printed, console.OutputIsTerminal ? null : console, invocation.Cancellation);
         }

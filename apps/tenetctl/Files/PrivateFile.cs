@@ -6,6 +6,7 @@ namespace Tenet.Ctl.Files;
 /// <summary>A new file that only its owner can read. It gets its name when it is complete and synced; an older file of that name stays until then.</summary>
 internal sealed class PrivateFile : IDisposable
 {
+    private readonly Lock _creation = new();
     private readonly string _path;
     private readonly string _partPath;
     private readonly PosixSignalRegistration? _hangUp;
@@ -27,12 +28,22 @@ internal sealed class PrivateFile : IDisposable
         FileStreamOptions options = new() { Mode = FileMode.CreateNew, Access = FileAccess.Write, BufferSize = 0 };
         if (!OperatingSystem.IsWindows())
             options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        Stream = new FileStream(_partPath, options);
-        if (OperatingSystem.IsWindows())
-            return;
-        // A lost terminal and SIGQUIT end the process without disposing anything.
-        _hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, _ => File.Delete(_partPath));
-        AppDomain.CurrentDomain.ProcessExit += DeletePart;
+        // A lost terminal and SIGQUIT end the process without disposing anything. Their handlers come first, and wait until the file exists.
+        lock (_creation)
+        {
+            _hangUp = OperatingSystem.IsWindows() ? null : PosixSignalRegistration.Create(PosixSignal.SIGHUP, _ => DeletePart(null, EventArgs.Empty));
+            if (_hangUp is not null)
+                AppDomain.CurrentDomain.ProcessExit += DeletePart;
+            try
+            {
+                Stream = new FileStream(_partPath, options);
+            }
+            catch
+            {
+                Unregister();
+                throw;
+            }
+        }
     }
 
     public FileStream Stream { get; }
@@ -49,13 +60,22 @@ internal sealed class PrivateFile : IDisposable
     {
         Stream.Dispose();
         File.Delete(_partPath);
-        _hangUp?.Dispose();
-        AppDomain.CurrentDomain.ProcessExit -= DeletePart;
+        Unregister();
     }
 
     /// <summary>The renaming would replace a device, a named pipe or the file behind a descriptor, instead of writing to it.</summary>
     private static bool IsSpecial(string path) =>
         Path.GetDirectoryName(path) is "/dev" or "/dev/fd" || path.StartsWith("/proc/", StringComparison.Ordinal) || (OperatingSystem.IsLinux() && Posix.IsSpecialFile(path));
 
-    private void DeletePart(object? sender, EventArgs exit) => File.Delete(_partPath);
+    private void DeletePart(object? sender, EventArgs exit)
+    {
+        lock (_creation)
+            File.Delete(_partPath);
+    }
+
+    private void Unregister()
+    {
+        _hangUp?.Dispose();
+        AppDomain.CurrentDomain.ProcessExit -= DeletePart;
+    }
 }

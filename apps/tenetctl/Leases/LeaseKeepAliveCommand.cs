@@ -27,6 +27,7 @@ internal static class LeaseKeepAliveCommand
             else
             {
                 ProcessSignals.Register();
+                BrokenPipe.EndsProcess(invocation.Console);
                 await FollowAsync(session, lease);
             }
 

@@ -43,6 +43,7 @@ internal static class ElectCommand
 
     private static async Task<int> ObserveAsync(Session session, string name, CancellationToken interrupted)
     {
+        BrokenPipe.EndsProcess(session.Console);
         long shown = 0;
         try
         {

@@ -18,6 +18,7 @@ internal static class WatchCommand
             WatchOrder? order = flags.Interactive.Value ? null : WatchOrder.Of(flags, new(invocation.Arguments, invocation.ArgumentsBeforeDash), variables);
             await using Session session = await Session.OpenAsync(globals, invocation, WatchVariables.KeyName, WatchVariables.RangeEndName);
             ProcessSignals.Register();
+            BrokenPipe.EndsProcess(invocation.Console);
             await using WatchStream stream = new(session.Calls, new WatchPrinter(session).ShowAsync, session.Cancellation);
             if (order is null)
                 throw await InteractAsync(session, stream, invocation, variables);

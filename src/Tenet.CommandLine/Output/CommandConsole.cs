@@ -9,6 +9,7 @@ public sealed class CommandConsole(Stream input, Stream output, Stream error)
         InputIsTerminal = !Console.IsInputRedirected,
         OutputIsTerminal = !Console.IsOutputRedirected,
         ErrorIsTerminal = !Console.IsErrorRedirected,
+        IsOfProcess = true,
     };
 
     /// <summary>The input.</summary>
@@ -28,6 +29,9 @@ public sealed class CommandConsole(Stream input, Stream output, Stream error)
 
     /// <summary>True if standard error is a terminal, so that progress may be shown.</summary>
     public bool ErrorIsTerminal { get; init; }
+
+    /// <summary>True if the streams are the standard streams of this process.</summary>
+    internal bool IsOfProcess { get; private init; }
 
     /// <summary>Asks for a password without showing it. Without a terminal it reads the next line of the input; empty at its end.</summary>
     public string AskPassword(string prompt)

@@ -9,6 +9,9 @@ public static partial class PosixProcess
     private const string Status = "/proc/self/status";
     private const int GetDescriptorFlags = 1;
     private const int CloseOnExecution = 1;
+    private const int InterruptedError = 4;
+    private const short PollError = 8;
+    private const short PollHangUp = 16;
 
     /// <summary>
     /// True if a person typed the command into an interactive shell. Such a shell creates a process group for each job. Other programs that
@@ -57,6 +60,26 @@ public static partial class PosixProcess
             Thread.Sleep(Timeout.Infinite);
     }
 
+    /// <summary>Blocks until nobody can read what is written to a descriptor. For a file that never happens.</summary>
+    /// <returns>False at once where that cannot be known.</returns>
+    internal static bool WaitUntilUnread(int descriptor)
+    {
+        if (!OperatingSystem.IsLinux() || !IsInherited(descriptor))
+            return false;
+        // No event is asked for: errors and hang-ups are always reported.
+        PollRequest request = new() { Descriptor = descriptor };
+        while (poll(ref request, 1, Timeout.Infinite) < 0)
+        {
+            if (Marshal.GetLastPInvokeError() != InterruptedError)
+                return false;
+        }
+
+        return (request.Happened & (PollError | PollHangUp)) != 0;
+    }
+
+    [LibraryImport("libc", SetLastError = true)]
+    private static partial int poll(ref PollRequest requests, nuint count, int milliseconds);
+
     [LibraryImport("libc")]
     private static partial int getpgid(int process);
 
@@ -73,4 +96,12 @@ public static partial class PosixProcess
     /// <param name="action">0 is the default action.</param>
     [LibraryImport("libc", EntryPoint = "signal")]
     private static partial nint Signal(int number, nint action);
+
+    [StructLayout(LayoutKind.Sequential)]
+    private struct PollRequest
+    {
+        public int Descriptor;
+        public short Wanted;
+        public short Happened;
+    }
 }

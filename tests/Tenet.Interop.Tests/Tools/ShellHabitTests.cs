@@ -35,9 +35,35 @@ public sealed class ShellHabitTests : IDisposable
         Assert.Contains("cannot write the export: file too large", limited.Errors);
         foreach (string signal in new[] { "HUP", "QUIT", "TERM" })
         {
-            string line = $"\"${{ctl[@]}}\" export -o keys & until [[ -n $(compgen -G 'keys*') ]] || ! kill -0 $!; do :; done; kill -{signal} $!; wait; rm -f keys; ls";
+            // An export that ends before the signal proves nothing, and is repeated. Without job control the shell would have it ignore SIGQUIT.
+            string line = $$"""
+                set -m
+                for attempt in $(seq 20); do
+                  rm -f keys
+                  "${ctl[@]}" export -o keys &
+                  until compgen -G 'keys*' >/dev/null || ! kill -0 $!; do :; done
+                  kill -{{signal}} $!
+                  wait $!
+                  [[ -e keys ]] || break
+                done
+                ls
+                """;
             Assert.Equal("", (await RunAsync(member, line)).Output);
         }
+    }
+
+    [TenetOnlyFact(WhatEtcdDoes)]
+    public async Task A_command_that_only_prints_ends_when_its_reader_is_gone()
+    {
+        await using ServerProcess member = await StartAsync();
+        string lease = (await RunAsync(member, "head -c 1000000 /dev/urandom | \"${ctl[@]}\" put /large >&2; \"${ctl[@]}\" lease grant 600")).Output.Split(' ')[1];
+        await RunAsync(member, $"\"${{ctl[@]}}\" put election/{lease} first --lease {lease}");
+        foreach (string command in new[] { "watch /large --rev 1", $"lease keep-alive {lease}", "elect --listen election", "export" })
+            Assert.Equal($"{command}: 141\n", (await RunAsync(member, $"\"${{ctl[@]}}\" {command} | head -1 >/dev/null; echo {command}: ${{PIPESTATUS[0]}}")).Output);
+
+        // A command that writes keys finishes its work.
+        ToolResult import = await RunAsync(member, "echo '{\"/new\": \"1\"}' > keys.json; \"${ctl[@]}\" import keys.json --yes | true; \"${ctl[@]}\" get /new");
+        Assert.Equal("/new\n1\n", import.Output);
     }
 
     [TenetOnlyFact(WhatEtcdDoes)]
