@@ -21,7 +21,7 @@ public sealed class AccessibilityTests(Browser browser) : IAsyncLifetime
     /// <summary>The places of the page, each with a text that is there when it has been filled.</summary>
     private static IReadOnlyList<(string Name, string Place, string Text)> Sections { get; } =
     [
-        ("keys", "keys/" + Settings, "\"max\""), ("live", "live", "3 changes"), ("cluster", "cluster", "leader"), ("leases", "leases", "node-7"), ("users", "users", "read /config/…"),
+        ("keys", "keys/" + Settings, "\"max\""), ("live", "live", "4 changes"), ("cluster", "cluster", "leader"), ("leases", "leases", "node-7"), ("users", "users", "read /config/…"),
         ("overview", "overview", "Calls/s"),
     ];
 
@@ -36,6 +36,8 @@ public sealed class AccessibilityTests(Browser browser) : IAsyncLifetime
         await _client.Auth.GrantPermissionAsync("reader", Permission.Types.Type.Read, KeyRange.Prefix("/config/"));
         await _client.Auth.GrantRoleAsync("alice", "reader");
         _leader = await _client.Elections.CampaignAsync("scheduler", "node-7");
+        long lease = (await _client.Kv.RangeAsync(KeyRange.Prefix("scheduler"))).Items[0].LeaseId;
+        await _client.Kv.PutAsync("scheduler-address", "10.0.0.7", new PutOptions { LeaseId = lease });
     }
 
     public async Task DisposeAsync()
@@ -165,6 +167,7 @@ public sealed class AccessibilityTests(Browser browser) : IAsyncLifetime
                   const name = `${e.tagName} ${e.className} ${e.textContent.slice(0, 30)}`;
                   return [
                     ...e.matches('button, a, input, select, td, h1, h2') && width > 0 && (left < 0 || right > innerWidth) ? [`outside: ${name}`] : [],
+                    ...e.matches('td > *') && getComputedStyle(e.parentNode).display === 'grid' && left <= e.parentNode.getBoundingClientRect().left ? [`among labels: ${name}`] : [],
                     ...['auto', 'scroll'].includes(getComputedStyle(e).overflowX) && e.scrollWidth > e.clientWidth ? [`scrolls: ${name}`] : []];
                 })
                 """);

@@ -65,6 +65,7 @@ public sealed class HealthTests(Browser browser)
             await client.Kv.PutAsync($"/flood/{i}", new string('x', 20_000));
         await using Window window = await deployment.OpenAsync(browser, "overview");
         await Expect(window.Card("Health")).ToContainTextAsync(new Regex(@"^Near the quotaThe database of n1 has 3\.\d MB of 4\.0 MB"));
+        await Expect(window.Page.Locator(".tile .share")).ToHaveAttributeAsync("data-level", "warn");
 
         await client.Kv.DeleteAsync(KeyRange.Prefix("/flood/"));
         await client.Kv.CompactAsync(await client.RevisionAsync(), physical: true);

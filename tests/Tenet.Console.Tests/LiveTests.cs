@@ -52,7 +52,7 @@ public sealed class LiveTests(Browser browser)
         await window.Field("Since").FillAsync("2");
         await window.Page.Keyboard.PressAsync("Enter");
         await window.SeesAsync("The changes from revision 2 to 7 were compacted and cannot be shown.");
-        await window.SeesAsync("3 changes");
+        await window.SeesAsync("3 changes · some are missing");
         await window.Field("Since").FillAsync("soon");
         await window.Page.Keyboard.PressAsync("Enter");
         await window.SeesAsync("\"soon\" is neither a revision nor a time.");

@@ -35,7 +35,7 @@ public sealed class RollbackTests(Browser browser) : MemberTestBase(browser)
         await window.Button("What changed…").ClickAsync();
         // The member is younger than five minutes, so the dialog begins with the earliest time that it knows.
         await window.SeesAsync("is compared with the present");
-        await window.Field("Since").FillAsync(time);
+        await window.Page.Keyboard.TypeAsync(time);
         await window.CountsAsync("1 deleted, 1 changed, 1 new, 1 equal");
         await Expect(window.Dialog().Locator("summary").Filter(new() { HasText = "/app/3" }).Locator("time")).ToBeVisibleAsync();
         await window.InDialog("Roll back…").ClickAsync();

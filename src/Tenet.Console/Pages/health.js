@@ -5,7 +5,7 @@ import { size } from './bytes.js';
 
 /** etcd refuses writes at a member whose applied index is so far behind. */
 const lagMax = 5000;
-const quotaPartMax = 0.8;
+export const quotaPartMax = 0.8;
 
 /** @typedef {import('./survey.js').Survey} Survey */
 /** @typedef {import('./survey.js').Member} Member */
@@ -59,7 +59,7 @@ export function levelOf(member) {
  * @returns {Finding}
  */
 function unlisted(failure) {
-  if (failure.needsSignIn) return { level: 'unknown', title: 'Not signed in', text: 'This cluster tells only its users how it is.' };
+  if (failure.needsSignIn) return { level: 'unknown', title: 'Not signed in', text: "Sign in to see the cluster's health." };
   const text = failure.name === 'TimeoutError' ? 'The member does not answer in time.' : sentence(failure.message);
   const advice = 'Open the console of another member, or run `tenetctl endpoint status --cluster`. This page keeps trying.';
   return { level: 'unknown', title: 'Cannot tell', text: `${text} Nothing is known about the other members.`, advice };

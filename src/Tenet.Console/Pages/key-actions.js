@@ -12,7 +12,7 @@ export function newKey(prefix) {
   const ttl = h('input', { type: 'number', min: '1', placeholder: 'none' });
   return ask({
     title: 'New key',
-    body: [field('Key', key), field('Value', value), field('Ends after (seconds)', ttl, 'A lease deletes the key when this time is over.')],
+    body: [field('Key', key), field('Value', value), field('TTL (seconds)', ttl, 'A lease deletes the key when this time is over.')],
     yes: 'Create',
     submit: async () => {
       const bytes = typed(key.value);

@@ -23,6 +23,8 @@ async function momentField(label, when) {
   const recent = await recentTime();
   const hasTimes = recent !== '';
   const input = h('input', { value: when || recent, autofocus: true, autocomplete: 'off', spellcheck: 'false', 'aria-label': label });
+  // Typing replaces the suggested time.
+  input.addEventListener('focus', () => input.select(), { once: true });
   const hint = hasTimes ? 'Such as 5m, 14:05, 2026-03-01 14:05, or a revision' : 'A revision. This cluster does not know their times.';
   return { element: field(label, input, hint), input, question: hasTimes ? 'Enter a time or a revision.' : 'Enter a revision.' };
 }

@@ -228,7 +228,9 @@ class LiveView {
       this.#list.length = this.#shown;
       const held = this.#matching.length - this.#shown;
       const count = this.#matching.reduce((sum, change) => change.note ? sum : sum + 1, 0);
-      this.#status.textContent = (count === 1 ? '1 change' : count > 0 ? `${number(count)} changes` : '') + (held > 0 ? ` · ${number(held)} new, held back` : '');
+      // A note on a gap can be thousands of rows down.
+      const gaps = count > 0 && this.#changes.some(change => change.note) ? ' · some are missing' : '';
+      this.#status.textContent = (count === 1 ? '1 change' : count > 0 ? `${number(count)} changes` : '') + gaps + (held > 0 ? ` · ${number(held)} new, held back` : '');
       const none = this.#changes.length > 0 ? 'No change contains this text' : 'Waiting for changes';
       const notice = this.#state || (this.#matching.length === 0 ? none : '');
       this.#notice.hidden = !notice;

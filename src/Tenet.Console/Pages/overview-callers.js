@@ -95,10 +95,12 @@ export class CallersCard extends Card {
     }
 
     const all = summedRates(pairs, this.#grouping).filter(row => row.calls + row.sent + row.received + row.watchers > 0);
-    const most = all[0]?.cpu ?? 0;
+    // Refused calls of the JSON gateway are charged no CPU time. The rows are then in the order of their calls.
+    const measure = all[0]?.cpu ? 'cpu' : 'calls';
+    const most = all[0]?.[measure] ?? 0;
     const table = figures([[heads[this.#grouping]], ['CPU'], ['Calls/s'], ['Failed/s', 'minor'], ['In/s', 'minor'], ['Out/s'], ['Watchers', 'minor']],
       all.slice(0, shownMax).map(row => [
-        h('div', { class: 'ranked' }, h('span', { class: 'mono' }, ...this.#nameOf(row.name)), bar(most, row.cpu)),
+        h('div', { class: 'ranked' }, h('span', { class: 'mono' }, ...this.#nameOf(row.name)), bar(most, row[measure])),
         `${rounded(100 * row.cpu)}%`, rounded(row.calls), h('span', { class: row.failed > 0 && 'problem' }, rounded(row.failed)),
         size(Math.round(row.received)), size(Math.round(row.sent)), number(row.watchers)]));
     const note = partialNote(this.#replies);

@@ -1,6 +1,7 @@
 import { rounded } from './amounts.js';
 import { size } from './bytes.js';
 import { h } from './dom.js';
+import { hasAlarm, quotaPartMax } from './health.js';
 import { bar } from './overview-card.js';
 
 /** @typedef {import('./survey.js').Survey} Survey */
@@ -25,12 +26,16 @@ function membersOf({ members, leader }) {
 }
 
 /** @type {(survey: Survey) => Figure} */
-function databaseOf({ members }) {
-  const [largest] = members.flatMap(member => member.status ?? []).sort((a, b) => Number(b.dbSize) - Number(a.dbSize));
+function databaseOf(survey) {
+  const [largest] = survey.members.flatMap(member => member.status ?? []).sort((a, b) => Number(b.dbSize) - Number(a.dbSize));
   if (!largest) return unknown;
   const [file = 0, used = 0, quota = 0] = [largest.dbSize, largest.dbSizeInUse, largest.dbSizeQuota].map(value => Number(value ?? 0));
   if (quota <= 0) return [size(file), `${size(used)} in use, quota ${quota < 0 ? 'off' : 'not known'}`];
-  return [size(file), `${size(used)} in use, ${`quota ${size(quota)}`.replaceAll(' ', '\u00a0')}`, bar(quota, used, file - used)];
+  const picture = bar(quota, used, file - used);
+  const counted = survey.isQuotaForUse ? used : file;
+  if (hasAlarm(survey, 'NOSPACE')) picture.dataset.level = 'bad';
+  else if (counted >= quotaPartMax * quota) picture.dataset.level = 'warn';
+  return [size(file), `${size(used)} in use, ${`quota ${size(quota)}`.replaceAll(' ', '\u00a0')}`, picture];
 }
 
 /** The few figures that say how large and how busy the cluster is. */

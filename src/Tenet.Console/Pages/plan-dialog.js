@@ -164,7 +164,8 @@ class PlanDialog {
     if (changes.length === 0) this.#progress.textContent = 'There is nothing to write.';
     const lost = changes.filter(one => one.before).length;
     const isLarge = lost > untypedMax || (plan.isEverything && lost > 1);
-    const warning = plan.isEverything ? 'These are all the keys that you can see.' : `This deletes or overwrites ${keysText(lost)}.`;
+    const harms = new Set(changes.filter(one => one.before).map(one => one.after ? 'overwrites' : 'deletes'));
+    const warning = plan.isEverything ? 'These are all the keys that you can see.' : `This ${[...harms].sort().join(' or ')} ${keysText(lost)}.`;
     this.#wanted = isLarge ? String(lost) : '';
     this.#typed.value = '';
     if (isLarge) this.#question.replaceChildren(field(`${warning} Type ${lost} to go on.`, this.#typed));

@@ -62,7 +62,7 @@ internal sealed class EventsService(LocalMember member, MemberStore members, Mem
 
     private MemberEvent Describe(RecentEvent recent) => recent switch
     {
-        RecentEvent.Leader { After.Value: 0 } lost => New(lost.Time, Election, $"The member lost its leader {NameOf(lost.Before)}."),
+        RecentEvent.Leader { After.Value: 0 } lost => New(lost.Time, Election, $"The leader {NameOf(lost.Before)} was lost."),
         RecentEvent.Leader found => New(found.Time, Election, $"{NameOf(found.After)} leads in term {found.Term}."),
         RecentEvent.Healing healing => New(healing.Time, Healing, Text(healing.Step, healing.Damage)),
         _ => throw new InvariantException($"an event of the type {recent.GetType().Name} has no text"),
