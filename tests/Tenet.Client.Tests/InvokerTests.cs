@@ -116,9 +116,12 @@ public sealed class InvokerTests
     [Fact]
     public async Task The_pause_between_attempts_to_connect_doubles_up_to_two_seconds()
     {
-        await using ClientInvoker invoker = Invoker([], $"127.0.0.1:{Ports.Next()}");
+        // A call that begins to wait connects at once. If the first attempt had failed by then, that would be a second one, with the next pause.
+        TaskCompletionSource<Stream> refusal = new();
+        await using ClientInvoker invoker = new(new TenetClientOptions { Endpoints = ["127.0.0.1:1"], Connect = (_, _) => new(refusal.Task) }.On(_clock));
         using CancellationTokenSource stop = new();
         Task call = invoker.UnaryAsync(KvMethods.Put, Put, CallOptions.None, stop.Token);
+        refusal.SetException(new IOException("connection refused"));
         foreach (int milliseconds in (int[])[50, 100, 200, 400, 800, 1600, 2000, 2000])
             await _clock.ElapseAsync(TimeSpan.FromMilliseconds(milliseconds));
         await stop.CancelAsync();
