@@ -142,7 +142,9 @@ internal sealed class ExportCommand
         {
             BrokenPipe.EndsProcess(console);
             using KeyFileWriter printed = new(console.Out.Stream, format);
-            return await WriteAsync(pairs, printed, console.OutputIsTerminal ? null : console, invocation.Cancellation);
+            Totals written = await WriteAsync(pairs, printed, console.OutputIsTerminal ? null : console, invocation.Cancellation);
+            BrokenPipe.CheckNow(console);
+            return written;
         }
 
         // Ctrl+C must not leave the unfinished file behind.

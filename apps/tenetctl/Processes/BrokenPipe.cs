@@ -14,13 +14,22 @@ internal static class BrokenPipe
 
     public static void EndsProcess(CommandConsole console)
     {
-        if (console.IsOfProcess && !console.OutputIsTerminal)
-            new Thread(Watch) { IsBackground = true, Name = "broken pipe" }.Start();
+        if (IsRedirected(console))
+            new Thread(static () => Watch(Timeout.Infinite)) { IsBackground = true, Name = "broken pipe" }.Start();
     }
 
-    private static void Watch()
+    /// <summary>For a command that is about to report success. On a busy machine it can finish before the watching thread runs.</summary>
+    public static void CheckNow(CommandConsole console)
     {
-        if (PosixProcess.WaitUntilUnread(StandardOutput))
+        if (IsRedirected(console))
+            Watch(timeoutMilliseconds: 0);
+    }
+
+    private static bool IsRedirected(CommandConsole console) => console.IsOfProcess && !console.OutputIsTerminal;
+
+    private static void Watch(int timeoutMilliseconds)
+    {
+        if (PosixProcess.WaitUntilUnread(StandardOutput, timeoutMilliseconds))
             PosixProcess.EndBy(Signal);
     }
 }

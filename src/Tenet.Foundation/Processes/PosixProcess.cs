@@ -61,14 +61,14 @@ public static partial class PosixProcess
     }
 
     /// <summary>Blocks until nobody can read what is written to a descriptor. For a file that never happens.</summary>
-    /// <returns>False at once where that cannot be known.</returns>
-    internal static bool WaitUntilUnread(int descriptor)
+    /// <returns>False after the timeout, and at once where that cannot be known.</returns>
+    internal static bool WaitUntilUnread(int descriptor, int timeoutMilliseconds)
     {
         if (!OperatingSystem.IsLinux() || !IsInherited(descriptor))
             return false;
         // No event is asked for: errors and hang-ups are always reported.
         PollRequest request = new() { Descriptor = descriptor };
-        while (poll(ref request, 1, Timeout.Infinite) < 0)
+        while (poll(ref request, 1, timeoutMilliseconds) < 0)
         {
             if (Marshal.GetLastPInvokeError() != InterruptedError)
                 return false;
