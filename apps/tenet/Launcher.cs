@@ -1,9 +1,9 @@
 using System.Collections;
-using System.Reflection;
 using System.Runtime.InteropServices;
 using Tenet.App.CommandLine;
 using Tenet.App.Logging;
 using Tenet.App.Proxies;
+using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Hosting;
 using Tenet.Server;
@@ -117,11 +117,11 @@ internal static class Launcher
 
     private static void PrintVersion()
     {
-        string build = typeof(Launcher).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "";
-        string commit = build.Split('+') is [_, var hash] ? hash : "not known";
         Console.Out.WriteLine($"etcd Version: {MemberOptions.ServerVersion}");
-        Console.Out.WriteLine($"Git SHA: {commit}");
+        Console.Out.WriteLine($"Git SHA: {ProductVersion.Commit}");
         Console.Out.WriteLine($"Tenet on {RuntimeInformation.FrameworkDescription}");
         Console.Out.WriteLine($"OS/Arch: {(OperatingSystem.IsLinux() ? "linux" : RuntimeInformation.OSDescription)}/{RuntimeInformation.ProcessArchitecture.ToString().ToLowerInvariant()}");
+        // Scripts find etcd's lines by their position, so this one comes last.
+        Console.Out.WriteLine($"Tenet Version: {ProductVersion.Text}");
     }
 }

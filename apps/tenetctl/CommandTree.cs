@@ -21,6 +21,7 @@ internal static class CommandTree
         root.Add(AdministrationCommands.Create(globals));
         return new CommandProgram(root, CommandGroups.Utility)
         {
+            EtcdVersion = Tool.VersionCommand.Version,
             HelpEnding = $"Use \"{Name} options\" for a list of global command-line options (applies to all commands).\n",
         };
     }

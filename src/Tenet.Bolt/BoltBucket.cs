@@ -7,6 +7,7 @@ using Tenet.Bolt.Trees;
 namespace Tenet.Bolt;
 
 /// <summary>A sorted map of keys to values and nested buckets, as one transaction sees it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BoltBucket
 {
     private const double FillPercentDefault = 0.5;

@@ -1,6 +1,7 @@
 namespace Tenet.Bolt;
 
 /// <summary>The space used by a bucket and its nested buckets.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BoltBucketStats
 {
     /// <summary>The number of keys, including those of nested buckets.</summary>

@@ -1,6 +1,7 @@
 namespace Tenet.Bolt;
 
 /// <summary>The result of a consistency check (docs/spec/storage.md, 4.10).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BoltCheckReport
 {
     internal BoltCheckReport(IReadOnlyList<BoltProblem> found, bool freePagesCompared, ulong unreachedPages)

@@ -1,6 +1,7 @@
 namespace Tenet.Bolt;
 
 /// <summary>Copies a database into a new file without its free space.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class BoltCompaction
 {
     private const long BytesPerCommit = 8 << 20;

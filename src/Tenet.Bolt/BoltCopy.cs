@@ -7,6 +7,7 @@ namespace Tenet.Bolt;
 /// <remarks>
 /// Not thread-safe. The source must not be disposed before the last step. After a failed step the copy cannot be continued.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BoltCopy
 {
     private readonly BoltDatabase _target;

@@ -7,6 +7,7 @@ namespace Tenet.Bolt;
 /// A position in a bucket. It can be moved any number of times during its transaction. If the bucket changes, it still returns the old
 /// entry and continues from its key.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BoltCursor
 {
     private const int FramesAtFirst = 6;

@@ -12,6 +12,7 @@ namespace Tenet.Bolt;
 /// wait for each other. Any thread may begin and end transactions. A read transaction and its buckets may be used by several threads at the
 /// same time, a cursor or a write transaction only by one.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BoltDatabase : IDisposable
 {
     private static readonly TimeSpan LockRetry = TimeSpan.FromMilliseconds(50);
@@ -51,8 +52,10 @@ public sealed class BoltDatabase : IDisposable
         if (_fileLength < meta.Size)
             throw new CorruptionException(file.Path, _fileLength, $"{meta.HighWater} pages of {meta.PageSize} bytes", $"{_fileLength} bytes");
 
-        long capacity = FileGrowth.MapBytes(Math.Max(_fileLength, options.InitialMapBytes));
-        _generation = new MappingGeneration(file.Map(capacity));
+        // On Windows a mapping extends the file, so reserving address space would take gigabytes of disk.
+        long reserved = OperatingSystem.IsWindows() ? 0 : options.InitialMapBytes;
+        _generation = new MappingGeneration(file.Map(FileGrowth.MapBytes(Math.Max(_fileLength, reserved))));
+        _fileLength = file.Length;
         _verified.Grow(meta.HighWater);
         _newest = new CommittedSnapshot(meta, _generation, _verified, file.Path);
         _generation.Hold();

@@ -1,6 +1,7 @@
 namespace Tenet.Bolt;
 
 /// <summary>Limits of the file format (docs/spec/storage.md, 4.3).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class BoltLimits
 {
     /// <summary>The longest key, in bytes. The shortest has one byte.</summary>

@@ -1,6 +1,7 @@
 namespace Tenet.Bolt;
 
 /// <summary>Options for opening a database file.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BoltOptions
 {
     /// <summary>True to open an existing file for reading with a shared lock. All writes are refused.</summary>

@@ -11,6 +11,7 @@ namespace Tenet.Bolt;
 /// be accessed later, because the file may no longer be mapped.
 /// </summary>
 /// <remarks>Several threads may read with it at the same time, each with its own cursors. Dispose it after all have finished.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public class BoltReadTransaction : IDisposable
 {
     private readonly BoltDatabase _database;

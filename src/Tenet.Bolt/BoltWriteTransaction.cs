@@ -10,6 +10,7 @@ namespace Tenet.Bolt;
 /// The one transaction that changes the file. It is used by one thread at a time and ends with <see cref="Commit"/>, or with
 /// <see cref="BoltReadTransaction.Dispose"/>, which rolls back.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BoltWriteTransaction : BoltReadTransaction
 {
     private readonly PageLedger _ledger;

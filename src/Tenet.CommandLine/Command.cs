@@ -1,6 +1,7 @@
 namespace Tenet.CommandLine;
 
 /// <summary>A command of a tool, or a group of commands.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Command
 {
     private readonly List<Command> _commands = [];

@@ -1,6 +1,9 @@
+using Tenet.Foundation;
+
 namespace Tenet.CommandLine;
 
 /// <summary>A command line tool: runs the command that its arguments name.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CommandProgram
 {
     /// <summary>Creates a tool from its root command, and adds the <c>help</c> command under the given heading.</summary>
@@ -21,6 +24,9 @@ public sealed class CommandProgram
 
     /// <summary>Gets the text after the usage that follows an error; the argument is the error.</summary>
     public Func<string, string> ErrorEnding { get; init; } = static _ => "";
+
+    /// <summary>The version of etcd that <c>--version</c> shows beside Tenet's; null if the tool has no such flag.</summary>
+    internal string? EtcdVersion { get; init; }
 
     /// <summary>
     /// Runs the tool and returns the exit code. A <see cref="CommandException"/> of a command is written to standard error.
@@ -56,6 +62,12 @@ public sealed class CommandProgram
     {
         if (words is [Completer.CommandName or Completer.CommandNameWithoutDescriptions, ..])
             return Completer.Write(Root, words, console.Out);
+        if (words is ["--version"] && EtcdVersion is not null)
+        {
+            console.Out.Write($"etcd Version: {EtcdVersion}\nGit SHA: {ProductVersion.Commit}\nTenet Version: {ProductVersion.Text}\n");
+            return ExitCode.Success;
+        }
+
         CommandSearch found = CommandSearch.Find(Root, words);
         if (found.Problem is { } problem)
         {

@@ -1,6 +1,7 @@
 namespace Tenet.CommandLine;
 
 /// <summary>The exit codes of tools (docs/spec/api.md, 9.1).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ExitCode
 {
     /// <summary>The command succeeded.</summary>

@@ -1,6 +1,7 @@
 namespace Tenet.CommandLine;
 
 /// <summary>One execution of a command. The values of flags are in the flags themselves.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Invocation(Command command, CommandConsole console, CancellationToken cancellation)
 {
     /// <summary>The command.</summary>

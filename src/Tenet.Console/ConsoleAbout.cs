@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Tenet.Foundation;
 
 namespace Tenet.WebConsole;
 
@@ -14,7 +15,7 @@ internal static class ConsoleAbout
     public static ConsoleReply Reply(string name, string server, string user) => new(
         200,
         "application/json",
-        Encoding.UTF8.GetBytes($"{{\"name\":\"{Escape(name)}\",\"server\":\"{server}\",\"user\":\"{Escape(user)}\"}}"),
+        Encoding.UTF8.GetBytes($"{{\"name\":\"{Escape(name)}\",\"server\":\"{server}\",\"user\":\"{Escape(user)}\",\"version\":\"{Escape(ProductVersion.Text)}\"}}"),
         IsGzip: false);
 
     /// <summary>Arguments that are not UTF-8 arrive with lone surrogates, which JSON cannot hold.</summary>

@@ -4,6 +4,7 @@ namespace Tenet.Foundation;
 /// Stored bytes differ from what was written. The exception names the file, the offset, and what was expected and found. Code that throws
 /// it repairs nothing.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CorruptionException : IOException
 {
     /// <summary>Creates the exception.</summary>

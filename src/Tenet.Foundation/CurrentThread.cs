@@ -4,6 +4,7 @@ namespace Tenet.Foundation;
 
 /// <summary>Scheduling of the calling thread.</summary>
 [Obsolete("On a busy host such a thread starves, and so do the threads that it starts or that wait for its locks. Limit the work, or sleep.")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class CurrentThread
 {
     /// <summary>The lowest priority that still gets a tenth of a core when other threads use all of it.</summary>

@@ -4,6 +4,7 @@ using System.Runtime.CompilerServices;
 namespace Tenet.Foundation;
 
 /// <summary>Assertions that stay on in release builds. The message is only built when the condition is false.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Invariant
 {
     /// <summary>Throws <see cref="InvariantException"/> with the message unless the condition holds.</summary>

@@ -4,6 +4,7 @@ namespace Tenet.Foundation;
 
 /// <summary>Formats the message only if the condition is false.</summary>
 [InterpolatedStringHandler]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public ref struct InvariantMessage
 {
     private DefaultInterpolatedStringHandler _text;

@@ -4,6 +4,7 @@ namespace Tenet.Foundation;
 
 /// <summary>The id of a member, typed so that it is not confused with other numbers. It converts implicitly to a number, but not from one.</summary>
 /// <param name="Value">The number; 0 is no member.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct MemberId(ulong Value)
 {
     /// <summary>The number.</summary>

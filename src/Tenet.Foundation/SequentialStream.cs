@@ -1,6 +1,7 @@
 namespace Tenet.Foundation;
 
 /// <summary>A stream that is read or written from beginning to end. A derived class overrides what it supports; all else is not supported.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class SequentialStream : Stream
 {
     /// <inheritdoc/>

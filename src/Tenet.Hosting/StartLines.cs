@@ -1,5 +1,4 @@
 using System.Net;
-using System.Reflection;
 using System.Runtime.InteropServices;
 using Tenet.Foundation;
 using Tenet.Foundation.Files;
@@ -22,7 +21,7 @@ internal static class StartLines
         log.Info(
             "starting an etcd server",
             new("etcd-version", MemberOptions.ServerVersion),
-            new("git-sha", Commit()),
+            new("git-sha", ProductVersion.Commit),
             new("go-version", RuntimeInformation.FrameworkDescription),
             new("go-os", OperatingSystem.IsLinux() ? "linux" : RuntimeInformation.OSDescription),
             new("go-arch", RuntimeInformation.ProcessArchitecture.ToString().ToLowerInvariant()),
@@ -89,13 +88,6 @@ internal static class StartLines
         MemberOptions member = options.Member;
         IReadOnlyList<InitialMember> founders = options.DiscoveryEndpoints.Count > 0 ? [new InitialMember(member.Name, member.AdvertisePeerUrls)] : member.InitialCluster;
         return string.Join(',', founders.SelectMany(static one => one.PeerUrls.Select(url => $"{one.Name}={url}")).Order(StringComparer.Ordinal));
-    }
-
-    /// <summary>The commit of this build.</summary>
-    private static string Commit()
-    {
-        string build = typeof(StartLines).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "";
-        return build.Split('+') is [_, var hash] ? hash : "not known";
     }
 
     /// <summary>Logs that peers are served.</summary>

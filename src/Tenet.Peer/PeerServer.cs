@@ -16,6 +16,7 @@ namespace Tenet.Peer;
 /// Serves the peer URLs over HTTP/1.1, with TLS if they are https (docs/spec/consensus.md, part 4). It may start before the member: until
 /// <see cref="PeerTransport.Start"/> only probes are answered, and other connections are closed, as if no member were running.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeerServer : IAsyncDisposable
 {
     /// <summary>The maximum size of request headers, as in Go.</summary>

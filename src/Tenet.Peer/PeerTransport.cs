@@ -11,6 +11,7 @@ namespace Tenet.Peer;
 /// Sends and receives messages of other members with etcd's peer protocol (docs/spec/consensus.md, part 4). <see cref="PeerServer"/> is the
 /// part that answers requests of peers and passes on the connections that they open for receiving messages.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeerTransport : IPeerTransport
 {
     /// <summary>

@@ -8,6 +8,7 @@ using Tenet.Transport.Tls;
 namespace Tenet.Peer;
 
 /// <summary>Options of a <see cref="PeerTransport"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PeerTransportOptions
 {
     /// <summary>The member's clock, for timers and for the timestamps of <see cref="PeerTransport.ConnectedSince"/>.</summary>

@@ -19,6 +19,7 @@ namespace Tenet.Proxy;
 /// Serves etcd's API in front of etcd servers: forwards calls with the caller's credentials, shares watches and lease renewals, and can add
 /// a namespace to keys. It has no state that a restart would lose.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GrpcProxy : IAsyncDisposable
 {
     /// <summary>The time for calls to complete when the proxy stops.</summary>

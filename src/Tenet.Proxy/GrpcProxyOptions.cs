@@ -5,6 +5,7 @@ using Tenet.Transport.Tls;
 namespace Tenet.Proxy;
 
 /// <summary>Options of a <see cref="GrpcProxy"/>, with the names of the flags of <c>grpc-proxy start</c>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GrpcProxyOptions
 {
     /// <summary>The URL to listen on: <c>http://IP:PORT</c>, or <c>https</c> with <see cref="ListenTls"/>.</summary>

@@ -5,6 +5,7 @@ namespace Tenet.Raft;
 /// <param name="Type">The kind of change.</param>
 /// <param name="NodeId">The member that is changed.</param>
 /// <param name="Context">The application's bytes.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ConfChange(ulong? Id, ConfChangeType Type, ulong NodeId, ReadOnlyMemory<byte> Context)
 {
     /// <summary>The same change in the general form, in which it is applied.</summary>

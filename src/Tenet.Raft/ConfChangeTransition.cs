@@ -1,6 +1,7 @@
 namespace Tenet.Raft;
 
 /// <summary>Whether a configuration change goes through a joint configuration, and who ends it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ConfChangeTransition
 {
     /// <summary>Joint only if the change needs it; then left automatically.</summary>

@@ -1,6 +1,7 @@
 namespace Tenet.Raft;
 
 /// <summary>The kind of change to one member.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ConfChangeType
 {
     /// <summary>It becomes a voter, whether it was a learner or unknown before.</summary>

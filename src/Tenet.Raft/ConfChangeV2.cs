@@ -4,6 +4,7 @@ namespace Tenet.Raft;
 /// <param name="Transition">The kind of transition; null means <see cref="ConfChangeTransition.Auto"/> and is omitted from the encoding.</param>
 /// <param name="Changes">The steps in order. An empty list without an explicit transition leaves the joint configuration.</param>
 /// <param name="Context">The application's bytes.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ConfChangeV2(
     ConfChangeTransition? Transition, IReadOnlyList<ConfChangeSingle> Changes, ReadOnlyMemory<byte> Context)
 {

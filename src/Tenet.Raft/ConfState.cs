@@ -1,6 +1,7 @@
 namespace Tenet.Raft;
 
 /// <summary>The membership as it is stored in snapshots. Immutable. In a joint configuration the outgoing voters are listed too.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ConfState : IEquatable<ConfState>
 {
     /// <summary>A configuration without any member.</summary>

@@ -7,6 +7,7 @@ namespace Tenet.Raft;
 /// <param name="Index">Its place in the log, counted from 1.</param>
 /// <param name="Type">What the data means.</param>
 /// <param name="Data">The payload. The bytes must not change after the entry is created.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Entry(ulong Term, ulong Index, EntryType Type, ReadOnlyMemory<byte> Data)
 {
     /// <summary>Its term and index.</summary>

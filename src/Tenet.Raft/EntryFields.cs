@@ -5,6 +5,7 @@ namespace Tenet.Raft;
 /// what was assigned; an entry that is forwarded or echoed keeps the form it came in (docs/spec/consensus.md, 1.1.1).
 /// </summary>
 [Flags]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum EntryFields : byte
 {
     /// <summary>Defaults stay off the wire.</summary>

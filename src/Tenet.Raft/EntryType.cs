@@ -1,6 +1,7 @@
 namespace Tenet.Raft;
 
 /// <summary>What an entry's data means to the layer above (docs/spec/consensus.md, 1.1).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum EntryType
 {
     /// <summary>A command for the state machine, or the empty entry with which a leader opens its term.</summary>

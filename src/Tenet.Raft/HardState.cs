@@ -4,6 +4,7 @@ namespace Tenet.Raft;
 /// <param name="Term">The latest term seen.</param>
 /// <param name="Vote">The member that this one voted for in that term, 0 for none.</param>
 /// <param name="Commit">The highest index known to be committed.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct HardState(ulong Term, ulong Vote, ulong Commit)
 {
     /// <summary>True if nothing has been recorded yet.</summary>

@@ -4,6 +4,7 @@ namespace Tenet.Raft;
 /// The stable part of the log, as the core reads it. It is called on the thread that steps the core and must not block. The driver adds entries and
 /// snapshots once they are durable.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IRaftStorage
 {
     /// <summary>The index of the oldest available entry; the index after the snapshot if there is none.</summary>

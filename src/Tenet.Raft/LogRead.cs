@@ -1,6 +1,7 @@
 namespace Tenet.Raft;
 
 /// <summary>The result of reading from the log.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum LogRead
 {
     /// <summary>The read succeeded.</summary>

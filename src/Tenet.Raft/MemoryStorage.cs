@@ -7,6 +7,7 @@ namespace Tenet.Raft;
 /// The stable log in memory: a snapshot, and the entries after it or at least after what was compacted. Used on one thread, the one that
 /// steps the core (docs/spec/consensus.md, 1.9).
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MemoryStorage : IRaftStorage
 {
     /// <summary>The bytes that one compaction moves into slabs, which keeps it short.</summary>

@@ -1,6 +1,7 @@
 namespace Tenet.Raft;
 
 /// <summary>The wire number of a message. Numbers missing here never leave a member (docs/spec/consensus.md, 1.2).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum MessageType
 {
     /// <summary>A proposal on its way to the leader.</summary>

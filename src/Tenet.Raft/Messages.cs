@@ -9,6 +9,7 @@ namespace Tenet.Raft;
 /// <param name="To">The receiver.</param>
 /// <param name="From">The sender.</param>
 /// <param name="Term">The sender's term; 0 for kinds that carry none.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record Message(ulong To, ulong From, ulong Term)
 {
     /// <summary>The wire number.</summary>
@@ -19,6 +20,7 @@ public abstract record Message(ulong To, ulong From, ulong Term)
 /// <param name="To">The leader.</param>
 /// <param name="From">The sender.</param>
 /// <param name="Entries">The proposals, without term and index.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Proposal(ulong To, ulong From, IReadOnlyList<Entry> Entries) : Message(To, From, 0)
 {
     /// <inheritdoc/>
@@ -33,6 +35,7 @@ public sealed record Proposal(ulong To, ulong From, IReadOnlyList<Entry> Entries
 /// <param name="Index">The index just before the entries.</param>
 /// <param name="Entries">The entries that follow it; may be none.</param>
 /// <param name="Commit">The leader's commit index.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AppendEntries(
     ulong To, ulong From, ulong Term, ulong LogTerm, ulong Index, IReadOnlyList<Entry> Entries, ulong Commit) : Message(To, From, Term)
 {
@@ -48,6 +51,7 @@ public sealed record AppendEntries(
 /// <param name="From">The follower.</param>
 /// <param name="Term">The follower's term.</param>
 /// <param name="Index">Accepted: the last index now shared. Rejected: the index that was offered.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AppendResponse(ulong To, ulong From, ulong Term, ulong Index) : Message(To, From, Term)
 {
     /// <summary>Whether the offered index did not match.</summary>
@@ -77,6 +81,7 @@ public sealed record AppendResponse(ulong To, ulong From, ulong Term, ulong Inde
 /// <param name="LogTerm">The term of the candidate's last entry.</param>
 /// <param name="Index">The index of the candidate's last entry.</param>
 /// <param name="Transfer">True if the leader asked for this election; voters then ignore its lease.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record VoteRequest(ulong To, ulong From, ulong Term, bool PreVote, ulong LogTerm, ulong Index, bool Transfer)
     : Message(To, From, Term)
 {
@@ -93,6 +98,7 @@ public sealed record VoteRequest(ulong To, ulong From, ulong Term, bool PreVote,
 /// <param name="Term">Granted: the term of the request. Rejected: the voter's own.</param>
 /// <param name="PreVote">The form of the request.</param>
 /// <param name="Reject">Whether the vote was refused.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record VoteResponse(ulong To, ulong From, ulong Term, bool PreVote, bool Reject) : Message(To, From, Term)
 {
     /// <inheritdoc/>
@@ -104,6 +110,7 @@ public sealed record VoteResponse(ulong To, ulong From, ulong Term, bool PreVote
 /// <param name="From">The leader.</param>
 /// <param name="Term">The leader's term.</param>
 /// <param name="Snapshot">The snapshot.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record InstallSnapshot(ulong To, ulong From, ulong Term, Snapshot Snapshot) : Message(To, From, Term)
 {
     /// <inheritdoc/>
@@ -116,6 +123,7 @@ public sealed record InstallSnapshot(ulong To, ulong From, ulong Term, Snapshot 
 /// <param name="Term">The leader's term.</param>
 /// <param name="Commit">A commit index the follower is known to hold.</param>
 /// <param name="Context">To be echoed; empty if no read waits for it.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Heartbeat(ulong To, ulong From, ulong Term, ulong Commit, ReadOnlyMemory<byte> Context) : Message(To, From, Term)
 {
     /// <inheritdoc/>
@@ -127,6 +135,7 @@ public sealed record Heartbeat(ulong To, ulong From, ulong Term, ulong Commit, R
 /// <param name="From">The follower.</param>
 /// <param name="Term">The follower's term.</param>
 /// <param name="Context">The bytes of the heartbeat.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HeartbeatResponse(ulong To, ulong From, ulong Term, ReadOnlyMemory<byte> Context) : Message(To, From, Term)
 {
     /// <inheritdoc/>
@@ -137,6 +146,7 @@ public sealed record HeartbeatResponse(ulong To, ulong From, ulong Term, ReadOnl
 /// <param name="To">The present leader.</param>
 /// <param name="From">The member that is to lead.</param>
 /// <param name="Term">The sender's term, 0 if it was asked for locally.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TransferLeader(ulong To, ulong From, ulong Term) : Message(To, From, Term)
 {
     /// <inheritdoc/>
@@ -147,6 +157,7 @@ public sealed record TransferLeader(ulong To, ulong From, ulong Term) : Message(
 /// <param name="To">The follower.</param>
 /// <param name="From">The leader.</param>
 /// <param name="Term">The leader's term.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TimeoutNow(ulong To, ulong From, ulong Term) : Message(To, From, Term)
 {
     /// <inheritdoc/>
@@ -157,6 +168,7 @@ public sealed record TimeoutNow(ulong To, ulong From, ulong Term) : Message(To, 
 /// <param name="To">The leader.</param>
 /// <param name="From">The asking member; 0 if it was asked for locally.</param>
 /// <param name="Entries">One entry whose data is the caller's context.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReadIndexRequest(ulong To, ulong From, IReadOnlyList<Entry> Entries) : Message(To, From, 0)
 {
     /// <inheritdoc/>
@@ -169,6 +181,7 @@ public sealed record ReadIndexRequest(ulong To, ulong From, IReadOnlyList<Entry>
 /// <param name="Term">The leader's term.</param>
 /// <param name="Index">The read index.</param>
 /// <param name="Entries">The entries of the request.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReadIndexResponse(ulong To, ulong From, ulong Term, ulong Index, IReadOnlyList<Entry> Entries)
     : Message(To, From, Term)
 {
@@ -182,6 +195,7 @@ public sealed record ReadIndexResponse(ulong To, ulong From, ulong Term, ulong I
 /// <param name="LogTerm">The term of the last entry at that time, 0 if no entries wait for storage.</param>
 /// <param name="Index">The index of that entry.</param>
 /// <param name="Snapshot">The snapshot that was part of the append.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StorageAppendResponse(ulong To, ulong Term, ulong LogTerm, ulong Index, Snapshot? Snapshot)
     : Message(To, LocalThreads.Append, Term)
 {
@@ -195,6 +209,7 @@ public sealed record StorageAppendResponse(ulong To, ulong Term, ulong LogTerm, 
 /// <summary>Local: the state machine has applied the entries of a <see cref="StorageApply"/>.</summary>
 /// <param name="To">The member itself.</param>
 /// <param name="Entries">The entries.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StorageApplyResponse(ulong To, IReadOnlyList<Entry> Entries) : Message(To, LocalThreads.Apply, 0)
 {
     /// <inheritdoc/>
@@ -206,6 +221,7 @@ public sealed record StorageApplyResponse(ulong To, IReadOnlyList<Entry> Entries
 /// <param name="From">The sender.</param>
 /// <param name="Term">The sender's term.</param>
 /// <param name="Number">The wire number.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ForeignMessage(ulong To, ulong From, ulong Term, int Number) : Message(To, From, Term)
 {
     /// <inheritdoc/>

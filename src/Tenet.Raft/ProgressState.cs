@@ -1,6 +1,7 @@
 namespace Tenet.Raft;
 
 /// <summary>How a leader sends entries to one member.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ProgressState
 {
     /// <summary>One message at a time, to find out where the logs agree.</summary>

@@ -1,6 +1,7 @@
 namespace Tenet.Raft;
 
 /// <summary>The severity of a log line.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum RaftLogLevel
 {
     /// <summary>For following a run step by step.</summary>

@@ -10,6 +10,7 @@ namespace Tenet.Raft;
 /// The Raft state machine of one member: ticks and messages in, <see cref="Ready"/> out. Not thread-safe; everything runs on the calling thread.
 /// Storage is asynchronous: the driver reports finished work by stepping the responses that came with the Ready.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RaftNode
 {
     private readonly RaftCore _core;

@@ -1,6 +1,7 @@
 namespace Tenet.Raft;
 
 /// <summary>How one member behaves. Defaults are etcd's where it sets one (docs/spec/consensus.md, 1.3).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RaftOptions
 {
     /// <summary>This member's id: not 0 and not one of <see cref="LocalThreads"/>.</summary>

@@ -1,6 +1,7 @@
 namespace Tenet.Raft;
 
 /// <summary>The role of a member.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum RaftRole
 {
     /// <summary>It follows a leader or waits for one.</summary>

@@ -1,6 +1,7 @@
 namespace Tenet.Raft;
 
 /// <summary>What a member knows about itself and, if it leads, about the others.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RaftStatus
 {
     /// <summary>This member.</summary>

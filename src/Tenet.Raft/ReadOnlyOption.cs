@@ -1,6 +1,7 @@
 namespace Tenet.Raft;
 
 /// <summary>How a leader makes sure that it still leads before it answers a read request.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ReadOnlyOption
 {
     /// <summary>It asks a quorum.</summary>

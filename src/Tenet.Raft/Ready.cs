@@ -5,6 +5,7 @@ namespace Tenet.Raft;
 /// the same time, as long as their appends are stored, and their applies are applied, in the order in which the Readys were returned
 /// (docs/spec/consensus.md, 1.14.3).
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Ready
 {
     /// <summary>The leader and this member's role, if either changed. Need not be stored.</summary>

@@ -7,6 +7,7 @@ namespace Tenet.Raft;
 /// <param name="Term">The term of the entry at that index.</param>
 /// <param name="ConfState">The membership as of that index.</param>
 /// <param name="Data">The application's bytes.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Snapshot(ulong Index, ulong Term, ConfState ConfState, ReadOnlyMemory<byte> Data)
 {
     /// <summary>No snapshot.</summary>

@@ -1,6 +1,7 @@
 namespace Tenet.Raft;
 
 /// <summary>The result of stepping a message or a proposal.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum StepResult
 {
     /// <summary>It was accepted. That does not guarantee that a proposal will be committed.</summary>

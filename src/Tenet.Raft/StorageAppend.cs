@@ -1,6 +1,7 @@
 namespace Tenet.Raft;
 
 /// <summary>Work for the log, to be done in the order in which it was handed out.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StorageAppend
 {
     /// <summary>Entries to append; they replace whatever the log has from the first one's index on.</summary>

@@ -1,6 +1,7 @@
 namespace Tenet.Raft;
 
 /// <summary>Committed entries for the state machine, to be applied in the order in which they were handed out.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StorageApply
 {
     /// <summary>The entries.</summary>

@@ -18,6 +18,7 @@ namespace Tenet.Rpc;
 /// Serves gRPC over HTTP/2, and HTTP/1.1 through Kestrel. Every address of the options serves both on one port, with or without TLS. It dispatches to
 /// methods and pages without knowing what they do.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GrpcServer : IAsyncDisposable
 {
     /// <summary>Go's bound on the headers of a request.</summary>

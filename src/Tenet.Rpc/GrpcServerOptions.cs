@@ -7,6 +7,7 @@ using Tenet.Transport.Listening;
 namespace Tenet.Rpc;
 
 /// <summary>The methods, addresses and limits of a <see cref="GrpcServer"/> (defaults: docs/spec/api.md, 3.2 and 3.3).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GrpcServerOptions
 {
     /// <summary>The addresses.</summary>

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Microsoft.AspNetCore.Http.Features;
 using Tenet.Rpc.Http;
 using Tenet.Transport.InProcess;
@@ -10,6 +9,7 @@ namespace Tenet.Rpc;
 /// <param name="Url">
 /// <c>http://IP:PORT</c> (port 0 takes a free one; <c>localhost</c> means 127.0.0.1) or <c>unix://PATH</c>; <c>https</c> and <c>unixs</c> for TLS.
 /// </param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RpcListener(string Url)
 {
     /// <summary>Does the TLS handshakes if <see cref="Url"/> uses TLS.</summary>

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Raft;
@@ -22,6 +21,7 @@ namespace Tenet.Server;
 /// One member of a cluster: its loops, its state, its services. Nothing is acknowledged before its log entry is synced and applied.
 /// A failed sync, a failed apply or a broken invariant stops the member with one clear line, never the process.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Member : IAsyncDisposable
 {
     private readonly MemberEngine _engine;

@@ -10,6 +10,7 @@ using Tenet.State.Watch;
 namespace Tenet.Server.Services;
 
 /// <summary>The method table: every call that a member answers, behind the checks that all calls share.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ServiceMethods
 {
     /// <summary>The rows for one member, for the transport.</summary>

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Tenet.Foundation;
 using Tenet.Foundation.Metrics;
 using Tenet.Server.Apply;
 using Tenet.Server.Messages;
@@ -28,6 +29,9 @@ internal static class StateGauges
         registry.Gauge("tenet_quota_used_bytes", "What counts towards the quota: the size of the backend, or with --quota-mode=in-use without free pages.", () => data.Quota.UsedBytes);
         registry.Gauges("etcd_server_id", "1 for this member's id, in hexadecimal.", "server_id").With(member.MemberId.ToString()).Set(1);
         registry.Gauges("etcd_server_version", "1 for the version of this server.", "server_version").With(MemberOptions.ServerVersion).Set(1);
+        registry.Gauges("tenet_build_info", "1 for Tenet's own version, the version of etcd that it speaks, and the commit.", "version", "etcd_version", "commit")
+            .With(ProductVersion.Text, MemberOptions.ServerVersion, ProductVersion.Commit)
+            .Set(1);
         registry.Gauges("etcd_server_go_version", "1 for what this server runs on; Go's version in etcd.", "server_go_version").With(RuntimeInformation.FrameworkDescription).Set(1);
         registry.Gauge("etcd_debugging_auth_revision", "The revision of users and roles.", () => data.Auth.Current.Revision);
         registry.Gauge("os_fd_limit", "Files that the process may have open.", ProcessMetrics.OpenFilesMax);

@@ -6,6 +6,7 @@ namespace Tenet.Transport;
 /// Makes the system close connections whose other end is gone. By default it keeps them for a quarter of an hour and probes at growing
 /// intervals.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class DeadConnections
 {
     // Constants of the operating systems, which have no names in .NET.
@@ -32,6 +33,18 @@ public static class DeadConnections
         else if (OperatingSystem.IsMacOS())
             socket.SetRawSocketOption(TcpLevel, MacConnectionDropTime, BitConverter.GetBytes(seconds));
         else if (OperatingSystem.IsWindows())
+            LimitRetransmissionOnWindows(socket, seconds);
+    }
+
+    private static void LimitRetransmissionOnWindows(Socket socket, int seconds)
+    {
+        try
+        {
             socket.SetRawSocketOption(TcpLevel, WindowsMaxRetransmissionTime, BitConverter.GetBytes(seconds));
+        }
+        catch (SocketException failure) when (failure.SocketErrorCode == SocketError.ProtocolOption)
+        {
+            // wine lacks the option. The keep-alive probes still end a silent connection.
+        }
     }
 }

@@ -9,6 +9,7 @@ namespace Tenet.Transport;
 /// </summary>
 /// <param name="log">Receives the lines.</param>
 /// <param name="door">A prefix for each line, which names the listener.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class KestrelLog(ILog log, string door) : ILoggerFactory, ILogger
 {
     /// <inheritdoc/>

@@ -3,6 +3,7 @@ using Tenet.Foundation.Files;
 namespace Tenet.Wal;
 
 /// <summary>Deletes the oldest of numbered files (docs/spec/storage.md, 1.2). The owner decides when.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class FilePurger
 {
     /// <summary>Deletes all but the newest files with the given suffix, oldest first. Names are in the order of age.</summary>

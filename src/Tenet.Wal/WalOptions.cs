@@ -3,6 +3,7 @@ using Tenet.Foundation.Logging;
 namespace Tenet.Wal;
 
 /// <summary>Options of a write-ahead log. The defaults are etcd's.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WalOptions
 {
     /// <summary>

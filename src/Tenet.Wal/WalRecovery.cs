@@ -3,6 +3,7 @@ using Tenet.Raft;
 namespace Tenet.Wal;
 
 /// <summary>The content of a log that was opened.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class WalRecovery
 {
     internal WalRecovery(WriteAheadLog log, LogContents contents, bool repaired)

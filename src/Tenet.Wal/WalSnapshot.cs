@@ -6,6 +6,7 @@ namespace Tenet.Wal;
 /// <param name="Index">The last index that the snapshot contains; 0 in the first record of each log.</param>
 /// <param name="Term">The term of the entry at that index.</param>
 /// <param name="ConfState">The configuration at that index; null at index 0 and in records of etcd 3.4 and older.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WalSnapshot(ulong Index, ulong Term, ConfState? ConfState)
 {
     /// <summary>The start of each log.</summary>

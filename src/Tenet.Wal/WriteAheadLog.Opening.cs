@@ -59,9 +59,13 @@ public sealed partial class WriteAheadLog
             log._hasUnsyncedBytes = false;
             files.SyncDirectory(building);
             files.DeleteDirectory(directory);
+            // Windows does not rename a directory that has an open file.
+            bool reopens = OperatingSystem.IsWindows();
+            if (reopens)
+                log.Dispose();
             files.Rename(building, directory);
             SyncParent(files, directory, options);
-            return log;
+            return reopens ? Open(files, directory, WalSnapshot.Beginning, options).Log : log;
         }
         catch
         {

@@ -15,6 +15,7 @@ namespace Tenet.Wal;
 /// Only one thread at a time may use it, except for <see cref="PrepareNextSegment"/>. After a failed write or sync it refuses all further
 /// operations, because the content of the disk is unknown until the log is opened again.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class WriteAheadLog : IDisposable
 {
     // A new commit index alone is kept in memory until the next record; more than this is written without a sync.

@@ -55,6 +55,15 @@ public sealed class SrvRecordsTests
         Assert.Equal((2, 2), (first.AskedNames.Count, second.AskedNames.Count));
     }
 
+    [Fact]
+    public void Settings_that_cannot_be_read_count_as_empty()
+    {
+        using TemporaryDirectory directory = new();
+        // The lock keeps out root too.
+        using FileStream locked = new(directory["resolv.conf"], FileMode.Create, FileAccess.Write, FileShare.None);
+        Assert.Equal("127.0.0.1:53", Assert.Single(ResolverSettings.OfSystem(locked.Name).Servers).ToString());
+    }
+
     [Theory]
     [InlineData("", "x.example", "x.example.")]
     [InlineData("search a.org b.org.", "x", "x.a.org. x.b.org. x.")]

@@ -78,7 +78,9 @@ public sealed class ServedConsoleTests : IDisposable
         await using ServedConsole console = new([.. flags, "--cluster-name=live \"1\"", .. byCertificate ? (string[])[] : ["--user=root:secret"]]);
         string root = new Uri(console.Url).GetLeftPart(UriPartial.Authority);
         Assert.StartsWith("{\"header\"", await PostAsync(console.Url, "v3/kv/range", KeyA), StringComparison.Ordinal);
-        Assert.Equal("{\"name\":\"live \\u00221\\u0022\",\"server\":\"tenetctl\",\"user\":\"root\"}", await _http.GetStringAsync(new Uri(console.Url + "/console/about")));
+        Assert.Equal(
+            $"{{\"name\":\"live \\u00221\\u0022\",\"server\":\"tenetctl\",\"user\":\"root\",\"version\":\"{Foundation.ProductVersion.Text}\"}}",
+            await _http.GetStringAsync(new Uri(console.Url + "/console/about")));
         Assert.Contains("user name is empty", await PostAsync(root, "v3/kv/range", KeyA), StringComparison.Ordinal);
         Assert.Contains("\"user\":\"\"", await _http.GetStringAsync(new Uri(root + "/console/about")), StringComparison.Ordinal);
 

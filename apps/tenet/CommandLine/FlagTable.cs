@@ -211,7 +211,7 @@ internal static class FlagTable
     private static Flag[] Unsafe() =>
     [
         new("force-new-cluster", Switch, "false", "Turn this member into a new cluster with one member, keeping its data. For recovery after a lost quorum."),
-        new("unsafe-no-fsync", Switch, "false", "Never sync files to disk. A power failure then loses acknowledged writes."),
+        new("unsafe-no-fsync", Switch, "false", "Never fsync files. A power failure then loses acknowledged writes."),
     ];
 
     private static Flag[] Other() =>

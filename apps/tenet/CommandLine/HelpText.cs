@@ -14,6 +14,12 @@ internal static class HelpText
           tenet --config-file <path>
             Start a member that is configured by a file, YAML or JSON. All other flags and environment variables are ignored.
 
+          tenet grpc-proxy start [flags]
+            Run the gRPC proxy.
+
+          tenet gateway start [flags]
+            Run the TCP gateway.
+
           tenet --version
             Show the version.
 

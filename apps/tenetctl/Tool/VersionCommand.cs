@@ -5,7 +5,7 @@ namespace Tenet.Ctl.Tool;
 /// <summary><c>version</c>, in the format that scripts parse.</summary>
 internal static class VersionCommand
 {
-    private const string Version = "3.7.1";
+    public const string Version = "3.7.1";
     private const string ApiVersion = "3.7";
 
     public static Command Create() => new("version", $"Prints the version of {CommandTree.Name}")

@@ -1,6 +1,7 @@
 using Tenet.CommandLine;
 using Tenet.Foundation.Files;
 using Tenet.Offline.Commands;
+using Tenet.Server;
 using Tenet.Utl.Backups;
 
 namespace Tenet.Utl.Commands;
@@ -26,7 +27,7 @@ internal static class CommandTree
             SpaceCommand.Create(files, globals),
             VersionCommand.Create(),
             CompletionCommand.Create(Name));
-        return new CommandProgram(root) { DescribesInHelp = false };
+        return new CommandProgram(root) { DescribesInHelp = false, EtcdVersion = MemberOptions.ServerVersion };
     }
 
     private static Command Snapshot(IFileSystem files, GlobalFlags globals) => new Command("snapshot <subcommand>", "Manages etcd node snapshots").Add(

@@ -9,6 +9,7 @@ namespace Tenet.Bolt.Inspection;
 /// Reads a database file page by page to find damage: without a lock or a transaction, and even if a transaction could not begin. Only the
 /// header of a page decides what is read.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BoltFile : IDisposable
 {
     private const int SmallestPage = 1024;

@@ -15,6 +15,7 @@ namespace Tenet.Bolt.Inspection;
 /// <param name="TxId">The transaction that committed this state.</param>
 /// <param name="Checksum">The checksum of everything before it.</param>
 /// <param name="Defect">The reason why the page cannot be used; null if it is valid.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BoltMetaPage(
     ulong Page,
     uint Magic,

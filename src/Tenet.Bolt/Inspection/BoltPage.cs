@@ -3,6 +3,7 @@ using Tenet.Bolt.Pages;
 namespace Tenet.Bolt.Inspection;
 
 /// <summary>A page of the file with its continuation pages.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BoltPage
 {
     private readonly PageHeader _header;

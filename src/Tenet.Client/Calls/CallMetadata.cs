@@ -9,7 +9,7 @@ internal static class CallMetadata
 
     public const string TokenName = "token";
 
-    public const string UserAgent = "tenet-client/3.7.1";
+    public static readonly string UserAgent = $"tenet-client/{Foundation.ProductVersion.Text}";
 
     /// <summary>Makes a member refuse the call, or end the stream, while it has no leader.</summary>
     public static KeyValuePair<string, string> RequireLeader { get; } = new("hasleader", "true");

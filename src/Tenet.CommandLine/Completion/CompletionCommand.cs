@@ -3,6 +3,7 @@ namespace Tenet.CommandLine;
 /// <summary>
 /// The command <c>completion bash|zsh|fish|powershell</c>: writes a script that lets the shell complete words with this tool.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class CompletionCommand
 {
     private static readonly string[] Shells = ["bash", "zsh", "fish", "powershell"];

@@ -5,6 +5,7 @@ namespace Tenet.CommandLine;
 /// <summary>
 /// Sets flags from environment variables: <c>--dial-timeout</c> from <c>PREFIX_DIAL_TIMEOUT</c>. Setting both is an error.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class EnvironmentFlags
 {
     /// <summary>Gets the name of a flag's variable.</summary>

@@ -1,6 +1,7 @@
 namespace Tenet.CommandLine;
 
 /// <summary>A command line flag.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class Flag
 {
     private protected Flag(string name, char? shorthand, string usage)

@@ -1,6 +1,7 @@
 namespace Tenet.CommandLine;
 
 /// <summary>A set of flags. The methods that add a flag return it, and its value is in the flag.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FlagSet
 {
     private readonly List<Flag> _flags = [];

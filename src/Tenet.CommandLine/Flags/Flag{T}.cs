@@ -1,6 +1,7 @@
 namespace Tenet.CommandLine;
 
 /// <summary>A flag with a value.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Flag<T> : Flag
 {
     private readonly FlagKind<T> _kind;

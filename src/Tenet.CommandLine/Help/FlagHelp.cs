@@ -1,6 +1,7 @@
 namespace Tenet.CommandLine;
 
 /// <summary>Formats flags as in the help, for commands that show some of them.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class FlagHelp
 {
     /// <summary>Formats one line for each flag, ordered by name, including hidden ones.</summary>

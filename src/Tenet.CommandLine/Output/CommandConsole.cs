@@ -1,6 +1,7 @@
 namespace Tenet.CommandLine;
 
 /// <summary>The input and output streams of a command: those of the process, or those of a test.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CommandConsole(Stream input, Stream output, Stream error)
 {
     /// <summary>Gets the streams of the process.</summary>

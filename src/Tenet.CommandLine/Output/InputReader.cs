@@ -3,6 +3,7 @@ using System.Buffers;
 namespace Tenet.CommandLine;
 
 /// <summary>Reads lines or the whole input. Bytes that are not UTF-8 are kept without loss (<see cref="RawText"/>).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class InputReader(Stream stream)
 {
     private const int BufferSize = 4096;

@@ -6,6 +6,7 @@ namespace Tenet.CommandLine;
 /// <summary>
 /// Writes text and bytes to a stream; keys and values are written unchanged. The output is buffered: flush it if a reader waits for it.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class OutputWriter(Stream stream)
 {
     private const int BufferSize = 32 * 1024;

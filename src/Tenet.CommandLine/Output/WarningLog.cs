@@ -3,6 +3,7 @@ using System.Globalization;
 namespace Tenet.CommandLine;
 
 /// <summary>Writes log lines of a tool as JSON to standard error, in the format of etcd's tools.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class WarningLog(OutputWriter output, string logger = "")
 {
     /// <summary>Writes a line.</summary>

@@ -1,6 +1,7 @@
 namespace Tenet.CommandLine;
 
 /// <summary>Describes file errors with the texts of Go and the operating system. The runtime's own texts name its classes.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class FileProblem
 {
     /// <summary>Gets the text for the user.</summary>

@@ -7,6 +7,7 @@ namespace Tenet.CommandLine;
 /// Writes compact JSON with the same bytes as Go's encoder: without white space, with <c>&lt; &gt; &amp;</c> escaped, and lower-case
 /// escapes.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GoJsonWriter
 {
     private readonly StringBuilder _text = new();

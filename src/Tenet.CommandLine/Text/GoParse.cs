@@ -3,6 +3,7 @@ using System.Numerics;
 namespace Tenet.CommandLine;
 
 /// <summary>Parses whole numbers in a given base, with Go's error texts.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class GoParse
 {
     /// <summary>Parses a number with an optional sign.</summary>

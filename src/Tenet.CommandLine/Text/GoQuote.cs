@@ -4,6 +4,7 @@ using System.Text;
 namespace Tenet.CommandLine;
 
 /// <summary>Quotes text as Go does (<c>%q</c>): unprintable characters and bytes that are not UTF-8 are escaped.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class GoQuote
 {
     /// <summary>Puts a text in double quotes.</summary>

@@ -5,6 +5,7 @@ using System.Text;
 namespace Tenet.CommandLine;
 
 /// <summary>Parses quoted text in Go's syntax: double quotes with escapes, or backquotes without.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class GoUnquote
 {
     /// <summary>

@@ -1,6 +1,7 @@
 namespace Tenet.CommandLine;
 
 /// <summary>Gets the arguments of the process without loss.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RawArguments
 {
     /// <summary>

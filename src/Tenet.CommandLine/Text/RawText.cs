@@ -5,6 +5,7 @@ namespace Tenet.CommandLine;
 /// <summary>
 /// Converts bytes to text and back without loss, as <see cref="ByteText"/> does, so that any bytes can be a key in arguments and output.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RawText
 {
     /// <summary>Converts bytes to text.</summary>

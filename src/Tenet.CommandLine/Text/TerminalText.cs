@@ -5,6 +5,7 @@ using System.Text;
 namespace Tenet.CommandLine;
 
 /// <summary>Makes untrusted text, such as a server's response, safe for a terminal.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class TerminalText
 {
     private static readonly SearchValues<char> Commands =

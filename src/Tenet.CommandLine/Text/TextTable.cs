@@ -3,6 +3,7 @@ using System.Text;
 namespace Tenet.CommandLine;
 
 /// <summary>Formats a table with a frame, centred headings in capitals, and right-aligned cells.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class TextTable
 {
     /// <summary>Formats a table.</summary>

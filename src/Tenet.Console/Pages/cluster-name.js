@@ -1,9 +1,9 @@
 // Which cluster this page belongs to. Two consoles look alike, so every screen and every dialog that destroys something says it.
 
-/** @typedef {{ name: string, server: string, user: string }} About */
+/** @typedef {{ name: string, server: string, user: string, version: string }} About */
 
 /** @type {About} */
-let about = { name: '', server: '', user: '' };
+let about = { name: '', server: '', user: '', version: '' };
 let id = '';
 let address = location.host + location.pathname.replace(/\/$/, '');
 

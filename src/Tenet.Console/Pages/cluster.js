@@ -58,7 +58,7 @@ class ClusterView {
 
   #showMembers(all) {
     const newest = Math.max(...all.map(member => Number(member.status?.raftAppliedIndex ?? 0)));
-    repaint(this.#members, table(['Member', 'Role', 'Version', 'Database', 'Behind', 'Addresses for clients', ''], all.map(member => {
+    repaint(this.#members, table(['Member', 'Role', 'etcd API', 'Database', 'Behind', 'Addresses for clients', ''], all.map(member => {
       const { status } = member;
       const quota = Number(status?.dbSizeQuota ?? 0);
       const isLeader = this.#leader === member.ID;

@@ -34,7 +34,7 @@ export function enter(title) {
 
 function paint() {
   const survey = latestSurvey();
-  const { id, address } = clusterFacts();
+  const { id, address, server, version } = clusterFacts();
   // Tabs cut a title at its end.
   document.title = `${clusterName()} · ${section} · Tenet`;
   // A dialog may have been opened before the cluster's ID was known.
@@ -52,7 +52,9 @@ function paint() {
   health.textContent = worst.title + (others.length > 0 ? ` +${others.length}` : '');
 
   const own = survey?.members.find(member => member.isOwn);
-  const facts = own?.status ? [`revision ${number(own.status.header.revision)}`, `version ${own.status.version}`] : [];
+  const facts = own?.status ? [`revision ${number(own.status.header.revision)}`, `etcd API ${own.status.version}`] : [];
+  // Behind tenetctl, the members may have another version than the page's server, or be etcd.
+  if (version) facts.push(`${server === 'tenetctl' ? 'tenetctl' : 'Tenet'} ${version}`);
   memberFacts.replaceChildren(...[...own ? [`member ${own.title}`] : [], ...facts].map(text => h('small', {}, text)));
 }
 

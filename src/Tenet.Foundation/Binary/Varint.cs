@@ -3,6 +3,7 @@ using System.Numerics;
 namespace Tenet.Foundation.Binary;
 
 /// <summary>Reads and writes protobuf's variable-length integers: seven bits per byte, the lowest first.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Varint
 {
     /// <summary>The largest encoded size.</summary>

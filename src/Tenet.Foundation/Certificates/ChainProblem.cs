@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace Tenet.Foundation.Certificates;
 
 /// <summary>Describes why a certificate is not trusted, with Go's texts.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ChainProblem
 {
     private const string Instant = "yyyy-MM-ddTHH:mm:ssZ";

@@ -5,6 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace Tenet.Foundation.Certificates;
 
 /// <summary>Reads a certificate, its intermediate certificates and its key from PEM text.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class PemKeyPair
 {
     private const string Ed25519 = "1.3.101.112";

@@ -7,6 +7,7 @@ namespace Tenet.Foundation.Checksums;
 /// <summary>
 /// CRC-32C (Castagnoli), used by the write-ahead log, snapshot files and hashes of the store (docs/spec/storage.md, conventions).
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Crc32C
 {
     /// <summary>Three lanes of this length cover nearly all of a database page.</summary>

@@ -1,6 +1,7 @@
 namespace Tenet.Foundation.Checksums;
 
 /// <summary>FNV-1a with 64 bits, the checksum of a db file's meta page (docs/spec/storage.md, 4.2).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Fnv1a64
 {
     private const ulong OffsetBasis = 0xcbf29ce484222325;

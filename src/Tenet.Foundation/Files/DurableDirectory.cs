@@ -1,6 +1,7 @@
 namespace Tenet.Foundation.Files;
 
 /// <summary>Creates directories that survive a power failure.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class DurableDirectory
 {
     /// <summary>

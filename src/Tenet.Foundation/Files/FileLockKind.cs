@@ -4,6 +4,7 @@ namespace Tenet.Foundation.Files;
 /// The kind of a file lock. Locks of different kinds do not exclude each other, so each file is always locked with the same kind
 /// (docs/spec/storage.md, 1.1).
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum FileLockKind
 {
     /// <summary>Open-file-description lock over the whole file: segments of the write-ahead log.</summary>

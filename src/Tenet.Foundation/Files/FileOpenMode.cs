@@ -1,6 +1,7 @@
 namespace Tenet.Foundation.Files;
 
 /// <summary>What to do if the file exists or is missing.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum FileOpenMode
 {
     /// <summary>It must exist.</summary>

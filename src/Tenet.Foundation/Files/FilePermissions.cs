@@ -1,6 +1,7 @@
 namespace Tenet.Foundation.Files;
 
 /// <summary>Permission bits for files that a member creates.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class FilePermissions
 {
     /// <summary>0600: the owner reads and writes.</summary>

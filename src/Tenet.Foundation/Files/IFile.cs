@@ -1,6 +1,7 @@
 namespace Tenet.Foundation.Files;
 
 /// <summary>An open file, addressed by offset. Safe for concurrent reads; writes and length changes have one caller at a time.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IFile : IDisposable
 {
     /// <summary>The path with which it was opened.</summary>

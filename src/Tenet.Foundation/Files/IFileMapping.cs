@@ -4,6 +4,7 @@ namespace Tenet.Foundation.Files;
 /// A read-only view of a file, in which later writes are visible. It is valid until disposed: code that returns spans of it must keep it
 /// alive.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IFileMapping : IDisposable
 {
     /// <summary>The mapped length in bytes, which may exceed the file's.</summary>

@@ -7,6 +7,7 @@ namespace Tenet.Foundation.Files;
 /// Failures are <see cref="IOException"/> (<see cref="FileNotFoundException"/> and <see cref="DirectoryNotFoundException"/> if something is
 /// missing) and <see cref="UnauthorizedAccessException"/>. A new name is durable only after <see cref="SyncDirectory"/> of its parent.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IFileSystem
 {
     /// <summary>Opens a file.</summary>

@@ -2,7 +2,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Tenet.Foundation.Files;
 
-internal sealed class OsFile(SafeFileHandle handle, string path) : IFile
+internal sealed class OsFile(SafeFileHandle handle, string path, FileAccess access) : IFile
 {
     public string Path => path;
 
@@ -43,7 +43,7 @@ internal sealed class OsFile(SafeFileHandle handle, string path) : IFile
         return kind == FileLockKind.Flock ? Posix.TryFlock(handle, exclusive, path) : Posix.TryOfdLock(handle, exclusive, path);
     }
 
-    public IFileMapping Map(long capacity) => new OsFileMapping(handle, capacity, path);
+    public IFileMapping Map(long capacity) => new OsFileMapping(handle, capacity, path, canGrow: access != FileAccess.Read);
 
     public void Dispose() => handle.Dispose();
 }

@@ -13,12 +13,12 @@ internal sealed unsafe class OsFileMapping : IFileMapping
     private readonly MemoryMappedViewAccessor? _windowsView;
     private byte* _start;
 
-    public OsFileMapping(SafeFileHandle file, long capacity, string path)
+    public OsFileMapping(SafeFileHandle file, long capacity, string path, bool canGrow)
     {
         _path = path;
         Capacity = capacity;
         if (OperatingSystem.IsWindows())
-            (_windowsView, Capacity) = MapOnWindows(file, capacity);
+            (_windowsView, Capacity) = MapOnWindows(file, canGrow ? capacity : 0);
         else
             _start = Posix.Map(file, capacity, path);
     }
@@ -51,16 +51,8 @@ internal sealed unsafe class OsFileMapping : IFileMapping
     private (MemoryMappedViewAccessor View, long Capacity) MapOnWindows(SafeFileHandle file, long capacity)
     {
         long length = RandomAccess.GetLength(file);
-        try
-        {
-            if (length < capacity)
-                RandomAccess.SetLength(file, length = capacity);
-        }
-        catch (UnauthorizedAccessException)
-        {
-            length = RandomAccess.GetLength(file);
-        }
-
+        if (length < capacity)
+            RandomAccess.SetLength(file, length = capacity);
         using var section = MemoryMappedFile.CreateFromFile(file, mapName: null, capacity: 0, MemoryMappedFileAccess.Read, HandleInheritability.None, leaveOpen: true);
         MemoryMappedViewAccessor view = section.CreateViewAccessor(0, 0, MemoryMappedFileAccess.Read);
         view.SafeMemoryMappedViewHandle.AcquirePointer(ref _start);

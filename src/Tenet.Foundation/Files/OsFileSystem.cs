@@ -3,6 +3,7 @@ using System.IO.Enumeration;
 namespace Tenet.Foundation.Files;
 
 /// <summary>The file system of the machine.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class OsFileSystem : IFileSystem
 {
     /// <summary>The one instance; it holds no state.</summary>
@@ -16,7 +17,7 @@ public sealed class OsFileSystem : IFileSystem
     public IFile Open(string path, FileOpenMode mode, FileAccess access, UnixFileMode permissions = FilePermissions.Private)
     {
         if (OperatingSystem.IsLinux())
-            return new OsFile(Posix.Open(path, mode, access, permissions), path);
+            return new OsFile(Posix.Open(path, mode, access, permissions), path, access);
 
         FileStreamOptions options = new()
         {
@@ -35,7 +36,7 @@ public sealed class OsFileSystem : IFileSystem
         if (mode != FileOpenMode.Existing && !OperatingSystem.IsWindows())
             options.UnixCreateMode = permissions;
         FileStream stream = new(path, options);
-        return new OsFile(stream.SafeFileHandle, path);
+        return new OsFile(stream.SafeFileHandle, path, access);
     }
 
     IEnumerable<string> IFileSystem.List(string directory, string prefix) =>

@@ -3,6 +3,7 @@ using System.Globalization;
 namespace Tenet.Foundation.Logging;
 
 /// <summary>Formats durations as Go does (<c>1h2m3s</c>, <c>1.5s</c>, <c>814.3µs</c>), as in etcd's log lines.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class GoDuration
 {
     /// <summary>Formats a duration.</summary>

@@ -3,6 +3,7 @@ using System.Globalization;
 namespace Tenet.Foundation.Logging;
 
 /// <summary>Parses durations in Go's format: <c>1h30m</c>, <c>100ms</c>, <c>1.5s</c>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class GoDurationReader
 {
     private static readonly (string Unit, decimal Nanoseconds)[] Units =

@@ -1,6 +1,7 @@
 namespace Tenet.Foundation.Logging;
 
 /// <summary>A log that drops all lines.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NoLog : ILog
 {
     /// <summary>The one instance; it holds no state.</summary>

@@ -7,6 +7,8 @@ internal sealed class ComputedFamily(string name, string help, MetricKind kind, 
 {
     private readonly byte[] _header = ExpositionWriter.HeaderOf(name, help, kind);
 
+    public MetricDescription Description => new(name, help, kind, [label]);
+
     public void WriteText(ref ExpositionWriter writer)
     {
         (string Label, double Value)[] series = [.. read().OrderBy(static one => one.Label, StringComparer.Ordinal)];

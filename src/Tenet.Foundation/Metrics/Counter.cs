@@ -1,6 +1,7 @@
 namespace Tenet.Foundation.Metrics;
 
 /// <summary>A number that only grows. Thread-safe; an increment is one interlocked instruction on a cell of the current processor.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Counter : Metric
 {
     private readonly Func<double>? _read;

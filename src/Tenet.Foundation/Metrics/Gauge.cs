@@ -3,6 +3,7 @@ namespace Tenet.Foundation.Metrics;
 /// <summary>
 /// A number that goes up and down. Its owner sets it, or it is read from its owner when the page is written. Thread-safe.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Gauge : Metric
 {
     private readonly Func<double>? _read;

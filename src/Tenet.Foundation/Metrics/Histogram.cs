@@ -6,6 +6,7 @@ namespace Tenet.Foundation.Metrics;
 /// Counts observations in fixed buckets with inclusive upper bounds. Thread-safe without a lock; therefore a page may show an observation
 /// in a bucket before it is in the sum.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Histogram : Metric
 {
     private readonly double[] _bounds;

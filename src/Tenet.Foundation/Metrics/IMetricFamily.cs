@@ -3,6 +3,8 @@ namespace Tenet.Foundation.Metrics;
 /// <summary>A metric family, for the registry.</summary>
 internal interface IMetricFamily
 {
+    MetricDescription Description { get; }
+
     /// <summary>Writes the header and all samples. Writes nothing if there is no series.</summary>
     void WriteText(ref ExpositionWriter writer);
 
@@ -11,3 +13,6 @@ internal interface IMetricFamily
     /// <param name="beforeReading">Called before the values are collected.</param>
     void Publish(System.Diagnostics.Metrics.Meter meter, Action beforeReading);
 }
+
+/// <summary>What the reference says about a family.</summary>
+internal sealed record MetricDescription(string Name, string Help, MetricKind Kind, IReadOnlyList<string> Labels);

@@ -1,6 +1,7 @@
 namespace Tenet.Foundation.Metrics;
 
 /// <summary>One series (for a histogram: one group of series) of a family.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class Metric
 {
     private protected Metric()

@@ -4,6 +4,7 @@ namespace Tenet.Foundation.Metrics;
 
 /// <summary>Metrics with one name and different label values. Finding a series takes no lock; adding one does.</summary>
 /// <typeparam name="T">The kind of metric.</typeparam>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MetricFamily<T> : IMetricFamily
     where T : Metric
 {
@@ -30,6 +31,8 @@ public sealed class MetricFamily<T> : IMetricFamily
 
     /// <summary>The family's name.</summary>
     public string Name { get; }
+
+    MetricDescription IMetricFamily.Description => new(Name, _help, _kind, _labelNames);
 
     /// <summary>
     /// Gets or adds the series with these label values (in the order of the label names). It is on the page from then on. Keep the result

@@ -6,6 +6,7 @@ namespace Tenet.Foundation.Metrics;
 /// The metrics of a member and the page that shows them (docs/spec/api.md, 7). Each member has its own registry, so that a process can run
 /// several. Each name can be registered once.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MetricRegistry
 {
     private readonly Lock _lock = new();
@@ -110,6 +111,13 @@ public sealed class MetricRegistry
     /// <summary>Registers counters or gauges with one label, whose series come and go.</summary>
     internal void Computed(string name, string help, MetricKind kind, string label, Func<IEnumerable<(string Label, double Value)>> read) =>
         Add(name, new ComputedFamily(name, help, kind, label, read));
+
+    /// <summary>Lists all families by name, also those that have no series yet.</summary>
+    internal MetricDescription[] Describe()
+    {
+        lock (_lock)
+            return [.. _families.Values.Select(static family => family.Description)];
+    }
 
     private void Prepare()
     {

@@ -4,6 +4,7 @@ using System.Globalization;
 namespace Tenet.Foundation.Metrics;
 
 /// <summary>The process_* families, read from the operating system when the page is written.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ProcessMetrics
 {
     /// <summary>Registers the families with <paramref name="registry"/>.</summary>
@@ -11,7 +12,7 @@ public static class ProcessMetrics
     {
         registry.Counter(
             "process_cpu_seconds_total",
-            "Processor time used, in seconds.",
+            "CPU time used, in seconds.",
             static () => Environment.CpuUsage.TotalTime.TotalSeconds);
         registry.Gauge("process_max_fds", "Files that the process may have open.", OpenFilesMax);
         registry.Counter("process_network_receive_bytes_total", "Bytes received over IP in the process's network namespace.", static () => NetworkBytes("InOctets"));

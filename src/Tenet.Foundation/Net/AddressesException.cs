@@ -7,6 +7,7 @@ namespace Tenet.Foundation.Net;
 /// <param name="endPoint">The address that failed first.</param>
 /// <param name="failure">Its failure.</param>
 /// <param name="allRefused">True if all usable addresses refused the connection.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class AddressesException(IPEndPoint endPoint, SocketException failure, bool allRefused) : SocketException((int)failure.SocketErrorCode, failure.Message)
 {
     /// <summary>The address that failed first.</summary>

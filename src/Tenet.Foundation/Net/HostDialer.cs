@@ -14,6 +14,7 @@ namespace Tenet.Foundation.Net;
 /// </param>
 /// <param name="resolve">Resolves a host name and may block; null uses the system's resolver.</param>
 /// <param name="clock">Measures the delay between two addresses; null uses the system's clock.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HostDialer(Func<AddressFamily, Socket> create, Func<string, IPAddress[]>? resolve = null, TimeProvider? clock = null)
 {
     /// <summary>The time until the next address is tried in parallel, as RFC 8305 recommends.</summary>

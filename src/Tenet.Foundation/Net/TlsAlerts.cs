@@ -7,6 +7,7 @@ namespace Tenet.Foundation.Net;
 /// Finds the TLS alert with which the other side refused a connection. The runtime has it only in exception texts: as a name, or as a
 /// number of OpenSSL.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static partial class TlsAlerts
 {
     /// <summary>The first of OpenSSL's reason codes for alerts.</summary>

@@ -4,6 +4,7 @@ using System.Runtime.InteropServices;
 namespace Tenet.Foundation.Processes;
 
 /// <summary>Information about this process, and its termination by a signal. Does nothing on Windows.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static partial class PosixProcess
 {
     private const string Status = "/proc/self/status";

@@ -6,6 +6,7 @@ namespace Tenet.Foundation.Randomness;
 /// A random number generator with a seed (xoshiro256**, state from SplitMix64). The same seed gives the same numbers on every machine and
 /// with every version of .NET, which System.Random does not guarantee.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SeededRandom
 {
     private ulong _a;

@@ -5,6 +5,7 @@ namespace Tenet.Foundation.Text;
 /// <summary>
 /// Formats byte counts as etcd's log lines do: decimal units, at most two significant digits (<c>20 kB</c>, <c>2.1 GB</c>).
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ByteCounts
 {
     private static readonly string[] Units = ["B", "kB", "MB", "GB", "TB", "PB", "EB"];

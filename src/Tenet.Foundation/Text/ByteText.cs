@@ -9,6 +9,7 @@ namespace Tenet.Foundation.Text;
 /// which valid text never contains. Different bytes therefore give different strings. This is needed because Go strings are bytes, and etcd
 /// accepts any bytes as names and passwords.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ByteText
 {
     private const char EscapeBase = '\uDC00';

@@ -4,6 +4,7 @@ using System.Numerics;
 namespace Tenet.Foundation.Text;
 
 /// <summary>Parses numbers and booleans by the rules of Go's flag package.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class GoNumber
 {
     /// <summary>The error for a text that is not a number or boolean.</summary>

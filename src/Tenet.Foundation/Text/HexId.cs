@@ -3,6 +3,7 @@ using System.Globalization;
 namespace Tenet.Foundation.Text;
 
 /// <summary>The ids of members and clusters as etcd prints them: lower-case hexadecimal without leading zeros.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class HexId
 {
     /// <summary>Formats an id.</summary>

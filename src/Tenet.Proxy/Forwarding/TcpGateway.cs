@@ -12,6 +12,7 @@ namespace Tenet.Proxy.Forwarding;
 /// Forwards TCP connections to servers without reading their content. A server that cannot be reached gets no connections until it is
 /// available again. Broken connections are not restored, because the gateway does not know their state.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TcpGateway : IAsyncDisposable
 {
     private const int BufferBytes = 64 * 1024;

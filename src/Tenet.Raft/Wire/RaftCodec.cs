@@ -5,6 +5,7 @@ namespace Tenet.Raft.Wire;
 /// 3.5 with every field present. Decoded values keep slices of the input, so the input must not be reused. Reading throws
 /// <see cref="RaftWireException"/> for malformed bytes; writing needs a span of at least the encoded size.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static partial class RaftCodec
 {
     /// <summary>Encoded bytes.</summary>

@@ -6,6 +6,7 @@ namespace Tenet.Rpc.Health;
 
 /// <summary>The standard gRPC health service (docs/spec/api.md, 3.6). Only the empty service name is known.</summary>
 /// <param name="admit">Called for each call before it is answered; refuses by throwing, as a learner does. Null admits all.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HealthService(Action<CallContext>? admit = null)
 {
     private readonly Lock _lock = new();

@@ -6,6 +6,7 @@ namespace Tenet.Rpc.Http;
 /// <param name="Status">The HTTP status code.</param>
 /// <param name="ContentType">The content type.</param>
 /// <param name="Body">The whole body.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record EndpointReply(int Status, string ContentType, ReadOnlyMemory<byte> Body)
 {
     /// <summary>The content type of plain text.</summary>

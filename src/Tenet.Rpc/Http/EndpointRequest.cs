@@ -9,6 +9,7 @@ namespace Tenet.Rpc.Http;
 /// <param name="Cancellation">
 /// Fires when the caller has disconnected. Over HTTP/1 it fires a few seconds later, because the caller may have closed only its sending side.
 /// </param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record EndpointRequest(string Method, string Path, string Query, CancellationToken Cancellation)
 {
     /// <summary>Whether the answer may be compressed with gzip.</summary>

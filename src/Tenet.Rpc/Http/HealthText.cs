@@ -3,6 +3,7 @@ using System.Text.Encodings.Web;
 namespace Tenet.Rpc.Http;
 
 /// <summary>The response body of <c>/health</c>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class HealthText
 {
     /// <summary>The JSON text; <paramref name="reason"/> is null if all is well.</summary>

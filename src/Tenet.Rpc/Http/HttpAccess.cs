@@ -9,6 +9,7 @@ namespace Tenet.Rpc.Http;
 /// <summary>The access rules for the pages of a client listener: the host check and the CORS headers (docs/spec/api.md, 4.6).</summary>
 /// <param name="AllowedOrigins">Origins that may read the answers; <c>*</c> is all.</param>
 /// <param name="AllowedHosts">Names under which the member may be addressed; empty or <c>*</c> is all.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HttpAccess(IReadOnlyList<string> AllowedOrigins, IReadOnlyList<string> AllowedHosts)
 {
     /// <summary>etcd's default: access for all.</summary>

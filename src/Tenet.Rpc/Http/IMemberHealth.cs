@@ -3,6 +3,7 @@ using Tenet.Protocol.Etcdserverpb;
 namespace Tenet.Rpc.Http;
 
 /// <summary>The state of the member that the health pages need. Called from any thread.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IMemberHealth
 {
     /// <summary>The kinds of the alarms that are raised, in the order of the alarm list.</summary>

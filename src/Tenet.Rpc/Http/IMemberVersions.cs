@@ -1,6 +1,7 @@
 namespace Tenet.Rpc.Http;
 
 /// <summary>The versions that <c>/version</c> shows.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IMemberVersions
 {
     /// <summary>The version of the program.</summary>

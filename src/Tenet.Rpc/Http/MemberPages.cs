@@ -6,6 +6,7 @@ using Tenet.Protocol.Etcdserverpb;
 namespace Tenet.Rpc.Http;
 
 /// <summary>The member's own pages (docs/spec/api.md, 5.2). They are created once for each member and shared by its listeners.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MemberPages
 {
     private readonly IMemberHealth _health;

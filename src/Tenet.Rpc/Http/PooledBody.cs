@@ -7,6 +7,7 @@ namespace Tenet.Rpc.Http;
 /// A body that is written anew for every request, into pooled pieces. A page of half a megabyte in one array would be on the large object heap, which
 /// only a full collection frees, and so would the smaller arrays that it outgrew.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PooledBody : IBufferWriter<byte>, IDisposable
 {
     private const int PieceLength = 64 * 1024;

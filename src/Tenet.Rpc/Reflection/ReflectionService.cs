@@ -13,6 +13,7 @@ namespace Tenet.Rpc.Reflection;
 /// The standard gRPC reflection service, in both versions that tools use. It lists the services and returns the descriptors of their messages. etcd
 /// does not have it, so it is served only if it is enabled.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ReflectionService
 {
     private static readonly string[] Versions = ["v1", "v1alpha"];

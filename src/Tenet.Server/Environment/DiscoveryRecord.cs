@@ -4,4 +4,5 @@ namespace Tenet.Server.Bootstrap;
 /// <param name="Key">The key.</param>
 /// <param name="Value">Its value.</param>
 /// <param name="CreateRevision">The revision at which the key was created. It gives the order of registration.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DiscoveryRecord(string Key, string Value, long CreateRevision);

@@ -1,6 +1,7 @@
 namespace Tenet.Server.Bootstrap;
 
 /// <summary>A client of the etcd cluster through which founding members discover each other (docs/spec/consensus.md, 6.4).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IDiscoveryClient
 {
     /// <summary>Reads the records with a key prefix, or the record with exactly this key. The read is linearizable.</summary>

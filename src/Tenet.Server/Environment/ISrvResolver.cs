@@ -1,6 +1,7 @@
 namespace Tenet.Server.Bootstrap;
 
 /// <summary>Looks services up in DNS.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ISrvResolver
 {
     /// <summary>The SRV records of a name, most preferred first.</summary>

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Net;
 using Tenet.Archive;
 using Tenet.Foundation.Files;
@@ -12,6 +11,7 @@ using Tenet.State.Mvcc;
 namespace Tenet.Server;
 
 /// <summary>The outside dependencies of a member: disk, clock, log, random numbers, peer transport. A simulation replaces all of them.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public record MemberEnvironment
 {
     /// <summary>The disk.</summary>

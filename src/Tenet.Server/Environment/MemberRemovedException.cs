@@ -1,6 +1,7 @@
 namespace Tenet.Server;
 
 /// <summary>The member was removed from its cluster: it stops, and does not start again from this data directory.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MemberRemovedException : Exception
 {
     /// <summary>etcd's message.</summary>

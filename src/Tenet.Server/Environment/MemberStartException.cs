@@ -1,6 +1,7 @@
 namespace Tenet.Server;
 
 /// <summary>A member cannot start with what it was given. The message is one line for the operator, etcd's where etcd has one.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MemberStartException : Exception
 {
     /// <summary>Creates the exception with a message for the operator.</summary>

@@ -3,6 +3,7 @@ using Tenet.Protocol.Etcdserverpb;
 namespace Tenet.Server;
 
 /// <summary>The status of a member at one moment, for the pages of docs/spec/api.md, 5.2. Reading it needs no consensus.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MemberStatus
 {
     /// <summary>This member.</summary>

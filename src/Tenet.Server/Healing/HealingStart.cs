@@ -1,4 +1,5 @@
 using Tenet.Foundation;
+using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Server.Peers;
 using Tenet.Server.Startup;
@@ -26,6 +27,8 @@ internal sealed class HealingStart(MemberOptions options, MemberEnvironment envi
         DataDirectory.Prepare(options, environment);
         try
         {
+            if (OperatingSystem.IsWindows())
+                FileReplacement.Recover(environment.Files, options.BackendPath);
             return options.SelfHeal && !options.ForceNewCluster ? await ExamineAsync(assemble) : assemble(await recovery.RunAsync());
         }
         catch (CorruptionException) when (options.SelfHeal && options.ForceNewCluster)

@@ -19,6 +19,7 @@ namespace Tenet.Server.Services;
 /// etcdserverpb.Auth (docs/spec/api.md, 2.7). Everything goes through the log, reads too. Passwords do not: they are hashed or compared
 /// here, before the proposal.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class AuthService
 {
     private readonly LocalMember _member;

@@ -16,6 +16,7 @@ using ListedMember = Tenet.Protocol.Etcdserverpb.Member;
 namespace Tenet.Server.Services;
 
 /// <summary>etcdserverpb.Cluster (docs/spec/api.md, 2.5; docs/spec/consensus.md, 6.5): lists and changes the members.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ClusterService
 {
     private readonly LocalMember _member;

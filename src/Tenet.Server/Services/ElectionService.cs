@@ -9,6 +9,7 @@ using Tenet.Server.Services.Recipes;
 namespace Tenet.Server.Services.Elections;
 
 /// <summary>v3electionpb.Election (docs/spec/api.md, 2.8): the candidate with the oldest key leads, and the key's value is its proclamation.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ElectionService
 {
     private readonly Func<CallContext, RecipeCall> _begin;

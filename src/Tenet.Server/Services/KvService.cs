@@ -17,6 +17,7 @@ namespace Tenet.Server.Services;
 
 /// <summary>etcdserverpb.KV (docs/spec/api.md, 2.2). Refusals leave as <see cref="RefusalException"/>.</summary>
 /// <remarks>The public methods give whole responses. Transports call <c>AnswerAsync</c>, which gives a large one as a cursor.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class KvService
 {
     private const string ProcessedByRaft = "process raft request";

@@ -11,6 +11,7 @@ using Tenet.State.Leases;
 namespace Tenet.Server.Services;
 
 /// <summary>etcdserverpb.Lease (docs/spec/api.md, 2.4). Only the leader tracks expiry, so it handles renewals and time-to-live queries.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LeaseService
 {
     /// <summary>About the memory of a lease, and of a key, in a response.</summary>

@@ -11,6 +11,7 @@ namespace Tenet.Server.Services.Locks;
 /// v3lockpb.Lock (docs/spec/api.md, 2.8): the recipe that client libraries follow too, so that both exclude each other. A lock is held as
 /// long as its key is there: until it is unlocked, or its lease ends.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LockService
 {
     private readonly Func<CallContext, RecipeCall> _begin;

@@ -22,6 +22,7 @@ using DowngradeInfo = Tenet.Protocol.Etcdserverpb.DowngradeInfo;
 namespace Tenet.Server.Services;
 
 /// <summary>etcdserverpb.Maintenance (docs/spec/api.md, 2.6). All but alarms concern this member alone.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MaintenanceService
 {
     private const int SnapshotChunkBytes = 32 * 1024;

@@ -16,6 +16,7 @@ using ClusterMember = Tenet.State.Members.ClusterMember;
 namespace Tenet.Server.Peers;
 
 /// <summary>Handles the messages and requests of peers.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeerService : IPeerService
 {
     private readonly LocalMember _member;

@@ -14,6 +14,7 @@ using Tenet.State.Watch;
 namespace Tenet.Server.Services;
 
 /// <summary>etcdserverpb.Watch (docs/spec/api.md, 2.3).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class WatchService
 {
     /// <summary>After so many responses, a stream that goes on as an errand moves to the thread pool.</summary>

@@ -29,7 +29,7 @@ internal sealed class MemberMetrics
         ClusterVersion = registry.Gauges("etcd_cluster_version", "1 for the cluster version in force.", "cluster_version");
         Alarms = registry.Gauges("etcd_debugging_server_alarms", "1 for each alarm that is raised.", "server_id", "alarm_type");
 
-        WalFsync = registry.Histogram("etcd_disk_wal_fsync_duration_seconds", "Time of a sync of the write-ahead log.", FromMillisecond);
+        WalFsync = registry.Histogram("etcd_disk_wal_fsync_duration_seconds", "Time of an fsync of the write-ahead log.", FromMillisecond);
         WalWrite = registry.Histogram("etcd_disk_wal_write_duration_seconds", "Time of a write to the write-ahead log.", FromMillisecond);
         WalBytes = registry.Gauge("etcd_disk_wal_write_bytes_total", "Bytes written to the write-ahead log.");
         BackendCommit = registry.Histogram("etcd_disk_backend_commit_duration_seconds", "Time of a commit of the backend.", FromMillisecond);
@@ -42,13 +42,13 @@ internal sealed class MemberMetrics
         CommitSpill = registry.Histogram(
             "etcd_debugging_disk_backend_commit_spill_duration_seconds", "Time that a commit of the backend divided and placed nodes.", FromMillisecond);
         CommitWrite = registry.Histogram(
-            "etcd_debugging_disk_backend_commit_write_duration_seconds", "Time that a commit of the backend wrote and synced.", FromMillisecond);
+            "etcd_debugging_disk_backend_commit_write_duration_seconds", "Time of the writes and fsyncs of a commit of the backend.", FromMillisecond);
         DefragInFlight = registry.Gauge("etcd_disk_defrag_inflight", "1 while a defragmentation runs.");
-        SnapFsync = registry.Histogram("etcd_snap_fsync_duration_seconds", "Time of a sync of a Raft snapshot file.", FromMillisecond);
+        SnapFsync = registry.Histogram("etcd_snap_fsync_duration_seconds", "Time of an fsync of a Raft snapshot file.", FromMillisecond);
         SnapSave = registry.Histogram("etcd_debugging_snap_save_total_duration_seconds", "Time it took to save a Raft snapshot file.", FromMillisecond);
 
         SnapMarshal = registry.Histogram("etcd_debugging_snap_save_marshalling_duration_seconds", "Time it took to encode a Raft snapshot.", FromMillisecond);
-        ReceivedFsync = registry.Histogram("etcd_snap_db_fsync_duration_seconds", "Time of a sync of a database received from the leader.", FromMillisecond);
+        ReceivedFsync = registry.Histogram("etcd_snap_db_fsync_duration_seconds", "Time of an fsync of a database received from the leader.", FromMillisecond);
         ReceivedSave = registry.Histogram(
             "etcd_snap_db_save_total_duration_seconds", "Time it took to receive and save a database from the leader.", Tenet.Foundation.Metrics.Histogram.ExponentialBounds(0.1, 2, 10));
 

@@ -6,6 +6,7 @@ namespace Tenet.Server.Loops;
 /// One loop of the member without its thread: a bounded piece of work at a time. A <see cref="LoopThread"/> calls it in production;
 /// a simulation calls it in an order of its own.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ITurn
 {
     /// <summary>The loop's name, for thread names and traces.</summary>

@@ -3,6 +3,7 @@ using Tenet.Protocol.Etcdserverpb;
 namespace Tenet.State.Alarms;
 
 /// <summary>An alarm that a member has raised.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Alarm(ulong MemberId, AlarmType Type) : IComparable<Alarm>
 {
     /// <summary>Compares by type, then by member.</summary>

@@ -9,6 +9,7 @@ namespace Tenet.State.Alarms;
 /// <summary>
 /// The alarms of the cluster, stored in bucket <c>alarm</c> (docs/spec/storage.md, 5.5). Changed by the apply thread, read by any thread.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class AlarmStore
 {
     private readonly Backend _backend;

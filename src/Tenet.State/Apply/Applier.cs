@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Google.Protobuf;
 using Tenet.Foundation;
 using Tenet.Protocol.Errors;
@@ -27,6 +26,7 @@ namespace Tenet.State.Apply;
 /// A refusal is a result. An exception means that the member must stop: the entry's effects are incomplete, and the backend must not be committed any more.
 /// </para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Applier
 {
     private static readonly Version CheckpointsStoredFrom = new(3, 6, 0);

@@ -1,6 +1,7 @@
 namespace Tenet.State.Apply;
 
 /// <summary>Options of an applier.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ApplierOptions
 {
     /// <summary>The version of this member. It stops if the cluster version has a later minor version.</summary>

@@ -6,6 +6,7 @@ namespace Tenet.State.Apply;
 
 /// <summary>Actions that an entry requires of the member, besides responding.</summary>
 [Flags]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ApplyEffects
 {
     /// <summary>Nothing.</summary>
@@ -36,6 +37,7 @@ public enum ApplyEffects
 /// <param name="Response">The response. Its header, if there is one, contains only the revision.</param>
 /// <param name="Error">The error. A write that exceeds the quota has both: it was executed, and the client gets the error.</param>
 /// <param name="Effects">The required actions.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ApplyOutcome(IMessage? Response = null, EtcdError? Error = null, ApplyEffects Effects = ApplyEffects.None)
 {
     /// <summary>The records that <see cref="Response"/> still lacks; null if it is complete. Whoever gets the outcome disposes it.</summary>

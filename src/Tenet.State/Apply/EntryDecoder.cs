@@ -13,6 +13,7 @@ namespace Tenet.State.Apply;
 /// Decodes the content of a normal entry (docs/spec/consensus.md, 5.2): nothing, a replicated request, or a v2 request of a member up to
 /// 3.5, alone or inside a replicated request.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class EntryDecoder
 {
     /// <summary>

@@ -8,6 +8,7 @@ namespace Tenet.State.Apply;
 /// Encodes and decodes the most frequent entry: a replicated put without a user. The bytes are the same as those of the generated code for
 /// InternalRaftRequest, which examines thirty fields and copies key and value when reading.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class PutEntry
 {
     private const ulong PutTag = (4 << 3) | 2;

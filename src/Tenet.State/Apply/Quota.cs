@@ -6,6 +6,7 @@ namespace Tenet.State.Apply;
 /// <param name="backend">The backend.</param>
 /// <param name="configuredBytes">The configured size: 0 for <see cref="DefaultBytes"/>, negative for no limit.</param>
 /// <param name="mode">What counts.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Quota(Backend backend, long configuredBytes, QuotaMode mode)
 {
     /// <summary>The default maximum size.</summary>

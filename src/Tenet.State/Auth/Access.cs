@@ -13,6 +13,7 @@ namespace Tenet.State.Auth;
 /// <param name="view">The users and permissions.</param>
 /// <param name="leases">The leases with their keys.</param>
 /// <param name="who">The user.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly struct Access(AuthView view, Lessor leases, AuthIdentity who)
 {
     /// <summary>

@@ -3,6 +3,7 @@ namespace Tenet.State.Auth;
 /// <summary>An authenticated user and the auth revision at which it was authenticated. The default value is no user.</summary>
 /// <param name="User">The user name; null or empty for no user.</param>
 /// <param name="Revision">The auth revision; 0 for no user.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct AuthIdentity(string? User, ulong Revision)
 {
     /// <summary>True if there is no authenticated user.</summary>

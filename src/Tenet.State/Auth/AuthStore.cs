@@ -17,6 +17,7 @@ namespace Tenet.State.Auth;
 /// <c>auth</c>, <c>authUsers</c> and <c>authRoles</c>. Changed by the apply thread, read by any thread. Every successful change increments
 /// the auth revision, except enabling authentication, as in etcd.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class AuthStore
 {
     /// <summary>The bcrypt cost for passwords that are hashed while an entry is applied.</summary>

@@ -8,6 +8,7 @@ namespace Tenet.State.Auth;
 /// The users, roles and permissions at one auth revision. Immutable, so that any thread sees a consistent state without a lock. The
 /// combined permissions of a user are computed when they are first needed.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class AuthView
 {
     /// <summary>The name of the user, and of the role, that has all permissions.</summary>

@@ -88,7 +88,7 @@ public sealed partial class Backend
                 return false;
             ThrowIfFailed();
             defragmentation.CopyRest(_committed);
-            _files.Rename(defragmentation.Copy.Path, _path);
+            FileReplacement.Replace(_files, defragmentation.Copy.Path, _path);
             try
             {
                 // After the rename nothing may be committed to the old file, even if a later step fails. Nothing may be committed to the new file

@@ -1,5 +1,6 @@
 using Tenet.Bolt;
 using Tenet.Foundation;
+using Tenet.Foundation.Files;
 
 namespace Tenet.State.Backends;
 
@@ -54,7 +55,7 @@ public sealed partial class Backend
             _defragmentation = null;
             try
             {
-                _files.Rename(receivedPath, _path);
+                FileReplacement.Replace(_files, receivedPath, _path);
                 _files.SyncDirectory(System.IO.Path.GetDirectoryName(_path)!);
                 BoltDatabase database = BoltDatabase.Open(_files, _path, BoltOptionsOf(_options));
                 _committed.CloseDatabaseWithIt(TakesReplaced);

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using Tenet.Bolt;
 using Tenet.Foundation;
 using Tenet.Foundation.Checksums;
@@ -16,6 +15,7 @@ namespace Tenet.State.Backends;
 /// There are two locks, taken in this order. <c>_commitGate</c> is held during I/O by a thread that commits or replaces the file; reads and
 /// writes do not take it. <c>_gate</c> protects the batches and the reference to the committed state and is never held during I/O.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class Backend : IDisposable
 {
     /// <summary>During a slow commit the next batch may grow to this multiple of its limit.</summary>

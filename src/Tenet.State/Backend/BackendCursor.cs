@@ -7,6 +7,7 @@ namespace Tenet.State.Backends;
 /// Iterates over a bucket in key order: <c>while (cursor.MoveNext()) … cursor.Key, cursor.Value</c>. It must not be used after its read is
 /// disposed.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BackendCursor
 {
     // Newest first: if several sources have a key, the first one counts.

@@ -17,6 +17,7 @@ namespace Tenet.State.Backends;
 /// </para>
 /// <para>Disposing it before the switch changes nothing. After the switch it closes the old file, which may take a while.</para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BackendDefragmentation : IDisposable
 {
     /// <summary>The maximum number of operations left for the switch, which take some milliseconds.</summary>

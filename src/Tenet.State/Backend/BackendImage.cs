@@ -4,6 +4,7 @@ using Tenet.Bolt;
 namespace Tenet.State.Backends;
 
 /// <summary>The content of the database file at one commit (docs/spec/storage.md, 7.1). Later commits do not change it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BackendImage : IDisposable
 {
     private readonly BackendRead _read;

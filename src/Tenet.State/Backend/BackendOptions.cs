@@ -1,6 +1,7 @@
 namespace Tenet.State.Backends;
 
 /// <summary>Options of a backend.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BackendOptions
 {
     /// <summary>The number of operations in the open batch at which <see cref="Backend.WantsCommit"/> becomes true.</summary>

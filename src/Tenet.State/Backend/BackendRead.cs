@@ -7,6 +7,7 @@ namespace Tenet.State.Backends;
 /// A consistent view of the backend: the committed content of the file together with the batches that were not committed at that moment.
 /// Only one thread at a time may use it. Spans are valid until it is disposed.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BackendRead : IDisposable
 {
     // For a revision at most this far ahead, the cursor's next position is tried before a search.

@@ -1,6 +1,7 @@
 namespace Tenet.State.Backends;
 
 /// <summary>The top-level buckets of a db file (docs/spec/storage.md, 5.1). All ten exist after the first start.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum Bucket
 {
     /// <summary><c>alarm</c>.</summary>

@@ -1,6 +1,7 @@
 namespace Tenet.State.Backends;
 
 /// <summary>The keys of bucket <c>meta</c> (docs/spec/storage.md, 5.3).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class MetaKeys
 {
     /// <summary>Index of the last applied entry, 8 bytes big endian.</summary>

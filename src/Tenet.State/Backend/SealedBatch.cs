@@ -3,6 +3,7 @@ using Tenet.Foundation;
 namespace Tenet.State.Backends;
 
 /// <summary>A batch that accepts no more writes and is being committed. Readers see it until its commit is visible.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SealedBatch
 {
     internal SealedBatch(BatchView view, int operations, EntryId lastApplied)

@@ -7,4 +7,5 @@ namespace Tenet.State.Leases;
 /// True if this member measures time. If not, it has lost the leadership in the meantime, and the client gets the error "leader changed".
 /// </param>
 /// <param name="Keys">The attached keys in key order, if they were requested.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LeaseTimeToLive(long RemainingSeconds, long GrantedSeconds, bool Counted, IReadOnlyList<ReadOnlyMemory<byte>> Keys);

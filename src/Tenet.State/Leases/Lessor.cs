@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using Google.Protobuf;
 using Tenet.Foundation;
 using Tenet.Protocol.Calls;
@@ -27,6 +26,7 @@ namespace Tenet.State.Leases;
 /// The lock is a leaf: nothing is called while it is held.
 /// </para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Lessor : ILeaseAttachments
 {
     /// <summary>The maximum time to live in seconds.</summary>

@@ -1,8 +1,7 @@
-using System.ComponentModel;
-
 namespace Tenet.State.Leases;
 
 /// <summary>Options for leases (docs/spec/api.md, 2.4).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LessorOptions
 {
     /// <summary>

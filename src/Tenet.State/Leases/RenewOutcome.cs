@@ -1,6 +1,7 @@
 namespace Tenet.State.Leases;
 
 /// <summary>The status of a renewal.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum RenewStatus
 {
     /// <summary>The lease was renewed.</summary>
@@ -27,4 +28,5 @@ public enum RenewStatus
 /// Completes when an expired lease is revoked or this member no longer measures time. Continuations run on the thread pool, unless <see
 /// cref="LessorOptions.CompleteOnPool"/> is false.
 /// </param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct RenewOutcome(RenewStatus Status, long TtlSeconds = 0, bool CheckpointMustBeCleared = false, Task? Gone = null);

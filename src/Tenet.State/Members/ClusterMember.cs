@@ -8,6 +8,7 @@ namespace Tenet.State.Members;
 /// <param name="IsLearner">True if it is a learner, which has no vote.</param>
 /// <param name="Name">The name; empty until its first start.</param>
 /// <param name="ClientUrls">The URLs for clients; empty until its first start.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClusterMember(ulong Id, IReadOnlyList<string> PeerUrls, bool IsLearner, string Name, IReadOnlyList<string> ClientUrls)
 {
     /// <summary>The member ID as etcd prints it: lower-case hexadecimal without leading zeros.</summary>

@@ -5,6 +5,7 @@ namespace Tenet.State.Members;
 /// <param name="Removed">The IDs of removed members, ascending. They cannot be used again.</param>
 /// <param name="ClusterVersion">The cluster version; null until it has been decided.</param>
 /// <param name="Downgrade">The current downgrade, if there is one.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClusterView(
     IReadOnlyList<ClusterMember> Members,
     IReadOnlyList<ulong> Removed,

@@ -1,6 +1,7 @@
 namespace Tenet.State.Members;
 
 /// <summary>The type of a configuration change, with the numbers of raftpb.ConfChangeType.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum MemberChangeKind
 {
     /// <summary>Adds a voting member, or promotes a learner.</summary>
@@ -20,9 +21,11 @@ public enum MemberChangeKind
 /// <param name="Kind">The type of the change.</param>
 /// <param name="NodeId">The ID of the member.</param>
 /// <param name="Context">The member as JSON; empty for a removal.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MemberChange(MemberChangeKind Kind, ulong NodeId, ReadOnlyMemory<byte> Context);
 
 /// <summary>The context of a configuration change.</summary>
 /// <param name="Member">The member.</param>
 /// <param name="IsPromote">True if the change promotes a learner.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MemberContext(ClusterMember Member, bool IsPromote);

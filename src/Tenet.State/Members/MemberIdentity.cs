@@ -6,6 +6,7 @@ using Tenet.Foundation.Hashes;
 namespace Tenet.State.Members;
 
 /// <summary>Computes the IDs of members and clusters (docs/spec/consensus.md, 6.1). Names do not influence them.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class MemberIdentity
 {
     /// <summary>Computes the ID of a member.</summary>

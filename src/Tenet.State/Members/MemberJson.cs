@@ -4,6 +4,7 @@ using Tenet.Foundation;
 namespace Tenet.State.Members;
 
 /// <summary>Reads and writes the JSON formats of the membership (docs/spec/consensus.md, 6.2; docs/spec/storage.md, 5.7).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class MemberJson
 {
     /// <summary>Writes a member as in bucket <c>members</c> and in the context of a configuration change.</summary>

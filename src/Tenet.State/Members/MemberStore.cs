@@ -10,6 +10,7 @@ namespace Tenet.State.Members;
 /// <c>cluster</c> (docs/spec/storage.md, 5.7; docs/spec/consensus.md, 6.6 and 7). Changed by the apply thread, read by any thread through
 /// <see cref="Current"/>.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MemberStore
 {
     private static readonly byte[] RemovedMark = "removed"u8.ToArray();

@@ -7,6 +7,7 @@ namespace Tenet.State.Members;
 /// The rules for configuration changes and their effects on the membership (docs/spec/consensus.md, 6.6). Pure functions with the same
 /// result on every member.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class MembershipRules
 {
     /// <summary>Checks whether a change can be applied; null if it can. Instead of a refused change, Raft gets an empty one.</summary>

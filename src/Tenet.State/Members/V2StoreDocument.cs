@@ -9,6 +9,7 @@ namespace Tenet.State.Members;
 /// rebuild their membership from it and delete members that it does not contain, so it lists all of them. Indexes are 0 and there is no
 /// event history, which 3.5 accepts.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class V2StoreDocument
 {
     /// <summary>Creates the document for a membership.</summary>

@@ -4,6 +4,7 @@ namespace Tenet.State.Mvcc;
 /// <param name="Hash">The CRC-32C of the records.</param>
 /// <param name="CompactRevision">The compact revision at the time of the hash; −1 if the store was never compacted.</param>
 /// <param name="Revision">The last revision that is included.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HashKvResult(uint Hash, long CompactRevision, long Revision)
 {
     /// <summary>

@@ -1,6 +1,7 @@
 namespace Tenet.State.Mvcc;
 
 /// <summary>The assignment of keys to leases. The store uses it on the apply thread, and while it is restored.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ILeaseAttachments
 {
     /// <summary>True if a lease with this ID exists.</summary>

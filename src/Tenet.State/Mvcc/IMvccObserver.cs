@@ -1,6 +1,7 @@
 namespace Tenet.State.Mvcc;
 
 /// <summary>Receives every write transaction that changed something.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IMvccObserver
 {
     /// <summary>Called on the apply thread, after readers can see the revision.</summary>

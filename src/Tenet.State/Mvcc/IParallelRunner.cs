@@ -1,6 +1,7 @@
 namespace Tenet.State.Mvcc;
 
 /// <summary>Runs independent jobs in parallel. The caller provides the threads; State has none of its own.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IParallelRunner
 {
     /// <summary>The number of jobs that run at the same time; at least 1.</summary>

@@ -10,6 +10,7 @@ namespace Tenet.State.Mvcc;
 /// Executes requests of the KV service (docs/spec/api.md, 2.2) that <see cref="KvValidation"/> has accepted. Response headers contain only
 /// the revision; the server adds the rest.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class KvExecutor
 {
     private readonly MvccStore _store;

@@ -7,6 +7,7 @@ namespace Tenet.State.Mvcc;
 /// <summary>
 /// Checks requests before they are proposed, in etcd's order (docs/spec/api.md, 2.2). Null means that the request is valid.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class KvValidation
 {
     private const long PutOverhead = 256;

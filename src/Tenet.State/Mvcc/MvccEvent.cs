@@ -3,6 +3,7 @@ using Tenet.Protocol.Mvccpb;
 namespace Tenet.State.Mvcc;
 
 /// <summary>A change of a key, in the form that watchers receive. Immutable, so that watchers can share it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MvccEvent
 {
     internal MvccEvent(bool isDelete, Revision revision, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> keyValue, long createRevision)

@@ -13,6 +13,7 @@ namespace Tenet.State.Mvcc;
 /// number of keys at a time and never during I/O; the backend's <c>_gate</c> may be taken under it. A read that needs the index in several
 /// steps pins its revision, so that no compaction prunes what it still has to visit.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class MvccStore : IDisposable
 {
     // The maximum number of keys visited under the lock without a pause: some ten microseconds.

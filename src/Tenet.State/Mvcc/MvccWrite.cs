@@ -7,6 +7,7 @@ namespace Tenet.State.Mvcc;
 /// A write transaction. All its changes have one revision (docs/spec/storage.md, 6.5). It must not fail half-way: an exception stops the
 /// member. Readers see the changes after it has ended, its own reads immediately.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MvccWrite : IDisposable
 {
     /// <summary>A write with more changes passes them to its observer in parts.</summary>

@@ -4,6 +4,7 @@ using Tenet.Protocol.Errors;
 namespace Tenet.State.Mvcc;
 
 /// <summary>The result of a request: a response, or an error that is the same on every member.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Outcome<T>
     where T : class
 {

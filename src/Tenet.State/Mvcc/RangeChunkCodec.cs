@@ -5,6 +5,7 @@ using Tenet.Protocol.Calls;
 namespace Tenet.State.Mvcc;
 
 /// <summary>Encodes a <see cref="RangeResult"/> as a RangeStreamResponse and releases its buffers.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RangeChunkCodec : IMessageCodec<RangeResult>
 {
     private const byte RangeResponseTag = 0x0a;

@@ -5,6 +5,7 @@ using Tenet.Protocol.Etcdserverpb;
 namespace Tenet.State.Mvcc;
 
 /// <summary>A range answered in chunks, all at the revision of the first (docs/spec/api.md, 2.2, RangeStream). One caller at a time.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RangeChunks
 {
     private const long FirstLimit = 10;

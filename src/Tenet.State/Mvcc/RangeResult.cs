@@ -9,6 +9,7 @@ namespace Tenet.State.Mvcc;
 /// The result of a range request, already encoded as in a RangeResponse: stored records are copied into it without parsing. Dispose it to
 /// release its buffers; codecs do that after writing it.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RangeResult : IDisposable
 {
     internal const byte KvTag = 0x12;

@@ -4,6 +4,7 @@ using Tenet.Protocol.Calls;
 namespace Tenet.State.Mvcc;
 
 /// <summary>Encodes a <see cref="RangeResult"/> as a RangeResponse and releases its buffers.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RangeResultCodec : IMessageCodec<RangeResult>
 {
     /// <summary>The one instance; it holds no state.</summary>

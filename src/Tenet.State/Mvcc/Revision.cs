@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 namespace Tenet.State.Mvcc;
 
 /// <summary>A position in the history: the revision of the transaction, and the index of the change within it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Revision(long Main, long Sub) : IComparable<Revision>
 {
     /// <summary>The length of a stored revision, in bytes.</summary>

@@ -1,6 +1,7 @@
 namespace Tenet.State.Mvcc;
 
 /// <summary>Runs the jobs one after another on the caller's thread.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SequentialRunner : IParallelRunner
 {
     /// <summary>The one instance; it holds no state.</summary>

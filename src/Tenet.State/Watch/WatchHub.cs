@@ -24,6 +24,7 @@ namespace Tenet.State.Watch;
 /// order: the hub's lock, then a stream's queue lock.
 /// </para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class WatchHub : IMvccObserver
 {
     /// <summary>The maximum number of different revisions in one catch-up response.</summary>

@@ -1,6 +1,7 @@
 namespace Tenet.State.Watch;
 
 /// <summary>Options of a <see cref="WatchHub"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WatchHubOptions
 {
     /// <summary>The cluster ID for response headers.</summary>

@@ -7,6 +7,7 @@ namespace Tenet.State.Watch;
 /// A response on a watch stream. Its events are encoded and shared with other responses. <see cref="WatchReplyCodec"/> writes it. It is a
 /// value type, so that a thousand watchers of one key need space in their queues, but no objects.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct WatchReply
 {
     /// <summary>The watch ID; −1 for none.</summary>

@@ -10,6 +10,7 @@ namespace Tenet.State.Watch;
 /// Encodes a <see cref="WatchReply"/> as etcdserverpb.WatchResponse with the same bytes as the generated code. The KeyValues of events are
 /// copied as they are stored.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class WatchReplyCodec : IMessageCodec<WatchReply>
 {
     private const byte LengthDelimited = 2;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Threading.Tasks.Sources;
 using Tenet.Foundation;
 using Tenet.Foundation.Threads;
@@ -23,6 +22,7 @@ namespace Tenet.State.Watch;
 /// <see cref="WatchHubOptions.CompleteOnPool"/> and <see cref="OnlySends"/>).
 /// </para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class WatchStream : IDisposable, IValueTaskSource<bool>, IThreadPoolWorkItem, IErrand
 {
     /// <summary>The maximum number of queued responses to requests before the next request is read.</summary>

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Connections;
 namespace Tenet.Transport.InProcess;
 
 /// <summary>A host of an <see cref="InProcessNetwork"/>. It can listen and connect until it is unplugged, which is final.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class InProcessHost : IConnectionListenerFactory
 {
     private readonly InProcessNetwork _network;

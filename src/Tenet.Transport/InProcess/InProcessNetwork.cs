@@ -8,6 +8,7 @@ namespace Tenet.Transport.InProcess;
 /// An in-process network: hosts with addresses, listeners and connections, without sockets. They use the same protocols as on a real
 /// network. The network can be partitioned, and hosts can be unplugged.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class InProcessNetwork
 {
     private readonly Lock _gate = new();

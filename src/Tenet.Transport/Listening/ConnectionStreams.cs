@@ -6,9 +6,11 @@ using Tenet.Transport.Tls;
 namespace Tenet.Transport.Listening;
 
 /// <summary>Gives access to the data of a connection without Kestrel's pipes: directly on the socket, if there is one.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ConnectionStreams
 {
     /// <summary>Gets the stream of a connection, after TLS if it is used. An empty read waits until data has arrived.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static Stream Stream(this ConnectionContext connection) => connection.Features.Get<TlsSession>()?.Stream ?? connection.PlainStream();
 
     /// <summary>Gets the stream of a connection before TLS.</summary>
@@ -20,6 +22,7 @@ public static class ConnectionStreams
     /// <param name="buffer">Receives the bytes.</param>
     /// <param name="cancellation">Stops waiting for the first byte.</param>
     /// <returns>The number of bytes; 0 if the client has closed the connection.</returns>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static async ValueTask<int> PeekAsync(this ConnectionContext connection, Memory<byte> buffer, CancellationToken cancellation)
     {
         if (connection is SocketConnection { SocketPipes: null } socket && connection.Features.Get<TlsSession>() is null)

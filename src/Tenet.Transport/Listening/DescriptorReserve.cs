@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Microsoft.AspNetCore.Connections;
@@ -13,6 +12,7 @@ namespace Tenet.Transport.Listening;
 /// any time, and the runtime ends the process if there is none. The system assigns the lowest free number. So the highest numbers stay free as long
 /// as no connection is accepted that would get one of them. It does not matter what uses the lower numbers.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class DescriptorReserve
 {
     /// <summary>The minimum limit. With fewer descriptors a member could hardly serve clients.</summary>

@@ -8,6 +8,7 @@ namespace Tenet.Transport.Listening;
 /// <param name="EndPoint">The address to bind.</param>
 /// <param name="Url">The original URL.</param>
 /// <param name="Secure">True if the scheme requires TLS.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ListenAddress(EndPoint EndPoint, string Url, bool Secure)
 {
     /// <summary>Parses a URL.</summary>

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 namespace Tenet.Transport.Listening;
 
 /// <summary>Creates listening sockets.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ListenSocket
 {
     // Linux's constants. .NET's own option sets both SO_REUSEADDR and SO_REUSEPORT.

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.ComponentModel;
 using System.Diagnostics;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
@@ -15,6 +14,7 @@ namespace Tenet.Transport.Listening;
 /// A bound address. It accepts connections, does the TLS handshake if the address uses TLS, and passes the connections on. A slow or
 /// malicious client does not affect others: handshakes run in parallel, with limits for time and number.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Port
 {
     private const byte TlsHandshakeRecord = 0x16;

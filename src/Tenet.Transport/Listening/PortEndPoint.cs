@@ -8,6 +8,7 @@ namespace Tenet.Transport.Listening;
 /// <param name="name">The name in Kestrel's log lines.</param>
 /// <param name="connections">The accepted connections.</param>
 /// <param name="unbind">Stops the port. It may be called more than once.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PortEndPoint(string name, ChannelReader<ConnectionContext> connections, Func<ValueTask> unbind) : EndPoint
 {
     internal ChannelReader<ConnectionContext> Connections { get; } = connections;

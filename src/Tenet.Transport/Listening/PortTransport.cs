@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Connections;
 namespace Tenet.Transport.Listening;
 
 /// <summary>A transport for Kestrel that accepts the connections of ports.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PortTransport : IConnectionListenerFactory, IConnectionListenerFactorySelector
 {
     /// <inheritdoc/>

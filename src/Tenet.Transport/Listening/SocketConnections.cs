@@ -9,6 +9,7 @@ namespace Tenet.Transport.Listening;
 /// <summary>Listens on sockets. Accepted connections can be used directly or with the pipes that Kestrel needs.</summary>
 /// <param name="bind">Creates a bound socket.</param>
 /// <param name="log">Receives Kestrel's log lines.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SocketConnections(Func<EndPoint, Socket> bind, ILoggerFactory log) : IConnectionListenerFactory, IDisposable
 {
     private const int Backlog = 4096;

@@ -1,6 +1,7 @@
 namespace Tenet.Transport.Tls;
 
 /// <summary>The kind of callers of a listener.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ListenerKind
 {
     /// <summary>Clients, with HTTP/2 or HTTP/1.1.</summary>

@@ -10,6 +10,7 @@ namespace Tenet.Transport.Tls;
 /// <summary>
 /// Generates a self-signed certificate (docs/spec/api.md, 6.2: auto-tls) once, and reuses it from its directory afterwards.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class SelfSignedPair
 {
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;

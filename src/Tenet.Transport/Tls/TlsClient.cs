@@ -8,6 +8,7 @@ using Tenet.Foundation.Logging;
 namespace Tenet.Transport.Tls;
 
 /// <summary>Does TLS handshakes as a client and verifies the other side (docs/spec/consensus.md, 4.11).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TlsClient
 {
     private readonly TlsSettings _settings;

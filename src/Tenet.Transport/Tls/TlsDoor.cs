@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Tenet.Transport.Tls;
 
 /// <summary>The former name of <see cref="ListenerKind"/>.</summary>

@@ -3,9 +3,11 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 namespace Tenet.Transport.Tls;
 
 /// <summary>Configures Kestrel for connections whose TLS handshake is done already.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class TlsListenOptions
 {
     /// <summary>Ends TLS when Kestrel has finished with a connection.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static void EndTls(this ListenOptions listen) => listen.Use(next => async connection =>
     {
         TlsSession? session = connection.Features.Get<TlsSession>();

@@ -4,6 +4,7 @@ using System.Security.Authentication;
 namespace Tenet.Transport.Tls;
 
 /// <summary>Converts the names of TLS versions and cipher suites in etcd's flags to those of the runtime.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class TlsProtocols
 {
     private const string Tls12 = "TLS1.2";

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
@@ -13,6 +12,7 @@ namespace Tenet.Transport.Tls;
 /// <summary>
 /// Does TLS handshakes as a server and decides which clients are accepted (docs/spec/consensus.md, 4.11; docs/spec/api.md, 6.2).
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TlsServer
 {
     /// <summary>The time limit for a handshake, including all checks of the client. It is etcd's.</summary>

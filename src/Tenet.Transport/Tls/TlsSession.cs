@@ -10,6 +10,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 namespace Tenet.Transport.Tls;
 
 /// <summary>Information about a TLS connection. It is a feature of the connection and of each request on it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TlsSession : ITlsConnectionFeature, ITlsApplicationProtocolFeature
 {
     /// <summary>The largest TLS record. Each buffer of the writer becomes a record and a system call.</summary>

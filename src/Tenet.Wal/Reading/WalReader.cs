@@ -9,6 +9,7 @@ namespace Tenet.Wal.Reading;
 /// Reads segments record by record without a lock or changes, for tools that inspect a log. A log that is in use is read up to an
 /// incomplete record.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class WalReader : IDisposable
 {
     private readonly List<Segment> _segments;

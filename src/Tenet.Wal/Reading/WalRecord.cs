@@ -5,6 +5,7 @@ using Tenet.Wal.Records;
 namespace Tenet.Wal.Reading;
 
 /// <summary>A record of a log with a valid checksum. Its data is valid until the next record is read.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly struct WalRecord
 {
     private readonly Record _record;

@@ -1,6 +1,7 @@
 namespace Tenet.Wal.Reading;
 
 /// <summary>The type of a record, with the numbers on disk (docs/spec/storage.md, 2.4).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum WalRecordKind
 {
     /// <summary>The member and cluster ID.</summary>

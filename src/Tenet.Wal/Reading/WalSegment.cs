@@ -8,6 +8,7 @@ namespace Tenet.Wal.Reading;
 /// <param name="Path">The file.</param>
 /// <param name="Sequence">Its sequence number in the log.</param>
 /// <param name="FirstIndex">The index of the first entry that it may contain.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WalSegment(string Path, ulong Sequence, ulong FirstIndex)
 {
     /// <summary>Gets all segments of a log in order, without checking that none is missing.</summary>

@@ -10,6 +10,7 @@ namespace Tenet.Wal;
 /// <remarks>
 /// If it is disposed before <see cref="Complete"/>, or after a crash, nothing is left that could be mistaken for a complete database.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ReceivedDatabase : IDisposable
 {
     private readonly IFileSystem _files;

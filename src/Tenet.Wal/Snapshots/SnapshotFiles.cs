@@ -15,6 +15,7 @@ namespace Tenet.Wal;
 /// The Raft snapshots of a member (<c>.snap</c>) and the databases that were received with some of them (<c>.snap.db</c>):
 /// docs/spec/storage.md, part 3.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SnapshotFiles(IFileSystem files, string directory, ILog? log = null)
 {
     private const string Extension = ".snap";

@@ -6,6 +6,7 @@ namespace Tenet.Foundation.Files.Simulation;
 /// <param name="Path">The file or directory; for a rename, the source.</param>
 /// <param name="Offset">The offset of a write; 0 for other operations.</param>
 /// <param name="Length">The number of bytes written, or the length that is set or reserved; 0 for other operations.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct DiskEvent(long Number, DiskOperation Operation, string Path, long Offset, long Length)
 {
     /// <summary>True if the operation makes data durable.</summary>

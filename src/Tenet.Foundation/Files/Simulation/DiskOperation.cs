@@ -1,6 +1,7 @@
 namespace Tenet.Foundation.Files.Simulation;
 
 /// <summary>An operation that changes a simulated disk. Reads are not included, because a crash cannot lose them.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum DiskOperation
 {
     /// <summary>A file is created, or emptied when it is opened.</summary>

@@ -4,6 +4,7 @@ namespace Tenet.Foundation.Files.Simulation;
 /// Observes a simulated disk and makes it fail. It is called on the thread of the operation without any lock, so it may wait (a slow disk),
 /// throw (a broken disk), or create a <see cref="SimFileSystem.Crash"/> clone.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IDiskFaults
 {
     /// <summary>

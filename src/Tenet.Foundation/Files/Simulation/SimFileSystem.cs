@@ -12,6 +12,7 @@ namespace Tenet.Foundation.Files.Simulation;
 /// not synced. The root directory "/" exists from the start; relative paths start there. Locks belong to open files and are not copied to a
 /// crashed disk or clone.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SimFileSystem : IFileSystem
 {
     private readonly Lock _gate = new();

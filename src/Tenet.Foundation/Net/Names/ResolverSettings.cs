@@ -28,7 +28,7 @@ internal sealed record ResolverSettings(IReadOnlyList<IPEndPoint> Servers, TimeS
     /// <summary>Reads the settings of the system from the file, or else the servers of its network interfaces.</summary>
     public static ResolverSettings OfSystem(string file)
     {
-        ResolverSettings settings = Parse(File.Exists(file) ? File.ReadAllLines(file) : []);
+        ResolverSettings settings = Parse(SystemFile.ReadLines(file));
         if (settings.Servers.Count > 0)
             return settings;
         IPEndPoint[] servers = File.Exists(file) ? [] : OfInterfaces();

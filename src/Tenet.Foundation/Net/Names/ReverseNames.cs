@@ -14,7 +14,7 @@ internal sealed class ReverseNames(string hostsFile, Func<ResolverSettings> sett
     /// <returns>The names, which may end with a dot. None if the address has none, or no server answers.</returns>
     public async Task<IReadOnlyList<string>> FindAsync(IPAddress address, CancellationToken cancellation)
     {
-        string[] lines = File.Exists(hostsFile) ? await File.ReadAllLinesAsync(hostsFile, cancellation).ConfigureAwait(false) : [];
+        string[] lines = SystemFile.ReadLines(hostsFile);
         string[] listed = [.. lines.SelectMany(line => NamesIn(line, address))];
         if (listed.Length > 0)
             return listed;

@@ -8,6 +8,7 @@ namespace Tenet.Server.Peers;
 /// Requests to one member at one of its peer URLs (docs/spec/consensus.md, 4.8 and 4.9). A refusal that etcd's own clients know is thrown as
 /// <see cref="RefusalException"/>, a missing or unusable answer as <see cref="PeerRequestException"/>. Only the cancellation token limits the wait.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IPeerClient
 {
     /// <summary>Gets the members and the id of the peer's cluster.</summary>

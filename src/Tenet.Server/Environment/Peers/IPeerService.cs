@@ -9,6 +9,7 @@ namespace Tenet.Server.Peers;
 /// The member's side of the peer protocol (docs/spec/consensus.md, part 4), independent of HTTP: incoming messages, reports of the transport, and
 /// answers to requests. Any thread. A refusal is a <see cref="RefusalException"/> with etcd's text.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IPeerService
 {
     /// <summary>This member.</summary>

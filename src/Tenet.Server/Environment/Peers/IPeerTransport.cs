@@ -6,6 +6,7 @@ namespace Tenet.Server.Peers;
 /// <summary>
 /// The transport to the other members. A member that is alone uses <see cref="NoPeers"/>. Every method may be called from any thread and returns at once.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IPeerTransport
 {
     /// <summary>The client for requests to members by URL. Usable before the local member exists.</summary>

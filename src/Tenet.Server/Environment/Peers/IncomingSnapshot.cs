@@ -4,6 +4,7 @@ namespace Tenet.Server.Peers;
 /// A snapshot that a leader sends. Its database is written to disk in pieces, and Raft gets the message once the database is durable. Disposing it
 /// before <see cref="Complete"/> deletes what was received.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class IncomingSnapshot : IDisposable
 {
     /// <summary>Writes the next bytes of the database.</summary>

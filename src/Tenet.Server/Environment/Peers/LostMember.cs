@@ -5,6 +5,7 @@ namespace Tenet.Server.Peers;
 /// <param name="ClusterId">The cluster that it belongs to; 0 if it does not know it.</param>
 /// <param name="PeerUrls">The peer URLs that it advertises.</param>
 /// <param name="WasAsked">Ignored. Only the cluster's own record of a replacement lets a removed member come back.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LostMember(ulong Id, ulong ClusterId, IReadOnlyList<string> PeerUrls, bool WasAsked)
 {
     /// <summary>Ignored. The cluster knows whether it was a learner.</summary>

@@ -5,6 +5,7 @@ using Tenet.State.Members;
 namespace Tenet.Server.Peers;
 
 /// <summary>A transport without peers: every message is dropped, every request fails.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NoPeers : IPeerTransport
 {
     /// <summary>The one instance; it holds no state.</summary>

@@ -6,4 +6,5 @@ namespace Tenet.Server.Peers;
 /// <param name="MemberId">Its id.</param>
 /// <param name="ClusterId">Its cluster.</param>
 /// <param name="Members">The members of the cluster, with the new one.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PeerReplacement(ulong MemberId, ulong ClusterId, IReadOnlyList<ClusterMember> Members);

@@ -10,6 +10,7 @@ namespace Tenet.State.Auth.Passwords;
 /// time; cost 10 takes about a tenth of a second, so callers decide where and how often it runs. Deterministic: the caller provides the
 /// salt.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Bcrypt
 {
     /// <summary>Bytes of salt.</summary>
