@@ -4,7 +4,7 @@
 set -uo pipefail
 cd "$(dirname "$0")" || exit 1
 status=0
-for what in etcd clients s3 field image-tools; do
+for what in etcd clients s3 field release-tools image-tools; do
   timeout 600 "./get-$what.sh" >/dev/null || { echo "get-all: eng/get-$what.sh did not get everything" >&2; status=1; }
 done
 exit $status

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Installs what the tests of the shipped files need (tests/Tenet.Interop.Tests/Shipped). Needs root, Debian and micromamba. Quick when all is there.
 #   from Debian             buildah, bubblewrap, iproute2, curl, perf
-#   DIR/images              a stand-in for debian:trixie-slim, made from Debian's packages; the Dockerfile's first stage; a machine with systemd
+#   DIR/images              a stand-in for debian:trixie-slim, made from Debian's packages; the Dockerfile's first stage; a machine with systemd,
+#                           rpm, and the package of Debian's etcd in /opt
 #   DIR/kubeadm, DIR/tools  kubeadm; dotnet-trace and dotnet-counters
 # DIR is ~/.cache/tenet-images.
 #   TENET_DEBIAN_MIRROR   another mirror          (default: the machine's own)
@@ -59,7 +60,8 @@ build --file packaging/docker/Dockerfile --target base --tag tenet-base
 
 cat >"$work/machine" <<'DOCKERFILE'
 FROM tenet-base
-RUN apt-get update && apt-get install -y --no-install-recommends systemd && rm -rf /var/lib/apt/lists/*
+RUN apt-get update && apt-get install -y --no-install-recommends systemd rpm curl adduser procps libfaketime etcd-client \
+  && apt-get install -y --no-install-recommends --download-only -o Dir::Cache::archives=/opt etcd-server && rm -rf /var/lib/apt/lists/*
 DOCKERFILE
 build --file "$work/machine" --tag tenet-machine
 

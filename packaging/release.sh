@@ -1,77 +1,130 @@
 #!/usr/bin/env bash
-# Makes what is released: tenet, tenetctl and tenetutl as single files for each platform, all three as dotnet tools, the libraries as
-# packages, and the checksums of it all. Programs for Linux are native, others bring the runtime. Needs the .NET SDK and gcc; for Linux on
-# another processor also its cross compiler (Debian: gcc-aarch64-linux-gnu, gcc-x86-64-linux-gnu), without which those bring the runtime too.
-# The console's editor and charts need Node.js and npm. With micromamba, programs for Linux are linked with glibc 2.28 instead of this machine's.
-#   usage: packaging/release.sh [-o DIR] [RID ...]     (default: artifacts/release, every platform)
+# Makes everything that is released. packaging/README.md lists the files, and the programs that this needs.
+#   usage: packaging/release.sh [-o DIR] [--programs DIR] [--no-nuget] [RID ...]
+#   -o DIR           where the release goes (default: artifacts/release). An earlier release there is replaced
+#   --programs DIR   take the native programs for this machine from ./dev publish, instead of compiling them
+#   --no-nuget       leave out the NuGet packages
+#   RID              linux-x64, linux-arm64, win-x64 or osx-arm64 (default: all)
 set -euo pipefail
-cd "$(dirname "$0")/.."
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 # The build fails if the console lacks its editor and charts.
 export TenetRequireBundles=true
-out=artifacts/release
+# Packages must be readable by everybody.
+umask 022
+
+fail() { echo "release: $*" >&2; exit 2; }
+
+root=$(realpath "$(dirname "$0")/..")
+out=$root/artifacts/release
+prebuilt=
+nuget=yes
 platforms=()
 while (($# > 0)); do
   case $1 in
-    -o) out=${2:?release: -o needs a directory} && shift 2 ;;
-    -h | --help) sed -n '2,6s/^# \{0,1\}//p' "$0" && exit 0 ;;
-    -*) echo "release: there is no option '$1'" >&2 && exit 2 ;;
-    *) platforms+=("$1") && shift ;;
+    -o) out=$(realpath -m "${2:?release: -o needs a directory}") && shift 2 ;;
+    --programs) prebuilt=$(realpath "${2:?release: --programs needs a directory}") && shift 2 ;;
+    --no-nuget) nuget='' && shift ;;
+    -h | --help) sed -n '2,7s/^# \{0,1\}//p' "$0" && exit 0 ;;
+    linux-x64 | linux-arm64 | win-x64 | osx-arm64) platforms+=("$1") && shift ;;
+    *) fail "'$1' is neither an option nor a platform; see --help" ;;
   esac
 done
 ((${#platforms[@]} > 0)) || platforms=(linux-x64 linux-arm64 win-x64 osx-arm64)
+cd "$root"
 programs=(tenet tenetctl tenetutl)
-# One compiler for all projects of all platforms instead of one each.
-build=(-c Release -v q -clp:NoSummary -p:UseSharedCompilation=true)
-# Archives hold the time of the commit, so that one commit makes the same archives.
-when=$(git log -1 --format=%ct 2>/dev/null || date +%s)
-version=$(sed -n 's:.*<Version>\(.*\)</Version>.*:\1:p' Directory.Build.props)
+own_platform=linux-$(uname -m | sed 's/x86_64/x64/; s/aarch64/arm64/')
+build=(-c Release -v q -clp:NoSummary)
 
-# Sets what makes native programs for a platform.
+# Sets `compiler` to what makes native programs for a platform.
 choose_compiler() {
   compiler=()
-  local processor
-  case $1 in
-    linux-x64) processor=x86_64 ;;
-    linux-arm64) processor=aarch64 ;;
-    *) return ;;
-  esac
-  eng/get-sysroot.sh "$1" || echo "release: the programs for $1 will need the glibc of this machine instead of 2.28" >&2
-  local tools=$processor-linux-gnu
-  if [[ $(uname -m) == "$processor" ]]; then
-    return
-  elif command -v "$tools-gcc" >/dev/null; then
-    compiler=(-p:CppCompilerAndLinker="$tools-gcc" -p:ObjCopyName="$tools-objcopy")
-  else
-    echo "release: the programs for $1 bring the runtime instead of being native: there is no $tools-gcc here (Debian: gcc-${tools//_/-})" >&2
-    compiler=(-p:PublishAot=false)
-  fi
+  [[ $1 == linux-* && $1 != "$own_platform" ]] || return 0
+  local tools=x86_64-linux-gnu
+  [[ $1 == linux-x64 ]] || tools=aarch64-linux-gnu
+  command -v "$tools-gcc" >/dev/null || fail "$1 needs $tools-gcc (Debian: gcc-${tools//_/-}). Install it, or name the other platforms"
+  compiler=(-p:CppCompilerAndLinker="$tools-gcc" -p:ObjCopyName="$tools-objcopy")
 }
 
+# A missing program is reported now, not after the compilers have run.
+check_tools() {
+  local tool platform
+  for tool in dotnet node npm dpkg-deb rpmbuild; do
+    command -v "$tool" >/dev/null || fail "this needs $tool (packaging/README.md)"
+  done
+  for platform in "${platforms[@]}"; do choose_compiler "$platform"; done
+  helm=$(command -v helm || echo "$(eng/get-release-tools.sh)/helm")
+  [[ -x $helm ]] || fail "this needs helm, or micromamba to get it"
+}
+
+# make_programs PLATFORM: into $out/PLATFORM, and their symbols into $out/PLATFORM-symbols.
+make_programs() {
+  local platform=$1 from=$prebuilt program extension=
+  [[ $platform != win-* ]] || extension=.exe
+  if [[ -z $from || $platform != "$own_platform" ]]; then
+    from=$root/artifacts/release-programs/$platform
+    rm -rf "$from"
+    choose_compiler "$platform"
+    [[ $platform != linux-* ]] || eng/get-sysroot.sh "$platform" || echo "release: the programs for $platform will need the glibc of this machine instead of 2.28" >&2
+    dotnet publish apps/native.proj "${build[@]}" "${compiler[@]}" -m:3 -r "$platform" -p:ProgramsDir="$from"
+  fi
+  mkdir "$out/$platform"
+  for program in "${programs[@]}"; do
+    install "$from/$program/$program$extension" "$out/$platform/"
+    [[ ! -e $from/$program/$program.dbg ]] || install -D -m 0644 -t "$out/$platform-symbols" "$from/$program/$program.dbg"
+  done
+}
+
+# add_files PLATFORM: what an archive has beside the programs.
+add_files() {
+  local platform=$1
+  node eng/notices.mjs "$version" "$platform" "$out/$platform"
+  cp LICENSE "$out/$platform/"
+  dotnet msbuild src/Tenet.Foundation -v:q -t:PackReadme -p:PackageNotice= -p:PackageReadmeSource="$root/README.md" -p:PublishedReadme="$out/$platform/README.md"
+  case $platform in
+    linux-*) cp packaging/systemd/* packaging/monitoring/* "$out/$platform/" ;;
+    win-*) cp packaging/windows/install-service.ps1 "$out/$platform/" ;;
+  esac
+}
+
+# archive FOLDER: Windows unpacks tar.gz since Windows 10, so one kind of archive serves all.
+archive() {
+  tar -C "$out" --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" --transform "s:^$1:tenet-$version-$1:" -cf - "$1" |
+    gzip -n >"$out/tenet-$version-$1.tar.gz"
+}
+
+[[ ! -d $out || -e $out/SHA256SUMS || -z $(ls -A "$out") ]] || fail "$out has files and is no release. Name an empty directory with -o"
+check_tools
+version=$(dotnet msbuild src/Tenet.Foundation -t:FindVersion -getProperty:Version)
+# Archives and packages hold the time of the commit, not that of the build.
+SOURCE_DATE_EPOCH=$([[ -e .git ]] && git log -1 --format=%ct || stat --format=%Y eng/commit.txt)
+export SOURCE_DATE_EPOCH
 rm -rf "$out"
 mkdir -p "$out"
+touch "$out/SHA256SUMS"
+
 for platform in "${platforms[@]}"; do
-  choose_compiler "$platform"
-  for program in "${programs[@]}"; do
-    echo "== $program for $platform"
-    dotnet publish "apps/$program" "${build[@]}" "${compiler[@]}" -r "$platform" -o "$out/$platform"
-  done
-  mkdir -p "$out/$platform-symbols"
-  find "$out/$platform" -name '*.dbg' -exec mv {} "$out/$platform-symbols/" \;
-  cp LICENSE README.md "$out/$platform/"
-  [[ $platform == linux-* ]] && cp packaging/systemd/* "$out/$platform/"
-  [[ $platform == win-* ]] && cp packaging/windows/install-service.ps1 "$out/$platform/"
-  # Windows unpacks tar.gz since Windows 10; one kind of archive serves all.
-  for folder in "$platform" "$platform-symbols"; do
-    rmdir "$out/$folder" 2>/dev/null && continue
-    tar -C "$out" --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$when" --transform "s:^$folder:tenet-$version-$folder:" \
-      -cf - "$folder" | gzip -n -9 >"$out/tenet-$version-$folder.tar.gz"
-  done
+  echo "== Tenet $version for $platform"
+  make_programs "$platform"
+  add_files "$platform"
+  archive "$platform"
+  [[ $platform == linux-* ]] || continue
+  [[ ! -d $out/$platform-symbols ]] || { archive "$platform-symbols" && rm -r "${out:?}/$platform-symbols"; }
+  packaging/linux-packages.sh "$version" "$platform" "$out"
 done
 
-echo "== packages"
-dotnet pack packaging/packages.proj "${build[@]}" -o "$out/packages"
+echo "== chart, Dockerfile and sources"
+"$helm" package packaging/helm/tenet --version "$version" --app-version "$version" --destination "$out" >/dev/null
+cp packaging/docker/Dockerfile packaging/docker/compose.yaml "$out/"
+[[ ! -e .git ]] || git archive --prefix="tenet-$version-source/" --output="$out/tenet-$version-source.tar.gz" HEAD
 
-(cd "$out" && find . -name '*.tar.gz' -o -name '*.nupkg' -o -name '*.snupkg' | sort | xargs sha256sum >SHA256SUMS)
+if [[ -n $nuget ]]; then
+  echo "== NuGet packages"
+  node eng/notices.mjs "$version" any "$out/any"
+  dotnet pack packaging/packages.proj "${build[@]}" -p:ReleaseDir="$out" -o "$out/packages"
+  rm -r "$out/any"
+fi
+
 echo "== $out"
-(cd "$out" && ls -l ./*.tar.gz packages && cat SHA256SUMS)
+cd "$out"
+find . -type f ! -name SHA256SUMS \( ! -path './*/*' -o -path './packages/*' \) -printf '%P\0' | sort -z | xargs -0 sha256sum >SHA256SUMS
+ls

@@ -1,7 +1,7 @@
-# Two images of a member and its tools, from what packaging/release.sh made:
-#   packaging/release.sh linux-x64
-#   docker build -f packaging/docker/Dockerfile -t tenet:3.7.1 artifacts/release
-#   docker build -f packaging/docker/Dockerfile --target etcd -t tenet/etcd:3.7.1 artifacts/release
+# Two images of a member and its tools. Build them in the directory of a release, which has this file and the folder linux-x64:
+#   docker build -t tenet:local .
+#   docker build --target etcd -t tenet/etcd:3.7.1 .
+# For ARM add --build-arg RID=linux-arm64. The second tag is etcd's version, because kubeadm reads it.
 FROM debian:trixie-slim AS base
 # libssl: TLS. ca-certificates: certificates that clients and peers are checked against by default.
 RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates libssl3t64 && rm -rf /var/lib/apt/lists/*
@@ -9,6 +9,7 @@ RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates
 FROM base AS programs
 ARG RID=linux-x64
 COPY ${RID}/tenet ${RID}/tenetctl ${RID}/tenetutl /usr/local/bin/
+COPY ${RID}/LICENSE ${RID}/THIRD-PARTY-NOTICES.txt ${RID}/sbom.cdx.json /usr/share/tenet/
 EXPOSE 2379 2380
 
 # Takes the place of etcd's image. It sets no variable, flag, user or entry point, because manifests that were written for etcd expect none.

@@ -1,9 +1,9 @@
 # Three members on one host. Clients: 127.0.0.1:2379, :22379, :32379.
-#   packaging/release.sh linux-x64
-#   docker build -f packaging/docker/Dockerfile -t tenet:3.7.1 artifacts/release
-#   docker compose -f packaging/docker/compose.yaml up
+# In the directory of a release:
+#   docker build -t tenet:local .
+#   docker compose up
 x-member: &member
-  image: tenet:3.7.1
+  image: tenet:local
   restart: unless-stopped
   stop_grace_period: 30s
   environment: &environment

@@ -1,4 +1,4 @@
-# Three members in a StatefulSet. The image comes from packaging/docker/Dockerfile; put it where the nodes can pull it and set its name below.
+# Three members in a StatefulSet, without TLS, users or an archive: the Helm chart has those. The image comes from packaging/docker/Dockerfile; put it where the nodes can pull it and set its name below.
 #   kubectl apply -f packaging/kubernetes/tenet.yaml
 #   kubectl -n tenet exec tenet-0 -- tenetctl endpoint status --cluster -w table
 apiVersion: v1
@@ -76,7 +76,7 @@ spec:
                   matchLabels: {app: tenet}
       containers:
         - name: tenet
-          image: tenet:3.7.1
+          image: tenet:local
           args:
             - --name=$(POD)
             - --data-dir=/var/lib/tenet

@@ -1,0 +1,21 @@
+name: Prepare the machine
+description: Installs what the gate and a release need into a container of Debian, after the checkout.
+runs:
+  using: composite
+  steps:
+    - uses: actions/setup-dotnet@v5
+      with:
+        global-json-file: global.json
+    - uses: mamba-org/setup-micromamba@v2
+      with:
+        init-shell: none
+        post-cleanup: none
+    - name: Trust the checkout, which belongs to another user
+      shell: bash
+      run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+    - name: Get the published cases of Raft
+      shell: bash
+      run: |
+        git clone --quiet https://github.com/etcd-io/raft /tmp/raft
+        git -C /tmp/raft checkout --quiet cdfbeed
+        echo TENET_RAFT_TESTDATA=/tmp/raft >>"$GITHUB_ENV"

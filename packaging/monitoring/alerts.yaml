@@ -1,0 +1,126 @@
+# Prometheus alert rules for the metrics that only Tenet has. Use them beside etcd's published rules.
+# Give each cluster a job label of its own.
+groups:
+  - name: tenet-healing
+    rules:
+      - alert: TenetHealingNeedsOperator
+        expr: tenet_healing_state{state="needs-operator"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has damaged data and cannot heal. Its log says what to run."
+      - alert: TenetHealingTakesLong
+        expr: tenet_healing_state{state="healthy"} == 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has been healing for 30 minutes. tenetctl endpoint status says what it waits for."
+      - alert: TenetPeerHealingTakesLong
+        expr: max by (job) (tenet_healing_peers) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "A member of {{ $labels.job }} has been healing for 10 minutes. tenetctl endpoint status --cluster names it."
+      - alert: TenetDataWasDamaged
+        expr: tenet_damaged_copies > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has set damaged data aside. Check its disk. Delete member.damaged-* in its data directory, and restart it."
+  - name: tenet-archive
+    rules:
+      - alert: TenetArchiveFailing
+        expr: max by (job) (tenet_archive_failing) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The archive of {{ $labels.job }} fails. tenetctl backup status says why."
+      - alert: TenetArchiveHasNoWriter
+        expr: max by (job) (tenet_archive_writer) == 0
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: "No member of {{ $labels.job }} writes the archive. Check that it has a leader, and that all members have --backup-url."
+      - alert: TenetArchiveBehind
+        expr: max by (job) (tenet_archive_revision) < max by (job) (etcd_debugging_mvcc_current_revision offset 15m)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The archive of {{ $labels.job }} lacks writes that are 15 minutes old. Check its storage."
+      - alert: TenetArchiveStale
+        expr: time() - max by (job) (tenet_archive_last_success_timestamp_seconds) > 3600
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "The archive of {{ $labels.job }} has not been complete for an hour. Check its storage."
+      - alert: TenetArchiveCopyOld
+        expr: time() - max by (job) (tenet_archive_last_copy_timestamp_seconds) > 2 * 86400
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The archive of {{ $labels.job }} has no copy of the database from the last two days. Run tenetctl backup now."
+      - alert: TenetArchiveRestoreTestOld
+        expr: time() - max by (job) (tenet_archive_last_proof_timestamp_seconds) > 2 * 86400
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The archive of {{ $labels.job }} has passed no restore test in two days. tenetctl backup status says why."
+  - name: tenet-capacity
+    rules:
+      - alert: TenetQuotaNearlyFull
+        expr: tenet_quota_used_bytes / etcd_server_quota_backend_bytes > 0.8
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has used 80% of its quota. tenetctl usage shows what would free space."
+      - alert: TenetKeyIndexNearlyFull
+        expr: tenet_memory_state_bytes / tenet_memory_state_max_bytes > 0.75
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} will refuse puts when its key index is full. Compact, delete keys, or raise the memory limit."
+      - alert: TenetMemoryBudgetFull
+        expr: tenet_memory_held_bytes / tenet_memory_budget_bytes > 0.9
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Clients hold 90% of the memory that {{ $labels.instance }} has for them. tenetctl top --sort memory shows who."
+      - alert: TenetCallsWaitForMemory
+        expr: tenet_memory_waiting_calls > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Calls wait for memory at {{ $labels.instance }}. tenetctl top --sort memory shows who holds it."
+      - alert: TenetLongReadsWait
+        expr: tenet_long_reads_waiting > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Large reads queue at {{ $labels.instance }}. tenetctl top shows who sends them."
+  - name: tenet-callers
+    rules:
+      # The series does not exist while its count is zero, so its appearance counts too.
+      - alert: TenetCallerCutOff
+        expr: increase(tenet_caller_shed_calls_total[10m]) > 0 or (tenet_caller_shed_calls_total unless tenet_caller_shed_calls_total offset 10m)
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has cut off calls of {{ $labels.caller }}, which holds too much memory or does not read its answers."
+      - alert: TenetCallerFailing
+        expr: rate(tenet_caller_failed_calls_total[5m]) > 1 and rate(tenet_caller_failed_calls_total[5m]) > 0.5 * rate(tenet_caller_calls_total[5m])
+        for: 15m
+        labels: {severity: info}
+        annotations:
+          summary: "Most calls of {{ $labels.caller }} fail at {{ $labels.instance }}. tenetctl top shows the errors."
+      - alert: TenetWatcherBehind
+        expr: tenet_caller_watch_lag_revisions > 1000
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "A watcher of {{ $labels.caller }} is over 1,000 revisions behind at {{ $labels.instance }}. A compaction can end it."
+  - name: tenet-versions
+    rules:
+      - alert: TenetVersionsDiffer
+        expr: count by (job) (count by (job, version) (tenet_build_info)) > 1
+        for: 6h
+        labels: {severity: info}
+        annotations:
+          summary: "The members of {{ $labels.job }} have run different versions for 6 hours. Finish the upgrade."
