@@ -3,6 +3,9 @@ namespace Tenet.TestSupport;
 /// <summary>Where the repository is that these tests were built from.</summary>
 internal static class SourceTree
 {
+    /// <summary>The commit from which the tests upgrade.</summary>
+    public const string LastRelease = "30b380df";
+
     public static string Root { get; } = Find();
 
     private static string Find()

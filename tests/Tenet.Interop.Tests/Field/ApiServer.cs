@@ -28,6 +28,16 @@ internal sealed class ApiServer(Site site)
         $"--client-key={_admin.KeyFile}",
     ];
 
+    /// <summary>The same as a file, for helm.</summary>
+    public string Kubeconfig => $$"""
+        apiVersion: v1
+        kind: Config
+        current-context: test
+        contexts: [{name: test, context: {cluster: test, user: admin} }]
+        clusters: [{name: test, cluster: {server: "https://127.0.0.1:{{_port}}", certificate-authority: "{{site.IntermediateCa}}"} }]
+        users: [{name: admin, user: {client-certificate: "{{_admin.CertFile}}", client-key: "{{_admin.KeyFile}}"} }]
+        """;
+
     /// <summary>Starts the server and waits until it is ready. The flags name the cluster.</summary>
     public async Task StartAsync(params string[] flags)
     {

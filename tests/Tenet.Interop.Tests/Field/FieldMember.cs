@@ -11,10 +11,7 @@ internal sealed class FieldMember(Site site, string name, string tokenKeyFile)
 
     private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(10) };
 
-    private static readonly ServerBinary Binary = Binaries.Built("tenet") with
-    {
-        Variables = new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = $"{MemoryLimit / 4 * 3:x}" },
-    };
+    private static readonly Dictionary<string, string> Variables = new() { ["DOTNET_GCHeapHardLimit"] = $"{MemoryLimit / 4 * 3:x}" };
 
     private readonly TestPair _server = site.Issue($"{name}-server", name);
     private readonly TestPair _peer = site.Issue($"{name}-peer", name);
@@ -22,6 +19,10 @@ internal sealed class FieldMember(Site site, string name, string tokenKeyFile)
     private RunningProgram? _program;
 
     public string Name => name;
+
+    public ServerBinary Binary { get; set; } = Binaries.Built("tenet");
+
+    public string TrustedCa { get; set; } = site.IntermediateCa;
 
     public string Address { get; } = $"127.0.0.1:{Ports.Next()}";
 
@@ -35,7 +36,7 @@ internal sealed class FieldMember(Site site, string name, string tokenKeyFile)
 
     public Task StartAsync(string initialCluster, string archiveUrl)
     {
-        _program = site.Start(name, Binary,
+        _program = site.Start(name, Binary with { Variables = Variables },
         [
             $"--name={name}",
             $"--data-dir={site[name]}",
@@ -49,11 +50,11 @@ internal sealed class FieldMember(Site site, string name, string tokenKeyFile)
             "--client-cert-auth",
             $"--cert-file={_server.CertFile}",
             $"--key-file={_server.KeyFile}",
-            $"--trusted-ca-file={site.IntermediateCa}",
+            $"--trusted-ca-file={TrustedCa}",
             "--peer-client-cert-auth",
             $"--peer-cert-file={_peer.CertFile}",
             $"--peer-key-file={_peer.KeyFile}",
-            $"--peer-trusted-ca-file={site.IntermediateCa}",
+            $"--peer-trusted-ca-file={TrustedCa}",
 
             // A member forgets simple tokens when it restarts, as etcd does, and Patroni 3.0 does not log in again for a keep-alive.
             $"--auth-token=jwt,priv-key={tokenKeyFile},sign-method=RS256,ttl=1h",

@@ -32,6 +32,9 @@ internal sealed class RunningProgram : IAsyncDisposable
 
     public bool HasExited => Exit.IsCompleted;
 
+    /// <summary>Null while it runs.</summary>
+    public int? ExitCode => HasExited ? _process.ExitCode : null;
+
     /// <summary>Completes when the program says that it serves clients.</summary>
     public Task Ready => _ready.Task;
 

@@ -16,7 +16,7 @@ public sealed class DockerTests(Images images) : IDisposable
     [ShippedFact]
     public async Task A_plain_run_keeps_its_data_in_the_volume_and_stays_healthy_with_authentication()
     {
-        Image image = await images.GetAsync("tenet:3.7.1");
+        Image image = await images.GetAsync("tenet:local");
         await using Network network = await Network.CreateAsync();
         Node node = await network.AddAsync("member");
         ContainerSettings run = new(image) { Node = node, Volumes = [await VolumeAsync(image, "data", Data)], Variables = ["ETCD_NAME=one", "ETCD_BCRYPT_COST=4"] };
@@ -40,7 +40,7 @@ public sealed class DockerTests(Images images) : IDisposable
     [ShippedFact]
     public async Task The_variable_moves_the_data_and_a_member_that_cannot_serve_is_unhealthy()
     {
-        Image image = await images.GetAsync("tenet:3.7.1");
+        Image image = await images.GetAsync("tenet:local");
         await using Network network = await Network.CreateAsync();
         await using Container member = new(new ContainerSettings(image)
         {

@@ -14,3 +14,10 @@ internal sealed class ShippedFactAttribute : FactAttribute
             Skip = "needs root, and the tools and base images that eng/get-image-tools.sh installs";
     }
 }
+
+/// <summary>The same for a test with cases.</summary>
+[AttributeUsage(AttributeTargets.Method)]
+internal sealed class ShippedTheoryAttribute : TheoryAttribute
+{
+    public ShippedTheoryAttribute() => Skip = new ShippedFactAttribute().Skip;
+}

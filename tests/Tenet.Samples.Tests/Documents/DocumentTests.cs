@@ -25,14 +25,11 @@ public sealed partial class DocumentTests
     public void The_examples_of_the_client_compile_with_the_csharp_of_dotnet_8(string document) =>
         Assert.Empty(Example.Errors(Snippets.Source(Document.Blocks(document, "csharp")), LanguageVersion.CSharp12));
 
-    [Theory]
-    [InlineData("README.md")]
-    [InlineData("docs/getting-started.md")]
-    [InlineData("docs/recipes.md")]
-    public void It_names_the_version_that_is_built_here(string document)
+    [Fact]
+    public void Documents_ask_for_the_version_that_is_built_here()
     {
-        string[] versions = [.. VersionOfPackage().Matches(File.ReadAllText(Path.Combine(SourceTree.Root, document))).Select(static match => match.Groups[1].Value).Distinct()];
-        Assert.Equal([PackageFeed.Released], versions);
+        IEnumerable<Match> asked = Document.All.SelectMany(static document => VersionOfPackage().Matches(File.ReadAllText(Path.Combine(SourceTree.Root, document))));
+        Assert.Equal([PackageFeed.Wanted], asked.Select(static match => match.Groups[1].Value).Distinct());
     }
 
     [Fact]
@@ -46,6 +43,6 @@ public sealed partial class DocumentTests
     public void An_unknown_name_or_a_missing_using_line_is_noticed(string snippet, string name) =>
         Assert.Contains(Example.Errors(Snippets.Source(snippet)), error => error.Contains(name, StringComparison.Ordinal));
 
-    [GeneratedRegex("""[Tt]enet[\w.]*(?:@| --version )([\d.]+\d)""")]
+    [GeneratedRegex("""[Tt]enet[\w.]*(?:@| --version )(\d[\d.*-]+)""")]
     private static partial Regex VersionOfPackage();
 }

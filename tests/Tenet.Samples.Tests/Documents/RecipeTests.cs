@@ -36,7 +36,7 @@ public sealed class RecipeTests : IDisposable
     [Fact]
     public async Task Member_and_client_trust_an_authority_of_their_own()
     {
-        (string Language, string Text)[] blocks = Blocks("TLS with an authority of your own");
+        (string Language, string Text)[] blocks = Blocks("TLS with your own CA");
         await ExecuteAsync(blocks[0].Text);
         string[] words = blocks[1].Text.Split([' ', '\n', '\\'], StringSplitOptions.RemoveEmptyEntries);
         string Flag(string name) => _directory[words[Array.IndexOf(words, name) + 1]];

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 using System.Xml.Linq;
 
 namespace Tenet.Samples.Tests.Packages;
@@ -12,26 +13,36 @@ public sealed class PackageFeed : IAsyncLifetime
     private readonly TemporaryDirectory _directory = new();
     private readonly List<Process> _members = [];
 
-    /// <summary>The version that documents and programs name.</summary>
-    public static string Released { get; } =
-        XDocument.Load(Path.Combine(SourceTree.Root, "Directory.Build.props")).Descendants("Version").Single().Value;
+    public static string FirstVersion { get; } = XDocument.Load(Path.Combine(SourceTree.Root, "Directory.Build.props")).Descendants("VersionPrefix").Single().Value;
+
+    /// <summary>The version that documents and programs ask for: the newest of this year's.</summary>
+    public static string Wanted { get; } = $"{FirstVersion.Split('.')[0]}.*-*";
+
+    /// <summary>The directory of <c>./dev publish</c>; null if the tests have no native programs.</summary>
+    public static string? Published { get; } = Environment.GetEnvironmentVariable("TENET_PROGRAMS") is { Length: > 0 } directory ? directory : null;
 
     /// <summary>The version of the packages in the feed.</summary>
-    public string Version { get; } = $"{Released}-test.{DateTime.UtcNow:yyyyMMddHHmmss}";
+    public string Version { get; private set; } = $"{FirstVersion}-test.{DateTime.UtcNow:yyyyMMddHHmmss}";
+
+    public string Packages => _directory["release/packages"];
+
+    public string NativePrograms => _directory[$"release/linux-{RuntimeInformation.ProcessArchitecture.ToString().ToLowerInvariant()}"];
 
     /// <summary>The addresses of two clusters.</summary>
     public IReadOnlyList<string> Clusters { get; private set; } = [];
 
     public async Task InitializeAsync()
     {
-        await Command.RunAsync(
-            SourceTree.Root, "dotnet", "pack", "packaging/packages.proj", "-o", _directory["feed"], "-v", "q", $"-p:PackageVersion={Version}", "-p:TenetAllFrameworks=false");
+        if (Environment.GetEnvironmentVariable("TENET_RELEASE") is { Length: > 0 } release)
+            await CopyAsync(release);
+        else
+            await PackAsync();
         // Other packages are taken from where the user has them already.
         string others = Environment.GetEnvironmentVariable("NUGET_PACKAGES") ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget", "packages");
         await File.WriteAllTextAsync(_directory["NuGet.config"], $"""
             <configuration>
               <config><add key="globalPackagesFolder" value="packages" /></config>
-              <packageSources><add key="tenet" value="feed" /></packageSources>
+              <packageSources><add key="tenet" value="release/packages" /></packageSources>
               <fallbackPackageFolders><add key="user" value="{others}" /></fallbackPackageFolders>
             </configuration>
             """);
@@ -60,13 +71,13 @@ public sealed class PackageFeed : IAsyncLifetime
         await RunAsync("dotnet", ["run", "--no-build", await BuildAsync(name, source), "--", .. arguments]);
 
     /// <summary>Builds a program, which must give no warning; returns its file.</summary>
-    public async Task<string> BuildAsync(string name, string source)
+    public async Task<string> BuildAsync(string name, string source, params string[] options)
     {
         // The web SDK takes all files below a program for its content, so the packages must not be there.
         Directory.CreateDirectory(_directory[name]);
         string file = $"{name}/{name}.cs";
-        await File.WriteAllTextAsync(_directory[file], source.Replace($"@{Released}", $"@{Version}", StringComparison.Ordinal));
-        string built = await RunAsync("dotnet", "build", file);
+        await File.WriteAllTextAsync(_directory[file], source);
+        string built = await RunAsync("dotnet", ["build", file, .. options]);
         Assert.False(built.Contains("warning", StringComparison.OrdinalIgnoreCase), built);
         return file;
     }
@@ -99,10 +110,30 @@ public sealed class PackageFeed : IAsyncLifetime
     public Task<string> RunAsync(string program, params string[] arguments) => Command.RunAsync(_directory.Path, program, arguments);
 
     /// <summary>Installs a tool and returns its path.</summary>
-    public async Task<string> InstallAsync(string tool)
+    public async Task<string> InstallAsync(string tool, string folder, params string[] options)
     {
-        await RunAsync("dotnet", "tool", "install", tool, "--version", Version, "--tool-path", "tools");
-        return _directory[$"tools/{tool}"];
+        await RunAsync("dotnet", ["tool", "install", "--tool-path", folder, tool, "--prerelease", "--source", Packages, .. options]);
+        return _directory[$"{folder}/{tool}"];
+    }
+
+    private async Task PackAsync()
+    {
+        if (Published is not null)
+        {
+            Directory.CreateDirectory(NativePrograms);
+            foreach (string name in (string[])["tenet", "tenetctl", "tenetutl"])
+                File.Copy(Path.Combine(Published, name, name), Path.Combine(NativePrograms, name));
+        }
+
+        await Command.RunAsync(
+            SourceTree.Root, "dotnet", "pack", "packaging/packages.proj", "-o", Packages, "-v", "q", $"-p:PackageVersion={Version}", $"-p:ReleaseDir={_directory["release"]}",
+            "-p:TenetAllFrameworks=false");
+    }
+
+    private async Task CopyAsync(string release)
+    {
+        await RunAsync("cp", "-r", release, "release");
+        Version = Path.GetFileNameWithoutExtension(Directory.GetFiles(Packages, "Tenet.Client.*.nupkg").Single())["Tenet.Client.".Length..];
     }
 
     /// <summary>Starts a member as the documents say, and waits until it serves.</summary>
@@ -111,7 +142,7 @@ public sealed class PackageFeed : IAsyncLifetime
         string clients = $"http://127.0.0.1:{Ports.Next()}";
         string peers = $"http://127.0.0.1:{Ports.Next()}";
         Process member = Command.Start(
-            _directory.Path, "dotnet", "dnx", $"tenet@{Version}", "--yes", "--", "--data-dir", name, "--log-outputs", $"{name}.log", "--listen-client-urls", clients,
+            _directory.Path, "dotnet", "dnx", "tenet", "--prerelease", "--source", "./release/packages", "--yes", "--", "--data-dir", name, "--log-outputs", $"{name}.log", "--listen-client-urls", clients,
             "--advertise-client-urls", clients, "--listen-peer-urls", peers, "--initial-advertise-peer-urls", peers, "--initial-cluster", $"default={peers}");
         _members.Add(member);
         using HttpClient http = new();

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Tenet.Samples.Tests.Documents;
 
 namespace Tenet.Samples.Tests.Packages;
@@ -19,6 +20,29 @@ public sealed class PackageTests(PackageFeed feed) : IClassFixture<PackageFeed>
         string[] parts = File.ReadAllText(Path.Combine(SourceTree.Root, "tests/Tenet.Samples.Tests/Programs", $"{name}.cs")).Split(Printed);
         string output = await feed.RunProgramAsync(name, parts[0], [.. feed.Clusters]);
         Assert.EndsWith(parts[1].Replace("// ", "", StringComparison.Ordinal).Trim(), output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("Locks")]
+    [InlineData("Member")]
+    [InlineData("Orleans")]
+    [InlineData("TwoClusters")]
+    public async Task A_program_of_the_last_release_works_with_these_packages_compiled_again_and_as_it_was_compiled(string name)
+    {
+        string released = await Command.RunAsync(SourceTree.Root, Path.Combine(SourceTree.Root, "eng/get-released.sh"), SourceTree.LastRelease);
+        await feed.RunAsync("cp", "-rT", $"{released}/packages", feed.Packages);
+        string[] parts = File.ReadAllText($"{released}/programs/{name}.cs").Split(Printed);
+        string expected = parts[1].Replace("// ", "", StringComparison.Ordinal).Trim();
+        string program = $"Released{name}";
+
+        await feed.BuildAsync(program, parts[0], "-o", $"old/{name}");
+        await feed.BuildAsync(program, Regex.Replace(parts[0], @"(?<=#:package Tenet\S+@)\S+", feed.Version), "-o", $"new/{name}");
+        Assert.DoesNotContain(feed.Version, await feed.RunAsync("cat", $"old/{name}/{program}.deps.json"));
+        Assert.Contains(feed.Version, await feed.RunAsync("cat", $"new/{name}/{program}.deps.json"));
+        Assert.EndsWith(expected, await feed.RunAsync("dotnet", [$"new/{name}/{program}.dll", .. feed.Clusters]), StringComparison.Ordinal);
+
+        await feed.RunAsync("cp", $"old/{name}/{program}.dll", $"new/{name}");
+        Assert.EndsWith(expected, await feed.RunAsync("dotnet", [$"new/{name}/{program}.dll", .. feed.Clusters]), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -64,5 +88,5 @@ public sealed class PackageTests(PackageFeed feed) : IClassFixture<PackageFeed>
         Assert.Contains("Passed: 1", await feed.RunTestsAsync("Tenet.Testing", tests), StringComparison.Ordinal);
     }
 
-    private static string With(string package, string source) => $"#:package {package}@{PackageFeed.Released}\n{source}";
+    private static string With(string package, string source) => $"#:package {package}@{PackageFeed.Wanted}\n{source}";
 }

@@ -1,5 +1,5 @@
 #:sdk Aspire.AppHost.Sdk@13.6.5
-#:package Tenet.Aspire.Hosting@3.7.1
+#:package Tenet.Aspire.Hosting@2026.*-*
 // What Aspire itself says on the build machines of this repository.
 #:property NoWarn=ASPIRE010;NU1603
 using Aspire.Hosting.ApplicationModel;

@@ -1,4 +1,4 @@
-#:package Tenet.DistributedLock@3.7.1
+#:package Tenet.DistributedLock@2026.*-*
 #:package Microsoft.Extensions.Hosting@10.0.10
 using Medallion.Threading;
 using Microsoft.Extensions.DependencyInjection;

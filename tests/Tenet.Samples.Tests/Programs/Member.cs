@@ -1,5 +1,5 @@
 #:sdk Microsoft.NET.Sdk.Web
-#:package Tenet.Hosting@3.7.1
+#:package Tenet.Hosting@2026.*-*
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Tenet.Client;
 using Tenet.Hosting;

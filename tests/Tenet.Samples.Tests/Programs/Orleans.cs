@@ -1,5 +1,5 @@
 #:sdk Microsoft.NET.Sdk.Web
-#:package Tenet.Orleans@3.7.1
+#:package Tenet.Orleans@2026.*-*
 #:package Microsoft.Orleans.Server@10.4.2
 using Tenet.Client;
 

@@ -1,5 +1,5 @@
 #:sdk Microsoft.NET.Sdk.Web
-#:package Tenet.Client@3.7.1
+#:package Tenet.Client@2026.*-*
 using Tenet.Client;
 
 WebApplicationBuilder builder = WebApplication.CreateBuilder();

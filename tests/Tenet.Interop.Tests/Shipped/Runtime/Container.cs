@@ -51,6 +51,10 @@ internal sealed class Container : IAsyncDisposable
 
     public string Log => _program.Log;
 
+    public bool HasEnded => _program.HasExited;
+
+    public int? ExitCode => _program.ExitCode;
+
     private string[] Variables => [.. _settings.Image.Variables, .. _settings.Variables];
 
     /// <summary>Waits until the member says that it serves.</summary>
@@ -103,7 +107,8 @@ internal sealed class Container : IAsyncDisposable
         command.AddRange(["--overlay-src", image.Root, "--tmp-overlay", "/", "--proc", "/proc", "--dev", "/dev", .. _settings.Options]);
         if (node is not null)
             command.AddRange(["--hostname", node.Name, "--ro-bind", node.Network.HostsFile, "/etc/hosts", "--ro-bind", "/dev/null", "/etc/resolv.conf"]);
-        command.AddRange(_settings.Volumes.SelectMany(static volume => (string[])["--bind", volume.Source, volume.Target]));
+        // Parents that --bind makes are closed to other users.
+        command.AddRange(_settings.Volumes.SelectMany(static volume => (string[])["--dir", Path.GetDirectoryName(volume.Target)!, "--bind", volume.Source, volume.Target]));
         if (_settings.ReadOnlyRoot)
             command.AddRange(["--remount-ro", "/"]);
         command.AddRange(["--chdir", image.WorkingDirectory.Length > 0 ? image.WorkingDirectory : "/", "--clearenv"]);

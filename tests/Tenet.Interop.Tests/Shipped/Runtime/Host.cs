@@ -17,6 +17,14 @@ internal static class Host
     /// <summary>Runs a command that must succeed, and gets its output.</summary>
     public static async Task<string> RunAsync(params string[] command) => Succeeded(await Tool.RunAsync(command[0], command[1..]), command);
 
+    /// <summary>Runs a command that must succeed and may take minutes, and gets all that it printed.</summary>
+    public static async Task<string> RunLongAsync(params string[] command)
+    {
+        await using RunningProgram program = RunningProgram.Start(ServerBinary.Native(command[0], command[0]), command[1..]);
+        await Task.WhenAny(program.Exit, Task.Delay(TimeSpan.FromMinutes(10)));
+        return Succeeded(new ToolResult(await program.EndsAsync(), program.Log, ""), command);
+    }
+
     public static string Succeeded(ToolResult result, IEnumerable<string> command)
     {
         Assert.True(result.ExitCode == 0, $"{string.Join(' ', command)} ended with {result.ExitCode}:\n{result.Output}{result.Errors}");

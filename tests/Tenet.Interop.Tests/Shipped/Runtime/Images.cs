@@ -4,7 +4,7 @@ using Tenet.Interop.Tests.Processes;
 
 namespace Tenet.Interop.Tests.Shipped.Runtime;
 
-/// <summary>Builds the images once, by the <c>docker build</c> commands at the top of the Dockerfile. buildah does it without a daemon.</summary>
+/// <summary>Makes a release once, and from it the images, by the <c>docker build</c> commands at the top of the Dockerfile. buildah does it without a daemon.</summary>
 public sealed class Images : IAsyncLifetime, IDisposable
 {
     public const string Collection = "images";
@@ -13,17 +13,20 @@ public sealed class Images : IAsyncLifetime, IDisposable
 
     private readonly Scratch _scratch = new();
     private readonly Dictionary<string, Image> _unpacked = [];
+    private Task<Release>? _release;
     private Task? _built;
 
     public Task InitializeAsync() => Task.CompletedTask;
 
     public async Task DisposeAsync()
     {
-        if (_built is not null)
+        if (_built is not null && Directory.Exists(_scratch["release"]))
             await BuildahAsync("rm", "--all");
     }
 
     public void Dispose() => _scratch.Dispose();
+
+    internal Task<Release> ReleaseAsync() => _release ??= Release.MakeAsync(_scratch["release"]);
 
     internal async Task<Image> GetAsync(string name)
     {
@@ -35,14 +38,12 @@ public sealed class Images : IAsyncLifetime, IDisposable
 
     private async Task BuildAsync()
     {
-        string platform = Path.GetFileName(Path.GetDirectoryName(Host.OldGlibc))!;
-        Host.CopyPrograms(_scratch[$"artifacts/release/{platform}"]);
-        Directory.CreateSymbolicLink(_scratch["packaging"], ShippedFiles.PathOf("packaging"));
+        await ReleaseAsync();
         foreach (Match command in Regex.Matches(ShippedFiles.Text(Dockerfile), "^#   docker build (.*)$", RegexOptions.Multiline))
         {
             await BuildahAsync(
             [
-                "build", "--quiet", "--format=docker", "--layers", "--pull-never", "--isolation=chroot", $"--build-arg=RID={platform}",
+                "build", "--quiet", "--format=docker", "--layers", "--pull-never", "--isolation=chroot", $"--build-arg=RID={Release.Platform}",
                 .. command.Groups[1].Value.Split(' '),
             ]);
         }
@@ -66,7 +67,7 @@ public sealed class Images : IAsyncLifetime, IDisposable
     /// <summary>New images go into the scratch directory. The cache with the base images is only read.</summary>
     private Task<string> BuildahAsync(params string[] arguments) => Host.RunAsync(
     [
-        "env", "--chdir", _scratch.Path, "buildah", "--root", _scratch["images"], "--runroot", _scratch["run"], "--storage-driver=overlay",
+        "env", "--chdir", _scratch["release"], "buildah", "--root", _scratch["images"], "--runroot", _scratch["run"], "--storage-driver=overlay",
         "--storage-opt=overlay.skip_mount_home=true", $"--storage-opt=overlay.imagestore={Host.Cached("images")}", .. arguments,
     ]);
 }

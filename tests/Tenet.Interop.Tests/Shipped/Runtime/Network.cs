@@ -39,9 +39,13 @@ internal sealed class Network : IAsyncDisposable
     public Task AnswersAsync(string url, Container server, Node? from = null) => Eventually.TrueAsync($"{url} answers", async complaint =>
     {
         server.AssertRuns();
-        ToolResult asked = await Tool.RunAsync("ip", ["netns", "exec", from?.Namespace ?? _bridge, "curl", "-fsS", "--noproxy", "*", "--max-time", "10", url]);
+        ToolResult asked = await AskAsync(from, url);
         return asked.ExitCode == 0 || complaint.Note(asked.Errors + server.Log);
     });
+
+    /// <summary>Asks for pages once. It fails unless all answer with success.</summary>
+    public Task<ToolResult> AskAsync(Node? from, params string[] urls) =>
+        Tool.RunAsync("ip", ["netns", "exec", from?.Namespace ?? _bridge, "curl", "-fsS", "--fail-early", "--noproxy", "*", "--max-time", "10", .. urls]);
 
     public async ValueTask DisposeAsync()
     {

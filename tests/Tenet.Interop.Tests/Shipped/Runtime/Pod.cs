@@ -16,14 +16,14 @@ internal sealed class Pod(JsonNode spec, Node node)
     {
         _container.HasOnly(
             "name", "image", "imagePullPolicy", "command", "args", "env", "ports", "resources", "securityContext", "volumeMounts",
-            "startupProbe", "livenessProbe", "readinessProbe");
+            "startupProbe", "livenessProbe", "readinessProbe", "terminationMessagePath", "terminationMessagePolicy");
         (JsonNode? ofPod, JsonNode? ofContainer) = (spec["securityContext"], _container["securityContext"]);
-        ofPod.HasOnly("runAsNonRoot", "runAsUser", "fsGroup", "seccompProfile");
+        ofPod.HasOnly("runAsNonRoot", "runAsUser", "fsGroup", "fsGroupChangePolicy", "seccompProfile");
         ofContainer.HasOnly("allowPrivilegeEscalation", "readOnlyRootFilesystem", "capabilities");
 
         Dictionary<string, string> variables = _container["env"].Items().ToDictionary(static variable => variable["name"].Text(), ValueOf);
-        string[] Expanded(string key) =>
-            [.. _container[key].Texts().Select(word => Regex.Replace(word, @"\$\((\w+)\)", found => variables.GetValueOrDefault(found.Groups[1].Value, found.Value)))];
+        string Expand(Match found) => found.Value == "$$" ? "$" : variables.GetValueOrDefault(found.Groups[1].Value, found.Value);
+        string[] Expanded(string key) => [.. _container[key].Texts().Select(word => Regex.Replace(word, @"\$\$|\$\((\w+)\)", Expand))];
         return new Container(new ContainerSettings(image)
         {
             Node = node,
@@ -40,13 +40,20 @@ internal sealed class Pod(JsonNode spec, Node node)
     /// <summary>Waits until all three probes succeed.</summary>
     public async Task PassesProbesAsync(Container container)
     {
+        foreach (string url in ProbeUrls())
+            await node.Network.AnswersAsync(url, container, from: spec["hostNetwork"].Text() == "true" ? node : null);
+    }
+
+    public async Task<bool> PassesProbesNowAsync() => (await node.Network.AskAsync(null, [.. ProbeUrls().Distinct()])).ExitCode == 0;
+
+    private IEnumerable<string> ProbeUrls()
+    {
         foreach (string probe in (string[])["startupProbe", "livenessProbe", "readinessProbe"])
         {
             JsonNode request = _container[probe]!["httpGet"]!;
             string port = request["port"].Text();
             port = _container["ports"].Items().SingleOrDefault(named => named["name"].Text() == port)?["containerPort"].Text() ?? port;
-            string url = $"{request["scheme"]?.Text() ?? "HTTP"}://{request["host"]?.Text() ?? node.Address}:{port}{request["path"].Text()}";
-            await node.Network.AnswersAsync(url, container, from: spec["hostNetwork"].Text() == "true" ? node : null);
+            yield return $"{request["scheme"]?.Text() ?? "HTTP"}://{request["host"]?.Text() ?? node.Address}:{port}{request["path"].Text()}";
         }
     }
 

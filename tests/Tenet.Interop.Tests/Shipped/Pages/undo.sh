@@ -1,0 +1,14 @@
+# shellcheck shell=bash
+clock 2026-12-24T17:40:00Z
+member
+tenetctl put /config/db 5432
+stop_members
+clock 2026-12-24T18:05:00Z
+member
+tenetctl put /config/db 5433
+page 'Times' >watch.log &
+eventually grep -x 5433 watch.log
+grep -x 5432 watch.log
+at_terminal page 'What changed, and how to undo it' >out
+grep '+ .*5433' out
+says 5432 tenetctl get /config/db
