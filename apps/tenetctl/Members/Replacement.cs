@@ -189,7 +189,7 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
                     throw new CommandException(ExitCode.Error, "the new member has been removed");
                 if (now is not null && HasCaughtUp(survey, now, progress))
                 {
-                    MemberPromoteResponse promoted = await _client.Invoker.UnaryAsync(ClusterMethods.MemberPromote, new MemberPromoteRequest { ID = joining.ID }, session.Bounded);
+                    MemberPromoteResponse promoted = await AtLeader(survey).UnaryAsync(ClusterMethods.MemberPromote, new MemberPromoteRequest { ID = joining.ID }, session.Bounded);
                     progress.Dispose();
                     Say($"Member {joining.ID:x} promoted in cluster {promoted.Header.ClusterId:x}");
                     return;
@@ -203,6 +203,10 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
             await Task.Delay(Pause, interrupted);
         }
     }
+
+    /// <summary>A follower cannot pass on the promotion of a user that is named by a certificate.</summary>
+    private ClientInvoker AtLeader(ClusterSurvey survey) =>
+        survey.Members.FirstOrDefault(member => member.ID == survey.Leader) is { } leader && survey.AnswerOf(leader) is { } answer ? _client.Invoker.At(answer.Url) : _client.Invoker;
 
     private static bool HasCaughtUp(ClusterSurvey survey, Member joining, ProgressLine progress)
     {

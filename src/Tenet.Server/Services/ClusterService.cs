@@ -19,6 +19,9 @@ namespace Tenet.Server.Services;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ClusterService
 {
+    private static readonly EtcdError PromoteAtLeader = new(
+        StatusCode.FailedPrecondition, "etcdserver: a user that is named by a certificate can promote only at the leader: call the leader, or use a password");
+
     private readonly LocalMember _member;
     private readonly MemberStore _members;
     private readonly MemberRequests _requests;
@@ -98,11 +101,14 @@ public sealed class ClusterService
         if (context is null)
             await _requests.Access.RequireRootAsync(token, cancellation);
 
+        // Only a token can be passed on. The leader would refuse each try of a user that a certificate names.
+        bool canForward = token is not null || !_requests.Access.IsOn;
+
         // Repeating is safe: a member that has a vote never becomes a learner again, so at most one try changes something.
         LeaderCall<IReadOnlyList<ClusterMember>> call = new(_member, _requests.Leadership)
         {
             Here = deadline => PromoteHereAsync(id, context, deadline),
-            There = (peer, url, deadline) => peer.PromoteAsync(url, id, token, deadline),
+            There = (peer, url, deadline) => canForward ? peer.PromoteAsync(url, id, token, deadline) : throw PromoteAtLeader.ToException(),
             FailureLine = "failed to promote a member at the leader",
             IsFinal = IsFinal,
         };
@@ -168,7 +174,7 @@ public sealed class ClusterService
 
     /// <summary>Whether asking again would give the same answer.</summary>
     private static bool IsFinal(EtcdError error) =>
-        error == EtcdErrors.LearnerNotReady || error == EtcdErrors.MemberNotFound || error == EtcdErrors.MemberNotLearner;
+        error == EtcdErrors.LearnerNotReady || error == EtcdErrors.MemberNotFound || error == EtcdErrors.MemberNotLearner || error == PromoteAtLeader;
 
     /// <summary>Replicates a change and waits until Raft has applied it, so that the caller's next change is not refused because of this one.</summary>
     internal async ValueTask<IReadOnlyList<ClusterMember>> ChangeAsync(ConfChangeType type, MemberId id, ReadOnlyMemory<byte> change, CallContext? context)

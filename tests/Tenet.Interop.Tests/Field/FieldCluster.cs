@@ -16,12 +16,14 @@ internal sealed class FieldCluster
     {
         _site = site;
         _archiveUrl = $"file://{Directory.CreateDirectory(site["archive"]).FullName}";
-        string tokenKey = site.Issue("tokens", "tokens").KeyFile;
-        Members = [new(site, "m1", tokenKey), new(site, "m2", tokenKey), new(site, "m3", tokenKey)];
+        TokenKeyFile = site.Issue("tokens", "tokens").KeyFile;
+        Members = [new(site, "m1", TokenKeyFile), new(site, "m2", TokenKeyFile), new(site, "m3", TokenKeyFile)];
         AsRoot = TlsFlags(site.Issue("root", "root"));
     }
 
     public IReadOnlyList<FieldMember> Members { get; }
+
+    public string TokenKeyFile { get; }
 
     public IEnumerable<FieldMember> Running => Members.Where(static member => member.IsRunning);
 

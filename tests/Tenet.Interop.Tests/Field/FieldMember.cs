@@ -34,7 +34,7 @@ internal sealed class FieldMember(Site site, string name, string tokenKeyFile)
 
     public bool IsRunning => _program is { HasExited: false, IsPaused: false };
 
-    public Task StartAsync(string initialCluster, string archiveUrl)
+    public Task StartAsync(string initialCluster, string archiveUrl, string state = "new")
     {
         _program = site.Start(name, Binary with { Variables = Variables },
         [
@@ -46,6 +46,7 @@ internal sealed class FieldMember(Site site, string name, string tokenKeyFile)
             $"--initial-advertise-peer-urls={PeerUrl}",
             $"--listen-metrics-urls={_metricsUrl}",
             $"--initial-cluster={initialCluster}",
+            $"--initial-cluster-state={state}",
             "--initial-cluster-token=field",
             "--client-cert-auth",
             $"--cert-file={_server.CertFile}",

@@ -11,7 +11,8 @@ internal sealed class Site : IAsyncDisposable
     private readonly Scratch _scratch = new();
     private readonly TestAuthority _root;
     private readonly TestAuthority _intermediate;
-    private readonly ConcurrentQueue<(string Name, RunningProgram Program)> _programs = new();
+    private readonly ConcurrentQueue<RunningProgram> _programs = new();
+    private readonly ConcurrentQueue<(string Name, Func<string> Read)> _logs = new();
     private readonly ConcurrentQueue<string> _journal = new();
     private readonly ConcurrentQueue<Func<Task>> _cleanUps = new();
     private readonly Stopwatch _time = Stopwatch.StartNew();
@@ -53,7 +54,8 @@ internal sealed class Site : IAsyncDisposable
     public RunningProgram Start(string name, ServerBinary binary, IEnumerable<string> arguments)
     {
         RunningProgram program = RunningProgram.Start(binary, arguments);
-        _programs.Enqueue((name, program));
+        _programs.Enqueue(program);
+        AddLog(name, () => program.Log);
         return program;
     }
 
@@ -69,6 +71,9 @@ internal sealed class Site : IAsyncDisposable
     /// <summary>Registers work that runs at the end, before the remaining programs are killed.</summary>
     public void AtEnd(Func<Task> cleanUp) => _cleanUps.Enqueue(cleanUp);
 
+    /// <summary>Adds to the log of this name, for <see cref="SaveLogs"/>.</summary>
+    public void AddLog(string name, Func<string> read) => _logs.Enqueue((name, read));
+
     public void Note(string line) => _journal.Enqueue($"{DateTime.UtcNow:HH:mm:ss} {_time.Elapsed.TotalSeconds,6:F1} s  {line.Trim()}");
 
     /// <summary>Writes all logs to a directory that outlives the test.</summary>
@@ -79,7 +84,7 @@ internal sealed class Site : IAsyncDisposable
         const int LineLength = 400;
         string parent = Environment.GetEnvironmentVariable("TENET_CLUSTER_LOGS") ?? Path.GetTempPath();
         string directory = Directory.CreateDirectory(Path.Combine(parent, $"{Path.GetFileName(_scratch.Path)}-logs")).FullName;
-        Dictionary<string, string> logs = _programs.GroupBy(static run => run.Name, static run => run.Program.Log).ToDictionary(static runs => runs.Key, string.Concat);
+        Dictionary<string, string> logs = _logs.GroupBy(static run => run.Name, static run => run.Read()).ToDictionary(static runs => runs.Key, string.Concat);
         logs["journal"] = Journal;
         StringBuilder text = new($"The whole logs are in {directory}.\n");
         foreach ((string name, string log) in logs)
@@ -101,7 +106,7 @@ internal sealed class Site : IAsyncDisposable
         }
         finally
         {
-            await Task.WhenAll(_programs.Select(static run => run.Program.DisposeAsync().AsTask()));
+            await Task.WhenAll(_programs.Select(static program => program.DisposeAsync().AsTask()));
             _intermediate.Dispose();
             _root.Dispose();
             _scratch.Dispose();
