@@ -9,9 +9,9 @@ image:
 # 3, 5 or 7. Change it with `helm upgrade`, which also changes the membership. `kubectl scale` does not.
 replicas: 3
 
-# A member stays within its memory limit.
+# A member stays within its memory limit. Without a request for memory, Kubernetes reserves the limit.
 resources:
-  requests: {cpu: 500m, memory: 2Gi}
+  requests: {cpu: 500m}
   limits: {memory: 2Gi}
 
 # The volume of each member. Kubernetes does not let an upgrade change these.
@@ -33,7 +33,7 @@ archive:
   # A Secret with the encryption keys as `backup.keys`. Empty: the chart makes NAME-archive-key.
   keySecret: ""
 
-# Makes a new cluster from the archive, on empty volumes. Switch it off again as soon as the cluster runs.
+# Only for `helm install`: makes the cluster from the archive, on new volumes.
 restore:
   enabled: false
   # Such as 2026-12-24T18:00:00Z. Empty: the latest state.
@@ -50,6 +50,13 @@ tls:
   # More DNS names for the members' certificate, such as that of a load balancer.
   extraNames: []
 
+monitoring:
+  # The namespace of Prometheus. The network policy opens the metrics port only to it.
+  namespace: monitoring
+  # For the Prometheus Operator: a PodMonitor, and the labels by which it is selected.
+  podMonitor: false
+  labels: {}
+
 clusterDomain: cluster.local
 
 # More flags of the members, such as --quota-backend-bytes=8589934592.
@@ -64,5 +71,7 @@ podAnnotations: {}
 priorityClassName: ""
 nodeSelector: {}
 tolerations: []
-# Empty: members prefer different nodes and zones.
+# false lets members share a node, as in a test cluster. They prefer different zones.
+oneMemberPerNode: true
+# Replaces those two rules.
 affinity: {}

@@ -110,9 +110,9 @@ public sealed class PackageFeed : IAsyncLifetime
     public Task<string> RunAsync(string program, params string[] arguments) => Command.RunAsync(_directory.Path, program, arguments);
 
     /// <summary>Installs a tool and returns its path.</summary>
-    public async Task<string> InstallAsync(string tool, string folder, params string[] options)
+    public async Task<string> InstallAsync(string tool, string folder)
     {
-        await RunAsync("dotnet", ["tool", "install", "--tool-path", folder, tool, "--prerelease", "--source", Packages, .. options]);
+        await RunAsync("dotnet", "tool", "install", "--tool-path", folder, tool, "--prerelease", "--source", Packages);
         return _directory[$"{folder}/{tool}"];
     }
 

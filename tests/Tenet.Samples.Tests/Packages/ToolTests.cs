@@ -25,12 +25,13 @@ public sealed class ToolTests(PackageFeed feed) : IClassFixture<PackageFeed>
         Assert.Matches(@"(?s)^etcd Version: 3\.7\.1\n.*\nTenet Version: 20\d\d\.\d+\.\d+\S*$", await feed.RunAsync(installed, "--version"));
     }
 
-    /// <summary>No native package is made for this processor, as for Windows and macOS.</summary>
-    [Fact]
-    public async Task Elsewhere_a_tool_is_portable()
+    [Theory]
+    [InlineData("linux-musl-x64")]
+    [InlineData("osx-arm64")]
+    public async Task Elsewhere_a_tool_is_portable(string platform)
     {
-        await feed.InstallAsync("tenetctl", "portable", "--arch", "s390x");
-        string program = await feed.RunAsync("find", "portable", "-name", "tenetctl.dll");
+        await feed.RunAsync("env", $"DOTNET_RUNTIME_ID={platform}", "dotnet", "tool", "install", "--tool-path", platform, "tenetctl", "--prerelease", "--source", feed.Packages);
+        string program = await feed.RunAsync("find", platform, "-name", "tenetctl.dll");
         Assert.Contains("tenetctl.any", program);
         Assert.Equal("OK", await feed.RunAsync("dotnet", program, "--endpoints", feed.Clusters[1], "put", "portable", "yes"));
     }

@@ -17,6 +17,13 @@ shrink() {
   return 1
 }
 
+# Only the leader takes a promotion from a user that is named by a certificate. The ninth column of the status says who leads.
+promote() {
+  local leader
+  leader=$(cluster endpoint status --cluster 2>/dev/null | sed -nE 's/^([^,]*)(, [^,]*){7}, true, .*/\1/p')
+  ETCDCTL_ENDPOINTS=$leader tenetctl member promote "$1"
+}
+
 # grow NUMBER: adds that pod as a learner, or gives it its vote. Succeeds only when it votes.
 grow() {
   local list id learner
@@ -24,7 +31,7 @@ grow() {
   read -r _ id _ learner < <(grep "^$1 " <<<"$list")
   case $learner in
     false) return 0 ;;
-    true) cluster member promote "$id" ;;
+    true) promote "$id" ;;
     *) cluster member add "$NAME-$1" --learner --peer-urls="$(peer_url "$1")" ;;
   esac
   return 1

@@ -75,14 +75,14 @@ env:
   - {name: ETCDCTL_KEY, value: /etc/tenet/root/tls.key}
 {{- end }}
 
-{{/* The spec of a Job that runs a script as the user root of the cluster. Takes: chart, script, seconds. */}}
+{{/* The spec of a Job that runs a script as the user root of the cluster. Takes: chart, component, script, seconds. */}}
 {{- define "tenet.job" -}}
 activeDeadlineSeconds: {{ .seconds }}
 template:
   metadata:
     labels:
       {{- include "tenet.labels" .chart | nindent 6 }}
-      app.kubernetes.io/component: job
+      app.kubernetes.io/component: {{ .component }}
   spec:
     {{- include "tenet.pod" .chart | nindent 4 }}
     restartPolicy: Never

@@ -10,8 +10,10 @@ metadata:
   annotations:
     helm.sh/hook: pre-upgrade,pre-rollback
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    # Argo CD would run this before the first sync too, when there is no cluster to answer.
+    argocd.argoproj.io/hook: Skip
 spec:
-  {{- include "tenet.job" (dict "chart" . "seconds" 240 "script" (printf "%sagain shrink" $resize)) | nindent 2 }}
+  {{- include "tenet.job" (dict "chart" . "component" "job" "seconds" 240 "script" (printf "%sagain shrink" $resize)) | nindent 2 }}
 ---
 {{- $script := printf "%s%s" $resize (.Files.Get "scripts/users.sh") }}
 {{- range $user, $permissions := .Values.users }}
@@ -25,7 +27,7 @@ spec:
   {{- end }}
 {{- end }}
 {{- $script = printf "%sdelete_others\nagain shrink\nfor ((number = 0; number < REPLICAS; number++)); do again grow $number; done" $script }}
-{{- $spec := include "tenet.job" (dict "chart" . "seconds" 86400 "script" $script) }}
+{{- $spec := include "tenet.job" (dict "chart" . "component" (.Release.IsInstall | ternary "founding" "job") "seconds" 86400 "script" $script) }}
 # This is no hook: `helm upgrade --wait` runs hooks after the pods are ready, and a new pod is ready only after this has added it.
 # A Job cannot be changed, so each has a name of its own.
 apiVersion: batch/v1

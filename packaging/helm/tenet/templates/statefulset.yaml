@@ -6,6 +6,14 @@
 {{- if and .Values.restore.enabled (not $archive.enabled) }}
 {{- fail "restore.enabled needs the archive: set archive.enabled=true." }}
 {{- end }}
+{{- if and .Values.restore.enabled .Release.IsUpgrade }}
+{{- fail "restore.enabled is only for `helm install`. Leave it out of an upgrade." }}
+{{- end }}
+{{- range $number := until (.Values.restore.enabled | ternary 7 0) }}
+{{- if lookup "v1" "PersistentVolumeClaim" $.Release.Namespace (printf "data-%s-%d" $name $number) }}
+{{- fail (printf "A restore needs empty volumes, and the claim data-%s-%d exists. Delete the old cluster's claims first." $name $number) }}
+{{- end }}
+{{- end }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -52,20 +60,23 @@ spec:
       {{- else }}
       affinity:
         podAntiAffinity:
+          {{- if .Values.oneMemberPerNode }}
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {{- include "tenet.memberLabels" . | nindent 18 }}
+          {{- end }}
           preferredDuringSchedulingIgnoredDuringExecution:
-            {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
             - weight: 100
               podAffinityTerm:
-                topologyKey: {{ . }}
+                topologyKey: topology.kubernetes.io/zone
                 labelSelector:
-                  matchLabels: {{- include "tenet.memberLabels" $ | nindent 20 }}
-            {{- end }}
+                  matchLabels: {{- include "tenet.memberLabels" . | nindent 20 }}
       {{- end }}
       containers:
         - name: tenet
           command: [bash, -c, {{ printf "%s\n%s" (.Files.Get "scripts/cluster.sh") (.Files.Get "scripts/start.sh") | include "tenet.literal" }}, start]
           args:
-            - --initial-cluster-token={{ $name }}.{{ .Release.Namespace }}
             - --cluster-name={{ .Release.Namespace }}/{{ $name }}
             - --listen-client-urls=https://0.0.0.0:2379
             - --listen-peer-urls=https://0.0.0.0:2380
@@ -82,9 +93,11 @@ spec:
             - --peer-skip-client-san-verification
             - --auto-compaction-retention=1h
             {{- range .Values.extraArgs }}
+            {{- if regexMatch "^--?backup-(url|key-file|retention)" . }}{{ fail (printf "Set %s under `archive`, not in extraArgs." .) }}{{ end }}
             - {{ quote . }}
             {{- end }}
           {{- include "tenet.container" . | nindent 10 }}
+            - {name: FOUNDING, value: {{ $name }}-founding.{{ .Release.Namespace }}.svc}
             - name: POD
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}

@@ -24,7 +24,7 @@ internal sealed class ChartSite(Site site, Network network, Image image, Release
         // The Service for clients leads to the first pod.
         for (int i = 0; i < 5; i++)
             _nodes[$"tenet-{i}"] = await network.AddAsync([$"tenet-{i}", $"tenet-{i}.{Domain}", .. i == 0 ? (string[])["tenet.tenet.svc"] : []]);
-        Pods = new Kubelet(image, $"registry.example.com/tenet:{release.Version}", _nodes);
+        Pods = new Kubelet(site, image, $"registry.example.com/tenet:{release.Version}", _nodes);
         site.AtEnd(() => Pods.DisposeAsync().AsTask());
         _controllers = new Controllers(_server, Pods, "tenet");
 
@@ -57,7 +57,7 @@ internal sealed class ChartSite(Site site, Network network, Image image, Release
     {
         await Task.WhenAll(_controllers.StepAsync(), Task.Delay(500));
         return await condition();
-    }, TimeSpan.FromMinutes(4));
+    }, TimeSpan.FromMinutes(3));
 
     /// <summary>Starts an application's container with a user's Secret, which it keeps when the Secret is gone.</summary>
     public async Task<Container> StartClientAsync(string user)

@@ -43,7 +43,7 @@ public sealed class ChartTests(Images images, ITestOutputHelper output) : IClass
             Volatile.Write(ref writes, false);
             string[] acknowledged = [.. writer.Acknowledged.Select(static write => write.Key)];
             await HasAsync(acknowledged);
-            await RestoreAsync();
+            await LoseQuorumAndRestoreAsync();
             await HasAsync(acknowledged);
             await ChangeUsersAsync(shop);
             output.WriteLine($"{site.Journal}\n{acknowledged.Length} writes were acknowledged and restored");
@@ -52,11 +52,14 @@ public sealed class ChartTests(Images images, ITestOutputHelper output) : IClass
         }
         catch (Exception failure)
         {
-            throw new ClusterTestException($"{failure.Message}\n{site.Journal}\n{_kubernetes.Pods?.Logs}", failure);
+            throw new ClusterTestException($"{failure.Message}\n{site.SaveLogs()}", failure);
         }
     }
 
     private static string Block(string heading, int index = 0) => ShippedFiles.Blocks(Page, heading, "sh")[index];
+
+    /// <summary>kubectl exec needs a real kubelet.</summary>
+    private static string InPod(string commands) => commands.Replace("kubectl --namespace tenet exec tenet-0 -- ", "");
 
     private async Task InstallAsync()
     {
@@ -73,9 +76,8 @@ public sealed class ChartTests(Images images, ITestOutputHelper output) : IClass
             """);
         Assert.Equal(32, Convert.FromBase64String(await _kubernetes.TypeAsync($"{Block("Install", 1)}cat backup.keys")).Length);
 
-        // kubectl exec needs a real kubelet.
         await _kubernetes.UntilAsync("the checks pass", async () =>
-            (await _kubernetes.Pods["tenet-0"].TryAsync("sh", "-ec", Block("Install", 2).Replace("kubectl --namespace tenet exec tenet-0 -- ", ""))).ExitCode == 0);
+            (await _kubernetes.Pods["tenet-0"].TryAsync("sh", "-ec", InPod(Block("Install", 2)))).ExitCode == 0);
         await HasVotersAsync(3);
     }
 
@@ -133,12 +135,26 @@ public sealed class ChartTests(Images images, ITestOutputHelper output) : IClass
         await HasVotersAsync(3);
     }
 
-    private async Task RestoreAsync()
+    private async Task LoseQuorumAndRestoreAsync()
     {
         string before = await HasVotersAsync(3);
-        await _kubernetes.TypeAsync(Block("Restore"));
-        await _kubernetes.UntilAsync("the pods are gone", () => Task.FromResult(Enumerable.Range(0, 3).All(i => _kubernetes.Pods[$"tenet-{i}"].HasEnded)));
+        await _kubernetes.TypeAsync("kubectl --namespace tenet delete pvc/data-tenet-0 pvc/data-tenet-1 pod/tenet-0 pod/tenet-1");
+        await SayAsync("the cluster has no quorum", 0, 1);
+        await _kubernetes.Pods["tenet-0"].ShellAsync(InPod(Block("Restore")));
+        await _kubernetes.TypeAsync($"""
+            helm uninstall tenet --namespace tenet --wait
+            {Block("Restore", 2).Trim()} 2>&1 | grep 'A restore needs empty volumes'
+            kubectl --namespace tenet delete pvc data-tenet-2
+            """);
+        await PodsAreGoneAsync();
+
+        // Nor does a new installation found an empty cluster on the old archive.
+        await _kubernetes.TypeAsync("helm install tenet ./tenet-*.tgz --namespace tenet --values values.yaml");
+        await SayAsync("the archive has the history of a cluster", 0, 1, 2);
+
         await _kubernetes.TypeAsync(Block("Restore", 1));
+        await PodsAreGoneAsync();
+        await _kubernetes.TypeAsync(Block("Restore", 2));
         Assert.Empty((await HasVotersAsync(3)).Split('\n').Intersect(before.Split('\n')));
     }
 
@@ -153,6 +169,11 @@ public sealed class ChartTests(Images images, ITestOutputHelper output) : IClass
         await using Container mail = await _kubernetes.StartClientAsync("mail");
         await mail.RunAsync("tenetctl", "put", "--", $"{Odd}key", "x");
     }
+
+    private Task SayAsync(string text, params int[] pods) =>
+        _kubernetes.UntilAsync($"the pods say that {text}", () => Task.FromResult(pods.All(i => _kubernetes.Pods[$"tenet-{i}"].Log.Contains(text, StringComparison.Ordinal))));
+
+    private Task PodsAreGoneAsync() => _kubernetes.UntilAsync("the pods are gone", () => Task.FromResult(Enumerable.Range(0, 3).All(i => _kubernetes.Pods[$"tenet-{i}"].HasEnded)));
 
     private int[] Starts() => [.. Enumerable.Range(0, 5).Select(i => _kubernetes.Pods.StartsOf($"tenet-{i}"))];
 

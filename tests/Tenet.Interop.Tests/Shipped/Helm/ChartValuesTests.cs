@@ -20,6 +20,8 @@ public sealed class ChartValuesTests
     [InlineData("archive.claim=a,restore.enabled=true", "needs the key")]
     [InlineData("archive.enabled=false,restore.enabled=true", "needs the archive")]
     [InlineData("archive.claim=a,tls.generate=false", "archive.keySecret")]
+    [InlineData("archive.claim=a,archive.keySecret=k,restore.enabled=true,restore.time=yesterday", "time")]
+    [InlineData("archive.claim=a,extraArgs[0]=--backup-retention=1h", "under `archive`")]
     public async Task Values_that_cannot_work_are_refused(string values, string message)
     {
         ToolResult rendered = await RenderAsync(values);
@@ -32,7 +34,7 @@ public sealed class ChartValuesTests
     [InlineData("s3://bucket/tenet?endpoint=https://store:9000")]
     public async Task With_Secrets_of_ones_own_every_rendering_is_the_same(string url)
     {
-        string values = $"tls.generate=false,archive.keySecret=key,archive.credentialsSecret=aws,archive.url={url}";
+        string values = $"tls.generate=false,monitoring.podMonitor=true,archive.keySecret=key,archive.credentialsSecret=aws,archive.url={url}";
         string rendered = Host.Succeeded(await RenderAsync(values), [values]);
         Assert.Equal(rendered, Host.Succeeded(await RenderAsync(values), [values]));
 

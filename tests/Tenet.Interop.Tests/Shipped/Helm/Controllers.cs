@@ -25,10 +25,14 @@ internal sealed class Controllers(ApiServer server, Kubelet kubelet, string inNa
 
     public async Task StepAsync()
     {
-        string listed = await KubectlAsync("", "get", "statefulsets,poddisruptionbudgets,jobs,pods,persistentvolumeclaims,secrets", "--output=json");
+        string listed = await KubectlAsync("", "get", "services,statefulsets,poddisruptionbudgets,jobs,pods,persistentvolumeclaims,secrets", "--output=json");
         ILookup<string, JsonNode> objects = JsonNode.Parse(listed)!["items"].Items().ToLookup(static one => one["kind"].Text());
         JsonNode? set = objects["StatefulSet"].SingleOrDefault();
         JsonNode[] jobs = [.. objects["Job"].Where(static job => job["status"]!["completionTime"] is null)];
+        await kubelet.NameJobsAsync(
+            from service in objects["Service"]
+            where jobs.Any(job => Selects(service, job["spec"]!["template"]!))
+            select $"{service.Name()}.{inNamespace}.svc");
         await kubelet.RunAsync([.. objects["Pod"], .. jobs], [.. objects["PersistentVolumeClaim"], .. objects["Secret"]]);
 
         foreach (JsonNode job in jobs.Where(kubelet.HasSucceeded))
@@ -44,6 +48,8 @@ internal sealed class Controllers(ApiServer server, Kubelet kubelet, string inNa
         if (set is not null)
             await UpdateAsync(set, [.. objects["Pod"]], replicas);
     }
+
+    private static bool Selects(JsonNode service, JsonNode pod) => service["spec"]!["selector"]!.AsObject().All(label => pod["metadata"]!["labels"]![label.Key].Text() == label.Value.Text());
 
     private static string HashOf(JsonNode set) => $"{set["spec"]!["template"]!.ToJsonString().GetHashCode(StringComparison.Ordinal):x}";
 

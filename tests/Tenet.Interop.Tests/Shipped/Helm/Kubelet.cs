@@ -1,20 +1,20 @@
 using System.Text.Json.Nodes;
+using Tenet.Interop.Tests.Field;
 using Tenet.Interop.Tests.Processes;
 using Tenet.Interop.Tests.Shipped.Runtime;
 
 namespace Tenet.Interop.Tests.Shipped.Helm;
 
 /// <summary>Runs pods and Jobs in the image's root, with their Secrets and volumes.</summary>
+/// <param name="site">Gets the logs.</param>
 /// <param name="image">The one image that there is.</param>
 /// <param name="imageName">The name by which pods must ask for it.</param>
 /// <param name="nodes">The network of each pod, by its name. Jobs share the one named "job".</param>
-internal sealed class Kubelet(Image image, string imageName, IReadOnlyDictionary<string, Node> nodes) : IAsyncDisposable
+internal sealed class Kubelet(Site site, Image image, string imageName, IReadOnlyDictionary<string, Node> nodes) : IAsyncDisposable
 {
     private readonly Scratch _scratch = new();
     private readonly Dictionary<string, (string Name, Container Container)> _running = [];
     private readonly List<(string Name, Container Container)> _started = [];
-
-    public string Logs => string.Concat(_started.TakeLast(8).Select(static run => $"=== {run.Name}\n{run.Container.Log[^Math.Min(run.Container.Log.Length, 2500)..]}\n"));
 
     public int StartsOf(string pod) => _started.Count(run => run.Name == pod);
 
@@ -41,6 +41,9 @@ internal sealed class Kubelet(Image image, string imageName, IReadOnlyDictionary
                 Assert.True(await run.Container.EndsAsync() == 0, $"the Job {one.Name()} has failed:\n{run.Container.Log}");
         }
     }
+
+    /// <summary>Makes these the names of the Services that lead to running Jobs.</summary>
+    public Task NameJobsAsync(IEnumerable<string> names) => nodes["job"].Network.SetAliasesAsync(nodes["job"], names);
 
     public bool HasSucceeded(JsonNode job) => _running.TryGetValue(job.Id(), out (string Name, Container Container) run) && run.Container.ExitCode == 0;
 
@@ -73,7 +76,9 @@ internal sealed class Kubelet(Image image, string imageName, IReadOnlyDictionary
 
         Pod pod = Describe(spec, node);
         Assert.Equal(imageName, pod.ImageName);
-        _started.Add(_running[owner.Id()] = (owner.Name(), pod.Start(image, name => volumes[name])));
+        Container container = pod.Start(image, name => volumes[name]);
+        _started.Add(_running[owner.Id()] = (owner.Name(), container));
+        site.AddLog(owner.Name(), () => container.Log);
     }
 
     /// <summary>A volume is root's and has the pod's fsGroup.</summary>

@@ -32,7 +32,7 @@ serves() { eventually tenetctl --endpoints "${1:-127.0.0.1:2379}" endpoint healt
 
 member() {
   tenet "$@" &>>member.log &
-  serves
+  serves 127.0.0.1:2379
 }
 
 stop_members() {

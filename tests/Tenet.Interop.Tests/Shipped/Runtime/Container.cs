@@ -65,11 +65,11 @@ internal sealed class Container : IAsyncDisposable
 
     public void AssertRuns() => Assert.False(_program.HasExited, $"the container has ended; it said:\n{Log}");
 
-    /// <summary>As <c>docker exec</c>: the command gets the container's user and variables.</summary>
+    /// <summary>As <c>docker exec</c>: the command gets the container's user and variables, and a pod's fsGroup.</summary>
     public async Task<ToolResult> TryAsync(params string[] command) => await Tool.RunAsync("env",
     [
         "--ignore-environment", .. Variables, "/usr/bin/nsenter", $"--target={await FirstProcessAsync()}", "--mount", "--pid", "--net", "--uts", "--cgroup",
-        "--root", "--wd", $"--setuid={_account.User}", $"--setgid={_account.Group}", .. command,
+        "--root", "--wd", $"--setuid={_account.User}", $"--setgid={_settings.MoreGroup ?? $"{_account.Group}"}", .. command,
     ]);
 
     /// <summary>Runs a command in the container that must succeed, and gets its output.</summary>

@@ -1,3 +1,4 @@
+using System.Text;
 using Tenet.Interop.Tests.Processes;
 
 namespace Tenet.Interop.Tests.Shipped.Runtime;
@@ -8,6 +9,7 @@ internal sealed class Network : IAsyncDisposable
     private readonly string _bridge = $"tenet-{Guid.NewGuid():n}";
     private readonly Scratch _scratch = new();
     private readonly List<string> _namespaces = [];
+    private long? _aliasesAt;
 
     /// <summary>What containers get as /etc/hosts, in the place of a name server.</summary>
     public string HostsFile => _scratch["hosts"];
@@ -30,6 +32,15 @@ internal sealed class Network : IAsyncDisposable
         await Host.RunAsync("ip", "-n", _bridge, "link", "set", $"port{number}", "master", "hub", "up");
         await File.AppendAllTextAsync(HostsFile, $"{node.Address} {string.Join(' ', names)}\n");
         return node;
+    }
+
+    /// <summary>Replaces the names that come and go. Containers read the file meanwhile, so the lines before them are not written again.</summary>
+    public async Task SetAliasesAsync(Node node, IEnumerable<string> names)
+    {
+        await using FileStream hosts = new(HostsFile, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
+        hosts.Position = _aliasesAt ??= hosts.Length;
+        await hosts.WriteAsync(Encoding.ASCII.GetBytes(string.Concat(names.Select(name => $"{node.Address} {name}\n"))));
+        hosts.SetLength(hosts.Position);
     }
 
     /// <summary>Waits until a page answers with success.</summary>
