@@ -79,7 +79,7 @@ add_files() {
   local platform=$1
   node eng/notices.mjs "$version" "$platform" "$out/$platform"
   cp LICENSE "$out/$platform/"
-  dotnet msbuild src/Tenet.Foundation -v:q -t:PackReadme -p:PackageNotice= -p:PackageReadmeSource="$root/README.md" -p:PublishedReadme="$out/$platform/README.md"
+  dotnet msbuild src/Tenet.Foundation -v:q -t:PackReadme -p:PackageNotice= -p:PackageReadmeSource="$root/docs/getting-started.md" -p:PublishedReadme="$out/$platform/README.md"
   case $platform in
     linux-*) cp packaging/systemd/* packaging/monitoring/* "$out/$platform/" ;;
     win-*) cp packaging/windows/install-service.ps1 "$out/$platform/" ;;
@@ -122,9 +122,11 @@ if [[ -n $nuget ]]; then
   node eng/notices.mjs "$version" any "$out/any"
   dotnet pack packaging/packages.proj "${build[@]}" -p:ReleaseDir="$out" -o "$out/packages"
   rm -r "$out/any"
+  # A host of releases has no folders. The packages are compressed already.
+  tar -C "$out" --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" -cf "$out/tenet-$version-nuget.tar" packages
 fi
 
 echo "== $out"
 cd "$out"
-find . -type f ! -name SHA256SUMS \( ! -path './*/*' -o -path './packages/*' \) -printf '%P\0' | sort -z | xargs -0 sha256sum >SHA256SUMS
+find . -maxdepth 1 -type f ! -name SHA256SUMS -printf '%P\0' | sort -z | xargs -0 sha256sum >SHA256SUMS
 ls

@@ -65,7 +65,9 @@ jobs:
           sha256sum --check --quiet SHA256SUMS
           mapfile -t files < <(cut -d' ' -f3 SHA256SUMS)
           prerelease=$([[ $GITHUB_REF_NAME == *-* ]] && echo true || echo false)
-          gh release create "$GITHUB_REF_NAME" --verify-tag --prerelease="$prerelease" --notes "CHANGELOG.md says what has changed." SHA256SUMS "${files[@]}"
+          # The job may run again after a later step has failed.
+          gh release view "$GITHUB_REF_NAME" >/dev/null ||
+            gh release create "$GITHUB_REF_NAME" --verify-tag --prerelease="$prerelease" --notes "CHANGELOG.md says what has changed." SHA256SUMS "${files[@]}"
       - uses: actions/setup-dotnet@v5
         if: vars.NUGET_SOURCE
         with:
