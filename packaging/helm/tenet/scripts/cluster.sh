@@ -6,8 +6,8 @@ say() { echo "chart: $*" >&2; }
 
 peer_url() { echo "https://$NAME-$1.$DOMAIN:2380"; }
 
-# Calls the cluster as root, through the three members that every size of it has.
-cluster() { ETCDCTL_ENDPOINTS="https://$NAME-0.$DOMAIN:2379,https://$NAME-1.$DOMAIN:2379,https://$NAME-2.$DOMAIN:2379" tenetctl "$@"; }
+# Calls the cluster as root, through the three members that every size of it has. Commands for users and roles have no deadline of their own.
+cluster() { ETCDCTL_ENDPOINTS="https://$NAME-0.$DOMAIN:2379,https://$NAME-1.$DOMAIN:2379,https://$NAME-2.$DOMAIN:2379" timeout 15 tenetctl "$@"; }
 
 # Prints a line for each member: its pod's number, its ID, started or unstarted, and true for a learner.
 # The list is linearizable, so it fails without a quorum. Members that were added by hand are not among the lines.
