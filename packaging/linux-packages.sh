@@ -20,7 +20,7 @@ install -D -t "$files/usr/bin" "$from"/{tenet,tenetctl,tenetutl}
 install -D -m 0644 -t "$files/usr/lib/systemd/system" "$from"/{tenet.service,tenet-etcd.service}
 install -D -m 0640 "$from/tenet.default" "$files/etc/default/tenet"
 install -D -m 0644 -t "$files/usr/share/tenet" "$from"/{alerts.yaml,dashboard.json,LICENSE,THIRD-PARTY-NOTICES.txt,sbom.cdx.json}
-install -D -m 0644 -t "$files/usr/share/doc/tenet" "$from/README.md"
+install -D -m 0644 -t "$files/usr/share/doc/tenet" "$from"/README.md
 
 # File names have no tilde, because hosts of releases replace it, and the checksums name the files.
 rpmbuild --quiet -bb --target "$redhat-linux" --define "_topdir $work/rpm" --define "_dbpath $work/database" --define "_rpmdir $out" \

@@ -14,7 +14,7 @@ public sealed class CommandPageTests
     public void The_page_of_tenet_has_every_flag()
     {
         Page page = new Page("tenet")
-            .Add("The flags of a member. `--a-b` can also be the variable `ETCD_A_B`, but not both at once. [Operations](../operations/README.md#start-and-stop) has the configuration file and the exit codes.");
+            .Add("The flags of a member. `--a-b` can also be the variable `ETCD_A_B`, but not both at once. [Operations](../../docs/operations/README.md#start-and-stop) has the configuration file and the exit codes.");
         foreach (FlagGroup group in FlagTable.Groups)
             page.Add($"## {group.Title}").Table(["flag", "default", "meaning"], group.Flags.Select(static flag => (string[])[Code($"--{flag.Name}"), Code(flag.Default), Plain(flag.Help)]));
         page.Add("## Feature gates").Add($"The values of `--feature-gates`, with their defaults:\n\n```text\n{FeatureGates.Help()}```");
@@ -22,7 +22,7 @@ public sealed class CommandPageTests
         page.Add("## Flags of older versions of etcd").Table(["flag", "meaning"], others.Select(static flag => (string[])[Code($"--{flag.Name}"), Standing(flag)]));
         foreach (Command proxy in ProxyCommands.Create().Commands)
             Describe(page, proxy);
-        page.AssertIsStoredAs("tenet.md");
+        page.AssertIsStoredAs("tenet");
     }
 
     [Fact]
@@ -52,7 +52,7 @@ public sealed class CommandPageTests
         AddFlags(page, root);
         foreach (Command command in commands)
             Describe(page, command);
-        page.AssertIsStoredAs($"{root.Name}.md");
+        page.AssertIsStoredAs(root.Name);
     }
 
     private static void Describe(Page page, Command command)

@@ -25,13 +25,13 @@ public sealed class ErrorsPageTests
             select (EtcdError)field.GetValue(null)!;
 
         new Page("Errors")
-            .Add("What a call can fail with: the text, and the gRPC status code. [Troubleshooting](../operations/troubleshooting.md) starts from symptoms and log lines instead.")
+            .Add("What a call can fail with: the text, and the gRPC status code. [Troubleshooting](../../docs/operations/troubleshooting.md) starts from symptoms and log lines instead.")
             .Add("## etcd's errors")
             .Table(["text", "code", "meaning"], Sorted(catalogue.Keys).Select(error => (string[])[Code(error.Message), CodeOf(error), catalogue[error]]))
             .Add("## Other errors")
             .Add("These come from Tenet's own limits, locks and elections, the transport and the proxy. Errors whose text has a number or a name in it are not listed.")
             .Table(["text", "code"], Sorted(others.Except(catalogue.Keys)).Select(static error => (string[])[Code(error.Message), CodeOf(error)]))
-            .AssertIsStoredAs("errors.md");
+            .AssertIsStoredAs("errors");
     }
 
     private static IEnumerable<EtcdError> Sorted(IEnumerable<EtcdError> errors) =>

@@ -28,11 +28,11 @@ public sealed class MetricsPageTests
         Assert.Contains($"tenet_build_info{{commit=\"{ProductVersion.Commit}\",etcd_version=\"3.7.1\",version=\"{ProductVersion.Text}\"}} 1\n", served);
 
         Page page = new Page("Metrics")
-            .Add("A member serves these at `/metrics`. A metric with labels appears when it has its first series. [Alerts](../operations/alerts.md) has rules and a dashboard for them.");
+            .Add("A member serves these at `/metrics`. A metric with labels appears when it has its first series. [Alerts](../../docs/operations/alerts.md) has rules and a dashboard for them.");
         ILookup<bool, MetricDescription> isOwn = member.Metrics.Describe().ToLookup(static metric => metric.Name.StartsWith("tenet_", StringComparison.Ordinal));
         Add(page.Add("## Tenet's own").Add("Those of the archive exist only with `--backup-url`. Those by prefix are left out while authentication is on."), isOwn[true]);
         Add(page.Add("## etcd's").Add("The histogram of gRPC calls exists only with `--metrics extensive`."), isOwn[false]);
-        page.AssertIsStoredAs("metrics.md");
+        page.AssertIsStoredAs("metrics");
     }
 
     private static void Add(Page page, IEnumerable<MetricDescription> metrics) => page.Table(

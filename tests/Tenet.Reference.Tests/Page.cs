@@ -31,11 +31,11 @@ internal sealed class Page(string title)
     /// <summary>Fails unless the file has this text. <c>./dev reference</c> writes it first.</summary>
     public void AssertIsStoredAs(string name)
     {
-        string file = Path.Combine(SourceTree.Root, "docs/reference", name);
+        string file = Path.Combine(SourceTree.Root, "docs/reference", $"{name}.md");
         if (Environment.GetEnvironmentVariable("TENET_WRITE_REFERENCE") == "1")
             File.WriteAllText(file, _text.ToString());
         string stored = File.ReadAllText(file);
         string? lacking = _text.ToString().Split('\n').Except(stored.Split('\n')).FirstOrDefault();
-        Assert.True(stored == _text.ToString(), $"docs/reference/{name} is out of date; run ./dev reference. It lacks: {lacking}");
+        Assert.True(stored == _text.ToString(), $"docs/reference/{name}.md is out of date; run ./dev reference. It lacks: {lacking}");
     }
 }
