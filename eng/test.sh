@@ -44,6 +44,7 @@ projects() {
 
 packing=Tenet.Samples.Tests.Packages.
 field=Tenet.Interop.Tests.Field.
+chart=Tenet.Interop.Tests.Shipped.Helm.
 case $stage in
   projects)
     for project in $(projects); do
@@ -54,10 +55,11 @@ case $stage in
     run Tenet.Samples.Tests packages "FullyQualifiedName~$packing" &
     # Packing rewrites the programs that were built beside the tests, but not the native ones.
     [[ -n ${TENET_PROGRAMS:-} ]] || wait
-    run Tenet.Interop.Tests interop "FullyQualifiedName!~$field"
+    run Tenet.Interop.Tests interop "FullyQualifiedName!~$field&FullyQualifiedName!~$chart"
     wait
     run Tenet.Failures.Tests failures
-    # The field tests bring their own load.
+    # These bring their own load.
+    run Tenet.Interop.Tests chart "FullyQualifiedName~$chart"
     run Tenet.Interop.Tests field "FullyQualifiedName~$field" ;;
   *)
     echo "$usage" >&2
