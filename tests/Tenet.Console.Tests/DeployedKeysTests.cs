@@ -17,6 +17,7 @@ public sealed class DeployedKeysTests(Browser browser)
     {
         await using Deployment deployment = await Deployment.StartAsync();
         await using Window window = await ImportAndDeleteAsync(deployment, KeySteps.TimeBetweenWritesAsync);
+        await Expect(window.Page.Locator("div.member")).ToContainTextAsync($"etcd API 3.7.1Tenet {Foundation.ProductVersion.Text}");
         await deployment.OtherClient.HoldsAsync();
     }
 
@@ -112,7 +113,6 @@ public sealed class DeployedKeysTests(Browser browser)
         Window window = await deployment.OpenAsync(browser, user: Deployment.Alice);
         await window.SeesAsync("1 key that alice may read");
         await window.ChooseAsync("More", "Import…");
-        await Expect(window.Page.Locator("div.member")).ToContainTextAsync(new Regex($@"etcd API 3\.7\.1(Tenet|tenetctl) {Regex.Escape(Foundation.ProductVersion.Text)}$"));
         await Expect(window.Page.Locator(".cluster-name")).ToHaveTextAsync(new Regex(@" \([0-9a-f]{8}\)$"));
         await Expect(window.Dialog().Locator(".of-cluster b")).ToHaveTextAsync(await window.Page.Locator(".cluster-name").InnerTextAsync());
         await window.PickFileAsync("/app/city: Zürich\n/secret: 2\n");
