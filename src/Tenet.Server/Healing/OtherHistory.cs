@@ -1,4 +1,5 @@
 using Tenet.Server.Peers;
+using Tenet.State.Members;
 
 namespace Tenet.Server.Healing;
 
@@ -15,8 +16,24 @@ internal static class OtherHistory
         return own.SharedHistory != 0 && healers.Length > 0 && healers.All(peer => peer.History != own.SharedHistory);
     }
 
+    /// <summary>
+    /// True if the peers that <see cref="IsIn"/> has found can take writes of their own: one has another number, or a majority of the voters runs
+    /// without any. A cluster draws its number only when all members answer, so one that a majority has founded again has none.
+    /// </summary>
+    public static bool IsEstablished(PeerSurvey survey, IReadOnlyList<ClusterMember> members)
+    {
+        if (survey.Standings.Any(static peer => peer.History != 0))
+            return true;
+        ClusterMember[] voters = [.. members.Where(static member => !member.IsLearner)];
+        return voters.Count(voter => survey.Of(voter) is { } peer && HasRun(peer)) > voters.Length / 2;
+    }
+
     public static string Advice(MemberOptions options) =>
         "the other members have another history with the same cluster ID: the cluster was founded or restored again without this member's data. "
         + "To go back to this data, stop the others and start them with their earlier disks. "
         + $"To go on with theirs, move {options.MemberDirectory} elsewhere and start this member again";
+
+    /// <summary>A member has client URLs once its cluster has committed an entry. An empty one that waits for its peers has none, and needs this member.</summary>
+    private static bool HasRun(PeerStanding peer) =>
+        peer is { Heals: true, IsDamaged: false } && peer.Members.Any(listed => listed.Id == peer.MemberId && listed.ClientUrls.Count > 0);
 }

@@ -56,7 +56,7 @@ internal sealed class StartComparison(LocalMember member, MemberData data, Membe
     /// <summary>Raft cannot tell two histories apart whose entries have the same terms, and would overwrite one with the other.</summary>
     private void RequireSameHistory(PeerSurvey survey, Testimony testimony)
     {
-        if (!OtherHistory.IsIn(survey, member.Healing.Lineage) || survey.Standings.All(static peer => peer.History == 0))
+        if (!OtherHistory.IsIn(survey, member.Healing.Lineage) || !OtherHistory.IsEstablished(survey, data.Members.Current.Members))
             return;
         if (!testimony.IsShared)
             throw new MemberStartException(OtherHistory.Advice(member.Options));

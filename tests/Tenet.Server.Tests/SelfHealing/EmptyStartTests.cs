@@ -190,6 +190,45 @@ public sealed class EmptyStartTests
         Assert.All(cluster.Members, static member => Assert.Empty(member.Copies));
     }
 
+    [Theory]
+    [InlineData(3, 2, 0)]
+    [InlineData(3, 2, 1)]
+    [InlineData(3, 2, 80)]
+    [InlineData(5, 3, 1)]
+    [InlineData(5, 4, 1)]
+    public void A_disk_that_returns_to_a_cluster_which_a_majority_founded_again_stays_out(int count, int founders, int writes)
+    {
+        TestCluster cluster = Filled(count);
+        cluster.Members.ForEach(static member => member.Stop());
+        cluster.Members[..founders].ForEach(static member => LoseDisk(member, InitialClusterState.New));
+        cluster.Members[..founders].ForEach(static member => member.Start());
+        cluster.RunUntil(() => cluster[0].Running.Peers.Members.Members.Count(static member => member.ClientUrls.Count > 0) == founders, "the founders serve");
+        cluster.PutMany(cluster.Leader, writes, "other");
+        cluster.RunFor(TimeSpan.FromMilliseconds(200));
+
+        foreach (ClusterMemberUnderTest old in cluster.Members[founders..])
+        {
+            Assert.Contains("another history with the same cluster ID", Assert.Throws<MemberStartException>(old.Start).Message, StringComparison.Ordinal);
+            Assert.Empty(old.Copies);
+        }
+
+        cluster.Put(cluster[0], "after", "v");
+        Assert.Equal("v", cluster.Get(cluster[1], "after"));
+        Assert.Null(cluster.Get(cluster[1], "a"));
+    }
+
+    [Fact]
+    public void A_member_returns_to_peers_that_have_only_lost_their_history_number()
+    {
+        TestCluster cluster = Filled();
+        cluster.Members.ForEach(static member => member.Stop());
+        cluster.Members[..2].ForEach(static member => member.Disk.DeleteFile("/data/member/lineage"));
+        cluster.Members[..2].ForEach(static member => member.Start());
+        cluster.Put(cluster.Leader, "meanwhile", "v");
+        RequireHeals(cluster, cluster[2], keepsId: true);
+        Assert.Equal("v", cluster.Get(cluster[2], "meanwhile", serializable: true));
+    }
+
     /// <summary>Three members, of which each was told only of those before it.</summary>
     private static TestCluster Grown()
     {
