@@ -270,11 +270,11 @@ public sealed class Member : IAsyncDisposable
             peers.AddRemotes(_engine.Remotes);
         if (_engine.Data.Members.Current is { Members.Count: > 0 } members)
             peers.Update(members);
-        if (!_engine.IsRestart)
-            return;
         try
         {
-            await new StartComparison(_engine.Local, _engine.Data, _engine.Requests).RunAsync();
+            if (_engine.IsRestart)
+                await new StartComparison(_engine.Local, _engine.Data, _engine.Requests).RunAsync();
+            _engine.Local.Healing.IsStarting = false;
         }
         catch
         {

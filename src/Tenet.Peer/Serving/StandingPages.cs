@@ -63,6 +63,7 @@ internal static class StandingPages
         Process = root.GetProperty("process").GetUInt64(),
         Heals = root.GetProperty("heals").GetBoolean(),
         IsDamaged = root.GetProperty("damaged").GetBoolean(),
+        IsStarting = root.TryGetProperty("starting", out JsonElement starting) && starting.GetBoolean(),
         IsSending = root.GetProperty("sending").GetBoolean(),
         DatabaseBytes = root.GetProperty("databaseBytes").GetInt64(),
         AppliedIndex = root.TryGetProperty("applied", out JsonElement applied) ? applied.GetUInt64() : null,
@@ -89,6 +90,7 @@ internal static class StandingPages
         json.WriteNumber("process", standing.Process);
         json.WriteBoolean("heals", standing.Heals);
         json.WriteBoolean("damaged", standing.IsDamaged);
+        json.WriteBoolean("starting", standing.IsStarting);
         json.WriteBoolean("sending", standing.IsSending);
         json.WriteNumber("databaseBytes", standing.DatabaseBytes);
         if (standing.AppliedIndex is { } applied)

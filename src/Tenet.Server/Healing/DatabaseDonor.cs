@@ -28,6 +28,7 @@ internal sealed class DatabaseDonor(LocalMember member, MemberData data, ApplyIn
             Awaited = data.Members.Awaited,
             Heals = member.Options.SelfHeal,
             IsDamaged = healing.Damage is not null || !healing.Serves,
+            IsStarting = healing.IsStarting,
             IsSending = data.Backend.SendsUnderWay > 0,
             DatabaseBytes = data.Backend.Size,
             AppliedIndex = member.State.AppliedIndex,

@@ -31,7 +31,9 @@ internal sealed class Independence(LocalMember member, Witnesses witnesses) : IH
         // A member that has joined must not look like one of another cluster until all members are sound at once.
         if (!hasHistory && survey.Standings.FirstOrDefault(peer => peer.MemberId == member.State.Lead) is { History: not 0 } leader)
             member.Healing.ChangeLineage(lineage => lineage with { History = leader.History });
-        if (!witnesses.Others.All(other => survey.Of(other) is { IsDamaged: false }))
+
+        // A peer that starts may bring the number of another history. If this member took it, nothing would keep that peer out at its next start.
+        if (!witnesses.Others.All(other => survey.Of(other) is { IsDamaged: false, IsStarting: false }))
             return;
         if (SharedHistory([.. survey.Standings.Where(static peer => peer.Heals)]) is { } history && await CompareAsync(history))
             _rounds.Reset();

@@ -17,15 +17,14 @@ internal static class OtherHistory
     }
 
     /// <summary>
-    /// True if the peers that <see cref="IsIn"/> has found can take writes of their own: one has another number, or a majority of the voters runs
-    /// without any. A cluster draws its number only when all members answer, so one that a majority has founded again has none.
+    /// True if a majority of the voters has run without this member's number, and so can have taken writes of its own. It may have no number at all:
+    /// a cluster draws one only when all members answer.
     /// </summary>
-    public static bool IsEstablished(PeerSurvey survey, IReadOnlyList<ClusterMember> members)
+    public static bool HasMajority(PeerSurvey survey, Lineage own, IReadOnlyList<ClusterMember> members)
     {
-        if (survey.Standings.Any(static peer => peer.History != 0))
-            return true;
         ClusterMember[] voters = [.. members.Where(static member => !member.IsLearner)];
-        return voters.Count(voter => survey.Of(voter) is { } peer && HasRun(peer)) > voters.Length / 2;
+        int without = voters.Count(voter => survey.Of(voter) is { } peer && HasRun(peer) && peer.History != own.SharedHistory);
+        return own.SharedHistory != 0 && without > voters.Length / 2;
     }
 
     public static string Advice(MemberOptions options) =>

@@ -56,9 +56,14 @@ internal sealed class StartComparison(LocalMember member, MemberData data, Membe
     /// <summary>Raft cannot tell two histories apart whose entries have the same terms, and would overwrite one with the other.</summary>
     private void RequireSameHistory(PeerSurvey survey, Testimony testimony)
     {
-        if (!OtherHistory.IsIn(survey, member.Healing.Lineage) || !OtherHistory.IsEstablished(survey, data.Members.Current.Members))
+        Lineage own = member.Healing.Lineage;
+        bool seesOnlyOtherNumbers = OtherHistory.IsIn(survey, own) && survey.Standings.Any(static peer => peer.History != 0);
+        if (!seesOnlyOtherNumbers && !OtherHistory.HasMajority(survey, own, data.Members.Current.Members))
             return;
-        if (!testimony.IsShared)
+
+        // A peer that comes from this member's history agrees in any case.
+        bool isShared = testimony.Others.Any(other => other.Hash == testimony.Hash && other.Standing?.History != own.SharedHistory);
+        if (!isShared)
             throw new MemberStartException(OtherHistory.Advice(member.Options));
 
         // The content is the same, so only the number is out of date.

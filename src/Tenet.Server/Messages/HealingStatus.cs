@@ -23,6 +23,7 @@ internal sealed class HealingStatus
     private volatile HealingStep _step = new(HealingState.Healthy, "");
     private volatile bool _isUnconfirmed;
     private volatile bool _serves = true;
+    private volatile bool _isStarting = true;
     private volatile bool _isRemoved;
     private volatile bool _awaitsDatabase;
     private volatile bool _owesDatabase;
@@ -56,6 +57,9 @@ internal sealed class HealingStatus
 
     /// <summary>False if the member's state may be wrong. It votes, but answers no client and no question about keys or leases.</summary>
     public bool Serves { get => _serves; set => _serves = value; }
+
+    /// <summary>True until the member has compared its data with its peers'. It answers their questions meanwhile, and may still refuse to start.</summary>
+    public bool IsStarting { get => _isStarting; set => _isStarting = value; }
 
     /// <summary>True while a database is on its way. No Raft snapshot is written then, because the database must not be older than the last one.</summary>
     public bool AwaitsDatabase { get => _awaitsDatabase; set => _awaitsDatabase = value; }

@@ -44,10 +44,15 @@ internal sealed class TestNetwork(TimeProvider clock)
     /// <summary>Snapshots that have arrived.</summary>
     public int SnapshotsDelivered { get; private set; }
 
+    /// <summary>How long a member takes to answer with its hash.</summary>
+    public TimeSpan HashTime { get; set; }
+
     public IPeerTransport NewPort(string url) => new Port(this, clock, url);
 
     /// <summary>The process that asked to be replaced at this URL has ended.</summary>
     public void Withdraw(string url) => _announced.Remove(url);
+
+    private Task WaitForHashAsync(CancellationToken cancellation) => HashTime == TimeSpan.Zero ? Task.CompletedTask : Task.Delay(HashTime, clock, cancellation);
 
     /// <summary>The member has gone, or its power has.</summary>
     public void Unplug(ulong member)
@@ -215,11 +220,12 @@ internal sealed class TestNetwork(TimeProvider clock)
 
         public Task<bool> IsDowngradeEnabledAsync(string url, CancellationToken cancellation) => Task.FromResult(At(url).Members.Downgrade.Enabled);
 
-        public Task<PeerHash> GetHashKvAsync(string url, ulong clusterId, long revision, CancellationToken cancellation)
+        public async Task<PeerHash> GetHashKvAsync(string url, ulong clusterId, long revision, CancellationToken cancellation)
         {
+            await network.WaitForHashAsync(cancellation);
             try
             {
-                return Task.FromResult(At(url).HashKv(revision));
+                return At(url).HashKv(revision);
             }
             catch (Foundation.CorruptionException damage)
             {

@@ -198,23 +198,36 @@ public sealed class EmptyStartTests
     [InlineData(5, 4, 1)]
     public void A_disk_that_returns_to_a_cluster_which_a_majority_founded_again_stays_out(int count, int founders, int writes)
     {
-        TestCluster cluster = Filled(count);
-        cluster.Members.ForEach(static member => member.Stop());
-        cluster.Members[..founders].ForEach(static member => LoseDisk(member, InitialClusterState.New));
-        cluster.Members[..founders].ForEach(static member => member.Start());
-        cluster.RunUntil(() => cluster[0].Running.Peers.Members.Members.Count(static member => member.ClientUrls.Count > 0) == founders, "the founders serve");
+        TestCluster cluster = FoundedAgain(count, founders);
         cluster.PutMany(cluster.Leader, writes, "other");
-        cluster.RunFor(TimeSpan.FromMilliseconds(200));
 
-        foreach (ClusterMemberUnderTest old in cluster.Members[founders..])
-        {
-            Assert.Contains("another history with the same cluster ID", Assert.Throws<MemberStartException>(old.Start).Message, StringComparison.Ordinal);
-            Assert.Empty(old.Copies);
-        }
-
+        // A supervisor starts it again and again, and during each start the founders can ask it for its standing.
+        cluster.Network.HashTime = TimeSpan.FromSeconds(6);
+        for (int round = 0; round < 3; round++)
+            cluster.Members[founders..].ForEach(RequireStaysOut);
+        cluster.Network.HashTime = TimeSpan.Zero;
         cluster.Put(cluster[0], "after", "v");
         Assert.Equal("v", cluster.Get(cluster[1], "after"));
         Assert.Null(cluster.Get(cluster[1], "a"));
+
+        foreach (ClusterMemberUnderTest old in cluster.Members[founders..])
+        {
+            LoseDisk(old);
+            old.Heal();
+            Assert.Equal("v", cluster.Get(old, "after"));
+        }
+    }
+
+    [Fact]
+    public void Two_disks_that_return_together_do_not_let_each_other_in()
+    {
+        TestCluster cluster = FoundedAgain(5, 3);
+        ulong first = cluster[3].Id;
+        cluster.Network.Connects = (from, to) => from != first && to != first;
+        cluster.Network.Silent.UnionWith(cluster.Members[..3].Select(static member => member.ListensAt));
+        cluster[3].Start();
+        cluster.Network.Silent.Clear();
+        RequireStaysOut(cluster[4]);
     }
 
     [Fact]
@@ -227,6 +240,25 @@ public sealed class EmptyStartTests
         cluster.Put(cluster.Leader, "meanwhile", "v");
         RequireHeals(cluster, cluster[2], keepsId: true);
         Assert.Equal("v", cluster.Get(cluster[2], "meanwhile", serializable: true));
+    }
+
+    /// <summary>All members stop. The first ones lose their disks, and found the cluster again without the others.</summary>
+    private static TestCluster FoundedAgain(int count, int founders)
+    {
+        TestCluster cluster = Filled(count);
+        cluster.Members.ForEach(static member => member.Stop());
+        cluster.Members[..founders].ForEach(static member => LoseDisk(member, InitialClusterState.New));
+        cluster.Members[..founders].ForEach(static member => member.Start());
+        cluster.RunUntil(
+            () => cluster.Members[..founders].All(founder => founder.Running.Peers.Members.Members.Count(static member => member.ClientUrls.Count > 0) == founders),
+            "the founders serve");
+        return cluster;
+    }
+
+    private static void RequireStaysOut(ClusterMemberUnderTest old)
+    {
+        Assert.Contains("another history with the same cluster ID", Assert.Throws<MemberStartException>(old.Start).Message, StringComparison.Ordinal);
+        Assert.Empty(old.Copies);
     }
 
     /// <summary>Three members, of which each was told only of those before it.</summary>

@@ -27,6 +27,9 @@ internal sealed record PeerStanding
     /// <summary>True if it has no database, or knows that its own is damaged.</summary>
     public bool IsDamaged { get; init; }
 
+    /// <summary>True while it compares its data at its start. It may yet turn out to have another history.</summary>
+    public bool IsStarting { get; init; }
+
     /// <summary>True while it verifies or sends its database.</summary>
     public bool IsSending { get; init; }
 
