@@ -29,8 +29,9 @@ internal static class OtherHistory
 
     public static string Advice(MemberOptions options) =>
         "the other members have another history with the same cluster ID: the cluster was founded or restored again without this member's data. "
-        + "To go back to this data, stop the others and start them with their earlier disks. "
-        + $"To go on with theirs, move {options.MemberDirectory} elsewhere and start this member again";
+        + "Keep this member stopped until you have chosen one. "
+        + "To go back to this data, stop the others, and start them with their earlier disks or this member with --force-new-cluster. "
+        + $"To go on with theirs, move {options.MemberDirectory} elsewhere and start this member again; if they were restored, first restore it in the same way";
 
     /// <summary>A member has client URLs once its cluster has committed an entry. An empty one that waits for its peers has none, and needs this member.</summary>
     private static bool HasRun(PeerStanding peer) =>
