@@ -168,6 +168,7 @@ public sealed class InvokerTests
     public async Task A_learner_is_asked_no_further_if_there_are_others()
     {
         int learner = 0;
+        int puts = 0;
         await using FakeServer first = await FakeServer.StartAsync(context =>
         {
             Interlocked.Increment(ref learner);
@@ -176,12 +177,19 @@ public sealed class InvokerTests
         await using FakeServer second = await FakeServer.StartAsync(AnswerAsync);
         await using (ClientInvoker both = Invoker([], first.Endpoint, second.Endpoint))
         {
+            // Calls go only to connected endpoints, and the voter may answer any number of them before the learner is connected.
+            await Eventually.TrueAsync("the learner has been asked", async _ =>
+            {
+                await both.UnaryAsync(KvMethods.Put, Put, Limit);
+                puts++;
+                return learner > 0;
+            });
             for (int i = 0; i < 4; i++)
                 await both.UnaryAsync(KvMethods.Put, Put, Limit);
         }
 
-        Assert.Equal(4, _calls);
-        Assert.True(learner > 0);
+        Assert.Equal(puts + 4, _calls);
+        Assert.Equal(1, learner);
         await using ClientInvoker alone = Invoker([], first.Endpoint);
         Assert.Equal(EtcdErrors.NotSupportedForLearner.Message, (await Assert.ThrowsAsync<UnavailableException>(() => alone.UnaryAsync(KvMethods.Put, Put, Limit))).Message);
     }
