@@ -1,4 +1,5 @@
 using System.Text;
+using Org.BouncyCastle.Crypto.Generators;
 using Tenet.State.Auth.Passwords;
 
 namespace Tenet.State.Tests.Auth;
@@ -52,6 +53,32 @@ public sealed class BcryptTests
     [InlineData("$2b$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW")]
     [InlineData("$2$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW")]
     public void Hashes_of_other_programs_are_verified(string hash) => Assert.True(Verify("U*U", hash));
+
+    [Fact]
+    public void Passwords_of_every_length_have_the_same_hash_as_in_BouncyCastle()
+    {
+        Random random = new(1);
+        for (int length = 0; length <= Bcrypt.PasswordLengthMax; length++)
+        {
+            // Letters of two bytes have the high bit set, which some implementations got wrong.
+            string password = "";
+            while (Encoding.UTF8.GetByteCount(password) < length - 1)
+                password += (char)random.Next(256);
+            password += new string('x', length - Encoding.UTF8.GetByteCount(password));
+            byte[] salt = new byte[Bcrypt.SaltLength];
+            random.NextBytes(salt);
+            Assert.Equal(OpenBsdBCrypt.Generate("2a", password.ToCharArray(), salt, Bcrypt.CostMin), Bcrypt.Hash(Encoding.UTF8.GetBytes(password), Bcrypt.CostMin, salt));
+        }
+    }
+
+    [Fact]
+    public void A_verification_pauses_at_least_once_in_eight_rounds()
+    {
+        // Cost 6 is 64 rounds, and eight rounds take about half a millisecond.
+        int pauses = 0;
+        Assert.True(Bcrypt.Verify("a"u8, "$2a$06$m0CrhHm10qJ3lXRY.5zDGO3rS2KdeeWLuGmsfGlMfOxih58VYVfxe"u8, () => pauses++));
+        Assert.InRange(pauses, 8, 64);
+    }
 
     private static bool Verify(string password, string hash) => Bcrypt.Verify(Encoding.UTF8.GetBytes(password), Encoding.ASCII.GetBytes(hash));
 }
