@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Tenet.Bench.Cluster;
+using Tenet.Bench.Pages;
 using Tenet.Protocol.Etcdserverpb;
 
 namespace Tenet.Bench;
@@ -19,7 +20,7 @@ internal sealed class ArchiveBench(BenchOptions options, ServerProgram tenet, Se
 
     private int PutsPerSecond => options.Rate;
 
-    public async Task<string> RunAsync()
+    public async Task<Report> RunAsync()
     {
         string archive = DataDirectory.Fresh(options.Directory, "archive");
         Directory.CreateDirectory(archive);
@@ -31,20 +32,20 @@ internal sealed class ArchiveBench(BenchOptions options, ServerProgram tenet, Se
         long written = 0;
         await MeasureAsync(With, archive, flags, async leader =>
         {
-            Run(etcd.Client, "snapshot", "save", snapshot, "--endpoints", BenchServer.Url(leader.Port));
+            etcd.Client.Output("snapshot", "save", snapshot, "--endpoints", BenchServer.Url(leader.Port));
             using MemberCalls calls = new(leader.Port);
             written = (await calls.StatusAsync(MaxWait))!.Header.Revision;
         });
 
-        long restored = Restore(With, "restored from the archive in", new(options.TenetUtl), ["backup", "restore", .. flags, "--initial-cluster-token", "restored"]);
-        Restore(Without, "restored from a snapshot file by etcdutl in", new(Path.Combine(Path.GetDirectoryName(etcd.Server.Path)!, "etcdutl")), ["snapshot", "restore", snapshot]);
+        long restored = Restore(With, "restored from the archive in", tenet.Utility, ["backup", "restore", .. flags, "--initial-cluster-token", "restored"]);
+        Restore(Without, "restored from a snapshot file by etcdutl in", etcd.Utility, ["snapshot", "restore", snapshot]);
         _table.Add(With, "writes lost, in seconds of writing", "s", (written - restored) / (double)PutsPerSecond, 0, moreIsBetter: false);
         _table.Add(Without, "size of the snapshot file", "MB", new FileInfo(snapshot).Length / 1e6, 0, moreIsBetter: false);
         _table.Add(With, "size of the archive", "MB", new DirectoryInfo(archive).EnumerateFiles("*", SearchOption.AllDirectories).Sum(static file => file.Length) / 1e6, 0, moreIsBetter: false);
         Directory.Delete(archive, recursive: true);
         File.Delete(snapshot);
         File.Delete(keys);
-        return _table.Render();
+        return _table.ToReport();
     }
 
     private async Task MeasureAsync(string name, string archive, string[] flags, Func<BenchServer, Task> end)
@@ -61,7 +62,7 @@ internal sealed class ArchiveBench(BenchOptions options, ServerProgram tenet, Se
             string what = string.Create(CultureInfo.InvariantCulture, $"{options.Scale.LargeKeys:#,0} keys, {PutsPerSecond:#,0} puts/s");
             _table.Add(name, $"{what}: median", "ms", taken[taken.Length / 2].TotalMilliseconds, 0, moreIsBetter: false);
             _table.Add(name, $"{what}: p99", "ms", taken[(int)(taken.Length * 0.99)].TotalMilliseconds, 1.1, moreIsBetter: false);
-            _table.Add(name, $"{what}: processor time of each on the leader", "µs", (server.ProcessorTime - before).TotalMicroseconds / taken.Length, 0, moreIsBetter: false);
+            _table.Add(name, $"{what}: CPU time of each on the leader", "µs", (server.ProcessorTime - before).TotalMicroseconds / taken.Length, 0, moreIsBetter: false);
             await end(server);
             foreach (BenchServer member in cluster.Members)
                 member.Kill();
@@ -84,7 +85,7 @@ internal sealed class ArchiveBench(BenchOptions options, ServerProgram tenet, Se
         while (Proofs(archive).Length == 0)
             await Task.Delay(Stopwatch.GetElapsedTime(began) < MaxWait ? 100 : throw new InvalidOperationException("the leader has made no proof"));
         TimeSpan taken = Stopwatch.GetElapsedTime(began);
-        _table.Add(With, "a copy and a proof take", "s", taken.TotalSeconds, 0, moreIsBetter: false);
+        _table.Add(With, "a copy and a restore test take", "s", taken.TotalSeconds, 0, moreIsBetter: false);
     }
 
     private static string[] Proofs(string archive) => [.. Directory.EnumerateDirectories(archive, "proof", SearchOption.AllDirectories).SelectMany(static each => Directory.GetFiles(each, "*Z"))];
@@ -114,18 +115,10 @@ internal sealed class ArchiveBench(BenchOptions options, ServerProgram tenet, Se
     {
         string data = Path.Combine(options.Directory, "restored");
         long began = Stopwatch.GetTimestamp();
-        string output = Run(program, [.. arguments, "--data-dir", data]);
+        string output = program.Output([.. arguments, "--data-dir", data]);
         _table.Add(name, what, "s", Stopwatch.GetElapsedTime(began).TotalSeconds, 0, moreIsBetter: false);
         Directory.Delete(data, recursive: true);
         string? line = output.Split('\n').FirstOrDefault(static line => line.StartsWith("restored revision ", StringComparison.Ordinal));
         return line is null ? 0 : long.Parse(line.Split(' ')[2], CultureInfo.InvariantCulture);
-    }
-
-    private static string Run(Executable program, params string[] arguments)
-    {
-        using Process process = program.Start(arguments, silent: true);
-        string output = process.StandardOutput.ReadToEnd();
-        process.WaitForExit();
-        return process.ExitCode == 0 ? output : throw new InvalidOperationException($"{program.Path} {arguments[0]} ended with {process.ExitCode}");
     }
 }

@@ -11,10 +11,11 @@ internal sealed record Scale(
 internal sealed class BenchOptions
 {
     public const string Usage = """
-        usage: ./dev bench [kubernetes|single|cluster|restart|defrag|size|logins|archive|client|overload] [options]
+        usage: ./dev bench [footprint|kubernetes|single|cluster|restart|defrag|size|logins|archive|client|overload] [options]
 
+          footprint        the sizes of the programs, a start, an idle member, a get on the command line; under a minute
           kubernetes       the load of a Kubernetes API server with TLS, on three members and on one; its options are at the end
-          single, cluster  one server alone, or three members; both unless told
+          single, cluster  one server alone, or three members; footprint and these two unless told
           restart          one server: 3,000,000 keys are stored, it is killed and started again
           defrag           one server: a large database is defragmented while puts come in
           size             one server with a database of --megabytes: what takes longer the larger it is
@@ -24,19 +25,22 @@ internal sealed class BenchOptions
           overload         ten loads that end or stall a server, beside a second client; its options are at the end
 
           --quick          short runs and a tenth of the keys: about three minutes for single and cluster
-          --only A,B       some of the scenarios; single: size, start, idle, put, get, range, latency, watch, lease, delay, ctl;
+          --only A,B       some of the scenarios; footprint: size, start, idle, ctl; single: put, get, range, latency, watch, lease, delay;
                            cluster: idle, put, get, pause, failover; size: join, defrag
           --servers A      etcd or tenet alone
           --seconds N      how long each scenario is measured (default 8)
           --keys N         how many keys are stored before the restart (default 3000000)
           --repetitions N  how often the cluster scenarios are run, each time with new members; medians are shown (default 3)
-          --megabytes N    how large that database is (default 2048)
+          --megabytes N    how large that database is (default 2048); size takes several: A,B
           --rate N         how many puts a second the clusters of the archive scenario take (default 2000)
           --rounds N       how many leaders are killed in all (default 20)
           --tenet FILE     the program that is measured: a native one, or tenet.dll (default artifacts/publish/tenet/tenet)
           --tenetctl FILE  the same for its command line (default artifacts/publish/tenetctl/tenetctl; left out if there is none)
           --tenetutl FILE  the same for its tool for files (default artifacts/publish/tenetutl/tenetutl)
           --directory DIR  where the data directories are made (default artifacts/bench): the disk that is measured
+
+        A run of the native programs writes its table into the manual, if its options are exactly those in the table's marker there. The last four
+        options do not count. Any other run only prints its table. See docs/performance.md.
 
         How to read the table: one row for each figure, with the ratio of Tenet's to etcd's, and the ratio that is wanted. Loads are 16 connections
         with 32 calls in flight on each and values of 256 bytes. "The first 100,000" calls go to a server that was just started, later ones to the same
@@ -81,7 +85,7 @@ internal sealed class BenchOptions
         Quick: Quick);
 
     /// <summary>How much is stored before a defragmentation.</summary>
-    public long Megabytes => Number("megabytes", Quick ? 200 : 2048);
+    public int[] Megabytes => [.. _values.GetValueOrDefault("megabytes", Quick ? "200" : "2048").Split(',').Select(static size => int.Parse(size, CultureInfo.InvariantCulture))];
 
     /// <summary>The puts a second beside the archive.</summary>
     public int Rate => Number("rate", 2_000);
@@ -100,6 +104,8 @@ internal sealed class BenchOptions
         LimitMebibytes: Number("limit", 512),
         LimitsHeap: _values.ContainsKey("heap-limit"),
         Timeout: TimeSpan.FromSeconds(Number("seconds", 60)));
+
+    public string[] Groups => _group is null ? ["footprint", "single", "cluster"] : [_group];
 
     public bool Help => _values.ContainsKey("help");
 
@@ -123,7 +129,7 @@ internal sealed class BenchOptions
         for (int i = 0; i < arguments.Length; i++)
         {
             string name = arguments[i].TrimStart('-');
-            if (arguments[i] is "kubernetes" or "single" or "cluster" or "restart" or "defrag" or "size" or "logins" or "archive" or "client" or "overload")
+            if (arguments[i] is "footprint" or "kubernetes" or "single" or "cluster" or "restart" or "defrag" or "size" or "logins" or "archive" or "client" or "overload")
                 options._group = arguments[i];
             else if (name is "quick" or "help" or "heap-limit")
                 options._values[name] = "";
@@ -134,12 +140,19 @@ internal sealed class BenchOptions
                 return null;
         }
 
-        return options.WantsGroup("overload") && !options.Overload.IsValid ? null : options;
+        if (options._group == "defrag" && options.Megabytes.Length > 1)
+            return null;
+        return options._group == "overload" && !options.Overload.IsValid ? null : options;
     }
 
-    public bool WantsGroup(string group) => _group is null ? group is "single" or "cluster" : _group == group;
+    /// <summary>The group with every option that changes what is measured, in alphabetical order. It names the run's table in the manual.</summary>
+    public string Command(string group) => string.Join(' ', _values
+        .Where(static option => option.Key is not ("tenet" or "tenetctl" or "tenetutl" or "directory"))
+        .Select(static option => $"--{option.Key} {option.Value}".TrimEnd())
+        .Order(StringComparer.Ordinal)
+        .Prepend(group));
 
-    public bool WantsServer(string name) => Wants("servers", name.Split(' ')[0]);
+    public bool WantsServer(string name) => Wants("servers", name.Split(' ')[0].ToLowerInvariant());
 
     public bool WantsScenario(string name) => Wants("only", name);
 

@@ -8,8 +8,11 @@ using Tenet.Protocol.Etcdserverpb;
 
 namespace Tenet.Bench;
 
-/// <summary>How a server is started, and the program that calls it from a command line.</summary>
-internal sealed record ServerProgram(string Name, Executable Server, Executable Client);
+/// <summary>A server, the program that calls it from a command line, and the tool for its files.</summary>
+internal sealed record ServerProgram(string Name, Executable Server, Executable Client, Executable Utility)
+{
+    public const string TenetName = "Tenet";
+}
 
 /// <summary>A server under load: a process, with its own data directory.</summary>
 internal sealed class BenchServer : IDisposable
@@ -45,6 +48,15 @@ internal sealed class BenchServer : IDisposable
     {
         BenchServer server = Start(program, directory, FreePort(), ["--listen-peer-urls", Url(FreePort())]);
         return (server, await server.WaitHealthyAsync());
+    }
+
+    /// <summary>Starts such a server, gives it and its start time to <paramref name="work"/>, and removes its data afterwards.</summary>
+    public static async Task UseAsync(ServerProgram program, string directory, Func<BenchServer, TimeSpan, Task> work)
+    {
+        (BenchServer server, TimeSpan took) = await StartAsync(program, directory);
+        using (server)
+            await work(server, took);
+        Directory.Delete(directory, recursive: true);
     }
 
     /// <summary>Starts a server with these flags besides its directory, its clients' URL and the log level.</summary>

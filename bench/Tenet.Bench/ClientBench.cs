@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using dotnet_etcd;
 using Grpc.Core;
+using Tenet.Bench.Pages;
 using Tenet.Client;
 
 namespace Tenet.Bench;
@@ -21,7 +22,7 @@ internal sealed class ClientBench(BenchOptions options, ServerProgram program)
     private readonly Scale _scale = options.Scale;
     private readonly ResultTable _table = new([Theirs, Ours]);
 
-    public async Task<string> RunAsync()
+    public async Task<Report> RunAsync()
     {
         string data = DataDirectory.Fresh(options.Directory, "client");
         (BenchServer server, _) = await BenchServer.StartAsync(program, data);
@@ -49,10 +50,10 @@ internal sealed class ClientBench(BenchOptions options, ServerProgram program)
                     foreach ((string name, string client, Func<string, Task> call) in loads)
                     {
                         Costs costs = await RunAsync(call, callers, _scale.Measured / Turns);
-                        string row = string.Create(CultureInfo.InvariantCulture, $"{name}, {callers} callers");
-                        _table.Add(client, row, "/s", costs.Rate, 0, true);
-                        _table.Add(client, $"{row}: calls for each second of the client's processor time", "/s", costs.ForEachSecond, callers > 1 ? 2 : 0, true);
-                        _table.Add(client, $"{row}: allocated in the client for each", "B", costs.Bytes, 1, false);
+                        string row = string.Create(CultureInfo.InvariantCulture, $"{name}, {callers} {(callers == 1 ? "caller" : "callers")}");
+                        _table.Add(client, $"{row}: calls", "/s", costs.Rate, 0, true);
+                        _table.Add(client, $"{row}: calls per CPU second of the client", "/s", costs.ForEachSecond, callers > 1 ? 2 : 0, true);
+                        _table.Add(client, $"{row}: allocated per call", "B", costs.Bytes, 1, false);
                     }
                 }
             }
@@ -61,7 +62,7 @@ internal sealed class ClientBench(BenchOptions options, ServerProgram program)
         }
 
         Directory.Delete(data, recursive: true);
-        return _table.Render();
+        return new Report(_table.Render(), _table.RowPerLoad());
     }
 
     private static async Task<Costs> RunAsync(Func<string, Task> call, int callers, TimeSpan time)

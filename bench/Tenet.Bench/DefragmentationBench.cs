@@ -26,7 +26,7 @@ internal sealed class DefragmentationBench(BenchOptions options, ServerProgram p
         using (server)
         {
             await server.WaitHealthyAsync();
-            await FillAsync(server.Port, options.Megabytes);
+            await FillAsync(server.Port, options.Megabytes[0]);
             using MemberCalls calls = new(server.Port);
             long before = (await calls.StatusAsync(MaxWait))?.DbSize ?? 0;
             using PacedPuts puts = new(server.Port, PutsPerSecond, Keys);
@@ -41,7 +41,8 @@ internal sealed class DefragmentationBench(BenchOptions options, ServerProgram p
                     throw new InvalidOperationException($"{program.Name} did not defragment");
                 took = Stopwatch.GetElapsedTime(began);
             });
-            string what = string.Create(CultureInfo.InvariantCulture, $"defragmentation of {before / 1e9:0.0} GB, {PutsPerSecond:#,0} puts/s");
+            string what = string.Create(CultureInfo.InvariantCulture, $"defragmentation, {PutsPerSecond:#,0} puts/s");
+            table.Add(program.Name, "size of the database", "GB", before / 1e9, 0, false);
             Note($"{what}: p99 before", At(quiet, 0.99));
             Note($"{what}: p99 during", At(busy, 0.99));
             Note($"{what}: worst", busy[^1].TotalMilliseconds);

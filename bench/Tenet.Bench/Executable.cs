@@ -18,14 +18,15 @@ internal sealed class Executable(string path)
 
     public bool Exists => File.Exists(path);
 
+    public bool IsManaged => File.Exists(System.IO.Path.ChangeExtension(path, ".dll"));
+
     /// <summary>The size on disk: the file of a native program, or the whole directory of a managed one.</summary>
     public double Mebibytes
     {
         get
         {
             FileInfo file = new(path);
-            bool isManaged = File.Exists(System.IO.Path.ChangeExtension(path, ".dll"));
-            long bytes = isManaged
+            long bytes = IsManaged
                 ? file.Directory!.EnumerateFiles("*", SearchOption.AllDirectories).Where(part => !NotNeeded.Contains(part.Extension)).Sum(part => part.Length)
                 : file.Length;
             return bytes / (double)(1 << 20);
@@ -40,6 +41,18 @@ internal sealed class Executable(string path)
             start.Environment[name] = value;
         return Process.Start(start)!;
     }
+
+    /// <summary>Runs it to its end, and returns what it printed.</summary>
+    public string Output(params string[] arguments)
+    {
+        using Process process = Start(arguments, silent: true);
+        string output = process.StandardOutput.ReadToEnd();
+        process.WaitForExit();
+        return process.ExitCode == 0 ? output : throw new InvalidOperationException($"{path} {arguments[0]} ended with {process.ExitCode}");
+    }
+
+    /// <summary>The value in one line of a server's <c>--version</c>.</summary>
+    public string VersionField(string name) => Output("--version").Split('\n').Select(static line => line.Split(": ", 2)).First(parts => parts[0] == name)[1];
 
     /// <summary>Runs it several times; tells the processor time and the largest memory of a run.</summary>
     public (TimeSpan ProcessorTime, double Mebibytes) Run(int times, IReadOnlyList<string> arguments)

@@ -2,6 +2,7 @@ using Tenet.Bench;
 using Tenet.Bench.Cluster;
 using Tenet.Bench.Kubernetes;
 using Tenet.Bench.Overload;
+using Tenet.Bench.Pages;
 
 if (BenchOptions.Parse(args) is not { Help: false } options)
 {
@@ -12,53 +13,47 @@ if (BenchOptions.Parse(args) is not { Help: false } options)
 string etcdHome = Environment.GetEnvironmentVariable("TENET_ETCD_DIR") is { Length: > 0 } given
     ? given
     : Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".cache", "tenet-etcd");
-ServerProgram[] programs =
-[
-    new("etcd 3.5.30", new(Path.Combine(etcdHome, "sid", "etcd")), new(Path.Combine(etcdHome, "sid", "etcdctl"))),
-    new("tenet", new(options.Tenet), new(options.TenetCtl)),
-];
-ServerProgram[] wanted = [.. programs.Where(program => options.WantsServer(program.Name))];
-ResultTable table = new([.. programs.Select(program => program.Name)]);
-if (options.WantsGroup("kubernetes"))
-    await new KubernetesBench(options, wanted, table).RunAsync();
-if (options.WantsGroup("single"))
+Executable etcdServer = new(Path.Combine(etcdHome, "sid", "etcd"));
+string etcdName = etcdServer.Exists ? $"etcd {etcdServer.VersionField("etcd Version")}" : "etcd";
+ServerProgram etcd = new(etcdName, etcdServer, new(Path.Combine(etcdHome, "sid", "etcdctl")), new(Path.Combine(etcdHome, "sid", "etcdutl")));
+ServerProgram tenet = new(ServerProgram.TenetName, new(options.Tenet), new(options.TenetCtl), new(options.TenetUtl));
+ServerProgram[] wanted = [.. ((ServerProgram[])[etcd, tenet]).Where(program => options.WantsServer(program.Name))];
+ServerProgram[] needed = options.Groups is ["client"] ? [tenet] : wanted;
+if (needed.FirstOrDefault(static program => !program.Server.Exists) is { } missing)
 {
-    foreach (ServerProgram program in wanted)
-        await new SingleBench(options, program, table).RunAsync();
+    Console.Error.WriteLine($"bench: {missing.Server.Path} is missing; run ./dev {(missing == etcd ? "etcd" : "publish")}");
+    return 2;
 }
 
-if (options.WantsGroup("cluster"))
-    await new ClusterBench(options, wanted, table).RunAsync();
-if (options.WantsGroup("restart"))
+foreach (string group in options.Groups)
 {
-    foreach (ServerProgram program in wanted)
-        await new RestartBench(options, program, table).RunAsync();
+    PageWriter? writer = PageWriter.For(group, options, etcd, tenet);
+    Report report = await RunAsync(group, new ResultTable([etcd.Name, tenet.Name]));
+    Console.WriteLine(report.Text);
+    writer?.Write(report);
 }
 
-if (options.WantsGroup("defrag"))
-{
-    foreach (ServerProgram program in wanted)
-        await new DefragmentationBench(options, program, table).RunAsync();
-}
-
-if (options.WantsGroup("size"))
-{
-    foreach (ServerProgram program in wanted)
-        await new SizeBench(options, program, table).RunAsync();
-}
-
-if (options.WantsGroup("logins"))
-{
-    foreach (ServerProgram program in wanted)
-        await new LoginBench(options, program, table).RunAsync();
-}
-
-if (options.WantsGroup("client"))
-    Console.WriteLine(await new ClientBench(options, programs[1]).RunAsync());
-else if (options.WantsGroup("archive"))
-    Console.WriteLine(await new ArchiveBench(options, programs[1], programs[0]).RunAsync());
-else if (options.WantsGroup("overload"))
-    Console.WriteLine(await new OverloadBench(options, wanted).RunAsync());
-else
-    Console.WriteLine(table.Render());
 return 0;
+
+Task<Report> RunAsync(string group, ResultTable table) => group switch
+{
+    "footprint" => InTurnAsync(table, program => new FootprintBench(options, program, table).RunAsync()),
+    "single" => InTurnAsync(table, program => new SingleBench(options, program, table).RunAsync()),
+    "restart" => InTurnAsync(table, program => new RestartBench(options, program, table).RunAsync()),
+    "defrag" => InTurnAsync(table, program => new DefragmentationBench(options, program, table).RunAsync()),
+    "logins" => InTurnAsync(table, program => new LoginBench(options, program, table).RunAsync()),
+    "size" => SizeBench.RunAsync(options, wanted, table),
+    "cluster" => new ClusterBench(options, wanted, table).RunAsync(),
+    "kubernetes" => new KubernetesBench(options, wanted, table).RunAsync(),
+    "client" => new ClientBench(options, tenet).RunAsync(),
+    "archive" => new ArchiveBench(options, tenet, etcd).RunAsync(),
+    "overload" => new OverloadBench(options, wanted).RunAsync(),
+    _ => throw new ArgumentOutOfRangeException(nameof(group), group, "there is no such benchmark"),
+};
+
+async Task<Report> InTurnAsync(ResultTable table, Func<ServerProgram, Task> measure)
+{
+    foreach (ServerProgram program in wanted)
+        await measure(program);
+    return table.ToReport();
+}

@@ -27,7 +27,7 @@ internal sealed class RestartBench(BenchOptions options, ServerProgram program, 
         using (server)
         {
             Note($"{what}, killed, start to the first answer", "s", took.TotalSeconds, 0.3);
-            Note($"{what}, killed, start to the first answer, processor time", "s", server.ProcessorTime.TotalSeconds, 0);
+            Note($"{what}, killed, start to the first answer, CPU time", "s", server.ProcessorTime.TotalSeconds, 0);
             await Task.Delay(_scale.Rest);
             NoteMemory($"{what}, memory then", server, 0.5);
         }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Tenet.Bench.Pages;
 
 namespace Tenet.Bench;
 
@@ -8,6 +9,9 @@ internal sealed class ResultTable(string[] servers)
 {
     private readonly List<(string Metric, string Unit, double Wanted, bool MoreIsBetter)> _rows = [];
     private readonly Dictionary<(string Server, string Metric), List<double>> _values = [];
+
+    /// <summary>The loads of metrics that are named "load: figure".</summary>
+    public string[] Loads => [.. _rows.Select(static row => row.Metric.Split(": ")[0]).Distinct()];
 
     public void Add(string server, string metric, string unit, double value, double wanted, bool moreIsBetter)
     {
@@ -23,7 +27,7 @@ internal sealed class ResultTable(string[] servers)
     public void AddLoad(string server, string metric, LoadResult result, double wantedRate = 0, double wantedTime = 0)
     {
         Add(server, metric, "/s", result.Rate, wantedRate, true);
-        Add(server, $"{metric}, processor time of each", "µs", result.ServerMicroseconds.Sum(), wantedTime, false);
+        Add(server, $"{metric}, CPU time of each", "µs", result.ServerMicroseconds.Sum(), wantedTime, false);
         string each = string.Join(" + ", result.ServerMicroseconds.Select(static time => time.ToString("0.0", CultureInfo.InvariantCulture)));
         Console.Error.WriteLine(string.Create(CultureInfo.InvariantCulture, $"    {each} µs; the driver's besides: {result.DriverMicroseconds:0.0} µs"));
     }
@@ -41,10 +45,45 @@ internal sealed class ResultTable(string[] servers)
             if (wanted != 0 && ratio is { } reached)
                 verdict += (moreIsBetter ? reached >= wanted : reached <= wanted) ? "  met" : "  missed";
             text.AppendLine(CultureInfo.InvariantCulture,
-                $"{metric,-72}{Show(standard, unit),16}{Show(ours, unit),16}{ratio?.ToString("0.00", CultureInfo.InvariantCulture) ?? "–",9}  {verdict}");
+                $"{metric,-72}{Show(standard, unit),16}{Show(ours, unit),16}{Ratio(metric),9}  {verdict}");
         }
 
         return text.ToString();
+    }
+
+    /// <summary>A report with a row for each metric.</summary>
+    public Report ToReport()
+    {
+        string[] Row(string metric) => [metric, Value(servers[0], metric), Value(servers[1], metric), Ratio(metric)];
+
+        return new Report(Render(), Report.Table([["", .. servers, "ratio"], .. _rows.Select(row => Row(row.Metric))]));
+    }
+
+    public string ColumnPerLoad(string[] loads) => Grid("", Figures(loads), loads, (figure, load) => Comparison($"{load}: {figure}"));
+
+    public string RowPerLoad() => Grid("", Loads, Figures(Loads), (load, figure) => Comparison($"{load}: {figure}"));
+
+    public string Ratios(string[] loads, string[] figures) => Grid($"{servers[1]} / {servers[0]}", figures, loads, (figure, load) => Ratio($"{load}: {figure}"));
+
+    private static string Grid(string corner, string[] rows, string[] columns, Func<string, string, string> cell)
+    {
+        string[] Row(string row) => [row, .. columns.Select(column => cell(row, column))];
+
+        return columns.Length == 0 ? "" : Report.Table([[corner, .. columns], .. rows.Select(Row)]);
+    }
+
+    private string[] Figures(string[] loads) =>
+        [.. _rows.Select(static row => row.Metric.Split(": ", 2)).Where(parts => loads.Contains(parts[0])).Select(static parts => parts[1]).Distinct()];
+
+    private string Comparison(string metric) =>
+        Median(servers[0], metric) is null ? Value(servers[1], metric) : $"{Value(servers[0], metric)} → {Value(servers[1], metric)} ({Ratio(metric)})";
+
+    private string Value(string server, string metric) => Show(Median(server, metric), _rows.Find(row => row.Metric == metric).Unit);
+
+    private string Ratio(string metric)
+    {
+        double ratio = (Median(servers[1], metric) / Median(servers[0], metric)) ?? double.NaN;
+        return double.IsFinite(ratio) ? ratio.ToString("0.00", CultureInfo.InvariantCulture) : "–";
     }
 
     private double? Median(string server, string metric)
@@ -56,6 +95,6 @@ internal sealed class ResultTable(string[] servers)
     }
 
     private static string Show(double? value, string unit) => value is { } known
-        ? known.ToString(known >= 100 ? "#,0" : "0.###", CultureInfo.InvariantCulture) + (unit.StartsWith('/') ? "" : " ") + unit
+        ? known.ToString(known switch { >= 100 => "#,0", >= 10 => "0.#", >= 1 => "0.##", _ => "0.###" }, CultureInfo.InvariantCulture) + (unit is "" or ['/', ..] ? "" : " ") + unit
         : "–";
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Tenet.Bench.Cluster;
+using Tenet.Bench.Pages;
 using Tenet.Protocol.Etcdserverpb;
 
 namespace Tenet.Bench;
@@ -18,7 +19,18 @@ internal sealed class SizeBench(BenchOptions options, ServerProgram program, Res
 
     private string _what = "";
 
-    public async Task RunAsync()
+    public static async Task<Report> RunAsync(BenchOptions options, IReadOnlyList<ServerProgram> programs, ResultTable table)
+    {
+        foreach (int megabytes in options.Megabytes)
+        {
+            foreach (ServerProgram program in programs)
+                await new SizeBench(options, program, table).RunAsync(megabytes);
+        }
+
+        return new Report(table.Render(), table.ColumnPerLoad(table.Loads));
+    }
+
+    private async Task RunAsync(int megabytes)
     {
         string root = DataDirectory.Fresh(options.Directory, "size");
         string data = Path.Combine(root, "first");
@@ -31,7 +43,7 @@ internal sealed class SizeBench(BenchOptions options, ServerProgram program, Res
         {
             await server.WaitHealthyAsync();
             long began = Stopwatch.GetTimestamp();
-            await DefragmentationBench.FillAsync(server.Port, options.Megabytes);
+            await DefragmentationBench.FillAsync(server.Port, megabytes);
             TimeSpan filling = Stopwatch.GetElapsedTime(began);
             using MemberCalls calls = new(server.Port);
             long size = (await calls.StatusAsync(MaxWait))?.DbSize ?? 0;

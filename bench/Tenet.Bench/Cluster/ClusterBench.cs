@@ -1,4 +1,5 @@
 using Tenet.Bench.Http2;
+using Tenet.Bench.Pages;
 
 namespace Tenet.Bench.Cluster;
 
@@ -13,7 +14,7 @@ internal sealed class ClusterBench(BenchOptions options, IReadOnlyList<ServerPro
     private readonly Scale _scale = options.Scale;
     private readonly Dictionary<ServerProgram, List<double>> _failovers = [];
 
-    public async Task RunAsync()
+    public async Task<Report> RunAsync()
     {
         for (int repetition = 0; repetition < _scale.Repetitions; repetition++)
         {
@@ -25,9 +26,11 @@ internal sealed class ClusterBench(BenchOptions options, IReadOnlyList<ServerPro
         {
             double[] ordered = [.. rounds.Order()];
             Note(program, "kill -9 of the leader to the next write, median", "ms", ordered[ordered.Length / 2], 1.0, false);
-            Note(program, "  p90", "ms", ordered[ordered.Length * 9 / 10], 0, false);
-            Note(program, "  longest", "ms", ordered[^1], 0, false);
+            Note(program, "the same, p90", "ms", ordered[ordered.Length * 9 / 10], 0, false);
+            Note(program, "the same, longest", "ms", ordered[^1], 0, false);
         }
+
+        return table.ToReport();
     }
 
     private async Task RunOnceAsync(ServerProgram program, int repetition)
@@ -38,8 +41,8 @@ internal sealed class ClusterBench(BenchOptions options, IReadOnlyList<ServerPro
         {
             if (options.WantsScenario("idle"))
             {
-                Note(program, "3 members, idle, processor time of all", "% of a core", await Idle.PercentAsync(_scale, cluster.Members), 1, false);
-                Note(program, "3 members, idle, memory of the largest", "MiB", cluster.Members.Max(member => member.ResidentMebibytes), 1, false);
+                Note(program, "idle, CPU time of all", "% of a core", await Idle.PercentAsync(_scale, cluster.Members), 1, false);
+                Note(program, "idle, memory of the largest", "MiB", cluster.Members.Max(member => member.ResidentMebibytes), 1, false);
             }
 
             int leader = await cluster.WaitInSyncAsync();
@@ -63,14 +66,14 @@ internal sealed class ClusterBench(BenchOptions options, IReadOnlyList<ServerPro
         (BenchServer leader, BenchServer[] followers) = await RolesAsync(cluster);
         BenchServer[] all = [leader, .. followers];
         Func<int, Func<bool>, NextRequest> puts = Requests.RandomPuts(_scale.Keys);
-        table.AddLoad(program.Name, $"3 members, put to the leader, {Load.First}", await Load.RunColdAsync(leader, all, Requests.Put, puts), 1, 0.25);
+        table.AddLoad(program.Name, $"put to the leader, {Load.First}", await Load.RunColdAsync(leader, all, Requests.Put, puts), 1, 0.25);
         await RequireLeaderAsync(cluster, leader);
-        Note(program, $"3 members, a follower's memory after {Load.First} puts", "MiB", followers.Max(follower => follower.ResidentMebibytes), 0.6, false);
-        table.AddLoad(program.Name, "3 members, put to the leader, later", await Load.RunAsync(_scale, [leader], all, Requests.Put, puts), 3, 0.25);
+        Note(program, $"a follower's memory after {Load.First} puts", "MiB", followers.Max(follower => follower.ResidentMebibytes), 0.6, false);
+        table.AddLoad(program.Name, "put to the leader, later", await Load.RunAsync(_scale, [leader], all, Requests.Put, puts), 3, 0.25);
         await RequireLeaderAsync(cluster, leader);
         if (_scale.Quick)
             return;
-        table.AddLoad(program.Name, "3 members, put to all of them", await Load.RunAsync(_scale, all, all, Requests.Put, puts));
+        table.AddLoad(program.Name, "put to all of them", await Load.RunAsync(_scale, all, all, Requests.Put, puts));
         await RequireLeaderAsync(cluster, leader);
     }
 
@@ -78,7 +81,7 @@ internal sealed class ClusterBench(BenchOptions options, IReadOnlyList<ServerPro
     {
         (BenchServer leader, BenchServer[] followers) = await RolesAsync(cluster);
         Func<int, Func<bool>, NextRequest> gets = Requests.RandomGets(_scale.Keys);
-        table.AddLoad(program.Name, "3 members, linearizable get through a follower", await Load.RunAsync(_scale, [followers[0]], [leader, .. followers], Requests.Range, gets));
+        table.AddLoad(program.Name, "linearizable get through a follower", await Load.RunAsync(_scale, [followers[0]], [leader, .. followers], Requests.Range, gets));
         await RequireLeaderAsync(cluster, leader);
     }
 
@@ -86,11 +89,11 @@ internal sealed class ClusterBench(BenchOptions options, IReadOnlyList<ServerPro
     private async Task PauseAsync(ServerProgram program, BenchCluster cluster)
     {
         (BenchServer leader, BenchServer[] followers) = await RolesAsync(cluster);
-        Note(program, "3 members, 8 × 4 puts, p99", "ms", await PutP99Async(leader), 0, false);
+        Note(program, "8 × 4 puts, p99", "ms", await PutP99Async(leader), 0, false);
         await followers[0].PauseAsync();
         try
         {
-            Note(program, "  while a follower is stopped", "ms", await PutP99Async(leader), 0, false);
+            Note(program, "the same while a follower is stopped", "ms", await PutP99Async(leader), 0, false);
         }
         finally
         {

@@ -1,12 +1,19 @@
 using System.Diagnostics;
 using System.Globalization;
+using Tenet.Bench.Pages;
 
 namespace Tenet.Bench.Kubernetes;
 
 /// <summary>What an update costs under the load of a Kubernetes API server, at the rates at which clusters run and at full load.</summary>
 internal sealed class KubernetesBench(BenchOptions options, IReadOnlyList<ServerProgram> programs, ResultTable table)
 {
-    public async Task RunAsync()
+    private const string CpuTime = "CPU time for an update";
+    private const string Written = "written for an update";
+    private const string Memory = "memory of the largest member";
+    private const string Throughput = "updates";
+    private const string NoLists = "no lists";
+
+    public async Task<Report> RunAsync()
     {
         foreach (int members in ((int[])[3, 1]).Where(options.WantsMembers))
         {
@@ -14,12 +21,18 @@ internal sealed class KubernetesBench(BenchOptions options, IReadOnlyList<Server
             {
                 string row = $"{(members == 1 ? "one member" : "three members")}, {(shape.Rate == 0 ? "no fixed rate" : shape.Name + "/s")}";
                 foreach (ServerProgram program in programs)
-                    Report(program.Name, row, await MeasureAsync(program, members, shape), members == 3 ? shape.Rate : -1);
+                    Note(program.Name, row, await MeasureAsync(program, members, shape), members == 3 ? shape.Rate : -1);
             }
         }
 
-        if (options.WantsScenario("large") && options.WantsMembers(3) && programs.FirstOrDefault(static program => program.Name == "tenet") is { } tenet)
+        if (options.WantsScenario("large") && options.WantsMembers(3) && programs.FirstOrDefault(static program => program.Name == ServerProgram.TenetName) is { } tenet)
             await MeasureGrowthAsync(tenet);
+
+        string[] growth = [.. table.Loads.Where(static load => load.EndsWith(NoLists, StringComparison.Ordinal))];
+        string[] alone = [.. table.Loads.Where(static load => load.StartsWith("one member", StringComparison.Ordinal))];
+        string[] three = [.. table.Loads.Except(growth).Except(alone)];
+        string tables = table.ColumnPerLoad(three) + table.ColumnPerLoad(alone) + table.ColumnPerLoad(growth);
+        return new Report(table.Render(), tables, table.Ratios(three, [CpuTime, Memory, Written, Throughput]));
     }
 
     private static double Percentile(double[] sorted, double share) => sorted[(int)(share * (sorted.Length - 1))];
@@ -31,7 +44,7 @@ internal sealed class KubernetesBench(BenchOptions options, IReadOnlyList<Server
         foreach (LoadShape shape in (LoadShape[])[small, small with { Objects = options.Objects }])
         {
             Result result = await MeasureAsync(program, 3, shape);
-            string row = string.Create(CultureInfo.InvariantCulture, $"three members, 1000/s, {shape.Objects:#,0} objects, no lists");
+            string row = string.Create(CultureInfo.InvariantCulture, $"three members, 1000/s, {shape.Objects:#,0} objects, {NoLists}");
             table.Add(program.Name, $"{row}: CPU time", "µs", result.CpuMicroseconds, 0, false);
             table.Add(program.Name, $"{row}: memory", "MiB", result.Mebibytes, 0, false);
         }
@@ -62,20 +75,20 @@ internal sealed class KubernetesBench(BenchOptions options, IReadOnlyList<Server
         return new Result(before, after, took, memory, updates, events, lists);
     }
 
-    private void Report(string server, string row, Result result, int markedRate)
+    private void Note(string server, string row, Result result, int markedRate)
     {
         double Mark(int rate, double ratio) => markedRate == rate ? ratio : 0;
         void Add(string figure, string unit, double value, double wanted = 0) => table.Add(server, $"{row}: {figure}", unit, value, wanted, moreIsBetter: false);
 
         (Usage before, Usage after, double count) = (result.Before, result.After, result.Updates.Length);
-        table.Add(server, $"{row}: updates", "/s", count / result.Took.TotalSeconds, Mark(0, 4), moreIsBetter: true);
-        Add("CPU time for an update", "µs", result.CpuMicroseconds, Mark(200, 0.5) + Mark(1_000, 0.4));
+        table.Add(server, $"{row}: {Throughput}", "/s", count / result.Took.TotalSeconds, Mark(0, 4), moreIsBetter: true);
+        Add(CpuTime, "µs", result.CpuMicroseconds, Mark(200, 0.5) + Mark(1_000, 0.4));
         Add("CPU time of the driver", "µs", (after.DriverTime - before.DriverTime).TotalMicroseconds / count);
         Add("thread sleeps for an update", "", after.SleepsSince(before) / count);
         Add("syncs for an update", "", (after.Syncs - before.Syncs) / count);
-        Add("written for an update", "KB", (after.WrittenBytes - before.WrittenBytes) / count / 1000, Mark(1_000, 1));
+        Add(Written, "KB", (after.WrittenBytes - before.WrittenBytes) / count / 1000, Mark(1_000, 1));
         Add("sent to the disk by the whole machine", "KB", (after.DeviceBytes - before.DeviceBytes) / count / 1000);
-        Add("memory of the largest member", "MiB", result.Mebibytes, Mark(1_000, 0.5));
+        Add(Memory, "MiB", result.Mebibytes, Mark(1_000, 0.5));
         Add("update, median", "ms", Percentile(result.Updates, 0.5));
         Add("update, 99th percentile", "ms", Percentile(result.Updates, 0.99), Mark(1_000, 0.2));
         Add("event, median", "ms", Percentile(result.Events, 0.5));

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text;
+using Tenet.Bench.Pages;
 
 namespace Tenet.Bench.Overload;
 
@@ -17,26 +18,27 @@ internal sealed class OverloadBench(BenchOptions options, IReadOnlyList<ServerPr
     private readonly OverloadLoads _loads = new(options.Overload);
 
     /// <returns>The tables, one for each server and size of cluster.</returns>
-    public async Task<string> RunAsync()
+    public async Task<Report> RunAsync()
     {
         StringBuilder text = new();
+        StringBuilder tables = new();
         foreach (int size in Sizes.Where(options.WantsMembers))
         {
             foreach (ServerProgram program in programs)
-                await RunAsync(program, size, text);
+                await RunAsync(program, size, text, tables);
         }
 
-        return text.ToString();
+        return new Report(text.ToString(), tables.ToString());
     }
 
-    private static bool IsTenet(ServerProgram program) => program.Name == "tenet";
+    private static bool IsTenet(ServerProgram program) => program.Name == ServerProgram.TenetName;
 
-    private static string Row(string load, string fate, string peak, string slowest, string failures, string lease, string elections, string whole, string took) =>
-        $"{load,-38}{fate,-9}{peak,9}{slowest,14}{failures,8}{lease,7}{elections,11}{whole,19}{took,9}";
+    private static string Line(string[] row) =>
+        $"{row[0],-38}{row[1],-9}{row[2],9}{row[3],14}{row[4],8}{row[5],7}{row[6],11}{row[7],19}{row[8],9}  {row[9]}".TrimEnd();
 
     private static string Show(double? number, string format, string unit = "") => number is { } known ? known.ToString(format, CultureInfo.InvariantCulture) + unit : "–";
 
-    private async Task RunAsync(ServerProgram program, int size, StringBuilder text)
+    private async Task RunAsync(ServerProgram program, int size, StringBuilder text, StringBuilder tables)
     {
         void Print(string line)
         {
@@ -45,9 +47,11 @@ internal sealed class OverloadBench(BenchOptions options, IReadOnlyList<ServerPr
         }
 
         string limit = IsTenet(program) && _scale.LimitMebibytes > 0 ? "a limit of " + Show(_scale.LimitMebibytes, "#,0", " MiB") : "no limit";
+        string title = $"{program.Name}, {(size == 1 ? "one member" : "three members")}, {Show(_scale.Keys, "#,0")} keys of {Show(_scale.ValueBytes, "#,0")} bytes, {limit}";
+        List<string[]> rows = [["load", "members", "peak MiB", "slowest call", "failed", "lease", "elections", "whole answers", "took", ""]];
         Print("");
-        Print($"{program.Name}, {(size == 1 ? "one member" : "three members")}, {Show(_scale.Keys, "#,0")} keys of {Show(_scale.ValueBytes, "#,0")} bytes, {limit}");
-        Print(Row("load", "members", "peak MiB", "slowest call", "failed", "lease", "elections", "whole answers", "took"));
+        Print(title);
+        Print(Line(rows[0]));
         foreach (IGrouping<bool, OverloadLoad> loads in _loads.All.Where(load => options.WantsScenario(load.Name)).GroupBy(static load => load.NeedsKeys))
         {
             using OverloadCluster cluster = new(program, DataDirectory.Fresh(options.Directory, "overload"), size, Configure(program));
@@ -61,10 +65,13 @@ internal sealed class OverloadBench(BenchOptions options, IReadOnlyList<ServerPr
 
             foreach (OverloadLoad load in loads)
             {
-                Print(await MeasureAsync(cluster, load, IsTenet(program) ? double.MaxValue : EtcdStopMebibytes));
+                rows.Add(await MeasureAsync(cluster, load, IsTenet(program) ? double.MaxValue : EtcdStopMebibytes));
+                Print(Line(rows[^1]));
                 cluster.Kill();
             }
         }
+
+        tables.Append(title).Append(":\n\n").Append(Report.Table(rows));
     }
 
     /// <summary>Sets the variables of a server, and returns its flags.</summary>
@@ -83,7 +90,7 @@ internal sealed class OverloadBench(BenchOptions options, IReadOnlyList<ServerPr
         return flags;
     }
 
-    private async Task<string> MeasureAsync(OverloadCluster cluster, OverloadLoad load, double stopMebibytes)
+    private async Task<string[]> MeasureAsync(OverloadCluster cluster, OverloadLoad load, double stopMebibytes)
     {
         int port = await cluster.StartAsync();
         ulong? termBefore = await cluster.TermAsync();
@@ -112,9 +119,10 @@ internal sealed class OverloadBench(BenchOptions options, IReadOnlyList<ServerPr
 
         string lease = second.LostLease switch { true => "lost", false => "kept", null => "–" };
         string whole = answers.Prompt == 0 ? "–" : $"{Show(answers.Whole, "#,0")} of {Show(answers.Prompt, "#,0")}";
-        string row = Row(
+        return
+        [
             load.Title, guard.Fate, Show(guard.PeakMebibytes, "#,0"), Show(second.Slowest.TotalMilliseconds, "#,0", " ms"), Show(second.Failures, "#,0"), lease,
-            Show(termAfter - termBefore, "0"), whole, Show(took.TotalSeconds, "0.0", " s"));
-        return $"{row}  {answers.Remark}".TrimEnd();
+            Show(termAfter - termBefore, "0"), whole, Show(took.TotalSeconds, "0.0", " s"), answers.Remark,
+        ];
     }
 }

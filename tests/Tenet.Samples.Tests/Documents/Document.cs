@@ -12,6 +12,8 @@ internal static class Document
 
     public static IEnumerable<string> All => ["README.md", .. In("apps"), .. In("docs"), .. In("packaging"), .. In("src")];
 
+    public static string Text(string document) => File.ReadAllText(Path.Combine(SourceTree.Root, document));
+
     /// <summary>Returns the blocks that are marked with this language.</summary>
     public static string[] Blocks(string document, string language) =>
     [

@@ -13,7 +13,7 @@ member --backup-url file:///mnt/backup/tenet --backup-key-file /etc/tenet/backup
 tenetctl put orders/17 second
 page 'Back up'
 eventually tenetctl backup status
-page 'Is it well?'
+page 'Check the backup'
 stop_members
 
 page 'Look at the past' >out
