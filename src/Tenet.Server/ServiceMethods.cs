@@ -19,20 +19,15 @@ public static class ServiceMethods
         CallGate gate = member.Gate;
         return
         [
-            new UnaryMethod<RangeRequest, RangeResult>(
-                "/etcdserverpb.KV/Range", ProtobufCodec<RangeRequest>.Instance, RangeResultCodec.Instance, gate.Unary<RangeRequest, RangeResult>(member.Kv.Range))
-            {
-                IsQuick = true,
-                CursorHandler = gate.WithCursor<RangeRequest, RangeResult>(member.Kv.AnswerAsync),
-            },
+            Keys<RangeRequest, RangeResult>(gate, "KV/Range", member.Kv.AnswerAsync, RangeResultCodec.Instance, WholeAnswers.WholeAsync),
             new ServerStreamMethod<RangeRequest, RangeResult>(
                 "/etcdserverpb.KV/RangeStream",
                 ProtobufCodec<RangeRequest>.Instance,
                 RangeChunkCodec.Instance,
                 (request, responses, context) => gate.Stream(context, false, call => member.Kv.RangeStream(request, responses, call))),
-            Keys<PutRequest, PutResponse>(gate, "KV/Put", member.Kv.Put, member.Kv.AnswerAsync),
-            Keys<DeleteRangeRequest, DeleteRangeResponse>(gate, "KV/DeleteRange", member.Kv.DeleteRange, member.Kv.AnswerAsync),
-            Keys<TxnRequest, TxnResponse>(gate, "KV/Txn", member.Kv.Txn, member.Kv.AnswerAsync),
+            Keys<PutRequest, PutResponse>(gate, "KV/Put", member.Kv.AnswerAsync),
+            Keys<DeleteRangeRequest, DeleteRangeResponse>(gate, "KV/DeleteRange", member.Kv.AnswerAsync),
+            Keys<TxnRequest, TxnResponse>(gate, "KV/Txn", member.Kv.AnswerAsync),
             Unary<CompactionRequest, CompactionResponse>(gate, "KV/Compact", member.Kv.Compact),
             new DuplexMethod<WatchRequest, WatchReply>(
                 "/etcdserverpb.Watch/Watch",
@@ -122,11 +117,28 @@ public static class ServiceMethods
         where TResponse : class, IMessage<TResponse>, new() =>
         UnaryAt(gate, "etcdserverpb." + name, handler);
 
-    private static UnaryMethod<TRequest, TResponse> Keys<TRequest, TResponse>(
-        CallGate gate, string name, Func<TRequest, CallContext, ValueTask<TResponse>> handler, Func<TRequest, CallContext, ValueTask<Answer<TResponse>>> withCursor)
+    private static UnaryMethod<TRequest, TResponse> Keys<TRequest, TResponse>(CallGate gate, string name, Func<TRequest, CallContext, ValueTask<Answer<TResponse>>> handler)
         where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class, IMessage<TResponse>, new() =>
-        Unary(gate, name, handler) with { IsQuick = true, CursorHandler = gate.WithCursor(withCursor) };
+        Keys(gate, name, handler, ProtobufCodec<TResponse>.Instance, WholeAnswers.WholeAsync);
+
+    /// <summary>A row whose response may be a cursor. Its <c>Handler</c> makes the same call, and drains the cursor.</summary>
+    private static UnaryMethod<TRequest, TResponse> Keys<TRequest, TResponse>(
+        CallGate gate,
+        string name,
+        Func<TRequest, CallContext, ValueTask<Answer<TResponse>>> handler,
+        IMessageCodec<TResponse> codec,
+        Func<ValueTask<Answer<TResponse>>, CallContext, ValueTask<TResponse>> drain)
+        where TRequest : class, IMessage<TRequest>, new()
+        where TResponse : class
+    {
+        Func<TRequest, CallContext, ValueTask<Answer<TResponse>>> gated = gate.WithCursor(handler);
+        return new("/etcdserverpb." + name, ProtobufCodec<TRequest>.Instance, codec, (request, context) => drain(gated(request, context), context))
+        {
+            IsQuick = true,
+            CursorHandler = gated,
+        };
+    }
 
     private static UnaryMethod<TRequest, TResponse> UnaryAt<TRequest, TResponse>(
         CallGate gate, string path, Func<TRequest, CallContext, ValueTask<TResponse>> handler)

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Randomness;
+using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server.Requests;
 using Tenet.Server.Tests.Support;
@@ -106,7 +107,7 @@ public sealed class ThreadedMemberTests : IDisposable
     {
         await using Member member = await Started();
         using TestCall call = new();
-        foreach (int[] some in Enumerable.Range(0, SteppedReads.KeysMax).Chunk(100))
+        foreach (int[] some in Enumerable.Range(0, ReadLimits.Default.LongReadKeys).Chunk(100))
             await member.Kv.Txn(new TxnRequest { Success = { some.Select(static i => new RequestOp { RequestPut = TestMember.PutRequest($"k{i}", "") }) } }, call);
 
         TaskCompletionSource release = new();
@@ -130,7 +131,7 @@ public sealed class ThreadedMemberTests : IDisposable
         }
 
         using RangeResult all = await waiting.WaitAsync(Eventually.Limit);
-        Assert.Equal(SteppedReads.KeysMax, all.ToResponse().Count);
+        Assert.Equal(ReadLimits.Default.LongReadKeys, all.ToResponse().Count);
     }
 
     private static async Task Write(Member member, TestCall call, int from, int to)

@@ -29,13 +29,16 @@ internal static partial class SecureRandom
     }
 
     /// <summary>Gets a text in which each character of the alphabet, of 256 at most, is equally likely.</summary>
-    public static string Text(string alphabet, int length)
+    public static string Text(string alphabet, int length) => Text(alphabet, length, Bytes);
+
+    /// <summary>The same from another source of random bytes.</summary>
+    public static string Text(string alphabet, int length, Func<int, byte[]> source)
     {
         // Bytes from here up would make the first characters more likely.
         int limit = 256 - 256 % alphabet.Length;
         List<char> text = new(length);
         while (text.Count < length)
-            text.AddRange(Bytes(length - text.Count).Where(value => value < limit).Select(value => alphabet[value % alphabet.Length]));
+            text.AddRange(source(length - text.Count).Where(value => value < limit).Select(value => alphabet[value % alphabet.Length]));
         return new string([.. text]);
     }
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Tenet.Protocol.Errors;
 
 namespace Tenet.Protocol.Accounting;
@@ -28,7 +27,7 @@ internal sealed class CallAccount(ConnectionAccount connection, ICallOwner owner
 
     public MemoryBudget Budget => connection.Ledger.Budget;
 
-    /// <summary>A timestamp of <see cref="Stopwatch"/>.</summary>
+    /// <summary>A timestamp of <see cref="UsageLedger.Clock"/>.</summary>
     public long StartedAt => startedAt;
 
     /// <summary>The path of a known method; null for a page, and for the connection itself.</summary>
@@ -71,11 +70,11 @@ internal sealed class CallAccount(ConnectionAccount connection, ICallOwner owner
 
     public void AddSent(long bytes) => _sent += bytes;
 
-    /// <summary>Adds time on a thread, in ticks of <see cref="Stopwatch"/>.</summary>
+    /// <summary>Adds time on a thread, in ticks of <see cref="UsageLedger.Clock"/>.</summary>
     public void AddWork(long ticks) => Interlocked.Add(ref _work, ticks);
 
     /// <summary>Records that the member waits for the caller from now on: to read its answer, or to send the rest of its request.</summary>
-    public void Stall() => Volatile.Write(ref _stalledSince, Stopwatch.GetTimestamp());
+    public void Stall() => Volatile.Write(ref _stalledSince, Math.Max(1, connection.Ledger.Clock.GetTimestamp()));
 
     /// <summary>Same as <see cref="Stall"/>, unless the member waits already.</summary>
     public void StallOnce()
@@ -194,7 +193,7 @@ internal sealed class CallAccount(ConnectionAccount connection, ICallOwner owner
         return new Tally { Calls = 1 - booked.Calls, Received = _received - booked.Received, Sent = _sent - booked.Sent, Work = _work - booked.Work };
     }
 
-    private bool HasWaited(TimeSpan time) => Volatile.Read(ref _stalledSince) is not 0 and var since && Stopwatch.GetElapsedTime(since) >= time;
+    private bool HasWaited(TimeSpan time) => Volatile.Read(ref _stalledSince) is not 0 and var since && connection.Ledger.Clock.GetElapsedTime(since) >= time;
 
     private void Change(long bytes, long forRequest)
     {

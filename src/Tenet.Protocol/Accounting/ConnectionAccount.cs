@@ -40,7 +40,7 @@ internal sealed class ConnectionAccount : ICallOwner
     public CallAccount Own { get; }
 
     /// <summary>Created when it is first needed.</summary>
-    public ConnectionBacklog Backlog => _backlog ?? Interlocked.CompareExchange(ref _backlog, new ConnectionBacklog(), null) ?? _backlog;
+    public ConnectionBacklog Backlog => _backlog ?? Interlocked.CompareExchange(ref _backlog, new ConnectionBacklog(Ledger.Scheduler), null) ?? _backlog;
 
     /// <summary>The memory of the connection and its calls.</summary>
     public long Held => Volatile.Read(ref _held);

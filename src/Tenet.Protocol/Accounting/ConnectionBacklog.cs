@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 
 namespace Tenet.Protocol.Accounting;
 
@@ -7,10 +6,9 @@ namespace Tenet.Protocol.Accounting;
 /// The work of a connection that waits for the thread pool. The connection has at most one item in the pool's queue, which works for a short time.
 /// So thousands of requests, events or cancellations on one connection do not stand before the next request of another.
 /// </summary>
-internal sealed class ConnectionBacklog : IThreadPoolWorkItem
+internal sealed class ConnectionBacklog(Scheduler scheduler) : IThreadPoolWorkItem
 {
-    private static readonly long s_sliceTicks = Stopwatch.Frequency / 2000;
-
+    private readonly long _sliceTicks = scheduler.Clock.TimestampFrequency / 2000;
     private readonly ConcurrentQueue<IThreadPoolWorkItem> _items = new();
     private int _queued;
 
@@ -24,13 +22,13 @@ internal sealed class ConnectionBacklog : IThreadPoolWorkItem
     {
         // Counted down first: a handler that blocks must not hold up the work behind it.
         Interlocked.Decrement(ref _queued);
-        long end = Stopwatch.GetTimestamp() + s_sliceTicks;
+        long end = scheduler.Clock.GetTimestamp() + _sliceTicks;
         while (_items.TryDequeue(out IThreadPoolWorkItem? item))
         {
             if (!_items.IsEmpty)
                 Schedule();
             item.Execute();
-            if (Stopwatch.GetTimestamp() > end)
+            if (scheduler.Clock.GetTimestamp() > end)
                 break;
         }
 
@@ -41,6 +39,6 @@ internal sealed class ConnectionBacklog : IThreadPoolWorkItem
     private void Schedule()
     {
         if (Interlocked.CompareExchange(ref _queued, 1, 0) == 0)
-            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+            scheduler.Post(this);
     }
 }

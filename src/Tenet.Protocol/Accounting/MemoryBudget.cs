@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace Tenet.Protocol.Accounting;
 
 /// <summary>
@@ -7,7 +5,7 @@ namespace Tenet.Protocol.Accounting;
 /// caller that holds least goes first; <see cref="Shedding"/> takes memory back from the caller that holds most.
 /// </summary>
 /// <remarks>
-/// Charges are atomic additions. All waiting and shedding is decided in <see cref="Review"/>, on the thread pool, so a charge may be made under any
+/// Charges are atomic additions. All waiting and shedding is decided in <see cref="Review"/>, in the background, so a charge may be made under any
 /// lock. <c>_lock</c> guards the waiters, and is taken before <see cref="ConnectionAccount.Sync"/>.
 /// </remarks>
 internal sealed class MemoryBudget : IThreadPoolWorkItem
@@ -101,18 +99,19 @@ internal sealed class MemoryBudget : IThreadPoolWorkItem
             _waiters[waiter.Call.Connection] = queue = new LinkedList<Waiter>();
         LinkedListNode<Waiter> place = queue.AddLast(waiter);
         if (_waiting++ == 0)
-            _lastGrantAt = Stopwatch.GetTimestamp();
+            _lastGrantAt = _ledger.Clock.GetTimestamp();
         ReviewSoon();
-        try
+        using CancellationTokenRegistration givingUp = cancellation.UnsafeRegister((_, token) => GiveUp(place, token), null);
+        await waiter.Task.ConfigureAwait(!_ledger.Scheduler.HasThreads);
+    }
+
+    /// <summary>A reservation is granted or cancelled, never both. So a wait that fails has charged nothing.</summary>
+    private void GiveUp(LinkedListNode<Waiter> place, CancellationToken cancellation)
+    {
+        lock (_lock)
         {
-            await waiter.Task.WaitAsync(cancellation).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException)
-        {
-            // If it was granted meanwhile, the end of the call gives the memory back.
-            lock (_lock)
-                RemoveNeedsLock(place);
-            throw;
+            RemoveNeedsLock(place);
+            place.Value.TrySetCanceled(cancellation);
         }
     }
 
@@ -129,7 +128,7 @@ internal sealed class MemoryBudget : IThreadPoolWorkItem
     private void ReviewSoon()
     {
         if (Volatile.Read(ref _reviewIsDue) == 0 && Interlocked.Exchange(ref _reviewIsDue, 1) == 0)
-            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+            _ledger.Scheduler.Post(this);
     }
 
     private void Review()
@@ -145,7 +144,7 @@ internal sealed class MemoryBudget : IThreadPoolWorkItem
     /// <summary>Callers become stalled by doing nothing, so a shortage needs a timer.</summary>
     private async Task ReviewLaterAsync()
     {
-        await Task.Delay(ReviewInterval).ConfigureAwait(false);
+        await Task.Delay(ReviewInterval, _ledger.Clock).ConfigureAwait(!_ledger.Scheduler.HasThreads);
         Volatile.Write(ref _isWatched, 0);
         Review();
     }
@@ -162,7 +161,7 @@ internal sealed class MemoryBudget : IThreadPoolWorkItem
             // Requests pass an answer that has to wait: the memory that it waits for may be the first bytes of these requests.
             while (next is { Value.ForRequest: false } && NextNeedsLock(onlyRequests: true) is { } request && FitsPartOfRequests(request.Value))
                 GrantNeedsLock(request);
-            withoutGrant = next is null ? TimeSpan.Zero : Stopwatch.GetElapsedTime(_lastGrantAt);
+            withoutGrant = next is null ? TimeSpan.Zero : _ledger.Clock.GetElapsedTime(_lastGrantAt);
             return next?.Value.Bytes ?? 0;
         }
     }
@@ -172,7 +171,7 @@ internal sealed class MemoryBudget : IThreadPoolWorkItem
         RemoveNeedsLock(place);
         place.Value.Call.Grant(place.Value.Bytes, place.Value.ForRequest);
         place.Value.TrySetResult();
-        _lastGrantAt = Stopwatch.GetTimestamp();
+        _lastGrantAt = _ledger.Clock.GetTimestamp();
     }
 
     /// <summary>The first waiter of the caller that holds least. Its connections take turns in the same way, because many clients can share an address.</summary>

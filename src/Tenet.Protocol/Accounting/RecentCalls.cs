@@ -6,7 +6,7 @@ using Tenet.Protocol.Tenetpb;
 namespace Tenet.Protocol.Accounting;
 
 /// <summary>The latest slow or failed calls. One caller cannot push out those of all others.</summary>
-internal sealed class RecentCalls
+internal sealed class RecentCalls(TimeProvider clock)
 {
     private const int CountMax = 64;
     private const int OfCallerMax = 16;
@@ -23,8 +23,8 @@ internal sealed class RecentCalls
         string message = error?.Message ?? "";
         RecentCall recent = new()
         {
-            EndedUnixNanos = (DateTime.UtcNow - DateTime.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick,
-            DurationNanos = UsageReport.Nanoseconds(ticks),
+            EndedUnixNanos = (clock.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick,
+            DurationNanos = UsageReport.Nanoseconds(clock, ticks),
             Caller = UnsafeByteOperations.UnsafeWrap(ByteText.Encode(caller)),
             Address = call.Connection.Peer,
             Method = call.Method,

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Tenet.Foundation.Logging;
 
 namespace Tenet.Protocol.Accounting;
@@ -34,10 +33,10 @@ internal sealed class Shedding(UsageLedger ledger, MemoryBudget budget)
         try
         {
             bool isInDanger = budget.Held > budget.Ceiling;
-            if (Stopwatch.GetElapsedTime(_ranAt) < (isInDanger ? PauseInDanger : Pause))
+            if (ledger.Clock.GetElapsedTime(_ranAt) < (isInDanger ? PauseInDanger : Pause))
                 return;
             Shed(wanted, isInDanger, isStarving: withoutGrant > StarvationTime);
-            _ranAt = Stopwatch.GetTimestamp();
+            _ranAt = ledger.Clock.GetTimestamp();
         }
         finally
         {
@@ -82,9 +81,9 @@ internal sealed class Shedding(UsageLedger ledger, MemoryBudget budget)
 
     private void Log(List<Holder> holders)
     {
-        if (holders.MaxBy(static holder => holder.Ended) is not { Ended: > 0 } worst || Stopwatch.GetElapsedTime(_loggedAt) < LogInterval)
+        if (holders.MaxBy(static holder => holder.Ended) is not { Ended: > 0 } worst || ledger.Clock.GetElapsedTime(_loggedAt) < LogInterval)
             return;
-        _loggedAt = Stopwatch.GetTimestamp();
+        _loggedAt = ledger.Clock.GetTimestamp();
         ledger.Log.Warn(
             "memory is short; ended calls of the caller that holds the most",
             new LogField("client", worst.Name),

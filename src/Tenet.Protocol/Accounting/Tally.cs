@@ -9,7 +9,7 @@ internal struct Tally
     public long Received;
     public long Sent;
 
-    /// <summary>Time on threads, in ticks of <see cref="System.Diagnostics.Stopwatch"/>.</summary>
+    /// <summary>Time on threads, in ticks of <see cref="UsageLedger.Clock"/>.</summary>
     public long Work;
 
     public void Add(in Tally other)

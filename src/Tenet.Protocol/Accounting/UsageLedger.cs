@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Errors;
@@ -20,8 +19,8 @@ internal sealed class UsageLedger
     private readonly Dictionary<string, CallerAccount> _callers = new(StringComparer.Ordinal);
     private readonly HashSet<ConnectionAccount> _connections = [];
     private readonly UsageTotals _totals = new();
-    private readonly RecentCalls _recent = new();
-    private readonly long _startedAt = Stopwatch.GetTimestamp();
+    private readonly RecentCalls _recent;
+    private readonly long _startedAt;
     private readonly long _slowTicks;
     private volatile int _connectedCallers;
 
@@ -29,23 +28,41 @@ internal sealed class UsageLedger
     /// <param name="slow">A unary call that takes longer is remembered.</param>
     /// <param name="log">Is told of shedding.</param>
     /// <param name="server">What the server is called in the status of a shed call.</param>
-    public UsageLedger(long capacity, TimeSpan slow, ILog log, string server = "member")
+    /// <param name="scheduler">The server's clock and threads; null for those of the system.</param>
+    public UsageLedger(long capacity, TimeSpan slow, ILog log, string server = "member", Scheduler? scheduler = null)
     {
+        Scheduler = scheduler ?? Scheduler.Default;
+        Clock = Scheduler.Clock;
+        _recent = new RecentCalls(Clock);
+        _startedAt = Clock.GetTimestamp();
         ShedReason = new EtcdError(
             StatusCode.Unavailable,
             $"etcdserver: this {server} is short of memory and has ended the largest calls of the callers that hold the most; read answers promptly, or ask for less at once");
-        _slowTicks = (long)(slow.TotalSeconds * Stopwatch.Frequency);
+        _slowTicks = (long)(slow.TotalSeconds * Clock.TimestampFrequency);
         Log = log;
         Budget = new MemoryBudget(this, capacity);
     }
 
     public MemoryBudget Budget { get; }
 
+    public Scheduler Scheduler { get; }
+
+    /// <summary>The source of all times in the accounts. The HTTP/2 server passes its own timestamps, so it needs the system's clock here.</summary>
+    public TimeProvider Clock { get; }
+
     public ILog Log { get; }
 
     public EtcdError ShedReason { get; }
 
     public int ConnectedCallers => _connectedCallers;
+
+    /// <summary>Opens an account on a ledger of its own, whose budget is never short. It need not be ended.</summary>
+    public static CallAccount OpenUnlimited()
+    {
+        UsageLedger ledger = new(long.MaxValue / 2, TimeSpan.Zero, NoLog.Instance);
+        ConnectionAccount connection = ledger.Connect(remote: null, commonName: null, isTls: false, close: static () => { });
+        return connection.Open(connection, token: null, ledger.Clock.GetTimestamp());
+    }
 
     /// <summary>Opens the account of a connection.</summary>
     /// <param name="remote">Its address; one that is not an IP address counts as <c>local</c>.</param>
@@ -100,7 +117,7 @@ internal sealed class UsageLedger
     public void Ended(CallAccount call, in Tally tally)
     {
         _totals.Book(call, tally);
-        long ticks = Stopwatch.GetTimestamp() - call.StartedAt;
+        long ticks = Clock.GetTimestamp() - call.StartedAt;
         if (tally.Failed > 0 || (ticks > _slowTicks && !call.IsEndless))
             _recent.Add(call, ticks, call.ShedReason ?? call.Failure);
     }
@@ -129,7 +146,7 @@ internal sealed class UsageLedger
         List<CallAccount> calls = OpenCalls();
         foreach (CallAccount call in calls.Where(static call => call.Method is not null))
             _totals.Book(call, call.TakeUnbooked());
-        UsageReport report = new();
+        UsageReport report = new(Clock);
         _totals.AddTo(report);
         calls.ForEach(report.AddOpen);
         lock (_lock)
@@ -139,7 +156,7 @@ internal sealed class UsageLedger
         }
 
         TopResponse response = report.ToResponse();
-        response.UptimeNanos = UsageReport.Nanoseconds(Stopwatch.GetTimestamp() - _startedAt);
+        response.UptimeNanos = UsageReport.Nanoseconds(Clock, Clock.GetTimestamp() - _startedAt);
         (response.MemoryBudgetBytes, response.MemoryHeldBytes, response.WaitingForMemory) = (Budget.Capacity, Budget.Held, Budget.Waiting);
         response.Recent.AddRange(_recent.NewestFirst());
         return response;

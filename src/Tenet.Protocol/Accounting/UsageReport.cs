@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Google.Protobuf;
 using Tenet.Foundation.Text;
 using Tenet.Protocol.Tenetpb;
@@ -6,7 +5,7 @@ using Tenet.Protocol.Tenetpb;
 namespace Tenet.Protocol.Accounting;
 
 /// <summary>Joins the totals with what is open now, into the rows of a <see cref="TopResponse"/>.</summary>
-internal sealed class UsageReport
+internal sealed class UsageReport(TimeProvider clock)
 {
     /// <summary>Open calls and watchers can bring any number of names. Further ones count as <see cref="TallyTable.Other"/>.</summary>
     private const int RowsMax = 4096;
@@ -15,7 +14,7 @@ internal sealed class UsageReport
     private readonly Dictionary<string, UsageRow> _methods = new(StringComparer.Ordinal);
     private readonly Dictionary<string, UsageRow> _prefixes = new(StringComparer.Ordinal);
 
-    public static long Nanoseconds(long ticks) => (long)(ticks * (1e9 / Stopwatch.Frequency));
+    public static long Nanoseconds(TimeProvider source, long ticks) => (long)(ticks * (1e9 / source.TimestampFrequency));
 
     public void AddTotals(TallyTable callers, TallyTable methods, TallyTable prefixes)
     {
@@ -59,13 +58,13 @@ internal sealed class UsageReport
         row.WatchLag = Math.Max(row.WatchLag, lag);
     }
 
-    private static void Add(Dictionary<string, UsageRow> rows, TallyTable table)
+    private void Add(Dictionary<string, UsageRow> rows, TallyTable table)
     {
         foreach ((string name, Tally tally) in table.Rows)
         {
             UsageRow row = RowOf(rows, name);
             (row.Calls, row.FailedCalls, row.ShedCalls) = (tally.Calls, tally.Failed, tally.Shed);
-            (row.ReceivedBytes, row.SentBytes, row.CpuNanos) = (tally.Received, tally.Sent, Nanoseconds(tally.Work));
+            (row.ReceivedBytes, row.SentBytes, row.CpuNanos) = (tally.Received, tally.Sent, Nanoseconds(clock, tally.Work));
         }
     }
 

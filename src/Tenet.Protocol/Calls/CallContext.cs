@@ -1,3 +1,5 @@
+using Tenet.Protocol.Accounting;
+
 namespace Tenet.Protocol.Calls;
 
 /// <summary>
@@ -7,6 +9,8 @@ namespace Tenet.Protocol.Calls;
 /// </summary>
 public abstract class CallContext
 {
+    private CallAccount? _unlimited;
+
     /// <summary>The full method path, such as <c>/etcdserverpb.KV/Put</c>.</summary>
     public abstract string Method { get; }
 
@@ -31,8 +35,11 @@ public abstract class CallContext
     /// </summary>
     public virtual bool OnlySendsAnswer => false;
 
-    /// <summary>What the call is charged to; null for a call that came through no transport. It may be used after the handler has completed.</summary>
-    internal virtual Accounting.CallAccount? Account => null;
+    /// <summary>
+    /// What the call is charged to. It may be used after the handler has completed. A transport opens it on the server's ledger. A program that calls a
+    /// service itself gets an unlimited one: its answers are its own memory, and the member can neither end its calls nor tell when they have ended.
+    /// </summary>
+    internal virtual CallAccount Account => LazyInitializer.EnsureInitialized(ref _unlimited, UsageLedger.OpenUnlimited);
 
     /// <summary>
     /// Gets the first value of a request header (lower-case name); null if it is missing. For a <c>-bin</c> header it is the encoded text.

@@ -52,6 +52,10 @@ public sealed record UnaryMethod<TRequest, TResponse>(
         init => (_cursorHandler, _standsFor) = (value, Handler);
     }
 
+    /// <summary>Calls the method for a transport that can send a cursor.</summary>
+    internal async ValueTask<Answer<TResponse>> AnswerAsync(TRequest request, CallContext context) =>
+        CursorHandler is { } handler ? await handler(request, context).ConfigureAwait(true) : new(await Handler(request, context).ConfigureAwait(true));
+
     /// <inheritdoc/>
     public override T Accept<T>(IMethodVisitor<T> visitor) => visitor.VisitUnary(this);
 

@@ -30,22 +30,18 @@ internal sealed partial class GrpcCall
 
     private async ValueTask SendPiecesAsync(AnswerCursor cursor, CancellationToken cancellation)
     {
+        byte[] prefix = new byte[MessageFrame.HeaderBytes];
+        MessageFrame.WriteHeader(prefix, compressed: false, (int)cursor.Length);
         for (bool hasMore = true; hasMore;)
         {
             int bytes = await _stream.WaitToProduceAsync().WaitAsync(cancellation);
             if (bytes == 0)
                 throw new OperationCanceledException("the caller is gone");
-            long reserved = Math.Min(bytes + cursor.OvershootMax, cursor.Length);
-            await Account.ReserveAsync(reserved, cancellation);
             PooledPieces piece = new();
-            if (!_isInMessage)
-                PutPrefix(piece, compressed: false, cursor.Length);
-            long prefix = piece.Length;
-            hasMore = await cursor.WriteNextAsync(piece, bytes, cancellation);
-            CountSent(piece.Length - prefix);
+            hasMore = await cursor.ProduceAsync(Account, piece, prefix, bytes, cancellation);
+            CountSent(piece.Length - prefix.Length);
+            prefix = [];
             _isInMessage = hasMore;
-            // Given back first, because the stream charges the piece itself.
-            Account.Charge(-reserved);
             _stream.Connection.Responses.Send(_stream, TakeAnswer(), piece, last: null);
         }
     }

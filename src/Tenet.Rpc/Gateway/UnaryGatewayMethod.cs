@@ -52,7 +52,7 @@ internal sealed class UnaryGatewayMethod<TRequest, TResponse>(
 
     private async ValueTask<Answer<TResponse>> CallAsync(TRequest request, GatewayCall call)
     {
-        Task<Answer<TResponse>> answering = AnswerAsync(request, call);
+        Task<Answer<TResponse>> answering = method.AnswerAsync(request, call).AsTask();
         try
         {
             // After its deadline the caller gets an answer, even if the handler does not stop.
@@ -64,7 +64,4 @@ internal sealed class UnaryGatewayMethod<TRequest, TResponse>(
             throw;
         }
     }
-
-    private async Task<Answer<TResponse>> AnswerAsync(TRequest request, GatewayCall call) =>
-        method.CursorHandler is { } handler ? await handler(request, call) : new Answer<TResponse>(await method.Handler(request, call));
 }

@@ -32,6 +32,7 @@ internal sealed class MemberData
             CompleteOnPool = environment.CompleteOnPool,
         });
         Store = MvccStore.Restore(backend, Lessor, environment.Parallel ?? SequentialRunner.Instance);
+        Store.Limits = environment.ReadLimits;
         Alarms = new AlarmStore(backend);
         Members = new MemberStore(backend);
         Auth = new AuthStore(backend) { Tokens = tokens };
@@ -59,7 +60,7 @@ internal sealed class MemberData
             RaftTerm = () => member.State.Term,
             WorkArrived = watchersWait,
             ProgressIsNearer = watchersWait,
-            FragmentBytes = options.MaxRequestBytes + 512 * 1024,
+            FragmentBytes = environment.FragmentBytes ?? (options.MaxRequestBytes + 512 * 1024),
             ProgressInterval = options.WatchProgressNotifyInterval,
             ProgressSeed = environment.Random.NextUInt64(),
             CompleteOnPool = environment.CompleteOnPool,

@@ -11,7 +11,7 @@ namespace Tenet.Server.Auth;
 /// Tokens made of sixteen random letters and the index before the login's entry. Every member keeps them in memory, where they expire some time after
 /// their last use on that member; a restart loses them. They are added and removed on the apply thread, and looked up on any thread without a lock.
 /// </summary>
-internal sealed class SimpleTokens(TimeProvider clock, TimeSpan life) : TokenIssuer, ISimpleTokens
+internal sealed class SimpleTokens(TimeProvider clock, TimeSpan life, Func<int, byte[]>? secrets = null) : TokenIssuer, ISimpleTokens
 {
     private const string Letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
     private const int PrefixLength = 16;
@@ -27,7 +27,7 @@ internal sealed class SimpleTokens(TimeProvider clock, TimeSpan life) : TokenIss
 
     public int Count => _logins.Count;
 
-    public override string NewPrefix() => SecureRandom.Text(Letters, PrefixLength);
+    public override string NewPrefix() => SecureRandom.Text(Letters, PrefixLength, secrets ?? SecureRandom.Bytes);
 
     /// <summary>The index of the login's entry. The token holds the index before it.</summary>
     public override ulong IndexOf(string token) => TryReadIndex(token, out ulong index) && index < ulong.MaxValue ? index + 1 : 0;

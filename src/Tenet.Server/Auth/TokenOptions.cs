@@ -24,7 +24,7 @@ internal static class TokenOptions
             case "simple":
                 environment.Log.Warn("simple token is not cryptographically signed");
                 TimeSpan life = options.AuthTokenTtl > TimeSpan.Zero ? options.AuthTokenTtl : MemberOptions.DefaultAuthTokenTtl;
-                return new SimpleTokens(environment.Clock, life);
+                return new SimpleTokens(environment.Clock, life, environment.Secrets);
             case "jwt":
                 return new JwtTokens(JwtOptions.Read(settings, environment.Files, environment.Log), environment.Clock, environment.Log);
             case "":

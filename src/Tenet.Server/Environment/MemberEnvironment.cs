@@ -4,6 +4,7 @@ using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
 using Tenet.Foundation.Randomness;
+using Tenet.Protocol.Accounting;
 using Tenet.Server.Bootstrap;
 using Tenet.Server.Peers;
 using Tenet.State.Mvcc;
@@ -70,6 +71,24 @@ public record MemberEnvironment
 
     /// <summary>The time that a disk gets to be mounted before the empty directory in its place counts as a lost disk. Only simulations lower it.</summary>
     internal TimeSpan MountTimeout { get; init; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>The sizes that decide how answers are read and sent. Only simulations lower them.</summary>
+    internal ReadLimits ReadLimits { get; init; } = ReadLimits.Default;
+
+    /// <summary>The memory that clients may hold together; null to derive it from the memory limit. Only simulations set it.</summary>
+    internal long? BudgetBytes { get; init; }
+
+    /// <summary>The size from which a watch response is split into fragments; null for etcd's. Only simulations set it.</summary>
+    internal long? FragmentBytes { get; init; }
+
+    /// <summary>Gets random bytes for tokens and salts. Only simulations replace it.</summary>
+    internal Func<int, byte[]> Secrets { get; init; } = SecureRandom.Bytes;
+
+    /// <summary>Runs the background work of calls in place of threads: long reads, password hashes, reviews of the budget. Only simulations set it.</summary>
+    internal Action<Action>? Background { get; init; }
+
+    /// <summary><see cref="Clock"/> and <see cref="Background"/> together.</summary>
+    internal Scheduler Scheduler => new(Clock, Background);
 
     /// <summary>Ends a start that waits for the other members to replace this one.</summary>
     internal CancellationToken StartCancellation { get; init; }

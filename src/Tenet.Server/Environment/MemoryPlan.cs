@@ -10,6 +10,9 @@ internal readonly record struct MemoryPlan(long HeapBytes)
     /// <summary>Enough for one request of the largest default size.</summary>
     private const long BudgetBytesMin = 8 << 20;
 
+    /// <summary>A budget for clients that does not follow from the heap; null if it does.</summary>
+    public long? FixedBudget { get; init; }
+
     /// <summary>The entries that are kept for slow followers.</summary>
     public long CatchUpBytes => HeapBytes / 12;
 
@@ -32,6 +35,8 @@ internal readonly record struct MemoryPlan(long HeapBytes)
         return new(options.MemoryLimit > 0 ? Math.Min(available, HeapOf(options.MemoryLimit)) : available);
     }
 
+    public static MemoryPlan Of(MemberOptions options, MemberEnvironment environment) => Of(options) with { FixedBudget = environment.BudgetBytes };
+
     public static long HeapOf(long limit) => limit / 4 * 3;
 
     /// <summary>The entries that may wait to be applied, or that are kept while a follower gets a snapshot. They shrink with the budget.</summary>
@@ -45,7 +50,7 @@ internal readonly record struct MemoryPlan(long HeapBytes)
     {
         long spare = HeapBytes - stateBytes;
         long least = Math.Max(HeapBytes / 12, BudgetBytesMin);
-        return Math.Max(least, Math.Min(spare / 3, (spare - FixedBytes) / 2));
+        return FixedBudget ?? Math.Max(least, Math.Min(spare / 3, (spare - FixedBytes) / 2));
     }
 
     /// <summary>The second key index of a restore that proves the archive. Clients and the log keep their shares, which are half of what is spare.</summary>

@@ -48,10 +48,11 @@ internal sealed class LocalMember(
     /// <summary>What is wrong with the member's data, and what the loops may do meanwhile.</summary>
     public HealingStatus Healing { get; } = new(options, environment);
 
-    public MemoryPlan Memory { get; } = MemoryPlan.Of(options);
+    public MemoryPlan Memory { get; } = MemoryPlan.Of(options, environment);
 
     /// <summary>Who uses the member, and the memory that clients hold.</summary>
-    public UsageLedger Usage { get; } = new(MemoryPlan.Of(options).BudgetBeside(0), options.WarningUnaryRequestDuration, environment.Log);
+    public UsageLedger Usage { get; } = new(
+        MemoryPlan.Of(options, environment).BudgetBeside(0), options.WarningUnaryRequestDuration, environment.Log, scheduler: environment.Scheduler);
 
     /// <summary>The member's monotonic time.</summary>
     public TimeSpan Now => Clock.GetElapsedTime(0);

@@ -123,7 +123,7 @@ internal sealed class Authorization(
     private static AuthIdentity Charge(AuthIdentity who, string? token, CallContext context)
     {
         if (who.User is { Length: > 0 } user)
-            context.Account?.Identify(user, token);
+            context.Account.Identify(user, token);
         return who;
     }
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
 
@@ -10,7 +9,8 @@ namespace Tenet.Server.Requests;
 /// </summary>
 /// <param name="name">The name of the threads.</param>
 /// <param name="threadsMax">Reads carried out at once; 0 leaves them to their callers' threads.</param>
-internal sealed class LongReads(string name, int threadsMax)
+/// <param name="scheduler">The clock and the threads; null for those of the system.</param>
+internal sealed class LongReads(string name, int threadsMax, Scheduler? scheduler = null)
 {
     /// <summary>Stands for caller and connection of the member's own reads.</summary>
     private static readonly object Member = new();
@@ -27,6 +27,7 @@ internal sealed class LongReads(string name, int threadsMax)
     // An object, because idle threads wait on it.
     private readonly object _lock = new();
     private readonly RoundRobin<RoundRobin<PriorityQueue<Job, long>>> _callers = new();
+    private readonly Scheduler _scheduler = scheduler ?? Scheduler.Default;
     private int _waiting;
     private int _threads;
     private int _idle;
@@ -43,7 +44,7 @@ internal sealed class LongReads(string name, int threadsMax)
     /// <param name="cancellation">Fires when the caller no longer waits. A read that has begun is finished.</param>
     /// <param name="onlySends">True if the caller may continue on the same thread (<see cref="CallContext.OnlySendsAnswer"/>), not on the pool.</param>
     public ValueTask<T> RunAsync<T>(Func<T> read, CallAccount? account, CancellationToken cancellation, bool onlySends = false) =>
-        threadsMax == 0 ? new(read()) : RunInTurnAsync(new Job<T>(read, account, onlySends), account, cancellation);
+        threadsMax == 0 ? new(read()) : RunInTurnAsync(new Job<T>(read, account, _scheduler.Clock, onlySends), account, cancellation);
 
     private async ValueTask<T> RunInTurnAsync<T>(Job<T> job, CallAccount? account, CancellationToken cancellation)
     {
@@ -55,11 +56,17 @@ internal sealed class LongReads(string name, int threadsMax)
 
     private void Add(Job job, CallAccount? account)
     {
-        long dueAt = Stopwatch.GetTimestamp() + Math.Min((account?.Work ?? 0) * YieldFactor, Stopwatch.Frequency);
+        long dueAt = _scheduler.Clock.GetTimestamp() + Math.Min((account?.Work ?? 0) * YieldFactor, _scheduler.Clock.TimestampFrequency);
         lock (_lock)
         {
             _callers.Of(account?.Caller ?? Member).Of(account?.Connection ?? Member).Enqueue(job, dueAt);
             _waiting++;
+            if (!_scheduler.HasThreads)
+            {
+                _scheduler.Start(name, () => Take()!.Run());
+                return;
+            }
+
             // The next step of a read that continues on one of these threads is taken by that thread, unless others wait.
             if (_waiting == 1 && t_owner == this)
                 return;
@@ -68,7 +75,7 @@ internal sealed class LongReads(string name, int threadsMax)
             if (_waiting <= _idle || _threads == threadsMax)
                 return;
             _threads++;
-            new Thread(Work) { IsBackground = true, Name = name }.UnsafeStart();
+            _scheduler.Start(name, Work);
         }
     }
 
@@ -116,7 +123,7 @@ internal sealed class LongReads(string name, int threadsMax)
         protected bool Begin() => Interlocked.Exchange(ref _begun, 1) == 0;
     }
 
-    private sealed class Job<T>(Func<T> read, CallAccount? account, bool onlySends) : Job
+    private sealed class Job<T>(Func<T> read, CallAccount? account, TimeProvider clock, bool onlySends) : Job
     {
         private readonly TaskCompletionSource<T> _result = new(onlySends ? TaskCreationOptions.None : TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -126,12 +133,12 @@ internal sealed class LongReads(string name, int threadsMax)
         {
             if (!Begin())
                 return;
-            long startedAt = Stopwatch.GetTimestamp();
+            long startedAt = clock.GetTimestamp();
             T found;
             try
             {
                 found = read();
-                account?.AddWork(Stopwatch.GetTimestamp() - startedAt);
+                account?.AddWork(clock.GetTimestamp() - startedAt);
             }
             catch (Exception failure)
             {

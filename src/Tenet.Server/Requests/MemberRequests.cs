@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
@@ -28,9 +29,10 @@ internal sealed class MemberRequests
         Admission = new Admission(member, data.Quota, data.Memory, Proposals);
         Reads = new LinearizableReads(member, Ids, inboxes.Consensus);
         int threads = member.Environment.CompleteOnPool ? LongReads.DefaultThreads : 0;
-        LongReads = new LongReads("tenet long reads", threads);
-        WholeReads = new LongReads("tenet hashes", (threads + 1) / 2);
-        Stepped = new SteppedReads(member, data.Members, data.Memory, LongReads);
+        Scheduler scheduler = member.Environment.Scheduler;
+        LongReads = new LongReads("tenet long reads", scheduler.HasThreads ? threads : 1, scheduler);
+        WholeReads = new LongReads("tenet hashes", (threads + 1) / 2, scheduler);
+        Stepped = new SteppedReads(member, data.Members, data.Memory, LongReads, data.Store.Limits, scheduler);
         Access = new Authorization(member, data.Auth, data.Lessor, tokens, Reads, Applied);
         Commits = new BackendCommits(member.Environment, inboxes.Apply);
         Leadership = new Leadership(member, data.Members, inboxes.Consensus);

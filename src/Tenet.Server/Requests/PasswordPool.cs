@@ -1,3 +1,4 @@
+using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Errors;
 
 namespace Tenet.Server.Requests;
@@ -13,7 +14,8 @@ namespace Tenet.Server.Requests;
 /// Without this limit, a flood that repeats one password would never fill the queue, and thousands of its calls would be answered at once.
 /// </param>
 /// <param name="continuations">Determines where the callers' continuations run.</param>
-internal sealed class PasswordPool(Func<int> threadsMax, int waitingMax, Func<int> sharingMax, TaskCreationOptions continuations)
+/// <param name="scheduler">Starts the threads; null for the system.</param>
+internal sealed class PasswordPool(Func<int> threadsMax, int waitingMax, Func<int> sharingMax, TaskCreationOptions continuations, Scheduler? scheduler = null)
 {
     private readonly Lock _lock = new();
     private readonly PasswordQueue _waiting = new(waitingMax);
@@ -78,7 +80,7 @@ internal sealed class PasswordPool(Func<int> threadsMax, int waitingMax, Func<in
                 _waiting.TryAdd(source, user, new PasswordJob(() => Run(added), () => Refuse(added)), out displaced);
                 if (_threads < threads)
                 {
-                    new Thread(Work) { IsBackground = true, Name = "tenet passwords" }.Start();
+                    (scheduler ?? Scheduler.Default).Start("tenet passwords", Work);
                     _threads++;
                 }
             }

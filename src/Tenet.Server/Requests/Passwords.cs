@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Google.Protobuf;
+using Tenet.Protocol.Accounting;
 
 namespace Tenet.Server.Requests;
 
@@ -30,12 +31,12 @@ internal sealed class Passwords
     private readonly PasswordPool _flood;
     private readonly Verifier _verify;
 
-    public Passwords(int cores, TimeProvider clock, TaskCreationOptions continuations, Verifier verify)
+    public Passwords(int cores, TimeProvider clock, TaskCreationOptions continuations, Verifier verify, Scheduler? scheduler = null)
     {
         _wrong = new WrongPasswords(clock);
         // A flood from ever new addresses has no known senders, so it arrives among the ordinary logins.
-        _ordinary = new PasswordPool(() => _wrong.IsFlood ? Math.Max(1, cores / 4) : cores, WaitingMax, () => _wrong.IsFlood ? SharingInFloodMax : SharingMax, continuations);
-        _flood = new PasswordPool(static () => 1, FloodWaitingMax, static () => SharingInFloodMax, continuations);
+        _ordinary = new PasswordPool(() => _wrong.IsFlood ? Math.Max(1, cores / 4) : cores, WaitingMax, () => _wrong.IsFlood ? SharingInFloodMax : SharingMax, continuations, scheduler);
+        _flood = new PasswordPool(static () => 1, FloodWaitingMax, static () => SharingInFloodMax, continuations, scheduler);
         _verify = verify;
     }
 

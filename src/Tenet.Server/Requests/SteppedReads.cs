@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Tenet.Foundation;
 using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
@@ -15,20 +14,15 @@ namespace Tenet.Server.Requests;
 /// Runs reads of unknown size. A read begins on its caller's thread. When it has in fact done much, it moves to the long-read threads, where it gets a
 /// millisecond at a time.
 /// </summary>
-internal sealed class SteppedReads(LocalMember member, MemberStore cluster, StateMemory memory, LongReads threads)
+internal sealed class SteppedReads(LocalMember member, MemberStore cluster, StateMemory memory, LongReads threads, ReadLimits limits, Scheduler scheduler)
 {
-    /// <summary>The work after which a read is long. A shorter one takes about as long as waking another thread.</summary>
-    public const int KeysMax = 2_000;
-
-    private const int BytesMax = 256 * 1024;
-
     /// <summary>While this many items wait for the thread pool, a read moves after an eighth of that work.</summary>
     private const int BusyPoolItems = 16;
 
     /// <summary>Less memory is charged without waiting.</summary>
     private const int ReservedBytesMin = 64 * 1024;
 
-    private static readonly long s_turnTicks = Stopwatch.Frequency / 1000;
+    private readonly long _turnTicks = member.Clock.TimestampsOf(limits.TurnTime);
 
     /// <summary>The refusal for a call that needs damaged data. Clients try another member after this code.</summary>
     public static EtcdError Damaged { get; } = new(StatusCode.Unavailable, "etcdserver: the database of this member is damaged; use another member");
@@ -42,13 +36,13 @@ internal sealed class SteppedReads(LocalMember member, MemberStore cluster, Stat
     public async ValueTask RunAsync(IEnumerable<ReadStep> read, CallContext context)
     {
         using IEnumerator<ReadStep> steps = read.GetEnumerator();
-        CallAccount? account = context.Account;
+        CallAccount account = context.Account;
         (long Keys, long Bytes) done = default;
         Func<bool>? turn = null;
         while (turn is null ? RunHere(steps, account, ref done) : await threads.RunAsync(turn, account, context.Cancellation, context.OnlySendsAnswer))
         {
             if (steps.Current.Memory != 0)
-                await ChangeMemoryAsync(steps.Current.Memory, account, account is null ? default : context.Cancellation);
+                await ChangeMemoryAsync(steps.Current.Memory, account, context.Cancellation);
             else
                 turn ??= () => RunTurn(steps, static () => false);
         }
@@ -67,11 +61,11 @@ internal sealed class SteppedReads(LocalMember member, MemberStore cluster, Stat
     /// <param name="context">The call.</param>
     public async ValueTask<T> BuildAsync<T>(long items, int itemBytes, Func<T> build, CallContext context)
     {
-        if (items < KeysMax)
+        if (items < limits.LongReadKeys)
             return build();
-        if (context.Account is { } account)
-            await account.ReserveAsync(Math.Min(items * itemBytes, account.Budget.ReservationMax), context.Cancellation);
-        return await threads.RunAsync(build, context.Account, context.Cancellation, context.OnlySendsAnswer);
+        CallAccount account = context.Account;
+        await account.ReserveAsync(Math.Min(items * itemBytes, account.Budget.ReservationMax), context.Cancellation);
+        return await threads.RunAsync(build, account, context.Cancellation, context.OnlySendsAnswer);
     }
 
     /// <summary>Tells the healing of damage that a call has found.</summary>
@@ -95,20 +89,20 @@ internal sealed class SteppedReads(LocalMember member, MemberStore cluster, Stat
     }
 
     /// <returns>False if the read is complete.</returns>
-    private static bool RunHere(IEnumerator<ReadStep> steps, CallAccount? account, ref (long Keys, long Bytes) done)
+    private bool RunHere(IEnumerator<ReadStep> steps, CallAccount account, ref (long Keys, long Bytes) done)
     {
-        long startedAt = Stopwatch.GetTimestamp();
+        long startedAt = member.Clock.GetTimestamp();
         bool hasMore;
         while ((hasMore = Step(steps)) && steps.Current.Memory == 0)
         {
             done = (done.Keys + steps.Current.Keys, done.Bytes + steps.Current.Bytes);
-            if (done.Keys >= KeysMax || done.Bytes >= BytesMax)
+            if (done.Keys >= limits.LongReadKeys || done.Bytes >= limits.LongReadBytes)
                 break;
-            if ((done.Keys >= KeysMax / 8 || done.Bytes >= BytesMax / 8) && ThreadPool.PendingWorkItemCount >= BusyPoolItems)
+            if ((done.Keys >= limits.LongReadKeys / 8 || done.Bytes >= limits.LongReadBytes / 8) && scheduler.Waiting >= BusyPoolItems)
                 break;
         }
 
-        account?.AddWork(Stopwatch.GetTimestamp() - startedAt);
+        account.AddWork(member.Clock.GetTimestamp() - startedAt);
         return hasMore;
     }
 
@@ -118,20 +112,18 @@ internal sealed class SteppedReads(LocalMember member, MemberStore cluster, Stat
     {
         if (member.State.Stopping)
             throw EtcdErrors.Stopped.ToException();
-        long end = Stopwatch.GetTimestamp() + s_turnTicks;
+        long end = member.Clock.GetTimestamp() + _turnTicks;
         while (Step(steps))
         {
-            if (steps.Current.Memory != 0 || isEnough() || Stopwatch.GetTimestamp() > end)
+            if (steps.Current.Memory != 0 || isEnough() || member.Clock.GetTimestamp() >= end)
                 return true;
         }
 
         return false;
     }
 
-    private ValueTask ChangeMemoryAsync(long bytes, CallAccount? account, CancellationToken cancellation)
+    private ValueTask ChangeMemoryAsync(long bytes, CallAccount account, CancellationToken cancellation)
     {
-        if (account is null)
-            return default;
         if (bytes > memory.Free / 2)
             throw TooLargeToSort.ToException();
         if (bytes >= ReservedBytesMin)
@@ -177,7 +169,7 @@ internal sealed class SteppedReads(LocalMember member, MemberStore cluster, Stat
             (_sink.Output, _sink.StepBytesMax, _pieceEnd) = (output, bytes, _sink.Length + bytes);
             try
             {
-                while (_message.IsInMemory ? _turn() : await _threads.RunAsync(_turn, _account, cancellation, onlySends: true))
+                while (_message.IsInMemory ? _turn() : await _threads.RunAsync(_turn, _account, cancellation, onlySends: !IsDrained))
                 {
                     if (_steps.Current.Memory != 0)
                         await _reads.ChangeMemoryAsync(_steps.Current.Memory, _account, cancellation);

@@ -17,7 +17,7 @@ internal sealed class ArchivedRangeService(LocalMember member, MvccStore live, M
 {
     public async Task ArchivedRange(ArchivedRangeRequest request, IResponseWriter<ArchivedRangeResponse> responses, CallContext context)
     {
-        context.Account?.Key = request.Key;
+        context.Account.Key = request.Key;
         RangeRequest range = new() { Key = request.Key, RangeEnd = request.RangeEnd };
         Admission.CheckStream(range).ThrowIfRefused();
         ArchiveTarget target = TargetOf(request);

@@ -1,7 +1,6 @@
 using System.Text;
 using Google.Protobuf;
 using Tenet.Foundation.Logging;
-using Tenet.Foundation.Randomness;
 using Tenet.Foundation.Text;
 using Tenet.Protocol.Authpb;
 using Tenet.Protocol.Calls;
@@ -25,6 +24,7 @@ public sealed class AuthService
     private readonly LocalMember _member;
     private readonly MemberRequests _requests;
     private readonly Passwords _passwords;
+    private readonly Func<int, byte[]> _secrets;
     private readonly int _cost;
     private readonly ByteString _hashOfNobody;
 
@@ -32,7 +32,8 @@ public sealed class AuthService
     {
         _member = member;
         _requests = requests;
-        _passwords = new Passwords(Environment.ProcessorCount, member.Clock, member.Environment.Continuations, Bcrypt.Verify);
+        _passwords = new Passwords(Environment.ProcessorCount, member.Clock, member.Environment.Continuations, Bcrypt.Verify, member.Environment.Scheduler);
+        _secrets = member.Environment.Secrets;
         _cost = member.Options.BcryptCost;
         if (_cost is < Bcrypt.CostMin or > Bcrypt.CostMax)
         {
@@ -277,7 +278,7 @@ public sealed class AuthService
     {
         byte[] bytes = ByteText.Encode(password);
         Admission.CheckPassword(bytes).ThrowIfRefused();
-        string hash = await _passwords.HashAsync(name, () => Bcrypt.Hash(bytes, _cost, SecureRandom.Bytes(Bcrypt.SaltLength)), context.Cancellation);
+        string hash = await _passwords.HashAsync(name, () => Bcrypt.Hash(bytes, _cost, _secrets(Bcrypt.SaltLength)), context.Cancellation);
         return Convert.ToBase64String(Encoding.ASCII.GetBytes(hash));
     }
 }

@@ -60,7 +60,7 @@ internal sealed class CallGate(LocalMember member, MemberStore cluster, LeaderWa
         where TRequest : class, IMessage =>
         async (request, context) =>
         {
-            context.Account?.Key = RequestStatistics.KeyOf(request);
+            context.Account.Key = RequestStatistics.KeyOf(request);
             Enter(context, "unary", request is StatusRequest or RangeRequest { Serializable: true } or TopRequest or SpaceRequest or EventsRequest or DisconnectRequest);
             RequireLeader(context);
             long startedAt = member.Clock.GetTimestamp();

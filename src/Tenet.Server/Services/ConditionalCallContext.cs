@@ -14,7 +14,7 @@ internal sealed class ConditionalCallContext(CallContext call, CancellationToken
 
     public override CancellationToken Cancellation => cancellation;
 
-    internal override CallAccount? Account { get; } = call.Account;
+    internal override CallAccount Account { get; } = call.Account;
 
     public override string? RequestHeader(string name) => call.RequestHeader(name);
 }

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Tenet.Foundation.Logging;
-using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server.Requests;
@@ -17,12 +16,12 @@ public sealed partial class KvService
     private const string Ranged = "range keys from in-memory index tree";
 
     /// <summary>Reads keys at one revision. The caller must dispose the result; writing it through its codec does that.</summary>
-    public async ValueTask<RangeResult> Range(RangeRequest request, CallContext context) => (await RangeAsync(request, context, cursors: null)).Message!;
+    public ValueTask<RangeResult> Range(RangeRequest request, CallContext context) => AnswerAsync(request, context).WholeAsync(context);
 
     /// <summary>Reads keys at one revision, in pieces of bounded size.</summary>
     public async Task RangeStream(RangeRequest request, IResponseWriter<RangeResult> responses, CallContext context)
     {
-        context.Account?.Key = request.Key;
+        context.Account.Key = request.Key;
         Admission.CheckStream(request).ThrowIfRefused();
         if (!request.Serializable)
             await _requests.Reads.WaitAsync(context.Cancellation);
@@ -30,11 +29,11 @@ public sealed partial class KvService
         AuthIdentity who = await AllowAsync(request, context);
         RangeChunks chunks = _data.Executor.OpenChunks(request, _member.Options.MaxRequestBytes);
         Func<Outcome<RangeResult>> next = chunks.Next;
-        for (long expected = PendingAnswer.SmallBytes; !chunks.IsFinished;)
+        for (long expected = _data.Store.Limits.SmallBytes; !chunks.IsFinished;)
         {
-            await (context.Account?.ReserveAsync(expected, context.Cancellation) ?? default);
+            await context.Account.ReserveAsync(expected, context.Cancellation);
             RangeResult chunk = (await _requests.LongReads.RunAsync(next, context.Account, context.Cancellation, context.OnlySendsAnswer)).OrThrow();
-            context.Account?.Charge(-expected);
+            context.Account.Charge(-expected);
             // A chunk has up to twice as many keys as the one before.
             expected = 2L * chunk.EncodedLength;
             if (chunks.IsFinished)
@@ -45,9 +44,7 @@ public sealed partial class KvService
         _requests.Access.RequireUnchanged(who);
     }
 
-    internal ValueTask<Answer<RangeResult>> AnswerAsync(RangeRequest request, CallContext context) => RangeAsync(request, context, context.Account);
-
-    private async ValueTask<Answer<RangeResult>> RangeAsync(RangeRequest request, CallContext context, CallAccount? cursors)
+    internal async ValueTask<Answer<RangeResult>> AnswerAsync(RangeRequest request, CallContext context)
     {
         Admission.Check(request).ThrowIfRefused();
         RequestTrace trace = new(_member.Clock);
@@ -65,7 +62,7 @@ public sealed partial class KvService
             using (RequestSpans.Begin("range"))
             {
                 AuthIdentity who = _requests.Access.IsOn ? await AllowAsync(request, context) : default;
-                found = TryReadKey(request, context, who) ?? await ReadRangeAsync(request, context, who, cursors);
+                found = TryReadKey(request, context, who) ?? await ReadRangeAsync(request, context, who);
             }
 
             trace.Step(Ranged);
@@ -91,10 +88,10 @@ public sealed partial class KvService
     private FoundRange? TryReadKey(RangeRequest request, CallContext context, AuthIdentity who)
     {
         long startedAt = _member.Clock.GetTimestamp();
-        if (_data.Executor.Ranges.TryReadKey(request, PendingAnswer.SmallBytes) is not { } outcome)
+        if (_data.Executor.Ranges.TryReadKey(request, _data.Store.Limits.SmallBytes) is not { } outcome)
             return null;
         long endedAt = _member.Clock.GetTimestamp();
-        context.Account?.AddWork(endedAt - startedAt);
+        context.Account.AddWork(endedAt - startedAt);
         CountRange(!outcome.IsRefused, _member.Clock.GetElapsedTime(startedAt, endedAt));
         RangeResult result = outcome.OrThrow();
         _requests.Access.RequireUnchanged(who);
@@ -102,7 +99,7 @@ public sealed partial class KvService
         return new FoundRange(new(result), result.KvCount, result.Revision);
     }
 
-    private async ValueTask<FoundRange> ReadRangeAsync(RangeRequest request, CallContext context, AuthIdentity who, CallAccount? cursors)
+    private async ValueTask<FoundRange> ReadRangeAsync(RangeRequest request, CallContext context, AuthIdentity who)
     {
         long startedAt = _member.Clock.GetTimestamp();
         Outcome<PendingAnswer> opened = _data.Executor.Ranges.Open(request);
@@ -110,7 +107,7 @@ public sealed partial class KvService
             CountRange(success: false, _member.Clock.GetElapsedTime(startedAt));
         PendingAnswer answer = opened.OrThrow();
         ResponseHeader header = ((RangeResponse)answer.Response).Header = _requests.Headers.Fill(((RangeResponse)answer.Response).Header);
-        AnswerCursor? cursor = await ReadAsync(answer, context, who, cursors);
+        AnswerCursor? cursor = await ReadAsync(answer, context, who);
         CountRange(success: true, _member.Clock.GetElapsedTime(startedAt));
         if (cursor is not null)
             return new FoundRange(new(null, cursor), answer.RecordCount, header.Revision);
@@ -118,7 +115,7 @@ public sealed partial class KvService
             return new FoundRange(new(answer.ToRangeResult()), answer.RecordCount, header.Revision);
     }
 
-    private async ValueTask<Answer<TxnResponse>> ReadOnlyTxnAsync(TxnRequest request, CallContext context, CallAccount? cursors)
+    private async ValueTask<Answer<TxnResponse>> ReadOnlyTxnAsync(TxnRequest request, CallContext context)
     {
         RequestTrace trace = new(_member.Clock);
         bool success = false;
@@ -137,7 +134,7 @@ public sealed partial class KvService
             await _requests.Stepped.RunAsync(execution.Decide(), context);
             TxnResponse response = execution.Execute(WantedReads.All, out PendingAnswer? rest).OrThrow();
             response.Header = _requests.Headers.Fill(response.Header);
-            Answer<TxnResponse> answer = rest is null ? new(response) : await CompleteAsync(response, rest, context, cursors);
+            Answer<TxnResponse> answer = rest is null ? new(response) : await CompleteAsync(response, rest, context);
             trace.Step(Ranged);
             success = true;
             if (trace.IsSlow)
@@ -151,10 +148,10 @@ public sealed partial class KvService
     }
 
     /// <summary>Reads the records that a response lacks.</summary>
-    private async ValueTask<Answer<T>> CompleteAsync<T>(T response, PendingAnswer rest, CallContext context, CallAccount? cursors)
+    private async ValueTask<Answer<T>> CompleteAsync<T>(T response, PendingAnswer rest, CallContext context)
         where T : class
     {
-        if (await ReadAsync(rest, context, who: default, cursors) is { } cursor)
+        if (await ReadAsync(rest, context, who: default) is { } cursor)
             return new(null, cursor);
         using (rest)
             rest.Fill();
@@ -162,14 +159,14 @@ public sealed partial class KvService
     }
 
     /// <returns>The cursor of a large answer, which owns it; null if its records are in memory. After a failure the answer is disposed.</returns>
-    private async ValueTask<AnswerCursor?> ReadAsync(PendingAnswer answer, CallContext context, AuthIdentity who, CallAccount? cursors)
+    private async ValueTask<AnswerCursor?> ReadAsync(PendingAnswer answer, CallContext context, AuthIdentity who)
     {
         try
         {
             // The state is pinned, so a later change of permissions is later than this read.
             _requests.Access.RequireUnchanged(who);
-            await _requests.Stepped.RunAsync(cursors is null ? answer.Keep() : answer.Measure(cursors), context);
-            return cursors is null || answer.IsSmall ? null : _requests.Stepped.CursorOf(answer, cursors);
+            await _requests.Stepped.RunAsync(answer.Measure(context.Account), context);
+            return answer.IsSmall ? null : _requests.Stepped.CursorOf(answer, context.Account);
         }
         catch
         {

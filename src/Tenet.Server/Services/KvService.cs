@@ -16,7 +16,7 @@ using Tenet.State.Mvcc;
 namespace Tenet.Server.Services;
 
 /// <summary>etcdserverpb.KV (docs/spec/api.md, 2.2). Refusals leave as <see cref="RefusalException"/>.</summary>
-/// <remarks>The public methods give whole responses. Transports call <c>AnswerAsync</c>, which gives a large one as a cursor.</remarks>
+/// <remarks>Each method is an <c>AnswerAsync</c>, which gives a large response as a cursor. The public methods drain it.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class KvService
 {
@@ -42,13 +42,13 @@ public sealed partial class KvService
     }
 
     /// <summary>Writes one key.</summary>
-    public async ValueTask<PutResponse> Put(PutRequest request, CallContext context) => (await PutAsync(request, context, cursors: null)).Message!;
+    public ValueTask<PutResponse> Put(PutRequest request, CallContext context) => AnswerAsync(request, context).WholeAsync(context);
 
     /// <summary>Deletes keys.</summary>
-    public async ValueTask<DeleteRangeResponse> DeleteRange(DeleteRangeRequest request, CallContext context) => (await DeleteAsync(request, context, cursors: null)).Message!;
+    public ValueTask<DeleteRangeResponse> DeleteRange(DeleteRangeRequest request, CallContext context) => AnswerAsync(request, context).WholeAsync(context);
 
     /// <summary>Compares, then does one list of operations or the other, all at one revision.</summary>
-    public async ValueTask<TxnResponse> Txn(TxnRequest request, CallContext context) => (await TxnAsync(request, context, cursors: null)).Message!;
+    public ValueTask<TxnResponse> Txn(TxnRequest request, CallContext context) => AnswerAsync(request, context).WholeAsync(context);
 
     /// <summary>Drops history below a revision; with <c>physical</c>, completes after it is gone from the disk.</summary>
     public async ValueTask<CompactionResponse> Compact(CompactionRequest request, CallContext context)
@@ -72,14 +72,7 @@ public sealed partial class KvService
         return response;
     }
 
-    internal ValueTask<Answer<PutResponse>> AnswerAsync(PutRequest request, CallContext context) => PutAsync(request, context, context.Account);
-
-    internal ValueTask<Answer<DeleteRangeResponse>> AnswerAsync(DeleteRangeRequest request, CallContext context) => DeleteAsync(request, context, context.Account);
-
-    internal ValueTask<Answer<TxnResponse>> AnswerAsync(TxnRequest request, CallContext context) => TxnAsync(request, context, context.Account);
-
-    // In these methods, "cursors" is the call's account if its transport takes a cursor, and null otherwise.
-    private async ValueTask<Answer<PutResponse>> PutAsync(PutRequest request, CallContext context, CallAccount? cursors)
+    internal async ValueTask<Answer<PutResponse>> AnswerAsync(PutRequest request, CallContext context)
     {
         (await _requests.Admission.CheckAsync(request)).ThrowIfRefused();
         PendingRequest pending = await _requests.SubmitAsync(new InternalRaftRequest { Put = request }, context);
@@ -98,10 +91,10 @@ public sealed partial class KvService
                 new LogField("response_revision", response.Header.Revision));
         }
 
-        return outcome.Pending is { } rest ? await CompleteAsync(response, rest, context, cursors) : new(response);
+        return outcome.Pending is { } rest ? await CompleteAsync(response, rest, context) : new(response);
     }
 
-    private async ValueTask<Answer<DeleteRangeResponse>> DeleteAsync(DeleteRangeRequest request, CallContext context, CallAccount? cursors)
+    internal async ValueTask<Answer<DeleteRangeResponse>> AnswerAsync(DeleteRangeRequest request, CallContext context)
     {
         Admission.Check(request).ThrowIfRefused();
         (PendingRequest pending, ApplyOutcome outcome) = await ReplicateAsync(new InternalRaftRequest { DeleteRange = request }, _data.Memory.ToApply(request), context);
@@ -120,14 +113,14 @@ public sealed partial class KvService
                 new LogField("response_revision", response.Header.Revision));
         }
 
-        return outcome.Pending is { } rest ? await CompleteAsync(response, rest, context, cursors) : new(response);
+        return outcome.Pending is { } rest ? await CompleteAsync(response, rest, context) : new(response);
     }
 
-    private async ValueTask<Answer<TxnResponse>> TxnAsync(TxnRequest request, CallContext context, CallAccount? cursors)
+    internal async ValueTask<Answer<TxnResponse>> AnswerAsync(TxnRequest request, CallContext context)
     {
         (await _requests.Admission.CheckAsync(request)).ThrowIfRefused();
         if (KvValidation.IsReadOnly(request))
-            return await ReadOnlyTxnAsync(request, context, cursors);
+            return await ReadOnlyTxnAsync(request, context);
         if (KvValidation.AsksForRevision(request))
             await RequireRevisionsAsync(request, context);
 
@@ -138,7 +131,7 @@ public sealed partial class KvService
         _member.Metrics.ObserveRequest("Txn", true, trace.Elapsed);
         if (trace.IsSlow)
             LogSlowTransaction(in trace, readOnly: false, response);
-        return outcome.Pending is { } rest ? await CompleteAsync(response, rest, context, cursors) : new(response);
+        return outcome.Pending is { } rest ? await CompleteAsync(response, rest, context) : new(response);
     }
 
     /// <summary>Replicates a write that needs much more memory to apply than its own size. Once it is in the log, no member can refuse it.</summary>
@@ -159,8 +152,7 @@ public sealed partial class KvService
             await _requests.Access.AdmitAsync(request, context);
         if (bytes > _data.Memory.Free)
             throw TooLargeToApply.ToException();
-        if (context.Account is not { } account)
-            return 0;
+        CallAccount account = context.Account;
         long reserved = Math.Min(bytes, account.Budget.ReservationMax);
         await account.ReserveAsync(reserved, context.Cancellation);
         return reserved;

@@ -222,7 +222,7 @@ public sealed class MaintenanceService
         string version = _data.StorageVersion.Stored;
         await _requests.WaitAsync(_requests.Commits.CommitAsync(), context);
         using BackendImage image = _data.Backend.OpenImage();
-        using SnapshotGuard? guard = context.Account is { } account ? new SnapshotGuard(_member, _data.Backend, account) : null;
+        using SnapshotGuard guard = new(_member, _data.Backend, context.Account);
         using FileDigest hash = new();
         string size = ByteCounts.Format(image.Length);
         _member.Log.Info(
@@ -234,6 +234,7 @@ public sealed class MaintenanceService
         long sent = 0;
         while (sent < image.Length)
         {
+            guard.ThrowIfCut();
             // Each message owns its bytes: the writer may still hold the last one when the next is made.
             byte[] chunk = new byte[Math.Min(SnapshotChunkBytes, image.Length - sent)];
             int read = image.Read(chunk);

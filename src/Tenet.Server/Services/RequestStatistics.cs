@@ -46,11 +46,10 @@ internal static class RequestStatistics
             new("response count", responseCount),
             new("response size", responseSize),
             new("request content", requestSize < 0 ? "" : RequestText.Of(request)),
+            new("client", context.Account.Caller.Name),
         ];
-        if (context.Account is { } account)
-            fields.Add(new("client", account.Caller.Name));
         if (failure is not null)
-            fields.Add(new("error", context.Account?.ShedReason?.Message ?? (failure is OperationCanceledException ? "context canceled or deadline exceeded" : failure.Message)));
+            fields.Add(new("error", context.Account.ShedReason?.Message ?? (failure is OperationCanceledException ? "context canceled or deadline exceeded" : failure.Message)));
         member.Log.Warn("request stats", CollectionsMarshal.AsSpan(fields));
     }
 

@@ -19,6 +19,7 @@ internal sealed class SnapshotGuard : IDisposable
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly ITimer _timer;
+    private volatile bool _isCut;
 
     public SnapshotGuard(LocalMember member, Backend backend, CallAccount account)
     {
@@ -34,13 +35,21 @@ internal sealed class SnapshotGuard : IDisposable
     public static EtcdError Reason { get; } = new(
         StatusCode.Unavailable, "etcdserver: the snapshot was cut off, because it was read so slowly that the database took half of the space that was left below its quota");
 
+    /// <summary>Ends a call that has no transport to do it.</summary>
+    public void ThrowIfCut()
+    {
+        if (_isCut)
+            throw Reason.ToException();
+    }
+
     public void Dispose() => _timer.Dispose();
 
-    private static void Check(LocalMember member, CallAccount account, long growth, long growthMax)
+    private void Check(LocalMember member, CallAccount account, long growth, long growthMax)
     {
         if (growth <= growthMax || account.ShedReason is not null)
             return;
         member.Log.Warn("cut off a snapshot that was read too slowly", new LogField("client", account.Caller.Name), new LogField("database-growth-bytes", growth));
+        _isCut = true;
         account.Shed(Reason);
     }
 }

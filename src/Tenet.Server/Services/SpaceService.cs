@@ -27,8 +27,7 @@ internal sealed class SpaceService(LocalMember member, MemberData data, MemberRe
             throw requests.Access.Refuse(who, start, refusal);
         long reservationMax = member.Usage.Budget.ReservationMax;
         (long memory, long readAhead) = SpaceScan.MemoryFor(data.Store, query, readAheadMax: reservationMax / 2);
-        if (context.Account is { } account)
-            await account.ReserveAsync(Math.Min(memory, reservationMax), context.Cancellation);
+        await context.Account.ReserveAsync(Math.Min(memory, reservationMax), context.Cancellation);
 
         using SpaceScan scan = new(data.Store, query);
         scan.View.Reader = context.Account;

@@ -23,9 +23,9 @@ internal sealed class UsageService(LocalMember member, MemberRequests requests)
     {
         await requests.Access.RequireRootAsync(context);
         string caller = ByteText.Decode(request.Caller.Span);
-        int connections = member.Usage.Disconnect(caller, except: context.Account?.Connection);
+        int connections = member.Usage.Disconnect(caller, except: context.Account.Connection);
         if (connections > 0)
-            member.Log.Warn("closed the connections of a caller", new("client", caller), new("connections", connections), new LogField("asked-by", context.Account?.Caller.Name ?? ""));
+            member.Log.Warn("closed the connections of a caller", new("client", caller), new("connections", connections), new LogField("asked-by", context.Account.Caller.Name));
         return new DisconnectResponse { Header = requests.Headers.New(), Connections = connections };
     }
 }

@@ -42,7 +42,7 @@ public sealed class WatchService
         using WatchStream stream = _watches.OpenStream(_member.Now);
         stream.Account = context.Account;
         stream.OnlySends = context.OnlySendsAnswer;
-        context.Account?.Watches = stream;
+        context.Account.Watches = stream;
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.Cancellation, _member.StoppingToken);
 
         // Disposing the stream is what ends both waits.
@@ -122,7 +122,7 @@ public sealed class WatchService
     }
 
     /// <summary>The bytes of a stream count for the prefix of its first watcher.</summary>
-    private static void NoteKey(CallAccount? account, Google.Protobuf.ByteString key) => account?.Key ??= key;
+    private static void NoteKey(CallAccount account, Google.Protobuf.ByteString key) => account.Key ??= key;
 
     /// <summary>A thread that applies entries must not be kept by a stream that has much to send.</summary>
     private static ConfiguredTaskAwaitable LeaveErrandAsync() =>
@@ -138,9 +138,9 @@ public sealed class WatchService
             long events = 0;
             do
             {
-                await _reads.RunAsync(messages.Measure(context.Account!), context);
+                await _reads.RunAsync(messages.Measure(context.Account), context);
                 if (messages.EventCount > 0)
-                    await responses.WriteAsync(_reads.CursorOf(messages, context.Account!, owns: false), context.Cancellation);
+                    await responses.WriteAsync(_reads.CursorOf(messages, context.Account, owns: false), context.Cancellation);
                 events += messages.EventCount;
             }
             while (messages.MoveNext());
@@ -148,29 +148,9 @@ public sealed class WatchService
         }
     }
 
-    /// <summary>Sends a response to a writer that needs it in memory.</summary>
-    /// <returns>The number of events.</returns>
-    private static async ValueTask<long> WriteWholeAsync(WatchStream stream, WatchReply reply, IResponseWriter<WatchReply> responses, bool moreFollows, CallContext context)
-    {
-        using IDisposable? view = reply.Stored?.View;
-        long reserved = Math.Min((reply.Stored?.Count ?? 0) * 4L * WatchStream.EventOverheadBytes, context.Account?.Budget.ReservationMax ?? 0);
-        if (reserved > 0)
-            await context.Account!.ReserveAsync(reserved, context.Cancellation);
-        WatchReply? rest = stream.Load(reply);
-        long events = rest.Value.EventCount;
-        while (rest is { } whole && (reply.IsAnswer || events > 0))
-        {
-            (WatchReply piece, rest) = stream.Split(whole);
-            await responses.WriteAsync(piece, context.Cancellation, moreFollows || rest is not null);
-        }
-
-        context.Account?.Charge(-reserved);
-        return events;
-    }
-
     private async Task WriteResponses(WatchStream stream, IResponseWriter<WatchReply> responses, CallContext context)
     {
-        ICursorWriter? cursors = context.Account is null ? null : responses as ICursorWriter;
+        ICursorWriter pieces = responses.ForCursors(context.Account);
         CancellationToken ended = context.Cancellation;
         try
         {
@@ -190,13 +170,9 @@ public sealed class WatchService
                     if (++sent % ErrandResponsesMax == 0)
                         await LeaveErrandAsync();
                     isControl |= reply.Created || reply.Canceled;
-                    if (cursors is null)
+                    if (stream.Open(reply) is { } large)
                     {
-                        events += await WriteWholeAsync(stream, reply, responses, moreFollows, context);
-                    }
-                    else if (stream.Open(reply) is { } large)
-                    {
-                        events += await WriteLargeAsync(large, cursors, context);
+                        events += await WriteLargeAsync(large, pieces, context);
                     }
                     else
                     {

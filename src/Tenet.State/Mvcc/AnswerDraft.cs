@@ -63,20 +63,20 @@ internal struct AnswerDraft(MvccStore store, PinnedView? view, WantedReads reads
     }
 
     /// <summary>Gets what is left to read; null if the response is complete. On the apply thread, call it before the next entry.</summary>
-    public readonly PendingAnswer? Finish(IMessage response) => _lists is null ? null : new PendingAnswer(response, _lists, view ?? store.Pin(_lowestRevision));
+    public readonly PendingAnswer? Finish(IMessage response) => _lists is null ? null : new PendingAnswer(response, _lists, view ?? store.Pin(_lowestRevision), store.Limits);
 
     /// <returns>False if the key has to be read later.</returns>
     private bool TryRead(ReadOnlySpan<byte> key, Revision before, out KeyValue? found)
     {
         found = null;
-        if (_bytesRead > PendingAnswer.SmallBytes)
+        if (_bytesRead > store.Limits.SmallBytes)
             return false;
         if (!store.TryFind(view, key, before, out KeyVersion version))
             return true;
         using BackendRead read = store.OpenRead(view);
         ReadOnlySpan<byte> record = store.LoadRecord(read, version.Modified);
         _bytesRead += record.Length;
-        if (_bytesRead > PendingAnswer.SmallBytes)
+        if (_bytesRead > store.Limits.SmallBytes)
             return false;
         found = KeyValue.Parser.ParseChecked(record);
         return true;

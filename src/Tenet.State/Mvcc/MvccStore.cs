@@ -1,5 +1,6 @@
 using Tenet.Foundation;
 using Tenet.Foundation.Binary;
+using Tenet.Protocol.Accounting;
 using Tenet.State.Backends;
 using Tenet.State.Mvcc.Index;
 
@@ -67,6 +68,9 @@ public sealed partial class MvccStore : IDisposable
             }
         }
     }
+
+    /// <summary>How answers are read. Set it once, before the first read.</summary>
+    internal ReadLimits Limits { get; set; } = ReadLimits.Default;
 
     /// <summary>About the memory of the key index. Any thread.</summary>
     internal long IndexBytes => Volatile.Read(ref _index).Bytes;

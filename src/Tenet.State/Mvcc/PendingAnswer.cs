@@ -11,22 +11,19 @@ namespace Tenet.State.Mvcc;
 /// <param name="response">The response without these records.</param>
 /// <param name="lists">The records that it lacks.</param>
 /// <param name="view">Keeps them readable.</param>
-internal sealed class PendingAnswer(IMessage response, List<RecordList> lists, PinnedView view) : PiecewiseMessage
+/// <param name="limits">Decide what is small, and what is kept.</param>
+internal sealed class PendingAnswer(IMessage response, List<RecordList> lists, PinnedView view, ReadLimits limits) : PiecewiseMessage
 {
-    /// <summary>An answer up to this size is always kept, and is sent as an ordinary message.</summary>
-    public const int SmallBytes = 16 * 1024;
-
-    /// <summary>The bytes that one answer may keep, and the memory of its caller above which it keeps nothing.</summary>
-    private const long KeptMax = 8 << 20;
-
+    /// <summary>The memory of its caller above which an answer keeps nothing.</summary>
     private const long CallerHeldMax = 64 << 20;
 
     private const int ListBytes = 256;
 
-    private readonly RecordSink _sink = new();
+    private readonly RecordSink _sink = new() { StepBytesMax = limits.StepBytes };
     private ResponseLayout? _layout;
     private CallAccount? _account;
     private long _charged;
+    private long _chargedForLists;
     private bool _keeps = true;
 
     public IMessage Response => response;
@@ -34,12 +31,12 @@ internal sealed class PendingAnswer(IMessage response, List<RecordList> lists, P
     /// <summary>The number of records. Known after measuring.</summary>
     public long RecordCount => lists.Sum(static list => (long)list.Scan.Found);
 
-    public bool IsSmall => _keeps && _sink.Length <= SmallBytes;
+    public bool IsSmall => _keeps && _sink.Length <= limits.SmallBytes;
 
     /// <summary>The header must be complete when this is first read.</summary>
     public override long Length => Layout.SizeOf(response);
 
-    public override int LargestPart => Math.Max(_sink.Largest, _keeps ? ChunkedBuffer.ChunkMax : 0) + SmallBytes;
+    public override int LargestPart => Math.Max(_sink.Largest, _keeps ? ChunkedBuffer.ChunkMax : 0) + limits.SmallBytes;
 
     public override bool IsInMemory => _keeps;
 
@@ -69,6 +66,8 @@ internal sealed class PendingAnswer(IMessage response, List<RecordList> lists, P
     {
         view.Dispose();
         DropKept();
+        _account?.Charge(-_chargedForLists);
+        _chargedForLists = 0;
     }
 
     private IEnumerable<ReadStep> Read(CallAccount? account)
@@ -76,7 +75,8 @@ internal sealed class PendingAnswer(IMessage response, List<RecordList> lists, P
         view.Reader = _account = account;
         // A transaction can have very many operations.
         if (lists.Count > 8)
-            account?.Charge((long)lists.Count * ListBytes);
+            _chargedForLists = (long)lists.Count * ListBytes;
+        account?.Charge(_chargedForLists);
         foreach (RecordList list in lists)
         {
             long start = _sink.Length;
@@ -102,9 +102,9 @@ internal sealed class PendingAnswer(IMessage response, List<RecordList> lists, P
     private bool MayKeep(CallAccount account)
     {
         long more = _sink.Length - _charged;
-        if (_sink.Length <= SmallBytes || more == 0)
+        if (_sink.Length <= limits.SmallBytes || more == 0)
             return true;
-        if (_sink.Length > KeptMax || account.Caller.Held > CallerHeldMax || !account.TryChargeSpare(more))
+        if (_sink.Length > limits.KeptBytesMax || account.Caller.Held > CallerHeldMax || !account.TryChargeSpare(more))
             return false;
         _charged += more;
         return true;

@@ -96,6 +96,6 @@ internal sealed class RangeReader(MvccStore store)
             total = int.MaxValue;
         RangeResponse response = new() { Header = new ResponseHeader { Revision = view.CurrentRevision } };
         RangeScan scan = new(store, request, MvccStore.EndOf(view.Revision), total) { BytesMax = bytesMax };
-        return new PendingAnswer(response, [new RecordList(response, scan)], view);
+        return new PendingAnswer(response, [new RecordList(response, scan)], view, store.Limits);
     }
 }

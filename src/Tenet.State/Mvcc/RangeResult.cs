@@ -1,5 +1,6 @@
 using System.Buffers;
 using Google.Protobuf;
+using Tenet.Foundation;
 using Tenet.Foundation.Binary;
 using Tenet.Protocol.Etcdserverpb;
 
@@ -118,6 +119,41 @@ public sealed class RangeResult : IDisposable
 
     /// <summary>Releases the buffers.</summary>
     public void Dispose() => _kvs.Dispose();
+
+    /// <summary>Takes back a RangeResponse that this member has encoded. Its records are copied without parsing.</summary>
+    internal static RangeResult Decode(ReadOnlyMemory<byte> encoded)
+    {
+        ReadOnlySpan<byte> bytes = encoded.Span;
+        RangeResult result = new(new ChunkedBuffer());
+        RecordSink records = new() { Output = result._kvs, Tag = KvTag };
+        for (int at = 0; at < bytes.Length;)
+        {
+            byte tag = bytes[at++];
+            bool isReadable = Varint.TryRead(bytes, ref at, out ulong number);
+            Invariant.That(isReadable && tag is HeaderTag or KvTag or MoreTag or CountTag, $"an encoded range has a field that no range writes");
+            switch (tag)
+            {
+                case HeaderTag:
+                    result.Header = ResponseHeader.Parser.ParseFrom(bytes.Slice(at, (int)number));
+                    result.Revision = result.Header.Revision;
+                    at += (int)number;
+                    break;
+                case KvTag:
+                    records.Add(bytes.Slice(at, (int)number));
+                    result.KvCount++;
+                    at += (int)number;
+                    break;
+                case MoreTag:
+                    result.More = true;
+                    break;
+                default:
+                    result.Count = (long)number;
+                    break;
+            }
+        }
+
+        return result;
+    }
 
     internal static int WriteTagged(Span<byte> output, int at, byte tag, ulong number)
     {

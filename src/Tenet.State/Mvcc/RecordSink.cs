@@ -2,6 +2,7 @@ using System.Buffers;
 using Google.Protobuf;
 using Tenet.Foundation;
 using Tenet.Foundation.Binary;
+using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Mvccpb;
 
@@ -11,7 +12,7 @@ namespace Tenet.State.Mvcc;
 internal sealed class RecordSink
 {
     /// <summary>The bytes that a step reads unless it is told otherwise.</summary>
-    public const int StepBytes = 128 * 1024;
+    public const int StepBytes = ReadLimits.DefaultStepBytes;
 
     /// <summary>Where the bytes go; null to count them only. A <see cref="ChunkedBuffer"/> gets each record in one piece.</summary>
     public IBufferWriter<byte>? Output { get; set; }

@@ -39,7 +39,7 @@ internal sealed class EventMessages(MvccStore store, WatchReply reply, PinnedVie
 
     public override IEnumerable<ReadStep> Measure(CallAccount account)
     {
-        RecordSink sink = new();
+        RecordSink sink = new() { StepBytesMax = store.Limits.StepBytes };
         (_at, _isAtEnd, _isFragment, EventCount) = (_start, false, false, 0);
         long bytesMax = reply.MayBeFragmented ? fragmentBytes : long.MaxValue;
         while (!_isAtEnd && !_isFragment && sink.Length <= LengthMax)

@@ -1,6 +1,7 @@
 using System.Buffers;
 using Google.Protobuf;
 using Tenet.Foundation.Binary;
+using Tenet.Protocol.Mvccpb;
 using Tenet.State.Mvcc;
 
 namespace Tenet.State.Watch;
@@ -31,6 +32,14 @@ internal sealed class WatchEvent(MvccEvent change)
 
     /// <summary>The loaded previous KeyValue; empty if there is none.</summary>
     public ReadOnlySpan<byte> PreviousKeyValue => _previous!.KeyValue.Span;
+
+    /// <summary>Takes back an event that was sent, with its previous value. It does not know its place within its revision.</summary>
+    public static WatchEvent Of(Event sent)
+    {
+        KeyValue pair = sent.Kv;
+        MvccEvent decoded = new(sent.Type == Event.Types.EventType.Delete, new Revision(pair.ModRevision, 0), pair.Key.Memory, pair.ToByteArray(), pair.CreateRevision);
+        return new WatchEvent(decoded) { _previous = new Previous(sent.PrevKv?.ToByteArray()) };
+    }
 
     /// <summary>
     /// Loads the previous KeyValue, unless that was done before. There is none if the event created the key, or if the previous revision is

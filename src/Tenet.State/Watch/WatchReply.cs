@@ -70,4 +70,21 @@ public readonly record struct WatchReply
         WatchReplyCodec.Instance.Write(this, bytes);
         return WatchResponse.Parser.ParseFrom(bytes.WrittenSpan);
     }
+
+    /// <summary>Takes back a response that <see cref="EventMessages"/> has encoded.</summary>
+    internal static WatchReply Decode(ReadOnlyMemory<byte> encoded)
+    {
+        WatchResponse response = WatchResponse.Parser.ParseFrom(encoded.Span);
+        return new WatchReply
+        {
+            WatchId = response.WatchId,
+            Revision = response.Header.Revision,
+            ClusterId = response.Header.ClusterId,
+            MemberId = response.Header.MemberId,
+            RaftTerm = response.Header.RaftTerm,
+            Fragment = response.Fragment,
+            Events = response.Events.Select(WatchEvent.Of).ToArray(),
+            WithPrevious = true,
+        };
+    }
 }

@@ -15,9 +15,7 @@ public sealed partial class WatchStream : IWatchUsage
     /// <summary>Queued events are charged beyond this size, and in such steps. So the few events of an ordinary stream touch no shared counter.</summary>
     private const int ChargeStepBytes = 4 * 1024;
 
-    /// <summary>The previous values of a response are loaded into memory, to be shared with other streams, within these limits.</summary>
-    private const int PreviousBytesMax = 128 * 1024;
-
+    /// <summary>The previous values of a response are loaded into memory, to be shared with other streams, up to this number.</summary>
     private const int PreviousCountMax = 256;
 
     private long _memory;
@@ -26,9 +24,11 @@ public sealed partial class WatchStream : IWatchUsage
     /// <summary>The response with events that the writer has now; its revision is 0 if there is none.</summary>
     private (long WatchId, long Revision, long Memory) _taken;
 
+    private ReadLimits Limits => _hub.History.Store?.Limits ?? ReadLimits.Default;
+
     List<(byte[] Key, long Lag)> IWatchUsage.Watchers() => _hub.LagsOf(this);
 
-    /// <summary>Prepares a response from <see cref="TryDequeue"/> for a transport that can send it piece by piece.</summary>
+    /// <summary>Prepares a response from <see cref="TryDequeue"/> to be sent piece by piece.</summary>
     /// <returns>Null if the response is small and can be sent as it is.</returns>
     internal EventMessages? Open(in WatchReply reply)
     {
@@ -36,7 +36,7 @@ public sealed partial class WatchStream : IWatchUsage
         long bytes = reply.EventBytes;
         if (view is null && reply.WithPrevious && !TryLoadPrevious(reply, ref bytes))
             view = Pin(reply.FirstRevision);
-        if (view is null && bytes <= PendingAnswer.SmallBytes)
+        if (view is null && bytes <= Limits.SmallBytes)
             return null;
         return new EventMessages(_hub.History.Store!, reply, view, _hub.Options.FragmentBytes);
     }
@@ -58,7 +58,7 @@ public sealed partial class WatchStream : IWatchUsage
 
     /// <summary>Puts the events and previous values of a response into memory, whatever their size.</summary>
     /// <exception cref="ViewRevokedException">A compaction has taken the events.</exception>
-    internal WatchReply Load(WatchReply reply)
+    private WatchReply Load(WatchReply reply)
     {
         if (reply.Stored is { } stored)
         {
@@ -89,7 +89,7 @@ public sealed partial class WatchStream : IWatchUsage
             return false;
         foreach (WatchEvent change in reply.Events.AsSpan())
         {
-            if (!change.TryLoadPrevious(_hub.History, PreviousBytesMax - (bytes - reply.EventBytes)))
+            if (!change.TryLoadPrevious(_hub.History, Limits.PreviousBytesMax - (bytes - reply.EventBytes)))
                 return false;
             bytes += change.PreviousKeyValue.Length;
         }

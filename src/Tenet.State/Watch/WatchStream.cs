@@ -334,7 +334,7 @@ public sealed partial class WatchStream : IDisposable, IValueTaskSource<bool>, I
     }
 
     /// <summary>Splits off as many events as fit into a fragment, at least one, if the watcher allows fragments.</summary>
-    internal (WatchReply Piece, WatchReply? Left) Split(in WatchReply reply)
+    private (WatchReply Piece, WatchReply? Left) Split(in WatchReply reply)
     {
         if (!reply.MayBeFragmented || reply.EventCount < 2 || WatchReplyCodec.Instance.SizeOf(reply) < _hub.Options.FragmentBytes)
             return (reply, null);

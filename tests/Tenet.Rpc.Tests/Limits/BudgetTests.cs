@@ -45,7 +45,7 @@ public sealed class BudgetTests : ICallOwner
             {
                 await requests.ReadAsync(CancellationToken.None);
                 ValueTask<WatchRequest?> next = requests.ReadAsync(CancellationToken.None);
-                waits.SetResult(call.Account!);
+                waits.SetResult(call.Account);
                 await next;
             }));
         using CancellationTokenSource limit = new(TestServer.MaxWait);

@@ -46,7 +46,7 @@ public class KeepAliveTests
     {
         await using TestServer server = await TestServer.StartAsync(TestServer.Put(static (_, call) =>
         {
-            call.Account!.Shed(call.Account.Connection.Ledger.ShedReason);
+            call.Account.Shed(call.Account.Connection.Ledger.ShedReason);
             return new(new PutResponse());
         }));
         using var raw = RawConnection.OpenHttp2(server.Uri);

@@ -34,6 +34,7 @@ internal sealed class TestMember : IDisposable
             Clock.Advance(TimeSpan.FromMilliseconds(100));
         Member = opening.GetAwaiter().GetResult();
         _turns = Member.Turns;
+        Call = new TestCall(Member.Engine.Local.Usage);
     }
 
     public static MemberOptions Options { get; } = new()
@@ -51,7 +52,7 @@ internal sealed class TestMember : IDisposable
 
     public RecordingLog Log { get; } = new();
 
-    public TestCall Call { get; } = new();
+    public TestCall Call { get; }
 
     public Member Member { get; }
 
