@@ -43,7 +43,6 @@ internal sealed class ApplyEvents(LocalMember member, MemberStore members, Alarm
     /// <param name="took">How long it took.</param>
     public void Applied(InternalRaftRequest request, in ApplyOutcome outcome, AuthView usersBefore, TimeSpan took)
     {
-        Count(request, outcome);
         TellHealing(request);
         AuthLines.Applied(member.Log, request, outcome, usersBefore, auth.Current);
 
@@ -204,57 +203,6 @@ internal sealed class ApplyEvents(LocalMember member, MemberStore members, Alarm
             member.Healing.Leaves.OnPublished(Leaves.PlaceOf(listed));
         member.Healing.Peers.Remove(published.MemberAttributes?.Name ?? "");
         member.Healing.Wake();
-    }
-
-    private void Count(InternalRaftRequest request, in ApplyOutcome outcome)
-    {
-        if (outcome.Response is null)
-            return;
-        if (request.Put is { } put)
-        {
-            member.Metrics.Puts.Increment();
-            member.Metrics.PutBytes.Add(put.Key.Length + put.Value.Length);
-        }
-        else if (request.DeleteRange is not null)
-        {
-            member.Metrics.Deletes.Add(((DeleteRangeResponse)outcome.Response).Deleted);
-        }
-        else if (request.Txn is not null)
-        {
-            CountTransaction(request.Txn, (TxnResponse)outcome.Response);
-        }
-        else if (request.LeaseGrant is not null)
-        {
-            member.Metrics.LeaseGranted.Increment();
-            member.Metrics.LeaseTtl.Observe(((LeaseGrantResponse)outcome.Response).TTL);
-        }
-        else if (request.LeaseRevoke is not null)
-        {
-            member.Metrics.LeaseRevoked.Increment();
-        }
-    }
-
-    private void CountTransaction(TxnRequest request, TxnResponse response)
-    {
-        member.Metrics.Transactions.Increment();
-        foreach (RequestOp operation in response.Succeeded ? request.Success : request.Failure)
-        {
-            if (operation.RequestCase == RequestOp.RequestOneofCase.RequestPut)
-            {
-                member.Metrics.Puts.Increment();
-                member.Metrics.PutBytes.Add(operation.RequestPut.Key.Length + operation.RequestPut.Value.Length);
-            }
-            else if (operation.RequestCase == RequestOp.RequestOneofCase.RequestRange)
-            {
-                member.Metrics.Ranges.Increment();
-            }
-        }
-
-        foreach (ResponseOp operation in response.Responses)
-        {
-            if (operation.ResponseCase == ResponseOp.ResponseOneofCase.ResponseDeleteRange)
-                member.Metrics.Deletes.Add(operation.ResponseDeleteRange.Deleted);
-        }
     }
 
     private static string ResponseText(in ApplyOutcome outcome) => outcome.Response is { } response ? $"size:{response.CalculateSize()}" : "size:0";

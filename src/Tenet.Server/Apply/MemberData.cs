@@ -33,6 +33,8 @@ internal sealed class MemberData
         });
         Store = MvccStore.Restore(backend, Lessor, environment.Parallel ?? SequentialRunner.Instance);
         Store.Limits = environment.ReadLimits;
+        Store.Metrics = member.Metrics.Store;
+        Lessor.Metrics = member.Metrics.Leases;
         Alarms = new AlarmStore(backend);
         Members = new MemberStore(backend);
         Auth = new AuthStore(backend) { Tokens = tokens };

@@ -92,7 +92,7 @@ public sealed partial class KvService
             return null;
         long endedAt = _member.Clock.GetTimestamp();
         context.Account.AddWork(endedAt - startedAt);
-        CountRange(!outcome.IsRefused, _member.Clock.GetElapsedTime(startedAt, endedAt));
+        ObserveRange(!outcome.IsRefused, _member.Clock.GetElapsedTime(startedAt, endedAt));
         RangeResult result = outcome.OrThrow();
         _requests.Access.RequireUnchanged(who);
         result.Header = _requests.Headers.Fill(result.Header);
@@ -104,11 +104,11 @@ public sealed partial class KvService
         long startedAt = _member.Clock.GetTimestamp();
         Outcome<PendingAnswer> opened = _data.Executor.Ranges.Open(request);
         if (opened.IsRefused)
-            CountRange(success: false, _member.Clock.GetElapsedTime(startedAt));
+            ObserveRange(success: false, _member.Clock.GetElapsedTime(startedAt));
         PendingAnswer answer = opened.OrThrow();
         ResponseHeader header = ((RangeResponse)answer.Response).Header = _requests.Headers.Fill(((RangeResponse)answer.Response).Header);
         AnswerCursor? cursor = await ReadAsync(answer, context, who);
-        CountRange(success: true, _member.Clock.GetElapsedTime(startedAt));
+        ObserveRange(success: true, _member.Clock.GetElapsedTime(startedAt));
         if (cursor is not null)
             return new FoundRange(new(null, cursor), answer.RecordCount, header.Revision);
         using (answer)
@@ -175,11 +175,8 @@ public sealed partial class KvService
         }
     }
 
-    private void CountRange(bool success, TimeSpan took)
-    {
-        _member.Metrics.Ranges.Increment();
+    private void ObserveRange(bool success, TimeSpan took) =>
         _member.Metrics.RangeDuration.With(success ? "true" : "false").Observe(took.TotalSeconds);
-    }
 
     private void LogSlowRange(in RequestTrace trace, RangeRequest request, FoundRange found) => trace.Log(
         _member.Log,

@@ -1,4 +1,6 @@
 using Tenet.Foundation.Metrics;
+using Tenet.State.Leases;
+using Tenet.State.Mvcc;
 
 namespace Tenet.Server.Telemetry;
 
@@ -54,11 +56,7 @@ internal sealed class MemberMetrics
 
         HashDuration = registry.Histogram("etcd_mvcc_hash_duration_seconds", "Time of a hash over the whole backend.", Tenet.Foundation.Metrics.Histogram.ExponentialBounds(0.01, 2, 15));
         HashKvDuration = registry.Histogram("etcd_mvcc_hash_rev_duration_seconds", "Time of a hash over the keys at a revision.", Tenet.Foundation.Metrics.Histogram.ExponentialBounds(0.01, 2, 15));
-        Ranges = registry.Counter("etcd_mvcc_range_total", "Range operations executed here.");
-        Puts = registry.Counter("etcd_mvcc_put_total", "Put operations applied here.");
-        Deletes = registry.Counter("etcd_mvcc_delete_total", "Delete operations applied here.");
-        Transactions = registry.Counter("etcd_mvcc_txn_total", "Store transactions of more than one operation applied here.");
-        PutBytes = registry.Gauge("etcd_debugging_mvcc_total_put_size_in_bytes", "Bytes of keys and values put since the start.");
+        Store = new StoreMetrics(registry);
         CompactionPause = registry.Histogram(
             "etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds", "Time of one step of a compaction.", Tenet.Foundation.Metrics.Histogram.ExponentialBounds(1, 2, 13));
         IndexCompactionPause = registry.Histogram(
@@ -76,10 +74,8 @@ internal sealed class MemberMetrics
             "etcd_debugging_server_watch_send_loop_progress_duration_seconds", "Time it took to send progress notifications.", FromMillisecond);
         WatchEvents = registry.Counter("etcd_debugging_mvcc_events_total", "Events sent to watchers.");
 
-        LeaseGranted = registry.Counter("etcd_debugging_lease_granted_total", "Leases granted.");
-        LeaseRevoked = registry.Counter("etcd_debugging_lease_revoked_total", "Leases revoked.");
+        Leases = new LeaseMetrics(registry);
         LeaseRenewed = registry.Counter("etcd_debugging_lease_renewed_total", "Leases that this member renewed as leader.");
-        LeaseTtl = registry.Histogram("etcd_debugging_lease_ttl_total", "Time to live of granted leases, in seconds.", Tenet.Foundation.Metrics.Histogram.ExponentialBounds(1, 2, 24));
     }
 
     public MetricRegistry Registry { get; }
@@ -142,15 +138,7 @@ internal sealed class MemberMetrics
 
     public Histogram HashKvDuration { get; }
 
-    public Counter Ranges { get; }
-
-    public Counter Puts { get; }
-
-    public Counter Deletes { get; }
-
-    public Counter Transactions { get; }
-
-    public Gauge PutBytes { get; }
+    public StoreMetrics Store { get; }
 
     public Histogram CompactionPause { get; }
 
@@ -160,13 +148,9 @@ internal sealed class MemberMetrics
 
     public Counter WatchEvents { get; }
 
-    public Counter LeaseGranted { get; }
-
-    public Counter LeaseRevoked { get; }
+    public LeaseMetrics Leases { get; }
 
     public Counter LeaseRenewed { get; }
-
-    public Histogram LeaseTtl { get; }
 
     public Histogram CommitRebalance { get; }
 

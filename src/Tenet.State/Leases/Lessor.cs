@@ -103,6 +103,9 @@ public sealed class Lessor : ILeaseAttachments
     /// </summary>
     public bool ClusterStoresCheckpoints { get; set; }
 
+    /// <summary>Counts grants and revocations; null if nobody reads the counts. Set it before the first one.</summary>
+    internal LeaseMetrics? Metrics { get; set; }
+
     /// <summary>An estimate of the heap that the leases and their attached keys use. It takes no lock.</summary>
     internal long MemoryBytes => Volatile.Read(ref _memoryBytes);
 
@@ -131,6 +134,7 @@ public sealed class Lessor : ILeaseAttachments
         }
 
         Store(lease);
+        Metrics?.AddGrant(lease.TtlSeconds);
         grantedSeconds = lease.TtlSeconds;
         return null;
     }
@@ -165,6 +169,7 @@ public sealed class Lessor : ILeaseAttachments
         Span<byte> storedId = stackalloc byte[sizeof(long)];
         BinaryPrimitives.WriteInt64BigEndian(storedId, id);
         _backend.Delete(Bucket.Lease, storedId);
+        Metrics?.AddRevocation();
         gone?.TrySetResult();
         return true;
     }

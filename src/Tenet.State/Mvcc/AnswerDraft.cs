@@ -20,14 +20,15 @@ internal struct AnswerDraft(MvccStore store, PinnedView? view, WantedReads reads
     private long _lowestRevision = long.MaxValue;
     private int _bytesRead;
 
-    /// <summary>Adds the results of a range to its response, now or later.</summary>
+    /// <summary>False if ranges are skipped, because nobody waits for them.</summary>
+    public readonly bool ReadsRanges => reads == WantedReads.All;
+
+    /// <summary>Adds the results of a range to its response, now or later. Call it only if <see cref="ReadsRanges"/>.</summary>
     /// <param name="response">The response.</param>
     /// <param name="request">The request, whose revision has been checked.</param>
     /// <param name="position">The position of the transaction in the history.</param>
     public void AddRange(RangeResponse response, RangeRequest request, Revision position)
     {
-        if (reads != WantedReads.All)
-            return;
         Revision before = request.Revision > 0 ? MvccStore.EndOf(request.Revision) : position;
         if (!request.RangeEnd.IsEmpty || request.KeysOnly || request.CountOnly || RangeReader.HasFilters(request) || !TryRead(request.Key.Span, before, out KeyValue? found))
         {

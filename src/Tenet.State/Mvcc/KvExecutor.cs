@@ -58,6 +58,9 @@ public sealed class KvExecutor
     {
         if (_store.StartCompaction(request.Revision) is { } error)
             return error;
+
+        // etcd gets the revision for the header with a range.
+        _store.Metrics?.AddReads(1);
         return new CompactionResponse { Header = new ResponseHeader { Revision = _store.CurrentRevision } };
     }
 
@@ -81,8 +84,14 @@ public sealed class KvExecutor
     internal Outcome<PutResponse> Execute(PutRequest request, WantedReads reads, out PendingAnswer? pending)
     {
         pending = null;
-        if (CheckPut(request) is { } error)
+        int lookups = 0;
+        if (CheckPut(request, ref lookups) is { } error)
+        {
+            // An accepted put counts its lookup with its write.
+            _store.Metrics?.AddReads(lookups);
             return error;
+        }
+
         AnswerDraft draft = new(_store, view: null, reads);
         using MvccWrite write = _store.BeginWrite();
         PutResponse response = Put(write, request, ref draft);
@@ -113,23 +122,26 @@ public sealed class KvExecutor
     /// <summary>Pins the present state, to read a transaction on it in steps. Any thread.</summary>
     internal TxnExecution BeginRead(TxnRequest request) => new(this, _store, request, _store.Pin(TxnExecution.LowestRevision(request)));
 
-    /// <summary>Checks a put against the current state.</summary>
-    internal EtcdError? CheckPut(PutRequest request)
+    /// <summary>Checks a put against the current state, and adds its reads of the store to <paramref name="lookups"/>.</summary>
+    internal EtcdError? CheckPut(PutRequest request, ref int lookups)
     {
         if (request.Lease != 0 && !_leases.Exists(request.Lease))
             return EtcdErrors.LeaseNotFound;
-        if ((request.IgnoreValue || request.IgnoreLease) && !_store.TryFind(view: null, request.Key.Span, MvccStore.EndOf(_store.CurrentRevision), out _))
-            return EtcdErrors.KeyNotFound;
-        return null;
+        if (!KeepsPart(request))
+            return null;
+        lookups++;
+        return _store.TryFind(view: null, request.Key.Span, MvccStore.EndOf(_store.CurrentRevision), out _) ? null : EtcdErrors.KeyNotFound;
     }
 
     /// <summary>Executes a put that <see cref="CheckPut"/> has accepted.</summary>
     internal PutResponse Put(MvccWrite write, PutRequest request, ref AnswerDraft draft)
     {
         PutResponse response = new() { Header = new ResponseHeader() };
+        if (request.PrevKv || KeepsPart(request))
+            write.CountRead();
         if (request.PrevKv)
             draft.AddPrevious(response, request.Key, write.Position);
-        if (!(request.IgnoreValue || request.IgnoreLease) || !_store.TryFind(view: null, request.Key.Span, write.Position, out KeyVersion version))
+        if (!KeepsPart(request) || !_store.TryFind(view: null, request.Key.Span, write.Position, out KeyVersion version))
         {
             response.Header.Revision = write.Put(request.Key.Span, request.Value.Span, request.Lease);
             return response;
@@ -146,9 +158,15 @@ public sealed class KvExecutor
     {
         DeleteRangeResponse response = new() { Header = new ResponseHeader() };
         if (request.PrevKv)
+        {
+            write.CountRead();
             draft.AddPrevious(response, request, write.Position);
+        }
+
         response.Deleted = write.DeleteRange(request.Key.Span, request.RangeEnd.Span);
         response.Header.Revision = write.Revision;
         return response;
     }
+
+    private static bool KeepsPart(PutRequest request) => request.IgnoreValue || request.IgnoreLease;
 }

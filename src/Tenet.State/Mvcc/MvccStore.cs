@@ -72,6 +72,9 @@ public sealed partial class MvccStore : IDisposable
     /// <summary>How answers are read. Set it once, before the first read.</summary>
     internal ReadLimits Limits { get; set; } = ReadLimits.Default;
 
+    /// <summary>Counts the operations; null if nobody reads the counts. Set it before the first one.</summary>
+    internal StoreMetrics? Metrics { get; set; }
+
     /// <summary>About the memory of the key index. Any thread.</summary>
     internal long IndexBytes => Volatile.Read(ref _index).Bytes;
 

@@ -17,6 +17,7 @@ public sealed class MvccWrite : IDisposable
     private readonly List<MvccEvent> _events = [];
     private long _start;
     private long _changes;
+    private OperationCounts _counts;
     private bool _isOpen;
 
     internal MvccWrite(MvccStore store) => _store = store;
@@ -31,6 +32,8 @@ public sealed class MvccWrite : IDisposable
     /// <returns>The transaction's revision.</returns>
     public long Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long lease)
     {
+        _counts.Puts++;
+        _counts.PutBytes += key.Length + value.Length;
         Add(_store.WritePut(Position, key, value, lease));
         return Revision;
     }
@@ -39,6 +42,7 @@ public sealed class MvccWrite : IDisposable
     /// <returns>The number of deleted keys.</returns>
     public long DeleteRange(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd)
     {
+        _counts.Deletes++;
         KeyRange range = KeyRange.Of(key, rangeEnd);
         if (range.IsSingle)
             return Delete(key) ? 1 : 0;
@@ -60,6 +64,7 @@ public sealed class MvccWrite : IDisposable
         if (!_isOpen)
             return;
         _isOpen = false;
+        _store.Metrics?.Add(_counts);
         if (_changes == 0)
             return;
         bool isInParts = _changes > _events.Count;
@@ -77,7 +82,11 @@ public sealed class MvccWrite : IDisposable
         _isOpen = true;
         _start = currentRevision;
         _changes = 0;
+        _counts = default;
     }
+
+    /// <summary>Counts a read at this position. Its records may be loaded later.</summary>
+    internal void CountRead() => _counts.Reads++;
 
     private bool Delete(ReadOnlySpan<byte> key)
     {

@@ -60,12 +60,17 @@ internal sealed class RangeReader(MvccStore store)
         if (!request.RangeEnd.IsEmpty)
             return null;
         if (store.FindNow(request.Key.Span, request.Revision, out FoundKey found) is { } error)
+        {
+            store.Metrics?.AddReads(1);
             return (Outcome<RangeResult>)error;
+        }
+
         using BackendRead? read = found.Read;
         bool isReturned = read is not null && !request.CountOnly && RevisionFilter.Of(request).Accepts(found.Version);
         ReadOnlySpan<byte> record = isReturned ? store.LoadRecord(read!, found.Version.Modified) : default;
         if (record.Length > bytesMax)
             return null;
+        store.Metrics?.AddReads(1);
         ChunkedBuffer kvs = new();
         if (isReturned)
             AddRecord(new RecordSink { Output = kvs, Tag = RangeResult.KvTag }, request, record);
@@ -84,6 +89,7 @@ internal sealed class RangeReader(MvccStore store)
     /// <param name="bytesMax">See <see cref="RangeScan.BytesMax"/>.</param>
     public Outcome<PendingAnswer> Open(RangeRequest request, bool withTotal = true, long bytesMax = long.MaxValue)
     {
+        store.Metrics?.AddReads(1);
         PinnedView view = store.Pin(request.Revision, KeyRange.Of(request.Key.Span, request.RangeEnd.Span), counts: true, out long total);
         if (request.Revision > 0 && request.Revision != view.Revision)
         {

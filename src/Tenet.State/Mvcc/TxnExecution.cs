@@ -21,6 +21,9 @@ internal sealed class TxnExecution(KvExecutor executor, MvccStore store, TxnRequ
     private int _next;
     private bool _ownsView = true;
 
+    // Reads of the state before the transaction. etcd counts them as one store transaction, and what a write executes as another.
+    private int _reads;
+
     /// <summary>The call that reads its view.</summary>
     public CallAccount? Reader
     {
@@ -34,7 +37,7 @@ internal sealed class TxnExecution(KvExecutor executor, MvccStore store, TxnRequ
     public IEnumerable<ReadStep> Decide() => Decide(request);
 
     /// <summary>Checks whether a read on the chosen path asks for an unavailable revision.</summary>
-    public EtcdError? CheckRevisions() => Check(request, onlyRanges: true);
+    public EtcdError? CheckRevisions() => CheckPath(onlyRanges: true);
 
     /// <summary>Executes the chosen path.</summary>
     /// <param name="reads">Which reads are wanted.</param>
@@ -42,7 +45,7 @@ internal sealed class TxnExecution(KvExecutor executor, MvccStore store, TxnRequ
     public Outcome<TxnResponse> Execute(WantedReads reads, out PendingAnswer? pending)
     {
         pending = null;
-        if (Check(request, onlyRanges: false) is { } error)
+        if (CheckPath(onlyRanges: false) is { } error)
             return error;
         _next = 0;
         AnswerDraft draft = new(store, view, reads);
@@ -57,6 +60,7 @@ internal sealed class TxnExecution(KvExecutor executor, MvccStore store, TxnRequ
             return PinnedView.Lost;
         }
 
+        store.Metrics?.AddReads(_reads);
         response.Header.Revision = write?.Revision ?? _revision;
         pending = draft.Finish(response);
         _ownsView = pending is null;
@@ -88,6 +92,7 @@ internal sealed class TxnExecution(KvExecutor executor, MvccStore store, TxnRequ
         bool succeeded = true;
         for (int i = 0; succeeded && i < transaction.Compare.Count; i++)
         {
+            _reads++;
             Comparison comparison = new(store, transaction.Compare[i], MvccStore.EndOf(_revision));
             while (comparison.Result is null)
                 yield return comparison.Step(view);
@@ -108,6 +113,15 @@ internal sealed class TxnExecution(KvExecutor executor, MvccStore store, TxnRequ
         yield return new ReadStep(operations.Count);
     }
 
+    /// <summary>A refusal ends the transaction, so its reads count now. Those of an accepted one count when it is executed.</summary>
+    private EtcdError? CheckPath(bool onlyRanges)
+    {
+        EtcdError? error = Check(request, onlyRanges);
+        if (error is not null)
+            store.Metrics?.AddReads(_reads);
+        return error;
+    }
+
     private EtcdError? Check(TxnRequest transaction, bool onlyRanges)
     {
         foreach (RequestOp operation in _path[_next++] ? transaction.Success : transaction.Failure)
@@ -115,7 +129,7 @@ internal sealed class TxnExecution(KvExecutor executor, MvccStore store, TxnRequ
             EtcdError? error = operation.RequestCase switch
             {
                 RequestOp.RequestOneofCase.RequestRange => CheckRange(operation.RequestRange),
-                RequestOp.RequestOneofCase.RequestPut when !onlyRanges => executor.CheckPut(operation.RequestPut),
+                RequestOp.RequestOneofCase.RequestPut when !onlyRanges => executor.CheckPut(operation.RequestPut, ref _reads),
                 RequestOp.RequestOneofCase.RequestTxn => Check(operation.RequestTxn, onlyRanges),
                 _ => null,
             };
@@ -146,8 +160,7 @@ internal sealed class TxnExecution(KvExecutor executor, MvccStore store, TxnRequ
             switch (operation.RequestCase)
             {
                 case RequestOp.RequestOneofCase.RequestRange:
-                    answer.ResponseRange = new RangeResponse { Header = new ResponseHeader { Revision = write?.Revision ?? _revision } };
-                    draft.AddRange(answer.ResponseRange, operation.RequestRange, write?.Position ?? MvccStore.EndOf(_revision));
+                    answer.ResponseRange = Range(operation.RequestRange, write, ref draft);
                     break;
                 case RequestOp.RequestOneofCase.RequestPut:
                     answer.ResponsePut = executor.Put(write!, operation.RequestPut, ref draft);
@@ -163,6 +176,19 @@ internal sealed class TxnExecution(KvExecutor executor, MvccStore store, TxnRequ
             response.Responses.Add(answer);
         }
 
+        return response;
+    }
+
+    private RangeResponse Range(RangeRequest range, MvccWrite? write, ref AnswerDraft draft)
+    {
+        RangeResponse response = new() { Header = new ResponseHeader { Revision = write?.Revision ?? _revision } };
+        if (!draft.ReadsRanges)
+            return response;
+        if (write is null)
+            _reads++;
+        else
+            write.CountRead();
+        draft.AddRange(response, range, write?.Position ?? MvccStore.EndOf(_revision));
         return response;
     }
 }

@@ -1,10 +1,14 @@
+using System.Globalization;
 using System.Text.RegularExpressions;
+using Tenet.Foundation.Randomness;
 using Tenet.Interop.Tests.Clusters;
+using Tenet.Interop.Tests.History;
 using Tenet.Interop.Tests.Processes;
+using Tenet.Protocol.Etcdserverpb;
 
 namespace Tenet.Interop.Tests.CommandLine;
 
-/// <summary>After the same work, every family of real etcd's page is on Tenet's, with the same type, label names and buckets.</summary>
+/// <summary>After the same work, every family of real etcd's page is on Tenet's, with the same type, label names and buckets. The store's have the same values.</summary>
 public sealed partial class MetricsComparisonTests
 {
     /// <summary>Families of etcd 3.5 that Tenet has not, and why.</summary>
@@ -12,6 +16,21 @@ public sealed partial class MetricsComparisonTests
     {
         ["etcd_debugging_mvcc_range_total"] = "3.5's second name of etcd_mvcc_range_total; 3.7 has it no more",
     };
+
+    /// <summary>The families whose values depend only on the requests.</summary>
+    private static readonly string[] Counted =
+    [
+        "etcd_mvcc_put_total", "etcd_mvcc_delete_total", "etcd_mvcc_range_total", "etcd_mvcc_txn_total", "etcd_debugging_mvcc_total_put_size_in_bytes",
+        "etcd_debugging_mvcc_keys_total", "etcd_debugging_mvcc_current_revision", "etcd_debugging_mvcc_compact_revision", "etcd_debugging_mvcc_db_compaction_keys_total",
+        "etcd_debugging_lease_granted_total", "etcd_debugging_lease_revoked_total", "etcd_debugging_lease_ttl_total_sum", "etcd_debugging_lease_ttl_total_count",
+    ];
+
+    [InteropFact]
+    public Task A_random_history_is_counted_as_in_etcd() => CompareCountsAsync(seed: 5, steps: 200);
+
+    [InteropFact]
+    [Trait("Run", "Long")]
+    public Task A_long_random_history_is_counted_as_in_etcd() => CompareCountsAsync(seed: 6, steps: 3000);
 
     [InteropFact]
     public async Task One_member_shows_every_family_of_etcd()
@@ -35,6 +54,60 @@ public sealed partial class MetricsComparisonTests
     {
         string[] pages = [await ClusterPagesAsync(Composition.NNN), await ClusterPagesAsync(Composition.TTT)];
         Compare(pages[0], pages[1]);
+    }
+
+    /// <summary>Compares after each request, so that a failure names the request, and two errors cannot cancel out.</summary>
+    private static async Task CompareCountsAsync(ulong seed, int steps)
+    {
+        using Scratch scratch = new();
+        using HttpClient http = new();
+        await using ServerProcess etcd = await ServerProcess.StartAsync(Binaries.NewEtcd, scratch["etcd"]);
+        await using ServerProcess subject = await ServerProcess.StartAsync(Binaries.Subject, scratch["subject"]);
+        ServerPair pair = new(etcd, subject);
+        SeededRandom random = new(seed);
+        RandomRequests requests = new(random);
+        HashSet<string> unchanged = [.. Counted];
+        Dictionary<string, double>[] before = await Task.WhenAll(CountsAsync(http, etcd), CountsAsync(http, subject));
+        long compacted = 0;
+        for (int step = 0; step < steps; step++)
+        {
+            pair.Place = $"seed {seed}, step {step}";
+            requests.Revision = pair.Revision;
+            compacted = await RandomHistoryTests.StepAsync(pair, requests, random, compacted);
+            Dictionary<string, double>[] after = await Task.WhenAll(CountsAsync(http, etcd), CountsAsync(http, subject));
+            foreach (string name in ComparableAfter(pair))
+            {
+                double expected = after[0][name] - before[0][name];
+                double actual = after[1][name] - before[1][name];
+                if (expected != actual)
+                    Assert.Fail($"{pair.Place}: {name} grew by {actual}, and in etcd by {expected}: {pair.Last}");
+                if (expected != 0)
+                    unchanged.Remove(name);
+            }
+
+            before = after;
+        }
+
+        Assert.Empty(unchanged);
+    }
+
+    /// <summary>
+    /// A put that keeps its value or lease is checked with a read. Whether a refused transaction gets that far depends on the order of the checks:
+    /// 3.5 looks at all puts first, while 3.7 and Tenet take one operation after the other.
+    /// </summary>
+    private static IEnumerable<string> ComparableAfter(ServerPair pair) =>
+        pair.Last is (TxnRequest refused, true) && ChecksWithRead(refused) ? Counted.Except(["etcd_mvcc_range_total", "etcd_mvcc_txn_total"]) : Counted;
+
+    private static bool ChecksWithRead(TxnRequest? transaction) => transaction is not null && transaction.Success.Concat(transaction.Failure)
+        .Any(static operation => operation.RequestPut is { IgnoreValue: true } or { IgnoreLease: true } || ChecksWithRead(operation.RequestTxn));
+
+    private static async Task<Dictionary<string, double>> CountsAsync(HttpClient http, ServerProcess server)
+    {
+        string page = await http.GetStringAsync($"http://{server.Endpoint}/metrics");
+        return page.Split('\n')
+            .Select(static line => line.Split(' ', 2))
+            .Where(static words => Counted.Contains(words[0]))
+            .ToDictionary(static words => words[0], static words => double.Parse(words[1], CultureInfo.InvariantCulture));
     }
 
     private static async Task<string> ClusterPagesAsync(string programs)

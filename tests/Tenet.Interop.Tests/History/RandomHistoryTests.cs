@@ -50,7 +50,7 @@ public sealed class RandomHistoryTests
     }
 
     /// <summary>One request; the answer is the compacted revision after it.</summary>
-    private static async Task<long> StepAsync(ServerPair pair, RandomRequests requests, SeededRandom random, long compacted)
+    internal static async Task<long> StepAsync(ServerPair pair, RandomRequests requests, SeededRandom random, long compacted)
     {
         switch (random.Next(100))
         {

@@ -21,12 +21,16 @@ internal sealed class ServerPair(ServerProcess etcd, ServerProcess subject)
     /// <summary>The revision in the header of the last answer that had one.</summary>
     public long Revision { get; private set; } = 1;
 
+    /// <summary>The last request, and whether it was refused.</summary>
+    public (IMessage? Request, bool WasRefused) Last { get; private set; }
+
     public async Task CallAsync<T>(IMessage request, Func<EtcdClient, Task<GrpcReply<T>>> call)
         where T : class, IMessage<T>
     {
         Task<GrpcReply<T>> left = call(etcd.Client);
         Task<GrpcReply<T>> right = call(subject.Client);
         await Task.WhenAll(left, right);
+        Last = (request, left.Result.Message is null);
         string expected = Show(request, left.Result);
         string actual = Show(request, right.Result);
         Assert.True(expected == actual, $"{Place}: {request}\n--- etcd\n{expected}\n--- {subject.Binary}\n{actual}");
