@@ -10,6 +10,7 @@ using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Leasepb;
+using Tenet.Server.Errors;
 using Tenet.Server.Peers;
 using Tenet.State.Members;
 
@@ -121,9 +122,9 @@ internal sealed class PeerClient(HttpMessageInvoker requests) : IPeerClient
             case HttpStatusCode.NotFound:
                 throw new NotSupportedException($"{answer.Url}: members of etcd cannot replace a member");
             case HttpStatusCode.PreconditionFailed:
-                throw new EtcdError(StatusCode.FailedPrecondition, answer.Text.TrimEnd('\n')).ToException();
+                throw PeerErrors.ReplacementPostponed(answer.Text.TrimEnd('\n')).ToException();
             case HttpStatusCode.Conflict:
-                throw new EtcdError(StatusCode.AlreadyExists, answer.Text.TrimEnd('\n')).ToException();
+                throw PeerErrors.ReplacementConflicts(answer.Text.TrimEnd('\n')).ToException();
         }
 
         Expect(answer, HttpStatusCode.OK);

@@ -2,6 +2,7 @@ using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Raft;
 using Tenet.Server.Apply;
+using Tenet.Server.Errors;
 using Tenet.Server.Healing;
 using Tenet.Server.Loops;
 using Tenet.Server.Messages;
@@ -194,7 +195,7 @@ public sealed class Member : IAsyncDisposable
         if (serializable)
             return null;
         if (!_engine.Local.Healing.Serves)
-            return SteppedReads.Damaged.Message;
+            return MemberErrors.Damaged.Message;
 
         // A read by itself waits without a limit until its index is applied, as in etcd.
         using Deadline deadline = new(_engine.Local.Clock, _engine.Local.Options.RequestTimeout, cancellation, _engine.Local.StoppingToken);

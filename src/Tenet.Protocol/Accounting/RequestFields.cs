@@ -40,9 +40,6 @@ internal static class RequestFields
         MessageInField5,
     }
 
-    public static EtcdError TooMany { get; } = new(
-        StatusCode.ResourceExhausted, "etcdserver: the request has more operations or fields than fit into the memory of this member: send it in parts");
-
     /// <summary>Checks that a request fits into memory.</summary>
     /// <param name="request">The encoded request.</param>
     /// <param name="call">Its call.</param>
@@ -55,7 +52,7 @@ internal static class RequestFields
         SequenceReader<byte> reader = new(request);
         long bytes = FieldBytes * Count(ref reader, request.Length, ShapeOf<T>(), depth: 0);
         if (bytes > RefusedMin && bytes > call.Budget.ReservationMax)
-            return TooMany;
+            return LimitErrors.TooManyFields;
         if (bytes > RefusedMin && !call.Budget.HasFree(call.Caller, bytes))
             return call.Connection.Ledger.ShedReason;
         if (bytes > ChargeMin && isKept)

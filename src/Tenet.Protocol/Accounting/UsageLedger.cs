@@ -35,9 +35,7 @@ internal sealed class UsageLedger
         Clock = Scheduler.Clock;
         _recent = new RecentCalls(Clock);
         _startedAt = Clock.GetTimestamp();
-        ShedReason = new EtcdError(
-            StatusCode.Unavailable,
-            $"etcdserver: this {server} is short of memory and has ended the largest calls of the callers that hold the most; read answers promptly, or ask for less at once");
+        ShedReason = LimitErrors.Shed(server);
         _slowTicks = (long)(slow.TotalSeconds * Clock.TimestampFrequency);
         Log = log;
         Budget = new MemoryBudget(this, capacity);

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Tenet.Protocol.Errors;
 
-/// <summary>All errors that a member returns to clients, in the order of docs/spec/api.md, 3.1.</summary>
+/// <summary>etcd's errors, in the order of docs/spec/api.md, 3.1.</summary>
 public static class EtcdErrors
 {
     /// <summary>The request has an empty key. To name all keys, use the range from the byte 0 to the byte 0.</summary>
@@ -74,7 +74,7 @@ public static class EtcdErrors
     /// <summary>The cluster has <c>--max-learners</c> learners. Promote or remove one.</summary>
     public static EtcdError TooManyLearners { get; } = new(StatusCode.FailedPrecondition, "etcdserver: too many learner members in cluster");
 
-    /// <summary>The request is larger than <c>--max-request-bytes</c>.</summary>
+    /// <summary>The request is larger than <c>--max-request-bytes</c>. Send less at once, or raise that on all members.</summary>
     public static EtcdError RequestTooLarge { get; } = new(StatusCode.InvalidArgument, "etcdserver: request is too large");
 
     /// <summary>Requests arrive faster than the member applies them, or too many logins wait. Slow down and try again.</summary>
@@ -86,25 +86,25 @@ public static class EtcdErrors
     /// <summary>Grant the role root to the user root before you enable authentication.</summary>
     public static EtcdError RootUserDoesNotHaveRootRole { get; } = new(StatusCode.FailedPrecondition, "etcdserver: root user does not have root role");
 
-    /// <summary>A user has this name already.</summary>
+    /// <summary>A user has this name already. Choose another.</summary>
     public static EtcdError UserNameAlreadyExists { get; } = new(StatusCode.FailedPrecondition, "etcdserver: user name already exists");
 
-    /// <summary>No user has this name.</summary>
+    /// <summary>No user has this name. <c>tenetctl user list</c> shows the users.</summary>
     public static EtcdError UserNameNotFound { get; } = new(StatusCode.FailedPrecondition, "etcdserver: user name not found");
 
     /// <summary>Authentication is on, and the call has neither a token nor a certificate that names a user. Also: a new user needs a name.</summary>
     public static EtcdError UserNameIsEmpty { get; } = new(StatusCode.InvalidArgument, "etcdserver: user name is empty");
 
-    /// <summary>A role has this name already.</summary>
+    /// <summary>A role has this name already. Choose another.</summary>
     public static EtcdError RoleNameAlreadyExists { get; } = new(StatusCode.FailedPrecondition, "etcdserver: role name already exists");
 
-    /// <summary>No role has this name.</summary>
+    /// <summary>No role has this name. <c>tenetctl role list</c> shows the roles.</summary>
     public static EtcdError RoleNameNotFound { get; } = new(StatusCode.FailedPrecondition, "etcdserver: role name not found");
 
     /// <summary>A new role needs a name.</summary>
     public static EtcdError RoleNameIsEmpty { get; } = new(StatusCode.InvalidArgument, "etcdserver: role name is empty");
 
-    /// <summary>The error for a name that is too long. etcd accepts such a name and then crashes when it stores it.</summary>
+    /// <summary>The name of a user or role does not fit into the database. Choose a shorter one. etcd accepts such a name and then crashes when it stores it.</summary>
     /// <param name="what">The kind of the name: a user or a role.</param>
     /// <param name="length">Its length in bytes.</param>
     /// <param name="longest">The maximum length.</param>
@@ -141,7 +141,7 @@ public static class EtcdErrors
     /// <summary>The member knows no leader. Try another member, or bring back a majority.</summary>
     public static EtcdError NoLeader { get; } = new(StatusCode.Unavailable, "etcdserver: no leader");
 
-    /// <summary>The call must go to the leader.</summary>
+    /// <summary>The call must go to the leader. <c>tenetctl endpoint status</c> shows it.</summary>
     public static EtcdError NotLeader { get; } = new(StatusCode.FailedPrecondition, "etcdserver: not leader");
 
     /// <summary>The leader changed during a linearizable read. Repeat it.</summary>
@@ -201,7 +201,7 @@ public static class EtcdErrors
     /// <summary>The chosen member did not become the leader in time. Check that it runs and has caught up.</summary>
     public static EtcdError TimeoutLeaderTransfer { get; } = new(StatusCode.Unknown, "etcdserver: request timed out, leader transfer took too long");
 
-    /// <summary>etcd's error for a request that it does not know.</summary>
+    /// <summary>The entry asks for an action that this member does not know. Check the versions of client and members.</summary>
     public static EtcdError UnknownMethod { get; } = new(StatusCode.Unknown, "etcdserver: unknown method");
 
     /// <summary>The user has no password, and can only be named by a client certificate.</summary>

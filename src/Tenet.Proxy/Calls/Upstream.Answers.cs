@@ -1,4 +1,3 @@
-using System.Globalization;
 using Tenet.Client.Calls;
 using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
@@ -93,7 +92,7 @@ internal sealed partial class Upstream
         {
             long most = account.Budget.ReservationMax / Copies;
             if (passed.Length > most)
-                throw TooLarge(passed.Length, most);
+                throw ProxyErrors.AnswerTooLarge(passed.Length, most).ToException();
             await account.ReserveAsync(Copies * passed.Length, cancellation);
         }
 
@@ -111,9 +110,4 @@ internal sealed partial class Upstream
             account?.Charge((1 - Copies) * passed.Length);
         }
     }
-
-    private static RefusalException TooLarge(long bytes, long most) => new EtcdError(
-        StatusCode.ResourceExhausted,
-        string.Create(CultureInfo.InvariantCulture, $"grpc-proxy: the request was executed, but its answer has {bytes} bytes and this proxy can hold {most}; ")
-        + "with a namespace, leasing or the log of calls it needs whole answers, so ask for less at once or give it more memory").ToException();
 }

@@ -56,5 +56,5 @@ internal sealed partial class Upstream(ICallInvoker invoker)
     public static Exception Refusal(CallException failure, CancellationToken cancellation) => cancellation.IsCancellationRequested
         ? new OperationCanceledException(failure.Message, failure, cancellation)
         : failure.Code == StatusCode.DeadlineExceeded ? EtcdErrors.ContextDeadlineExceeded.ToException()
-        : new EtcdError(failure.Code, failure.Message).ToException();
+        : ProxyErrors.Forwarded(failure.Code, failure.Message).ToException();
 }

@@ -79,6 +79,6 @@ internal sealed class RevisionOrder(int endpoints)
             return response;
         }
 
-        throw new EtcdError(StatusCode.Unknown, "etcdclient: no cluster members have a revision higher than the previously received revision").ToException();
+        throw ProxyErrors.AllMembersBehind.ToException();
     }
 }

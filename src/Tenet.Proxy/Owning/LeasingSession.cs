@@ -145,7 +145,7 @@ internal sealed class LeasingSession(Upstream upstream, LeasingKeys keys, OwnedK
                 while (await call.ReadAsync(over) is { } response)
                 {
                     if (response.Canceled)
-                        throw new EtcdError(StatusCode.Aborted, response.CancelReason).ToException();
+                        throw ProxyErrors.OwnershipWatchCanceled(response.CancelReason).ToException();
                     // A response without events means that no event is missing, except for the first response to a watch of old revisions.
                     if (response.Events.Count > 0)
                         next = response.Events[^1].Kv.ModRevision + 1;

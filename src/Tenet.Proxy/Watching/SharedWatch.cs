@@ -148,7 +148,7 @@ internal sealed class SharedWatch
                         pause = PauseMin;
                         if (_group.Range.Caller.WantsLeader && MayBeRestored(response))
                         {
-                            FailAll(new EtcdError(StatusCode.Unavailable, "grpc-proxy: the cluster may have been restored; watch again").ToException());
+                            FailAll(ProxyErrors.MayBeRestored.ToException());
                             return true;
                         }
 
@@ -176,7 +176,7 @@ internal sealed class SharedWatch
                     return false;
                 }
 
-                FailAll(failure.IsTooLarge ? TooLarge(failure) : leaderless ? EtcdErrors.NoLeader.ToException() : Upstream.Refusal(failure, cancellation));
+                FailAll(failure.IsTooLarge ? ProxyErrors.WatchResponseTooLarge(failure.Message).ToException() : leaderless ? EtcdErrors.NoLeader.ToException() : Upstream.Refusal(failure, cancellation));
                 return true;
             }
         }
@@ -198,9 +198,6 @@ internal sealed class SharedWatch
             // The reader gets the failure too, and opens another call.
         }
     }
-
-    private static RefusalException TooLarge(CallException failure) => new EtcdError(
-        StatusCode.ResourceExhausted, $"grpc-proxy: a watch response is larger than this proxy can hold; watch at a member, or give the proxy more memory: {failure.Message}").ToException();
 
     private static bool IsPassing(StatusCode code) =>
         code is StatusCode.Unavailable or StatusCode.Internal or StatusCode.Cancelled or StatusCode.Unknown or StatusCode.Aborted or StatusCode.DeadlineExceeded;

@@ -17,8 +17,6 @@ internal sealed class WatchStream(WatchProxy proxy, Caller caller, CancellationT
     private const int ResponsesMax = 1024;
     private const long BytesMax = 64 << 20;
 
-    private static readonly EtcdError NotRead = new(StatusCode.Unavailable, "grpc-proxy: watch events were not read in time");
-
     private readonly Channel<(WatchResponse Response, int Bytes, int Share)> _outgoing =
         Channel.CreateBounded<(WatchResponse Response, int Bytes, int Share)>(new BoundedChannelOptions(ResponsesMax) { SingleReader = true });
 
@@ -77,7 +75,7 @@ internal sealed class WatchStream(WatchProxy proxy, Caller caller, CancellationT
         int share = bytes / Math.Max(1, sharers);
         long queued = _queued.Add(bytes, share);
         if ((queued > BytesMax && queued > bytes) || !_outgoing.Writer.TryWrite((response, bytes, share)))
-            Fail(NotRead.ToException());
+            Fail(ProxyErrors.WatchNotRead.ToException());
     }
 
     /// <summary>Ends the stream with a failure.</summary>

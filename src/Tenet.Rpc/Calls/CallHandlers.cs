@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Diagnostics.CodeAnalysis;
 using Tenet.Protocol.Calls;
+using Tenet.Protocol.Errors;
 
 namespace Tenet.Rpc.Calls;
 
@@ -35,6 +36,16 @@ internal sealed class CallHandlers
 
     /// <summary>The row of a path.</summary>
     public Method? MethodOf(string path) => _rows.GetValueOrDefault(path)?.Method;
+
+    /// <summary>The refusal for a path that is not in the method table.</summary>
+    public EtcdError RefusalFor(string path)
+    {
+        int slash = path.LastIndexOf('/');
+        if (slash <= 0)
+            return Refusals.MalformedPath(path);
+        string service = path[1..slash];
+        return Services.Contains(service) ? Refusals.UnknownMethod(service, path[(slash + 1)..]) : Refusals.UnknownService(service);
+    }
 
     // Two threads may both create a handler. That is harmless: both handlers use the same metric series.
     private CallHandler HandlerOf(Row row) => row.Handler ??= CallHandler.Of(row.Method, _metrics);

@@ -28,7 +28,7 @@ internal sealed class CallHead
         }
         else
         {
-            Refusal = Refusals.UnknownPath(Path, services.Handlers.Services.Contains);
+            Refusal = services.Handlers.RefusalFor(Path);
         }
     }
 
@@ -84,7 +84,7 @@ internal sealed class CallHead
         foreach (HeaderField field in head.Fields)
         {
             if (BinaryHeader.IsBinary(field.Name) && !BinaryHeader.TryDecode(field.Value, out _))
-                return Refusals.BinaryMetadata(field.Name, field.Value);
+                return Refusals.BinaryMetadata(field.Name, field.Value, BinaryHeader.FirstIllegalByte(field.Value));
         }
 
         status = 405;

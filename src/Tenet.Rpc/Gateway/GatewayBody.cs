@@ -55,7 +55,7 @@ internal sealed class GatewayBody(PipeReader reader, CallServices services, Gate
                 }
 
                 if (scanned > JsonBytesMax)
-                    throw new EtcdError(StatusCode.ResourceExhausted, $"gateway: a message in JSON is larger than max {JsonBytesMax}").ToException();
+                    throw GatewayRefusals.MessageTooLarge(JsonBytesMax).ToException();
                 used = buffer.Start;
             }
             finally
@@ -90,7 +90,7 @@ internal sealed class GatewayBody(PipeReader reader, CallServices services, Gate
         }
     }
 
-    private ScanOutcome EndOfBody() => _scanner.IsBlank || _scanner.End() ? ScanOutcome.Complete : throw Refuse("unexpected EOF");
+    private ScanOutcome EndOfBody() => _scanner.IsBlank || _scanner.End() ? ScanOutcome.Complete : throw GatewayRefusals.CutBody.ToException();
 
     private ScanOutcome Scan(in ReadOnlySequence<byte> news, ref long scanned)
     {
@@ -99,7 +99,7 @@ internal sealed class GatewayBody(PipeReader reader, CallServices services, Gate
             ScanOutcome outcome = _scanner.Feed(piece.Span, out int consumed);
             scanned += consumed;
             if (outcome == ScanOutcome.Refused)
-                throw Refuse(_scanner.Refusal);
+                throw GatewayRefusals.InvalidJson(_scanner.Refusal).ToException();
             if (outcome == ScanOutcome.Complete)
                 return outcome;
         }
@@ -132,11 +132,11 @@ internal sealed class GatewayBody(PipeReader reader, CallServices services, Gate
         }
         catch (JsonRefusedException refused)
         {
-            throw Refuse(refused.Message);
+            throw GatewayRefusals.InvalidJson(refused.Message).ToException();
         }
         catch (InvalidProtocolBufferException broken)
         {
-            throw Refuse($"proto: {broken.Message}");
+            throw GatewayRefusals.InvalidMessage(broken.Message).ToException();
         }
         finally
         {
@@ -144,6 +144,4 @@ internal sealed class GatewayBody(PipeReader reader, CallServices services, Gate
                 ArrayPool<byte>.Shared.Return(joined);
         }
     }
-
-    private static RefusalException Refuse(string message) => new EtcdError(StatusCode.InvalidArgument, message).ToException();
 }

@@ -74,7 +74,7 @@ internal sealed class GatewayMetadata
         if (BinaryHeader.IsBinary(key))
         {
             if (!BinaryHeader.TryDecode(value, out _))
-                throw Refuse($"invalid binary header {Canonical(name)}: illegal base64 data at input byte {BinaryHeader.FirstIllegalByte(value)}");
+                throw GatewayRefusals.InvalidBinaryHeader(Canonical(name), BinaryHeader.FirstIllegalByte(value)).ToException();
         }
         else if (!IsPrintable(value))
         {
@@ -110,12 +110,10 @@ internal sealed class GatewayMetadata
             _ => 0,
         };
         if (ticks == 0 || !long.TryParse(text.AsSpan(0, text.Length - 1), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long count))
-            throw Refuse($"invalid grpc-timeout: {text}");
+            throw GatewayRefusals.InvalidTimeout(text).ToException();
         // Zero means no timeout. Extreme values are clamped; a fraction of a tick expires at once.
         return count == 0 ? System.Threading.Timeout.InfiniteTimeSpan : TimeSpan.FromTicks((long)Math.Clamp(count * ticks, long.MinValue / 2, long.MaxValue / 2));
     }
-
-    private static RefusalException Refuse(string message) => new EtcdError(StatusCode.InvalidArgument, message).ToException();
 
     private static bool IsPrintable(string value) => !value.AsSpan().ContainsAnyExceptInRange(' ', '~');
 

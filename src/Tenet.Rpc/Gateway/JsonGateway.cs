@@ -23,9 +23,6 @@ internal sealed class JsonGateway
     /// <summary>The minimum data rate for a body with a single message. Streams may be idle for any time.</summary>
     private static readonly MinDataRate BodyRateMin = new(bytesPerSecond: 240, gracePeriod: TimeSpan.FromMinutes(1));
 
-    private static readonly EtcdError NotFound = new(StatusCode.NotFound, "Not Found");
-    private static readonly EtcdError MethodNotAllowed = new(StatusCode.Unimplemented, "Method Not Allowed");
-
     private readonly CallServices _services;
     private readonly FrozenDictionary<string, string> _methods = GatewayBindings.ByPath;
     private readonly ConcurrentDictionary<string, GatewayMethod> _made = new(StringComparer.Ordinal);
@@ -50,7 +47,7 @@ internal sealed class JsonGateway
         bool bodyIsTaken = TryOverrideMethod(request, ref method);
         if (Find(path) is not { } found || method != HttpMethods.Post)
         {
-            await reply.RefuseAsync(_methods.ContainsKey(path) ? MethodNotAllowed : NotFound);
+            await reply.RefuseAsync(_methods.ContainsKey(path) ? GatewayRefusals.MethodNotAllowed : GatewayRefusals.NotFound);
             return;
         }
 
@@ -98,7 +95,7 @@ internal sealed class JsonGateway
     }
 
     private Task RunAsync(string path, GatewayExchange exchange) =>
-        Find(path) is { } method ? method.AnswerAsync(exchange) : exchange.Reply.RefuseAsync(NotFound).AsTask();
+        Find(path) is { } method ? method.AnswerAsync(exchange) : exchange.Reply.RefuseAsync(GatewayRefusals.NotFound).AsTask();
 
     /// <summary>
     /// Applies X-HTTP-Method-Override, with which a form can ask for a method that browsers cannot send. The body then counts as form fields, so

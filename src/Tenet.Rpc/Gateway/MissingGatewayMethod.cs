@@ -11,7 +11,7 @@ internal sealed class MissingGatewayMethod(MethodDescriptor descriptor) : Gatewa
 
     protected override async Task RunAsync(GatewayExchange exchange)
     {
-        EtcdError error = Refusals.UnknownPath(Path, exchange.Services.Handlers.Services.Contains);
+        EtcdError error = exchange.Services.Handlers.RefusalFor(Path);
         await (_streams ? exchange.Reply.EndStreamAsync(error) : exchange.Reply.RefuseAsync(error));
     }
 }

@@ -16,8 +16,6 @@ internal sealed partial class Http2Stream(Http2Connection connection, Lock sync)
 
     private const int StreamingBytes = 6 * 1024;
 
-    private static readonly EtcdError s_abandoned = new(StatusCode.Cancelled, "context canceled");
-
     private CancellationTokenSource? _cancellation;
     private bool _isCanceled;
     private bool _isReleased;
@@ -102,7 +100,7 @@ internal sealed partial class Http2Stream(Http2Connection connection, Lock sync)
                 return;
             IsAbandoned = true;
             // An answer that was complete but not sent has not reached its caller either.
-            Account.Failure ??= s_abandoned;
+            Account.Failure ??= Refusals.Canceled;
             _isCanceled = _cancellation is not null;
             (TaskCompletionSource<int>? producer, TaskCompletionSource? writer) = (Producer, _writer);
             (Producer, _writer) = (null, null);

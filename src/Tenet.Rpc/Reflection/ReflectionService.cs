@@ -78,19 +78,21 @@ public sealed class ReflectionService
                 Describe(response, null, request.FileContainingExtension.ContainingType);
                 break;
             default:
-                response.ErrorResponse = new ErrorResponse { ErrorCode = (int)StatusCode.InvalidArgument, ErrorMessage = "invalid MessageRequest: nothing is asked for" };
+                response.ErrorResponse = ResponseOf(Refusals.EmptyReflectionRequest);
                 break;
         }
 
         return response;
     }
 
+    private static ErrorResponse ResponseOf(EtcdError error) => new() { ErrorCode = (int)error.Code, ErrorMessage = error.Message };
+
     /// <summary>The file and all that it imports, so that the caller need not ask again.</summary>
     private static void Describe(ServerReflectionResponse response, FileDescriptor? file, string asked)
     {
         if (file is null)
         {
-            response.ErrorResponse = new ErrorResponse { ErrorCode = (int)StatusCode.NotFound, ErrorMessage = asked + " is not known here" };
+            response.ErrorResponse = ResponseOf(Refusals.UnknownToReflection(asked));
             return;
         }
 

@@ -26,14 +26,6 @@ internal sealed class StateMemory(LocalMember member, MvccStore store, Lessor le
     private long _budgetedBytes;
     private bool _hasWarned;
 
-    public static EtcdError Full { get; } = new(
-        StatusCode.ResourceExhausted,
-        "etcdserver: keys, revisions and leases fill the memory limit of this member: compact the history, delete keys, or raise the limit");
-
-    public static EtcdError LeaseIsFull { get; } = new(
-        StatusCode.ResourceExhausted,
-        "etcdserver: the lease has as many keys as this member can delete at once within its memory limit: use more leases, or raise the limit");
-
     /// <summary>An estimate, as of the last applied entries. Any thread.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
 
@@ -41,16 +33,16 @@ internal sealed class StateMemory(LocalMember member, MvccStore store, Lessor le
     public long Free => member.Memory.FreeBeside(Bytes);
 
     /// <summary>Refuses growth if the state is full. The expiry of a lease cannot be refused, so the memory to delete its keys stays free too.</summary>
-    public EtcdError? CheckGrowth() => Bytes > member.Memory.StateBytesMax || Volatile.Read(ref _revocationBytes) > Free ? Full : null;
+    public EtcdError? CheckGrowth() => Bytes > member.Memory.StateBytesMax || Volatile.Read(ref _revocationBytes) > Free ? LimitErrors.StateIsFull : null;
 
-    public EtcdError? CheckGrowth(PutRequest put) => CheckGrowth() ?? (put.Lease != 0 && put.Lease == Volatile.Read(ref _fullLease) ? LeaseIsFull : null);
+    public EtcdError? CheckGrowth(PutRequest put) => CheckGrowth() ?? (put.Lease != 0 && put.Lease == Volatile.Read(ref _fullLease) ? LimitErrors.LeaseIsFull : null);
 
     /// <summary>Checks a transaction that puts keys.</summary>
     public EtcdError? CheckGrowth(TxnRequest request)
     {
         if (CheckGrowth() is { } full)
             return AnnouncesCompaction(request) && Bytes < member.Memory.StateBytesMax / 10 * 11 ? null : full;
-        return Volatile.Read(ref _fullLease) is not 0 and long lease && PutsOn(lease, request) ? LeaseIsFull : null;
+        return Volatile.Read(ref _fullLease) is not 0 and long lease && PutsOn(lease, request) ? LimitErrors.LeaseIsFull : null;
     }
 
     /// <summary>Called by the apply loop after each of its turns, which also follow compactions.</summary>

@@ -2,7 +2,7 @@ using System.Text.Json;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 using Tenet.Foundation.Logging;
-using Tenet.Protocol.Errors;
+using Tenet.Server.Errors;
 using Tenet.Server.Telemetry;
 using Tenet.State.Auth;
 using Tenet.State.Mvcc;
@@ -15,8 +15,6 @@ namespace Tenet.Server.Auth;
 /// </summary>
 internal sealed class JwtTokens : TokenIssuer
 {
-    private static readonly EtcdError VerifyOnly = new(StatusCode.Unknown, "auth: token signing attempted with verify-only key");
-
     private readonly JsonWebTokenHandler _handler = new() { SetDefaultTimesOnTokenCreation = false };
     private readonly TokenValidationParameters _rules;
     private readonly SigningCredentials? _signer;
@@ -46,7 +44,7 @@ internal sealed class JwtTokens : TokenIssuer
     public override Outcome<string> Issue(string logged, string user, ulong revision)
     {
         if (_signer is null)
-            return VerifyOnly;
+            return MemberErrors.VerifyOnlyKey;
         long expires = (_clock.GetUtcNow() + _life).ToUnixTimeSeconds();
         using MemoryStream payload = new();
         using (Utf8JsonWriter json = new(payload))

@@ -2,6 +2,7 @@ using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Errors;
 using Tenet.Raft;
+using Tenet.Server.Errors;
 using Tenet.Server.Messages;
 using Tenet.Server.Peers;
 using Tenet.State.Members;
@@ -28,10 +29,10 @@ internal sealed class PeerInbox(LocalMember member, MemberStore members, Consens
     public string? Receive(Message message)
     {
         if (Refusal(message) is { } refusal)
-            return refusal;
+            return refusal.Message;
         if (message is InstallSnapshot)
-            return "a snapshot comes with its database";
-        return consensus.TryPost(message) ? null : "too many messages wait";
+            return PeerErrors.SnapshotWithoutDatabase.Message;
+        return consensus.TryPost(message) ? null : PeerErrors.InboxFull.Message;
     }
 
     /// <summary>Begins to receive a snapshot.</summary>
@@ -40,15 +41,15 @@ internal sealed class PeerInbox(LocalMember member, MemberStore members, Consens
     public IncomingSnapshot Receive(InstallSnapshot message)
     {
         if (Refusal(message) is { } refusal)
-            throw new EtcdError(StatusCode.Unknown, refusal).ToException();
+            throw refusal.ToException();
         if (message.Snapshot.IsEmpty)
-            throw new EtcdError(StatusCode.Unknown, "the snapshot is empty").ToException();
+            throw PeerErrors.EmptySnapshot.ToException();
         if (IsRequested(message) && !member.Healing.AwaitsDatabase)
-            throw new EtcdError(StatusCode.Unknown, "this member has not asked for a database").ToException();
+            throw PeerErrors.DatabaseNotRequested.ToException();
         if (Interlocked.Increment(ref _receiving) > ReceivingMax)
         {
             Interlocked.Decrement(ref _receiving);
-            throw new EtcdError(StatusCode.Unknown, "too many snapshots arrive").ToException();
+            throw PeerErrors.TooManySnapshots.ToException();
         }
 
         try
@@ -95,7 +96,7 @@ internal sealed class PeerInbox(LocalMember member, MemberStore members, Consens
             member.Healing.MarkCopied(message.Snapshot.Index);
         bool isPosted = IsRequested(message) ? member.Healing.Offers.TryPost(new OfferedDatabase(database.Path, message.From)) : consensus.TryPost(message);
         if (!isPosted)
-            throw new IOException("too many messages wait");
+            throw new IOException(PeerErrors.InboxFull.Message);
     }
 
     private long Now => member.Clock.GetTimestamp();
@@ -106,7 +107,7 @@ internal sealed class PeerInbox(LocalMember member, MemberStore members, Consens
         member.Metrics.ReceivedSave.Observe(member.Clock.GetElapsedTime(startedAt).TotalSeconds);
     }
 
-    private string? Refusal(Message message)
+    private EtcdError? Refusal(Message message)
     {
         if (members.Current.WasRemoved(message.From))
         {
@@ -114,7 +115,7 @@ internal sealed class PeerInbox(LocalMember member, MemberStore members, Consens
                 "rejected Raft message from removed member",
                 member.IdField,
                 new LogField("removed-member-id", new MemberId(message.From)));
-            return "cannot process message from removed member";
+            return PeerErrors.SenderRemoved;
         }
 
         if (message.To != member.MemberId)
@@ -123,10 +124,10 @@ internal sealed class PeerInbox(LocalMember member, MemberStore members, Consens
                 "rejected Raft message to mismatch member",
                 member.IdField,
                 new LogField("mismatch-member-id", new MemberId(message.To)));
-            return "cannot process message to mismatch member";
+            return PeerErrors.WrongReceiver;
         }
 
-        return member.State.Stopping ? EtcdErrors.Stopped.Message : null;
+        return member.State.Stopping ? EtcdErrors.Stopped : null;
     }
 
     private sealed class Arrival(PeerInbox inbox, InstallSnapshot message, ReceivedDatabase database) : IncomingSnapshot

@@ -1,6 +1,7 @@
 using Tenet.Foundation;
 using Tenet.Protocol.Errors;
 using Tenet.Raft;
+using Tenet.Server.Errors;
 using Tenet.Server.Messages;
 
 namespace Tenet.Server.Consensus;
@@ -22,8 +23,6 @@ internal sealed class ProposalQueue(LocalMember member, RaftNode node, Consensus
 
     /// <summary>The bytes that are forwarded to the leader in one message. While a stream is down, etcd accepts at most twice as many.</summary>
     private const int ForwardedBytesMax = 32 * 1024;
-
-    private static readonly EtcdError ProposalDropped = new(StatusCode.Unknown, "raft proposal dropped");
 
     private readonly Queue<PendingRequest> _waiting = new();
     private readonly Queue<(Proposal Proposal, long Deadline)> _forwarded = new();
@@ -175,7 +174,7 @@ internal sealed class ProposalQueue(LocalMember member, RaftNode node, Consensus
         _held = node.Role == RaftRole.Leader;
         if (_held)
             return false;
-        Refuse(proposal, ProposalDropped);
+        Refuse(proposal, MemberErrors.ProposalDropped);
         return true;
     }
 

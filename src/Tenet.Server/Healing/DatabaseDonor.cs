@@ -2,6 +2,7 @@ using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
 using Tenet.Server.Apply;
+using Tenet.Server.Errors;
 using Tenet.Server.Messages;
 using Tenet.Server.Peers;
 using Tenet.State.Alarms;
@@ -45,19 +46,19 @@ internal sealed class DatabaseDonor(LocalMember member, MemberData data, ApplyIn
     public void Send(ulong to, ulong index)
     {
         if (Refusal(to, index) is { } refusal)
-            throw new EtcdError(StatusCode.FailedPrecondition, refusal).ToException();
+            throw refusal.ToException();
         if (!apply.SnapshotDemands.TryPost(new InstallSnapshot(to, member.MemberId, 0, new Snapshot(index, 0, ConfState.Empty, default))))
             throw EtcdErrors.TooManyRequests.ToException();
     }
 
-    private string? Refusal(ulong to, ulong index)
+    private EtcdError? Refusal(ulong to, ulong index)
     {
         if (to == member.MemberId || data.Members.Current.Find(to) is null)
-            return "there is no such peer";
+            return PeerErrors.UnknownPeer;
         if (member.Healing.Damage is not null || !member.Healing.Serves || data.Alarms.All.Contains(new Alarm(member.MemberId, AlarmType.Corrupt)))
-            return "the database of this member is in doubt";
+            return PeerErrors.DonorInDoubt;
         if (member.State.AppliedIndex < Math.Max(index, 1))
-            return "this member is behind";
-        return data.Backend.SendsUnderWay > 0 ? "this member is sending its database already" : null;
+            return PeerErrors.DonorBehind;
+        return data.Backend.SendsUnderWay > 0 ? PeerErrors.DonorBusy : null;
     }
 }

@@ -4,6 +4,7 @@ using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
 using Tenet.Server.Apply;
+using Tenet.Server.Errors;
 using Tenet.Server.Messages;
 using Tenet.Server.Peers;
 using Tenet.Server.Requests;
@@ -35,7 +36,7 @@ internal sealed class ReplacementSponsor(LocalMember member, MemberData data, Me
     public async ValueTask<PeerReplacement> ReplaceAsync(LostMember lost, CancellationToken cancellation)
     {
         if (lost.ClusterId != 0 && lost.ClusterId != member.ClusterId)
-            throw NotNow("cluster ID mismatch");
+            throw PeerErrors.OtherCluster.ToException();
         await CatchUpAsync(cancellation);
         ClusterMember? place = data.Members.Current.Find(lost.Id) ?? At(lost.PeerUrls);
         if (place is not null && HasRunAs(lost, place))
@@ -48,7 +49,7 @@ internal sealed class ReplacementSponsor(LocalMember member, MemberData data, Me
         if (At(urls) is not { Name.Length: 0 } successor)
             throw EtcdErrors.MemberNotFound.ToException();
         if (successor.Id == place?.Id && HasRunAs(lost, place))
-            throw NotNow("the member has not been removed yet");
+            throw PeerErrors.NotRemovedYet.ToException();
         await ClearAlarmsOfRemovedAsync();
         return new PeerReplacement(successor.Id, member.ClusterId, data.Members.Current.Members);
     }
@@ -72,7 +73,7 @@ internal sealed class ReplacementSponsor(LocalMember member, MemberData data, Me
         }
         catch (RefusalException refusal)
         {
-            throw NotNow($"the others have no quorum without it ({refusal.Message})");
+            throw PeerErrors.NoQuorumWithout(refusal.Message).ToException();
         }
     }
 
@@ -85,7 +86,7 @@ internal sealed class ReplacementSponsor(LocalMember member, MemberData data, Me
         ClusterView cluster = data.Members.Current;
         ulong id = Succession.After(old.Id).First(next => !cluster.WasRemoved(next) && cluster.Find(next) is null);
         if (!await LeaveRequest.TakeAsync(member, requests, old))
-            throw NotNow("another member has leave to heal");
+            throw PeerErrors.OtherMemberHeals.ToException();
 
         // The comparison may have taken long, and the removal cannot be undone.
         await RequireAtUrlsAsync(old, lost, cancellation);
@@ -120,9 +121,9 @@ internal sealed class ReplacementSponsor(LocalMember member, MemberData data, Me
         (PeerStanding? there, Exception? failure) = await _questions.FirstAsync(
             place.PeerUrls, member.Options.RequestTimeout, static (client, url, token) => client.GetStandingAsync(url, null, token), null, cancellation);
         if (there is null)
-            throw NotNow($"the process that asks cannot be reached at the member's peer URLs ({failure?.Message})");
+            throw PeerErrors.AskerUnreachable(failure?.Message).ToException();
         if (there.Process != lost.Process)
-            throw new EtcdError(StatusCode.AlreadyExists, $"another process answers at {string.Join(',', place.PeerUrls)}: the member is connected there").ToException();
+            throw PeerErrors.PlaceTaken(string.Join(',', place.PeerUrls)).ToException();
     }
 
     /// <summary>Any removal ends the permit of an unfinished replacement. That one goes first, as long as its member still asks.</summary>
@@ -131,7 +132,7 @@ internal sealed class ReplacementSponsor(LocalMember member, MemberData data, Me
         HealingPeers peers = member.Healing.Peers;
         bool mayStillAsk = !peers.IsComplete || peers.All.Any(peer => data.Members.Current.Members.All(listed => listed.Name != peer.Name));
         if (data.Members.Awaited is not null && mayStillAsk)
-            throw NotNow("the replacement of another member is not finished");
+            throw PeerErrors.OtherReplacementRuns.ToException();
     }
 
     /// <summary>The new member gets a copy of one of the others' databases, and the old data is set aside. So the others must agree first.</summary>
@@ -142,9 +143,9 @@ internal sealed class ReplacementSponsor(LocalMember member, MemberData data, Me
         switch (testimony.Confirms(member.MemberId))
         {
             case Confirmation.Disputed:
-                throw NotNow(HashVerdict.NoMajorityAdvice);
+                throw PeerErrors.DataDisputed(HashVerdict.NoMajorityAdvice).ToException();
             case Confirmation.Unknown:
-                throw NotNow("no third member could compare its database yet");
+                throw PeerErrors.DataUnconfirmed.ToException();
         }
     }
 
@@ -152,12 +153,12 @@ internal sealed class ReplacementSponsor(LocalMember member, MemberData data, Me
     {
         try
         {
-            return member.Healing.Damage is null ? await _witnesses.OwnHashAsync() : throw NotNow("the database of the member that was asked is damaged");
+            return member.Healing.Damage is null ? await _witnesses.OwnHashAsync() : throw PeerErrors.SponsorDamaged.ToException();
         }
         catch (CorruptionException damage)
         {
             member.Healing.ReportDamage(damage.Message);
-            throw NotNow(damage.Message);
+            throw PeerErrors.SponsorFoundDamage(damage.Message).ToException();
         }
     }
 
@@ -172,6 +173,4 @@ internal sealed class ReplacementSponsor(LocalMember member, MemberData data, Me
     }
 
     private ClusterMember? At(IReadOnlyList<string> peerUrls) => data.Members.Current.Members.FirstOrDefault(listed => listed.PeerUrls.Intersect(peerUrls).Any());
-
-    private static RefusalException NotNow(string why) => new EtcdError(StatusCode.FailedPrecondition, why).ToException();
 }

@@ -6,6 +6,7 @@ using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
 using Tenet.Server.Apply;
+using Tenet.Server.Errors;
 using Tenet.Server.Messages;
 using Tenet.State.Apply;
 using Tenet.State.Auth;
@@ -33,10 +34,6 @@ internal sealed class Admission(LocalMember member, Quota quota, StateMemory mem
     /// <summary>A request up to this size is taken even while the log is crowded.</summary>
     public const int SmallEntryBytes = 4 * 1024;
 
-    private static readonly EtcdError IsReadOnly = new(StatusCode.FailedPrecondition, "tenet: this member is read-only");
-
-    private static readonly EtcdError PasswordTooLong = new(StatusCode.Unknown, "bcrypt: password length exceeds 72 bytes");
-
     /// <summary>Checks the quota and the arguments of a put.</summary>
     public ValueTask<EtcdError?> CheckAsync(PutRequest request) =>
         quota.Allows(KvValidation.QuotaCost(request)) ? new(KvValidation.Check(request) ?? memory.CheckGrowth(request)) : RefuseForSpaceAsync();
@@ -54,7 +51,7 @@ internal sealed class Admission(LocalMember member, Quota quota, StateMemory mem
     /// <summary>Refuses changes on a read-only member. Logins and queries of users and alarms pass: they go through the log, but change nothing.</summary>
     public static EtcdError? CheckReadOnly(MemberOptions options, InternalRaftRequest? request) =>
         options.ReadOnly && request is not ({ Authenticate: not null } or { AuthStatus: not null } or { AuthUserGet: not null } or { AuthUserList: not null }
-            or { AuthRoleGet: not null } or { AuthRoleList: not null } or { Alarm.Action: AlarmRequest.Types.AlarmAction.Get }) ? IsReadOnly : null;
+            or { AuthRoleGet: not null } or { AuthRoleList: not null } or { Alarm.Action: AlarmRequest.Types.AlarmAction.Get }) ? MemberErrors.ReadOnly : null;
 
     public static EtcdError? Check(RangeRequest request) => KvValidation.Check(request);
 
@@ -67,7 +64,7 @@ internal sealed class Admission(LocalMember member, Quota quota, StateMemory mem
     public static EtcdError? Check(AuthRoleAddRequest request) => AuthStore.CheckLength(request);
 
     /// <summary>bcrypt reads no more than 72 bytes of a password.</summary>
-    public static EtcdError? CheckPassword(ReadOnlySpan<byte> password) => password.Length > Bcrypt.PasswordLengthMax ? PasswordTooLong : null;
+    public static EtcdError? CheckPassword(ReadOnlySpan<byte> password) => password.Length > Bcrypt.PasswordLengthMax ? MemberErrors.PasswordTooLong : null;
 
     /// <summary>
     /// Validates a member's peer URLs and sorts them in the order from which its id is computed. URLs that etcd cannot parse would stop every etcd
@@ -89,8 +86,8 @@ internal sealed class Admission(LocalMember member, Quota quota, StateMemory mem
 
     /// <summary>An action that etcd does not know would be replicated, and stop every member that applies it.</summary>
     public static EtcdError? Check(AlarmRequest request) =>
-        !Enum.IsDefined(request.Action) ? new EtcdError(StatusCode.InvalidArgument, "etcdserver: unknown alarm action")
-        : Leaves.IsRequest(request) ? new EtcdError(StatusCode.InvalidArgument, "etcdserver: this alarm type is reserved for self-healing")
+        !Enum.IsDefined(request.Action) ? MemberErrors.UnknownAlarmAction
+        : Leaves.IsRequest(request) ? MemberErrors.ReservedAlarmType
         : null;
 
     /// <summary>

@@ -2,6 +2,7 @@ using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Errors;
 using Tenet.Raft;
+using Tenet.Server.Errors;
 using Tenet.Server.Messages;
 using Tenet.State.Members;
 using ClusterMember = Tenet.State.Members.ClusterMember;
@@ -19,9 +20,6 @@ internal sealed class ReconfigurationChecks(LocalMember local, MemberStore clust
 
     /// <summary>The share of the leader's log that a learner must have.</summary>
     private const double ReadyShare = 0.9;
-
-    private static readonly EtcdError NoMajorityWithout = new(StatusCode.FailedPrecondition, "no majority of the voters has been connected for five seconds without it");
-    private static readonly EtcdError StillRuns = new(StatusCode.FailedPrecondition, "the member is connected: it runs with its data");
 
     /// <exception cref="RefusalException">The member may not be added now.</exception>
     public void RequireAddable(ClusterMember member)
@@ -96,9 +94,9 @@ internal sealed class ReconfigurationChecks(LocalMember local, MemberStore clust
     public void RequireReplaceable(ClusterMember member)
     {
         if (member.Id == local.MemberId || local.Environment.Peers.ConnectedSince(member.Id) is not null)
-            throw Refused("rejecting member replace request; the member runs", new(member.Id), StillRuns);
+            throw Refused("rejecting member replace request; the member runs", new(member.Id), PeerErrors.StillRuns);
         if (!HasMajorityWithout(new(member.Id)))
-            throw Refused("rejecting member replace request; not enough healthy members", new(member.Id), NoMajorityWithout);
+            throw Refused("rejecting member replace request; not enough healthy members", new(member.Id), PeerErrors.NoMajorityWithout);
     }
 
     /// <summary>True if a majority of all voters has been connected for five seconds without this member.</summary>

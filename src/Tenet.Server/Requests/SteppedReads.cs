@@ -4,6 +4,7 @@ using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server.Apply;
+using Tenet.Server.Errors;
 using Tenet.Server.Messages;
 using Tenet.State.Members;
 using Tenet.State.Mvcc;
@@ -23,13 +24,6 @@ internal sealed class SteppedReads(LocalMember member, MemberStore cluster, Stat
     private const int ReservedBytesMin = 64 * 1024;
 
     private readonly long _turnTicks = member.Clock.TimestampsOf(limits.TurnTime);
-
-    /// <summary>The refusal for a call that needs damaged data. Clients try another member after this code.</summary>
-    public static EtcdError Damaged { get; } = new(StatusCode.Unavailable, "etcdserver: the database of this member is damaged; use another member");
-
-    public static EtcdError TooLargeToSort { get; } = new(
-        StatusCode.ResourceExhausted,
-        "etcdserver: sorting so many keys does not fit into the memory of this member: ask with a limit, or in key order; any writes of the request were carried out");
 
     /// <summary>Runs all steps of a read.</summary>
     /// <exception cref="RefusalException">Its view is revoked, or it needs more memory than the member has.</exception>
@@ -84,7 +78,7 @@ internal sealed class SteppedReads(LocalMember member, MemberStore cluster, Stat
         }
         catch (ViewRevokedException)
         {
-            throw PinnedView.Lost.ToException();
+            throw LimitErrors.RevisionLost.ToException();
         }
     }
 
@@ -125,7 +119,7 @@ internal sealed class SteppedReads(LocalMember member, MemberStore cluster, Stat
     private ValueTask ChangeMemoryAsync(long bytes, CallAccount account, CancellationToken cancellation)
     {
         if (bytes > memory.Free / 2)
-            throw TooLargeToSort.ToException();
+            throw LimitErrors.TooLargeToSort.ToException();
         if (bytes >= ReservedBytesMin)
             return account.ReserveAsync(bytes, cancellation);
         account.Charge(bytes);
@@ -179,11 +173,11 @@ internal sealed class SteppedReads(LocalMember member, MemberStore cluster, Stat
             }
             catch (CorruptionException damage) when (_reads.Report(damage))
             {
-                throw Damaged.ToException();
+                throw MemberErrors.Damaged.ToException();
             }
 
             // A compaction at exactly the pinned revision can remove events of that revision. The last piece is not sent then.
-            return _sink.Length == Length ? false : throw PinnedView.Lost.ToException();
+            return _sink.Length == Length ? false : throw LimitErrors.RevisionLost.ToException();
         }
 
         public override void Dispose()
@@ -197,7 +191,7 @@ internal sealed class SteppedReads(LocalMember member, MemberStore cluster, Stat
         private bool HasPiece()
         {
             if (_sink.Length > Length)
-                throw PinnedView.Lost.ToException();
+                throw LimitErrors.RevisionLost.ToException();
             _sink.StepBytesMax = Math.Max(1, _pieceEnd - _sink.Length);
             return _sink.Length >= _pieceEnd && _sink.Length < Length;
         }

@@ -5,6 +5,7 @@ using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Archiving;
+using Tenet.Server.Errors;
 using Tenet.Server.Messages;
 using Tenet.Server.Requests;
 using Tenet.State.Auth;
@@ -28,7 +29,7 @@ internal sealed class ArchivedRangeService(LocalMember member, MvccStore live, M
         if (target.Revision > liveRevision)
             throw EtcdErrors.FutureRevision.ToException();
         if (archive is null)
-            throw new EtcdError(StatusCode.FailedPrecondition, "this member has no archive (--backup-url)").ToException();
+            throw HistoryErrors.NoArchive.ToException();
         await using IAsyncEnumerator<ArchivedRangeResponse> past = archive.Past.ReadAsync(target, liveRevision, range, context.Cancellation).GetAsyncEnumerator();
         while (await NextAsync(past, who, context))
         {
@@ -47,9 +48,9 @@ internal sealed class ArchivedRangeService(LocalMember member, MvccStore live, M
             { Revision: > 0 } => new(request.Revision, null),
             { Revision: 0, Moment.WhenCase: Moment.WhenOneofCase.UnixNanos } => new(null, DateTimeOffset.UnixEpoch.AddTicks(request.Moment.UnixNanos / TimeSpan.NanosecondsPerTick)),
             { Revision: 0, Moment.WhenCase: Moment.WhenOneofCase.AgoNanos } => new(null, now.AddTicks(-(request.Moment.AgoNanos / TimeSpan.NanosecondsPerTick))),
-            _ => throw new EtcdError(StatusCode.InvalidArgument, "the request needs a revision above 0 or a moment").ToException(),
+            _ => throw HistoryErrors.NoArchiveTarget.ToException(),
         };
-        return target.Time > now ? throw new EtcdError(StatusCode.OutOfRange, $"that time is in the future: this member's clock shows {ArchivePoint.Text(now)}").ToException() : target;
+        return target.Time > now ? throw HistoryErrors.ArchiveTimeToCome(ArchivePoint.Text(now)).ToException() : target;
     }
 
     private AuthIdentity Renewed(AuthIdentity who) => who.IsNobody ? who : who with { Revision = requests.Access.View.Revision };
@@ -82,14 +83,14 @@ internal sealed class ArchivedRangeService(LocalMember member, MvccStore live, M
         if (member.StoppingToken.IsCancellationRequested)
             return EtcdErrors.Stopped;
         if (failure is PastLackException)
-            return new EtcdError(StatusCode.OutOfRange, failure.Message);
+            return HistoryErrors.NotInArchive(failure.Message);
         member.Log.Warn("failed to read a past state from the archive for a client", new LogField("error", failure.Message));
 
         // The cause names paths and buckets, which only root may know.
         bool isRoot = !requests.Access.IsOn || requests.Access.View.CheckRoot(Renewed(who)) is null;
         string cause = isRoot ? failure.Message : "the member's log says why";
         return failure is ProofPostponedException
-            ? new EtcdError(StatusCode.ResourceExhausted, $"this member lacks the disk space or the memory to restore from the archive: {cause}")
-            : new EtcdError(StatusCode.Aborted, $"failed to restore from the archive: {cause}");
+            ? HistoryErrors.NoRoomToRestore(cause)
+            : HistoryErrors.RestoreFailed(cause);
     }
 }

@@ -3,6 +3,7 @@ using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Archiving;
+using Tenet.Server.Errors;
 using Tenet.Server.Messages;
 using Tenet.Server.Requests;
 
@@ -41,7 +42,7 @@ internal sealed class BackupService(LocalMember member, MemberRequests requests,
     {
         await requests.Access.RequireRootAsync(context);
         if (archive is not { Status.Facts.IsWriter: true })
-            throw new EtcdError(StatusCode.FailedPrecondition, "this member does not write an archive").ToException();
+            throw HistoryErrors.NotArchiveWriter.ToException();
         try
         {
             Task<ArchivedCopy> copying = archive.CopyAsync();
@@ -51,7 +52,8 @@ internal sealed class BackupService(LocalMember member, MemberRequests requests,
         }
         catch (Exception failure) when (failure is not (RefusalException or OperationCanceledException or OutOfMemoryException))
         {
-            throw new EtcdError(archive.Status.Facts.IsWriter ? StatusCode.Aborted : StatusCode.FailedPrecondition, $"failed to archive the database: {failure.Message}").ToException();
+            EtcdError refusal = archive.Status.Facts.IsWriter ? HistoryErrors.CopyFailed(failure.Message) : HistoryErrors.WriterChanged(failure.Message);
+            throw refusal.ToException();
         }
     }
 

@@ -5,6 +5,7 @@ using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;
+using Tenet.Server.Errors;
 using Tenet.Server.Messages;
 using Tenet.Server.Requests;
 using Tenet.Server.Tasks;
@@ -71,7 +72,7 @@ internal sealed class CallGate(LocalMember member, MemberStore cluster, LeaderWa
             }
             catch (Exception failure) when (Observe(failure, request, context, startedAt))
             {
-                throw SteppedReads.Damaged.ToException();
+                throw MemberErrors.Damaged.ToException();
             }
 
             RequestStatistics.LogIfNotable(member, context, startedAt, request, answerOf(result), failure: null);
@@ -94,11 +95,11 @@ internal sealed class CallGate(LocalMember member, MemberStore cluster, LeaderWa
         }
         catch (CorruptionException damage) when (reads.Report(damage))
         {
-            throw SteppedReads.Damaged.ToException();
+            throw MemberErrors.Damaged.ToException();
         }
         catch (ViewRevokedException)
         {
-            throw PinnedView.Lost.ToException();
+            throw LimitErrors.RevisionLost.ToException();
         }
     }
 
@@ -107,7 +108,7 @@ internal sealed class CallGate(LocalMember member, MemberStore cluster, LeaderWa
         if (member.State.Stopping)
             throw EtcdErrors.Stopped.ToException();
         if (!member.Healing.Serves)
-            throw SteppedReads.Damaged.ToException();
+            throw MemberErrors.Damaged.ToException();
         ClusterView members = cluster.Current;
         if (members.ClusterVersion is null)
             throw EtcdErrors.NotCapable.ToException();

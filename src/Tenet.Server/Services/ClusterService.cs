@@ -5,6 +5,7 @@ using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
 using Tenet.Server.Apply;
+using Tenet.Server.Errors;
 using Tenet.Server.Messages;
 using Tenet.Server.Requests;
 using Tenet.Server.Tasks;
@@ -19,9 +20,6 @@ namespace Tenet.Server.Services;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ClusterService
 {
-    private static readonly EtcdError PromoteAtLeader = new(
-        StatusCode.FailedPrecondition, "etcdserver: a user that is named by a certificate can promote only at the leader: call the leader, or use a password");
-
     private readonly LocalMember _member;
     private readonly MemberStore _members;
     private readonly MemberRequests _requests;
@@ -108,7 +106,7 @@ public sealed class ClusterService
         LeaderCall<IReadOnlyList<ClusterMember>> call = new(_member, _requests.Leadership)
         {
             Here = deadline => PromoteHereAsync(id, context, deadline),
-            There = (peer, url, deadline) => canForward ? peer.PromoteAsync(url, id, token, deadline) : throw PromoteAtLeader.ToException(),
+            There = (peer, url, deadline) => canForward ? peer.PromoteAsync(url, id, token, deadline) : throw MemberErrors.PromoteAtLeader.ToException(),
             FailureLine = "failed to promote a member at the leader",
             IsFinal = IsFinal,
         };
@@ -166,15 +164,13 @@ public sealed class ClusterService
         {
             if (_member.Environment.Peers.VersionOf(other.Id) is not { } version || version >= ClusterVersions.CountsLearnersByOption)
                 continue;
-            EtcdError tooMany = EtcdErrors.TooManyLearners;
-            string cause = $"member {other.HexId} runs etcd {version}, which allows only one; upgrade that member or promote the learner first";
-            throw (tooMany with { Message = $"{tooMany.Message}: {cause}" }).ToException();
+            throw MemberErrors.OneLearnerOnly(other.HexId, version.ToString()).ToException();
         }
     }
 
     /// <summary>Whether asking again would give the same answer.</summary>
     private static bool IsFinal(EtcdError error) =>
-        error == EtcdErrors.LearnerNotReady || error == EtcdErrors.MemberNotFound || error == EtcdErrors.MemberNotLearner || error == PromoteAtLeader;
+        error == EtcdErrors.LearnerNotReady || error == EtcdErrors.MemberNotFound || error == EtcdErrors.MemberNotLearner || error == MemberErrors.PromoteAtLeader;
 
     /// <summary>Replicates a change and waits until Raft has applied it, so that the caller's next change is not refused because of this one.</summary>
     internal async ValueTask<IReadOnlyList<ClusterMember>> ChangeAsync(ConfChangeType type, MemberId id, ReadOnlyMemory<byte> change, CallContext? context)

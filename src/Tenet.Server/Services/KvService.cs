@@ -25,9 +25,6 @@ public sealed partial class KvService
     /// <summary>A write that needs less memory to apply is covered by the limit of the backend's batch.</summary>
     private const long LargeWriteBytes = 1 << 20;
 
-    internal static readonly EtcdError TooLargeToApply = new(
-        StatusCode.ResourceExhausted, "etcdserver: the request changes more keys at once than fit into the memory of this member: delete or write them in parts");
-
     private readonly LocalMember _member;
     private readonly MemberData _data;
     private readonly MemberRequests _requests;
@@ -151,7 +148,7 @@ public sealed partial class KvService
         if (_requests.Access.IsOn)
             await _requests.Access.AdmitAsync(request, context);
         if (bytes > _data.Memory.Free)
-            throw TooLargeToApply.ToException();
+            throw LimitErrors.TooLargeToApply.ToException();
         CallAccount account = context.Account;
         long reserved = Math.Min(bytes, account.Budget.ReservationMax);
         await account.ReserveAsync(reserved, context.Cancellation);

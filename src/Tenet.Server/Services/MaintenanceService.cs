@@ -7,6 +7,7 @@ using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Membershippb;
 using Tenet.Server.Apply;
+using Tenet.Server.Errors;
 using Tenet.Server.Healing;
 using Tenet.Server.Messages;
 using Tenet.Server.Requests;
@@ -168,7 +169,7 @@ public sealed class MaintenanceService
         catch (IOException failure)
         {
             _member.Log.Warn("failed to defragment", new LogField("error", failure));
-            throw new EtcdError(StatusCode.Unknown, failure.Message).ToException();
+            throw MemberErrors.DefragmentationFailed(failure.Message).ToException();
         }
     }
 

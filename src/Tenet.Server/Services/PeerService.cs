@@ -4,11 +4,12 @@ using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
 using Tenet.Server.Apply;
 using Tenet.Server.Consensus;
+using Tenet.Server.Errors;
 using Tenet.Server.Healing;
 using Tenet.Server.Messages;
 using Tenet.Server.Requests;
-using Tenet.Server.Tasks;
 using Tenet.Server.Services;
+using Tenet.Server.Tasks;
 using Tenet.State.Members;
 using Tenet.State.Mvcc;
 using ClusterMember = Tenet.State.Members.ClusterMember;
@@ -95,7 +96,7 @@ public sealed class PeerService : IPeerService
         catch (CorruptionException damage) when (_member.Options.SelfHeal)
         {
             _member.Healing.ReportDamage(damage.Message);
-            throw SteppedReads.Damaged.ToException();
+            throw MemberErrors.Damaged.ToException();
         }
     }
 
@@ -139,6 +140,6 @@ public sealed class PeerService : IPeerService
     private void RequireServing()
     {
         if (!_member.Healing.Serves)
-            throw SteppedReads.Damaged.ToException();
+            throw MemberErrors.Damaged.ToException();
     }
 }

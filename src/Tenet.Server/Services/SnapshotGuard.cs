@@ -32,14 +32,11 @@ internal sealed class SnapshotGuard : IDisposable
         _timer = member.Clock.CreateTimer(_ => Check(member, account, backend.Size - size, growthMax), null, Grace, Interval);
     }
 
-    public static EtcdError Reason { get; } = new(
-        StatusCode.Unavailable, "etcdserver: the snapshot was cut off, because it was read so slowly that the database took half of the space that was left below its quota");
-
     /// <summary>Ends a call that has no transport to do it.</summary>
     public void ThrowIfCut()
     {
         if (_isCut)
-            throw Reason.ToException();
+            throw LimitErrors.SnapshotTooSlow.ToException();
     }
 
     public void Dispose() => _timer.Dispose();
@@ -50,6 +47,6 @@ internal sealed class SnapshotGuard : IDisposable
             return;
         member.Log.Warn("cut off a snapshot that was read too slowly", new LogField("client", account.Caller.Name), new LogField("database-growth-bytes", growth));
         _isCut = true;
-        account.Shed(Reason);
+        account.Shed(LimitErrors.SnapshotTooSlow);
     }
 }

@@ -1,9 +1,9 @@
 using Tenet.Protocol.Calls;
-using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Space;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Apply;
+using Tenet.Server.Errors;
 using Tenet.Server.Messages;
 using Tenet.Server.Requests;
 using Tenet.State.Apply;
@@ -18,7 +18,7 @@ internal sealed class SpaceService(LocalMember member, MemberData data, MemberRe
     public async ValueTask<SpaceResponse> Space(SpaceRequest request, CallContext context)
     {
         if (SpaceQuery.ProblemOf(request) is { } problem)
-            throw new EtcdError(StatusCode.InvalidArgument, $"tenet: {problem}").ToException();
+            throw MemberErrors.InvalidSpaceRequest(problem).ToException();
         SpaceQuery query = SpaceQuery.Of(request);
         AuthIdentity who = await requests.Access.IdentifyAsync(context);
         AuthView users = requests.Access.View;

@@ -1,7 +1,7 @@
 using Tenet.Protocol.Calls;
-using Tenet.Protocol.Errors;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Apply;
+using Tenet.Server.Errors;
 using Tenet.Server.Messages;
 using Tenet.Server.Requests;
 using Tenet.Server.Times;
@@ -13,7 +13,7 @@ internal sealed class TimesService(LocalMember member, MemberData data, MemberRe
 {
     private const int RevisionsMax = 10_000;
 
-    private RevisionTimes Times => data.Times ?? throw Refusal(StatusCode.Unimplemented, "this member keeps no times of revisions");
+    private RevisionTimes Times => data.Times ?? throw HistoryErrors.NoTimes.ToException();
 
     public async ValueTask<RevisionAtResponse> RevisionAt(RevisionAtRequest request, CallContext context)
     {
@@ -31,7 +31,7 @@ internal sealed class TimesService(LocalMember member, MemberData data, MemberRe
     {
         await requests.Access.RequireUserAsync(context);
         if (request.Revisions.Count > RevisionsMax)
-            throw Refusal(StatusCode.InvalidArgument, $"a request may have {RevisionsMax} revisions, and this one has {request.Revisions.Count}");
+            throw HistoryErrors.TooManyRevisions(RevisionsMax, request.Revisions.Count).ToException();
         return new TimesOfResponse
         {
             Header = requests.Headers.New(),
@@ -40,8 +40,6 @@ internal sealed class TimesService(LocalMember member, MemberData data, MemberRe
             OldestUnixSeconds = Times.Oldest,
         };
     }
-
-    private static RefusalException Refusal(StatusCode code, string text) => new EtcdError(code, text).ToException();
 
     private DateTimeOffset TimeOf(Moment? moment)
     {
@@ -52,11 +50,11 @@ internal sealed class TimesService(LocalMember member, MemberData data, MemberRe
         }
 
         if (moment is not { WhenCase: Moment.WhenOneofCase.UnixNanos })
-            throw Refusal(StatusCode.InvalidArgument, "the request needs a moment: unix_nanos, or ago_nanos that are not negative");
+            throw HistoryErrors.NoMoment.ToException();
         DateTimeOffset time = DateTimeOffset.UnixEpoch.AddTicks(moment.UnixNanos / TimeSpan.NanosecondsPerTick);
         DateTimeOffset now = member.Clock.GetUtcNow();
         return time.ToUnixTimeSeconds() <= now.ToUnixTimeSeconds()
             ? time
-            : throw Refusal(StatusCode.OutOfRange, $"that time is still to come by this member's clock, which shows {now.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}");
+            : throw HistoryErrors.TimeToCome($"{now.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}").ToException();
     }
 }

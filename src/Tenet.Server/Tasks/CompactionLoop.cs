@@ -1,6 +1,7 @@
 using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Text;
+using Tenet.Protocol.Errors;
 using Tenet.Server.Loops;
 using Tenet.Server.Messages;
 using Tenet.Server.Threads;
@@ -106,7 +107,7 @@ internal sealed class CompactionLoop(LocalMember member, MvccStore store, Backen
         foreach (PinnedView view in views)
         {
             view.Dispose();
-            view.Reader?.Shed(PinnedView.Lost);
+            view.Reader?.Shed(LimitErrors.RevisionLost);
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Errors;
+using Tenet.Server.Errors;
 using Tenet.Server.Messages;
 
 namespace Tenet.Server.Times;
@@ -152,23 +153,16 @@ internal sealed class RevisionTimes
             time = wall - ago;
             TimeSpan? sinceStep = _steppedAt is { } at ? _member.Clock.GetElapsedTime(at, now) : null;
             return sinceStep < ago
-                ? Refusal($"this member's clock was set {(long)sinceStep.Value.TotalSeconds} seconds ago, so it cannot count further back. Type a time or a revision")
+                ? HistoryErrors.ClockWasSet((long)sinceStep.Value.TotalSeconds)
                 : null;
         }
     }
 
-    private static EtcdError Refusal(string text) => new(StatusCode.OutOfRange, text);
-
     private static string Text(uint second) => DateTimeOffset.FromUnixTimeSeconds(second).ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
 
-    private EtcdError Unknown(uint second, TimeMark gap)
-    {
-        string unknown = $"this member does not know the revision at {Text(second)}";
-        string range = $"It knows the times from {Text(_marks.Oldest)} on";
-        return Refusal(second < _marks.Oldest
-            ? $"{unknown}. {range}"
-            : $"{unknown}. {range}, but none after {Text(gap.From)} and before {Text(gap.To + 1)}, when it was stopped or behind. Another member may know more");
-    }
+    private EtcdError Unknown(uint second, TimeMark gap) => second < _marks.Oldest
+        ? HistoryErrors.TimeTooOld(Text(second), Text(_marks.Oldest))
+        : HistoryErrors.TimeInGap(Text(second), Text(_marks.Oldest), Text(gap.From), Text(gap.To + 1));
 
     private long LookUp(long revision)
     {

@@ -5,15 +5,11 @@ namespace Tenet.State.Mvcc;
 
 /// <summary>
 /// Keeps the history from a revision on readable, for a read that takes many steps. It holds no transaction of the file and no data: each step opens
-/// its own. Only a compaction waits for it, and may revoke it; the next step then fails with <see cref="Lost"/>.
+/// its own. Only a compaction waits for it, and may revoke it; the next step then fails with <see cref="LimitErrors.RevisionLost"/>.
 /// </summary>
 internal sealed class PinnedView(RevisionPins pins) : IDisposable
 {
     private volatile bool _isRevoked;
-
-    public static EtcdError Lost { get; } = new(
-        StatusCode.Unavailable,
-        "etcdserver: the answer was cut off, because it was read too slowly and its revision has been compacted; any writes of the request were carried out");
 
     /// <summary>The lowest revision that can be read.</summary>
     public required long Revision { get; init; }

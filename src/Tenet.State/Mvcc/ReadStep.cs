@@ -28,7 +28,7 @@ internal static class ReadSteps
         }
         catch (ViewRevokedException)
         {
-            return PinnedView.Lost;
+            return LimitErrors.RevisionLost;
         }
     }
 }

@@ -57,7 +57,7 @@ internal sealed class TxnExecution(KvExecutor executor, MvccStore store, TxnRequ
         }
         catch (ViewRevokedException)
         {
-            return PinnedView.Lost;
+            return LimitErrors.RevisionLost;
         }
 
         store.Metrics?.AddReads(_reads);

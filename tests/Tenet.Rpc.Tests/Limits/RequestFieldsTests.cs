@@ -27,7 +27,7 @@ public sealed class RequestFieldsTests : ICallOwner
             from request in requests
             let admit = typeof(RequestFields).GetMethod(nameof(RequestFields.Admit))!.MakeGenericMethod(request.ClrType)
             from path in Paths(request, DepthMax)
-            let isRefused = ReferenceEquals(RequestFields.TooMany, admit.Invoke(null, [new ReadOnlySequence<byte>(ManyFieldsAt(path)), call, false]))
+            let isRefused = ReferenceEquals(LimitErrors.TooManyFields, admit.Invoke(null, [new ReadOnlySequence<byte>(ManyFieldsAt(path)), call, false]))
             where isRefused != (path[^1].FieldType == FieldType.Message)
             select $"{request.Name}.{string.Join('.', path.Select(static field => field.Name))}");
     }

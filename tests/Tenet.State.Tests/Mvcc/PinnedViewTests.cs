@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Net;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Accounting;
+using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.State.Mvcc;
 using Tenet.State.Tests.Apply;
@@ -75,7 +76,7 @@ public sealed class PinnedViewTests
         follower.Install(leader.Image(), leader);
 
         ArrayBufferWriter<byte> bytes = new();
-        Assert.Equal(isCompacted ? PinnedView.Lost : null, answer.Write(new RecordSink { Output = bytes }).Finish());
+        Assert.Equal(isCompacted ? LimitErrors.RevisionLost : null, answer.Write(new RecordSink { Output = bytes }).Finish());
         Assert.Equal(isCompacted ? 0 : Keys, RangeResponse.Parser.ParseFrom(bytes.WrittenSpan).Kvs.Count);
     }
 

@@ -1,5 +1,6 @@
 using System.Text;
 using Tenet.Foundation.Randomness;
+using Tenet.Protocol.Errors;
 using Tenet.Protocol.Space;
 using Tenet.Protocol.Tenetpb;
 using Tenet.State.Mvcc;
@@ -106,7 +107,7 @@ public sealed class SpaceScanTests : IDisposable
         _store.Store.ViewsInTheWay().ForEach(static view => view.Dispose());
 
         Assert.Equal(2, waitedFor.Finish().Total.Writes);
-        Assert.Equal(PinnedView.Lost, cutOff.Run([SpaceScan.IntervalOf(query)]).Finish());
+        Assert.Equal(LimitErrors.RevisionLost, cutOff.Run([SpaceScan.IntervalOf(query)]).Finish());
     }
 
     [Fact]

@@ -127,7 +127,7 @@ internal sealed class RecipeCall(LocalMember member, KvService kv, LeaseService 
             response =>
             {
                 if (response.Canceled)
-                    refusal = response.CompactRevision != 0 ? EtcdErrors.Compacted : new EtcdError(StatusCode.FailedPrecondition, response.CancelReason);
+                    refusal = response.CompactRevision != 0 ? EtcdErrors.Compacted : RecipeErrors.WatchCanceled(response.CancelReason);
                 return new(response.Canceled || response.Events.Any(static change => change.Type == Event.Types.EventType.Delete));
             });
         if (refusal is not null)

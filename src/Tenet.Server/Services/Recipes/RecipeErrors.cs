@@ -8,17 +8,30 @@ namespace Tenet.Server.Services.Recipes;
 /// </summary>
 internal static class RecipeErrors
 {
+    /// <summary>The lease ended, or the key was deleted, while the call waited for the lock. Grant a new lease, keep it alive, and lock again.</summary>
     public static EtcdError SessionExpired { get; } = new(StatusCode.Unknown, "mutex: session is expired");
 
+    /// <summary>The leader key is gone, so the caller does not lead any more. Stop the leader's work, and campaign again.</summary>
     public static EtcdError NotLeader { get; } = new(StatusCode.Unknown, "election: not leader");
 
+    /// <summary>The election has no candidate now. Use Observe to wait for a leader.</summary>
     public static EtcdError NoLeader { get; } = new(StatusCode.Unknown, "election: no leader");
 
+    /// <summary>Proclaim and Resign need the leader key that Campaign returned.</summary>
     public static EtcdError MissingLeader { get; } = new(StatusCode.Unknown, "\"leader\" field must be provided");
+
+    /// <summary>
+    /// The watch on the previous holder's key was refused. The caller gets this text with the code Unknown. Check that the user may read the name's
+    /// prefix.
+    /// </summary>
+    public static EtcdError WatchCanceled(string cancelReason) => new(StatusCode.FailedPrecondition, cancelReason);
+
+    /// <summary>A read or write for the lock or election was refused. As in etcd, the code is lost. Look up the text.</summary>
+    public static EtcdError OperationRefused(string textOfAnotherError) => new(StatusCode.Unknown, textOfAnotherError);
 
     /// <summary>Converts the refusal of a recipe's operation into the error for the caller.</summary>
     public static RefusalException ToCaller(RefusalException refusal) =>
         refusal.Error.Code == StatusCode.Unknown || refusal.Error == EtcdErrors.Stopped || refusal.Error == EtcdErrors.ContextDeadlineExceeded
             ? refusal
-            : new EtcdError(StatusCode.Unknown, refusal.Error.Message).ToException();
+            : OperationRefused(refusal.Error.Message).ToException();
 }

@@ -1,0 +1,50 @@
+namespace Tenet.Protocol.Errors;
+
+/// <summary>Tenet's own refusals that keep a server within its memory and its disk space.</summary>
+internal static class LimitErrors
+{
+    /// <summary>The decoded request would take too much memory. Nothing was executed. Split it, or raise <c>--memory-limit</c>.</summary>
+    public static EtcdError TooManyFields { get; } =
+        new(StatusCode.ResourceExhausted, "etcdserver: the request has more operations or fields than fit into the memory of this member: send it in parts");
+
+    /// <summary>One revision with so many changes would take too much memory. Nothing was written. Use smaller ranges, or raise <c>--memory-limit</c>.</summary>
+    public static EtcdError TooLargeToApply { get; } = new(
+        StatusCode.ResourceExhausted,
+        "etcdserver: the request changes more keys at once than fit into the memory of this member: delete or write them in parts");
+
+    /// <summary>Any order but that of ascending keys is sorted in memory. Set a limit, or sort in the client. Do not repeat the writes of the request.</summary>
+    public static EtcdError TooLargeToSort { get; } = new(
+        StatusCode.ResourceExhausted,
+        "etcdserver: sorting so many keys does not fit into the memory of this member: ask with a limit, or in key order; any writes of the request were carried out");
+
+    /// <summary>The key index and the leases have used up their share of <c>--memory-limit</c>. <c>tenetctl usage</c> shows what to delete or compact.</summary>
+    public static EtcdError StateIsFull { get; } = new(
+        StatusCode.ResourceExhausted,
+        "etcdserver: keys, revisions and leases fill the memory limit of this member: compact the history, delete keys, or raise the limit");
+
+    /// <summary>A lease's keys are deleted in one revision, which must fit into memory. Attach further keys to another lease, or raise <c>--memory-limit</c>.</summary>
+    public static EtcdError LeaseIsFull { get; } = new(
+        StatusCode.ResourceExhausted,
+        "etcdserver: the lease has as many keys as this member can delete at once within its memory limit: use more leases, or raise the limit");
+
+    /// <summary>A compaction removed the revision while its answer was being sent. Read again, faster or in pages. Do not repeat the writes of the request.</summary>
+    public static EtcdError RevisionLost { get; } = new(
+        StatusCode.Unavailable,
+        "etcdserver: the answer was cut off, because it was read too slowly and its revision has been compacted; any writes of the request were carried out");
+
+    /// <summary>
+    /// The database cannot reuse free pages while a snapshot is read, so it grows. Save the snapshot over a faster connection, or raise
+    /// <c>--quota-backend-bytes</c>.
+    /// </summary>
+    public static EtcdError SnapshotTooSlow { get; } = new(
+        StatusCode.Unavailable,
+        "etcdserver: the snapshot was cut off, because it was read so slowly that the database took half of the space that was left below its quota");
+
+    /// <summary>
+    /// Requests and unread answers filled the memory budget of a member or proxy. A write may still be applied. <c>tenetctl top</c> shows the callers of
+    /// a member.
+    /// </summary>
+    public static EtcdError Shed(string server) => new(
+        StatusCode.Unavailable,
+        $"etcdserver: this {server} is short of memory and has ended the largest calls of the callers that hold the most; read answers promptly, or ask for less at once");
+}

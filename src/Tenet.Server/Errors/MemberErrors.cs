@@ -1,0 +1,46 @@
+using Tenet.Protocol.Errors;
+
+namespace Tenet.Server.Errors;
+
+/// <summary>A member's refusals of requests, besides those of <see cref="EtcdErrors"/>.</summary>
+internal static class MemberErrors
+{
+    /// <summary>The member runs with <c>--read-only</c>. Send changes to the live cluster, or restart the member without that flag.</summary>
+    public static EtcdError ReadOnly { get; } = new(StatusCode.FailedPrecondition, "tenet: this member is read-only");
+
+    /// <summary>bcrypt hashes at most 72 bytes. Choose a shorter password.</summary>
+    public static EtcdError PasswordTooLong { get; } = new(StatusCode.Unknown, "bcrypt: password length exceeds 72 bytes");
+
+    /// <summary>The action of an alarm request must be GET, ACTIVATE or DEACTIVATE.</summary>
+    public static EtcdError UnknownAlarmAction { get; } = new(StatusCode.InvalidArgument, "etcdserver: unknown alarm action");
+
+    /// <summary>Members use this alarm type to ask for permission to restart. Clients use NOSPACE or CORRUPT.</summary>
+    public static EtcdError ReservedAlarmType { get; } = new(StatusCode.InvalidArgument, "etcdserver: this alarm type is reserved for self-healing");
+
+    /// <summary>
+    /// The call needs data that is damaged here. Clients try another member after this code. <c>tenetctl endpoint status</c> says whether the member
+    /// heals or needs you.
+    /// </summary>
+    public static EtcdError Damaged { get; } = new(StatusCode.Unavailable, "etcdserver: the database of this member is damaged; use another member");
+
+    /// <summary>This member's <c>--auth-token</c> has only a public key, so it cannot issue tokens. Log in at another member, or add <c>priv-key</c>.</summary>
+    public static EtcdError VerifyOnlyKey { get; } = new(StatusCode.Unknown, "auth: token signing attempted with verify-only key");
+
+    /// <summary>Raft could not pass the request to a leader. Nothing was written. Try again, or call another member.</summary>
+    public static EtcdError ProposalDropped { get; } = new(StatusCode.Unknown, "raft proposal dropped");
+
+    /// <summary>A follower can pass a token on to the leader, but not a client certificate. <c>tenetctl endpoint status</c> shows the leader.</summary>
+    public static EtcdError PromoteAtLeader { get; } =
+        new(StatusCode.FailedPrecondition, "etcdserver: a user that is named by a certificate can promote only at the leader: call the leader, or use a password");
+
+    /// <summary>That member would refuse a change that the others apply. Add learners one at a time.</summary>
+    public static EtcdError OneLearnerOnly(string id, string version) => new(
+        EtcdErrors.TooManyLearners.Code,
+        $"{EtcdErrors.TooManyLearners.Message}: member {id} runs etcd {version}, which allows only one; upgrade that member or promote the learner first");
+
+    /// <summary>A defragmentation failed on the disk. It needs free space for a second copy of the data. Mend the cause, and run it again.</summary>
+    public static EtcdError DefragmentationFailed(string diskError) => new(StatusCode.Unknown, diskError);
+
+    /// <summary>The depth, limit, prefix or separator of a <c>Usage/Space</c> request is out of bounds. Correct the one that the text names.</summary>
+    public static EtcdError InvalidSpaceRequest(string problem) => new(StatusCode.InvalidArgument, $"tenet: {problem}");
+}
