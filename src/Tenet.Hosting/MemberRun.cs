@@ -222,7 +222,7 @@ internal sealed class MemberRun : IAsyncDisposable
                 new RpcListener(TenetOptions.ClientUrl(host.Address)) { Host = host, Endpoints = pages.ForClients, Gateway = options.JsonGateway },
             ],
             Methods = methods,
-            Usage = member.Engine.Local.Usage,
+            Usage = member.Engine.Usage,
             Metrics = metrics,
             ExtensiveMetrics = options.ExtensiveMetrics,
             Log = log,

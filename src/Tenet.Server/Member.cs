@@ -35,20 +35,30 @@ public sealed class Member : IAsyncDisposable
         _engine = engine;
         (LocalMember local, MemberData data, MemberRequests requests, MemberTasks tasks) = (engine.Local, engine.Data, engine.Requests, engine.Tasks);
         Kv = new KvService(local, data, requests, tasks.Compaction);
-        Watch = new WatchService(local, data.Watches, requests);
-        Lease = new LeaseService(local, data.Lessor, requests);
-        Cluster = new ClusterService(local, data, requests);
-        Auth = new AuthService(local, requests);
-        Maintenance = new MaintenanceService(local, data, requests, tasks.Defragmentation);
+        Watch = new WatchService(local, engine.State, engine.Environment.Completions, data.Watches, requests);
+        Lease = new LeaseService(local, engine.State, engine.LeaderChanges, engine.Environment.Peers, data.Lessor, requests);
+        Cluster = new ClusterService(local, engine.State, engine.LeaderChanges, engine.Environment.Peers, data, requests);
+        Auth = new AuthService(local, engine.Environment.Completions, engine.Environment.Scheduler, engine.Environment.Secrets, requests);
+        Maintenance = new MaintenanceService(local, engine.State, engine.Healing, data, requests, tasks.Defragmentation);
         Lock = new LockService(BeginRecipe);
         Election = new ElectionService(BeginRecipe);
-        Peers = new PeerService(local, data, requests, engine.PeerInbox, Lease, Cluster, engine.Healing.Donor);
-        Times = new TimesService(local, data, requests);
-        Events = new EventsService(local, data.Members, requests);
-        Gate = new CallGate(local, data.Members, tasks.LeaderWatch, requests.Stepped);
-        Usage = new UsageService(local, requests);
-        Space = new SpaceService(local, data, requests);
-        Backup = new BackupService(local, requests, tasks.Archive);
+        DatabaseDonor donor = new(local, engine.State, engine.Healing, data, engine.Applying);
+        ReplacementSponsor sponsor = new(
+            local,
+            engine.Healing,
+            engine.Environment.Peers,
+            engine.Environment.Questions,
+            engine.Witnesses,
+            data,
+            requests,
+            (type, id, change) => Cluster.ChangeAsync(type, id, change, null).AsTask());
+        Peers = new PeerService(local, engine.Healing, data, requests, engine.PeerInbox, Lease, Cluster, donor, sponsor);
+        Times = new TimesService(local.Clock, data, requests);
+        Events = new EventsService(local, engine.Healing, engine.Events, engine.Environment.Files, engine.Copies, data.Members, requests);
+        Gate = new CallGate(local, engine.State, engine.Healing, data.Members, tasks.LeaderWatch, requests.Stepped);
+        Usage = new UsageService(local.Log, engine.Usage, requests);
+        Space = new SpaceService(local.Options, engine.Usage.Budget, data, requests);
+        Backup = new BackupService(local.Options, local.Clock, requests, tasks.Archive);
         ArchivedRanges = new ArchivedRangeService(local, data.Store, requests, tasks.Archive);
         _threads = withThreads ? new MemberThreads(engine) : null;
     }
@@ -113,10 +123,10 @@ public sealed class Member : IAsyncDisposable
             {
                 MemberId = local.MemberId,
                 ClusterId = _engine.Local.ClusterId,
-                Leader = local.State.Lead,
-                Term = local.State.Term,
-                CommittedIndex = local.State.CommittedIndex,
-                AppliedIndex = local.State.AppliedIndex,
+                Leader = _engine.State.Lead,
+                Term = _engine.State.Term,
+                CommittedIndex = _engine.State.CommittedIndex,
+                AppliedIndex = _engine.State.AppliedIndex,
                 IsLearner = data.Members.Current.Find(local.MemberId) is { IsLearner: true },
                 ClusterVersion = data.Members.Current.ClusterVersion?.ToString(3),
                 StorageVersion = data.StorageVersion.Detect()?.ToString(3),
@@ -190,11 +200,11 @@ public sealed class Member : IAsyncDisposable
     /// </summary>
     public async ValueTask<string?> ProbeReadAsync(bool serializable, CancellationToken cancellation)
     {
-        if (_engine.Local.State.Stopping)
+        if (_engine.State.Stopping)
             return EtcdErrors.Stopped.Message;
         if (serializable)
             return null;
-        if (!_engine.Local.Healing.Serves)
+        if (!_engine.Healing.Serves)
             return MemberErrors.Damaged.Message;
 
         // A read by itself waits without a limit until its index is applied, as in etcd.
@@ -243,7 +253,7 @@ public sealed class Member : IAsyncDisposable
         _engine.EndFail(failure);
     }
 
-    private RecipeCall BeginRecipe(CallContext call) => new(_engine.Local, Kv, Lease, Watch, call);
+    private RecipeCall BeginRecipe(CallContext call) => new(_engine.Local, _engine.Environment.Completions, Kv, Lease, Watch, call);
 
     private async Task StopOnceAsync(bool handOver)
     {
@@ -251,7 +261,7 @@ public sealed class Member : IAsyncDisposable
             await HandOverAsync();
         if (!_engine.BeginStop())
             return;
-        _engine.Local.Environment.Peers.Stop();
+        _engine.Environment.Peers.Stop();
         _threads?.Stop();
         _engine.EndStop(hasThreads: _threads is not null);
     }
@@ -265,7 +275,7 @@ public sealed class Member : IAsyncDisposable
     /// </summary>
     private async Task ConnectPeersAsync()
     {
-        IPeerTransport peers = _engine.Local.Environment.Peers;
+        IPeerTransport peers = _engine.Environment.Peers;
         peers.Start(Peers);
         if (_engine.Remotes.Count > 0)
             peers.AddRemotes(_engine.Remotes);
@@ -274,8 +284,8 @@ public sealed class Member : IAsyncDisposable
         try
         {
             if (_engine.IsRestart)
-                await new StartComparison(_engine.Local, _engine.Data, _engine.Requests).RunAsync();
-            _engine.Local.Healing.IsStarting = false;
+                await new StartComparison(_engine.Local, _engine.Healing, _engine.Environment.Questions, _engine.Witnesses, _engine.Data).RunAsync();
+            _engine.Healing.IsStarting = false;
         }
         catch
         {

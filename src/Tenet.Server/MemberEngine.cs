@@ -2,6 +2,7 @@ using Tenet.Archive;
 using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Threads;
+using Tenet.Protocol.Accounting;
 using Tenet.Raft;
 using Tenet.Server.Apply;
 using Tenet.Server.Archiving;
@@ -31,35 +32,48 @@ internal sealed class MemberEngine
     private readonly Inboxes _inboxes = new();
     private readonly ConsensusLoop _consensusLoop;
     private readonly LogLoop _logLoop;
+    private readonly HealingLoop _healingLoop;
     private readonly WriteAheadLog _log;
     private volatile bool _failed;
     private int _stopped;
 
-    private MemberEngine(LocalMember member, CancellationTokenSource stopping, RecoveredMember recovered, TokenIssuer tokens, ArchiveObjects? archive)
+    private MemberEngine(
+        LocalMember member, MemberEnvironment environment, CancellationTokenSource stopping, RecoveredMember recovered, TokenIssuer tokens, ArchiveObjects? archive)
     {
+        MemberOptions options = member.Options;
         Local = member;
+        Environment = environment;
+        LeaderChanges = new LeaderChanges(environment.Completions);
+        Events = new RecentEvents(member.Clock);
+        Memory = MemoryPlan.Of(options, environment);
+        Usage = new UsageLedger(Memory.BudgetBeside(0), options.WarningUnaryRequestDuration, environment.Log, scheduler: environment.Scheduler);
+        Copies = new DamagedCopies(options, environment);
+        Healing = new HealingStatus(options, environment);
+        Healing.Begin(recovered.IsBlank ? recovered.LastIndex : 0, recovered.NeedsConfirmation, recovered.Damage);
         _stopping = stopping;
         _log = recovered.Log;
-        _inboxes.Consensus.MessageBytesMax = member.Memory.InboxBytes;
+        _inboxes.Consensus.MessageBytesMax = Memory.InboxBytes;
         Remotes = recovered.Remotes;
         IsRestart = recovered.Founders.Count == 0 && recovered.Remotes.Count == 0;
 
-        Data = MemberData.Open(member, recovered.Backend, tokens.Simple, _inboxes.WatchSignal.Set);
-        Requests = new MemberRequests(member, Data, tokens, _inboxes);
-        Tasks = new MemberTasks(member, Data, Requests, recovered.Log, _inboxes, archive);
-        PeerInbox = new PeerInbox(member, Data.Members, _inboxes.Consensus, recovered.SnapshotFiles);
+        Data = MemberData.Open(member, Environment, State, Healing.HasDatabase, Usage.Budget, Memory, recovered.Backend, tokens.Simple, _inboxes.WatchSignal.Set);
+        Requests = new MemberRequests(member, Environment, State, Healing.ReportDamage, Usage.ShedReason, Data, tokens, _inboxes);
+        Tasks = new MemberTasks(member, Environment, State, Healing, Memory, Data, Requests, recovered.Log, _inboxes, archive);
+        PeerInbox = new PeerInbox(member, State, Healing, Data.Members, _inboxes.Consensus, recovered.SnapshotFiles);
 
         MemoryStorage storage = Storage(recovered);
-        Node = NewNode(member, storage, recovered.Founders);
+        Node = NewNode(storage, recovered.Founders);
         _consensusLoop = NewConsensusLoop(storage);
-        _logLoop = new LogLoop(recovered.Log, recovered.SnapshotFiles, _inboxes.Log, _inboxes.Consensus, Tasks.PurgeSignal, member.Clock, member.State.Times);
-        ApplyLoop applyLoop = new(member, Data, Requests.Pending, Requests.Applied, _inboxes, NewApplyEvents(), recovered.SnapshotFiles, recovered.Snapshot);
-        SnapshotDispatch dispatch = new(member, Requests, _inboxes.Consensus);
+        _logLoop = new LogLoop(recovered.Log, recovered.SnapshotFiles, _inboxes.Log, _inboxes.Consensus, Tasks.PurgeSignal, member.Clock, State.Times);
+        ApplyLoop applyLoop = new(
+            member, Environment, State, Healing, Data, Requests.Pending, Requests.Applied, _inboxes, NewApplyEvents(), recovered.SnapshotFiles, recovered.Snapshot);
+        SnapshotDispatch dispatch = new(member, Healing, Environment.Peers, Requests, _inboxes.Consensus);
         CommitLoop commitLoop = new(member, recovered.Snapshot.Index, Data.Backend, recovered.SnapshotFiles, dispatch.Send, _inboxes);
-        StateGauges.Register(member, Data, Requests.Pending);
-        UsageMetrics.Register(member, Data, Requests);
+        StateGauges.Register(member, State, Data, Requests.Pending);
+        UsageMetrics.Register(member.Metrics.Registry, Usage, Memory, Data, Requests);
         AbsentParts.Register(member.Metrics.Registry);
-        Healing = new HealingLoop(member, Data, Requests, PeerInbox, _inboxes.Apply);
+        Witnesses = new Witnesses(member, State, Healing, Environment.Peers, Environment.Questions, Environment.Completions, Data, Requests);
+        _healingLoop = new HealingLoop(member, Environment, State, Healing, Events, Copies, Witnesses, Data, Requests, PeerInbox);
 
         LoopShell log = new("tenet log", _inboxes.LogSignal, [_logLoop]) { Errands = ErrandKinds.Consensus };
         LoopShell apply = new("tenet apply", _inboxes.ApplySignal, [applyLoop])
@@ -80,8 +94,22 @@ internal sealed class MemberEngine
         OtherShells = alone ? [commit, .. Tasks.Shells, HealingShell()] : [log, apply, commit, .. Tasks.Shells, HealingShell()];
     }
 
-    /// <summary>The member's identity, options and status.</summary>
+    /// <summary>The member's identity, options, clock and log.</summary>
     public LocalMember Local { get; }
+
+    public MemberEnvironment Environment { get; }
+
+    /// <summary>What the loops publish.</summary>
+    public EngineState State { get; } = new();
+
+    public LeaderChanges LeaderChanges { get; }
+
+    public RecentEvents Events { get; }
+
+    public MemoryPlan Memory { get; }
+
+    /// <summary>Who uses the member, and the memory that clients hold.</summary>
+    public UsageLedger Usage { get; }
 
     /// <summary>The stored state.</summary>
     public MemberData Data { get; }
@@ -92,8 +120,12 @@ internal sealed class MemberEngine
     /// <summary>The background tasks.</summary>
     public MemberTasks Tasks { get; }
 
-    /// <summary>What the member does about damaged data, its own and that of its peers.</summary>
-    public HealingLoop Healing { get; }
+    /// <summary>What is wrong with the member's data, and what the loops may do meanwhile.</summary>
+    public HealingStatus Healing { get; }
+
+    public DamagedCopies Copies { get; }
+
+    public Witnesses Witnesses { get; }
 
     /// <summary>The members of a cluster that is being joined for the first time.</summary>
     public IReadOnlyList<ClusterMember> Remotes { get; }
@@ -146,11 +178,10 @@ internal sealed class MemberEngine
     private static MemberEngine Assemble(MemberOptions options, MemberEnvironment environment, MemberMetrics metrics, TokenIssuer tokens, ArchiveObjects? archive, RecoveredMember recovered)
     {
         CancellationTokenSource stopping = new();
-        LocalMember member = new(options, environment, metrics, recovered.MemberId, recovered.ClusterId, stopping.Token);
+        LocalMember member = new(options, environment.Clock, environment.Log, metrics, recovered.MemberId, recovered.ClusterId, stopping.Token);
         try
         {
-            member.Healing.Begin(recovered.IsBlank ? recovered.LastIndex : 0, recovered.NeedsConfirmation, recovered.Damage);
-            return new MemberEngine(member, stopping, recovered, tokens, archive);
+            return new MemberEngine(member, environment, stopping, recovered, tokens, archive);
         }
         catch
         {
@@ -205,7 +236,7 @@ internal sealed class MemberEngine
     public void BeginFail(Exception failure)
     {
         Refuse();
-        Local.Environment.Peers.Stop();
+        Environment.Peers.Stop();
         if (failure is MemberRemovedException)
         {
             Local.Log.Warn("server error", new LogField("error", failure.Message));
@@ -236,7 +267,7 @@ internal sealed class MemberEngine
 
         HealsOnNextStart = Heals(failure);
         if (failure is CorruptionException && !HealsOnNextStart && Data.Members.Current.Members.Count == 1)
-            Local.Log.Error($"the data of this member cannot be used, and no other member has a copy; {DamageReport.AdviceFor(Local.Environment)}");
+            Local.Log.Error($"the data of this member cannot be used, and no other member has a copy; {DamageReport.AdviceFor(Environment)}");
         _failure.TrySetResult(Line(failure));
     }
 
@@ -256,8 +287,8 @@ internal sealed class MemberEngine
 
     private void Refuse()
     {
-        Local.State.Stopping = true;
-        _ = Local.Environment.CancelAsync(_stopping);
+        State.Stopping = true;
+        _ = Environment.Completions.CancelAsync(_stopping);
     }
 
     /// <summary>It may still wait in the log loop's mailbox (see <see cref="LogOutbox"/>). Tools that read the directory take it for the end of the history.</summary>
@@ -290,7 +321,7 @@ internal sealed class MemberEngine
     private void Close()
     {
         Tasks.Archive?.Close();
-        Local.Healing.Close();
+        Healing.Close();
         try
         {
             _log.Dispose();
@@ -305,23 +336,23 @@ internal sealed class MemberEngine
         Tasks.UnlinkedFiles.Close();
     }
 
-    private static RaftNode NewNode(LocalMember member, MemoryStorage storage, IReadOnlyList<(ulong Id, ReadOnlyMemory<byte> Context)> founders)
+    private RaftNode NewNode(MemoryStorage storage, IReadOnlyList<(ulong Id, ReadOnlyMemory<byte> Context)> founders)
     {
         RaftOptions options = new()
         {
-            Id = member.MemberId,
-            ElectionTicks = member.Options.ElectionTicks,
-            PreVote = member.Options.PreVote,
-            InflightBytesMax = (ulong)member.Memory.InflightBytes,
+            Id = Local.MemberId,
+            ElectionTicks = Local.Options.ElectionTicks,
+            PreVote = Local.Options.PreVote,
+            InflightBytesMax = (ulong)Memory.InflightBytes,
         };
-        RaftNode node = new(options, storage, member.Environment.Random.Fork(), new RaftLines(member.Log));
+        RaftNode node = new(options, storage, Environment.Random.Fork(), new RaftLines(Local.Log));
         if (founders.Count > 0)
             node.Bootstrap(founders);
         return node;
     }
 
     private ConsensusLoop NewConsensusLoop(MemoryStorage storage) =>
-        new(Local, Node, storage, _inboxes, Requests.Reads, Requests.Pending, Data.Members)
+        new(Local, State, Healing, Usage.Budget, Events, LeaderChanges, Environment.Peers, Node, storage, _inboxes, Requests.Reads, Requests.Pending, Data.Members)
         {
             LeadershipLost = Tasks.Leases.OnLeadershipLost,
             LeaderKnown = Tasks.Versions.Wake,
@@ -331,15 +362,19 @@ internal sealed class MemberEngine
     /// <summary>A thread of its own, because its loops read the whole database.</summary>
     private LoopShell HealingShell()
     {
-        List<ITurn> turns = [Healing, .. Tasks.Checks, new HandOverLoop(Local, Data.Members, Requests.Leadership)];
-        if (Local.Healing.HasDatabase)
-            turns.Add(new ScrubLoop(Local, Data.Backend, () => Data.Members.Current.Members.Count > 1));
-        return new LoopShell("tenet healing", Local.Healing.Signal, turns);
+        List<ITurn> turns = [_healingLoop, .. Tasks.Checks, new HandOverLoop(Local, State, Healing, Environment.Peers, Data.Members, Requests.Leadership)];
+        if (Healing.HasDatabase)
+        {
+            string restoreAdvice = DamageReport.AdviceFor(Environment);
+            turns.Add(new ScrubLoop(Local, Healing, Environment.Files, restoreAdvice, Data.Backend, () => Data.Members.Current.Members.Count > 1));
+        }
+
+        return new LoopShell("tenet healing", Healing.Signal, turns);
     }
 
     private ApplyEvents NewApplyEvents()
     {
-        ApplyEvents events = new(Local, Data.Members, Data.Alarms, Data.Auth)
+        ApplyEvents events = new(Local, Healing, Data.Members, Data.Alarms, Data.Auth)
         {
             RaiseNoSpace = Requests.Admission.RaiseNoSpaceAsync,
             CompactionStarted = Tasks.Compaction.Wake,

@@ -9,10 +9,9 @@ namespace Tenet.Server;
 /// <summary>Metrics that are read from the member's state at each scrape (docs/spec/api.md, 7).</summary>
 internal static class StateGauges
 {
-    public static void Register(LocalMember member, MemberData data, PendingRequests pending)
+    public static void Register(LocalMember member, EngineState state, MemberData data, PendingRequests pending)
     {
         MetricRegistry registry = member.Metrics.Registry;
-        EngineState state = member.State;
         registry.Gauge("etcd_server_has_leader", "1 while a leader is known.", () => state.Lead != 0 ? 1 : 0);
         registry.Gauge("etcd_server_is_leader", "1 while this member leads.", () => state.IsLeader ? 1 : 0);
         registry.Gauge(

@@ -4,7 +4,6 @@ using Tenet.Foundation.Metrics;
 using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Apply;
-using Tenet.Server.Messages;
 using Tenet.Server.Requests;
 
 namespace Tenet.Server;
@@ -39,18 +38,17 @@ internal sealed class UsageMetrics(UsageLedger usage)
     private TopResponse _report = new();
     private long _reportedAt;
 
-    public static void Register(LocalMember member, MemberData data, MemberRequests requests)
+    public static void Register(MetricRegistry registry, UsageLedger usage, MemoryPlan plan, MemberData data, MemberRequests requests)
     {
-        MetricRegistry registry = member.Metrics.Registry;
-        MemoryBudget budget = member.Usage.Budget;
+        MemoryBudget budget = usage.Budget;
         registry.Gauge("tenet_memory_budget_bytes", "The memory that all clients may hold together.", () => budget.Capacity);
         registry.Gauge("tenet_memory_held_bytes", "The memory that clients hold.", () => budget.Held);
         registry.Gauge("tenet_memory_waiting_calls", "Calls that wait for memory.", () => budget.Waiting);
         registry.Gauge("tenet_memory_state_bytes", "The memory of the key index and the leases, estimated.", () => data.Memory.Bytes);
-        registry.Gauge("tenet_memory_state_max_bytes", "Above this, puts and new leases are refused.", () => member.Memory.StateBytesMax);
+        registry.Gauge("tenet_memory_state_max_bytes", "Above this, puts and new leases are refused.", () => plan.StateBytesMax);
         registry.Gauge("tenet_long_reads_waiting", "Reads that wait for a long-read thread.", () => requests.LongReads.Waiting + requests.WholeReads.Waiting);
 
-        UsageMetrics metrics = new(member.Usage);
+        UsageMetrics metrics = new(usage);
         metrics.Register(registry, "caller", static report => report.Callers);
         metrics.Register(registry, "method", static report => report.Methods);
         // Metrics need no login, and keys do.

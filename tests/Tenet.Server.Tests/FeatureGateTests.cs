@@ -15,7 +15,7 @@ public sealed class FeatureGateTests
     public void With_PriorityRequest_leases_are_revoked_while_other_requests_are_too_many(bool open)
     {
         using TestMember member = TestMember.Started(configure: options => options with { PriorityRequests = open });
-        (EngineState state, Proposals proposals) = (member.Member.Engine.Local.State, member.Member.Engine.Requests.Proposals);
+        (EngineState state, Proposals proposals) = (member.Member.Engine.State, member.Member.Engine.Requests.Proposals);
 
         // Entries are committed and not applied: the member is overloaded.
         member.Stalled = "apply";
@@ -72,7 +72,7 @@ public sealed class FeatureGateTests
     {
         using TestMember member = TestMember.Started(configure: options => options with { FastLeaseKeepAlive = open });
         member.Run(member.Member.Lease.LeaseGrant(new LeaseGrantRequest { ID = 7, TTL = 100 }, member.Call));
-        (EngineState state, Proposals proposals) = (member.Member.Engine.Local.State, member.Member.Engine.Requests.Proposals);
+        (EngineState state, Proposals proposals) = (member.Member.Engine.State, member.Member.Engine.Requests.Proposals);
         member.Stalled = "apply";
         proposals.Submit(Put(), null);
         member.RunUntil(() => state.CommittedIndex > state.AppliedIndex);

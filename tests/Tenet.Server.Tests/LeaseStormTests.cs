@@ -16,7 +16,7 @@ public sealed class LeaseStormTests : IDisposable
 
     public LeaseStormTests() => _member = TestMember.Started(replace: environment => environment with { Clock = _clock.Over(environment.Clock) });
 
-    private int Unapplied => (int)(_member.Member.Engine.Local.State.CommittedIndex - _member.Member.Engine.Local.State.AppliedIndex);
+    private int Unapplied => (int)(_member.Member.Engine.State.CommittedIndex - _member.Member.Engine.State.AppliedIndex);
 
     private int Leases => _member.Member.Engine.Data.Lessor.Count;
 

@@ -33,11 +33,11 @@ public sealed class MemoryPlanTests
         Assert.False(tail.IsCrowded(applied: 1));
 
         using TestMember member = TestMember.Started();
-        LocalMember local = member.Member.Engine.Local;
-        Assert.Null(Admission.CheckLoad(local, Put(4096)));
-        local.State.IsLogCrowded = true;
-        Assert.Equal(EtcdErrors.TooManyRequests, Admission.CheckLoad(local, Put(4096)));
-        Assert.Null(Admission.CheckLoad(local, Put(4000)));
+        (MemberOptions options, EngineState state) = (member.Member.Engine.Local.Options, member.Member.Engine.State);
+        Assert.Null(Admission.CheckLoad(options, state, Put(4096)));
+        state.IsLogCrowded = true;
+        Assert.Equal(EtcdErrors.TooManyRequests, Admission.CheckLoad(options, state, Put(4096)));
+        Assert.Null(Admission.CheckLoad(options, state, Put(4000)));
     }
 
     [Fact]

@@ -22,9 +22,9 @@ public sealed class ReadTests
     public ReadTests()
     {
         MemberEnvironment environment = new() { Files = new SimFileSystem(), Random = new SeededRandom(1), Clock = _clock, CompleteOnPool = false };
-        LocalMember member = new(TestMember.Options, environment, new MemberMetrics(environment.Metrics), new(1), 1, default);
-        _state = member.State;
-        _reads = new LinearizableReads(member, new RequestIdGenerator(1, _clock.GetUtcNow()), new ConsensusInbox(new WakeSignal()));
+        LocalMember member = new(TestMember.Options, _clock, environment.Log, new MemberMetrics(environment.Metrics), new(1), 1, default);
+        _state = new EngineState();
+        _reads = new LinearizableReads(member, _state, environment.Completions, new RequestIdGenerator(1, _clock.GetUtcNow()), new ConsensusInbox(new WakeSignal()));
     }
 
     [Fact]
@@ -129,7 +129,7 @@ public sealed class ReadTests
     {
         using TestMember member = TestMember.Started();
         member.Put("a", "1");
-        EngineState state = member.Member.Engine.Local.State;
+        EngineState state = member.Member.Engine.State;
         Assert.True(state.LeadsAlone);
         Assert.True(member.Member.Kv.Range(new RangeRequest { Key = ByteString.CopyFromUtf8("a") }, member.Call).AsTask().IsCompleted);
         state.LeadsAlone = false;

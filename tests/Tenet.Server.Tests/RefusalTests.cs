@@ -74,9 +74,9 @@ public sealed class RefusalTests
         TxnRequest request = Transaction(revision);
         if (nested)
             request = new TxnRequest { Success = { new RequestOp { RequestTxn = request } } };
-        ulong committed = member.Member.Engine.Local.State.CommittedIndex;
+        ulong committed = member.Member.Engine.State.CommittedIndex;
         Assert.Equal(revision == 2 ? EtcdErrors.Compacted : EtcdErrors.FutureRevision, member.Refused(() => member.Member.Kv.Txn(request, member.Call)));
-        Assert.Equal(committed, member.Member.Engine.Local.State.CommittedIndex);
+        Assert.Equal(committed, member.Member.Engine.State.CommittedIndex);
 
         // What is not chosen does not count.
         TxnRequest other = new() { Success = { new RequestOp { RequestPut = TestMember.PutRequest("b", "2") } }, Failure = { Transaction(revision).Success } };
@@ -98,7 +98,7 @@ public sealed class RefusalTests
     {
         using TestMember member = TestMember.Started();
         member.Put("a", "1");
-        member.Member.Engine.Local.State.CommittedIndex = member.Member.Status.AppliedIndex + Admission.ApplyLagMax + 1;
+        member.Member.Engine.State.CommittedIndex = member.Member.Status.AppliedIndex + Admission.ApplyLagMax + 1;
         Assert.Equal(EtcdErrors.TooManyRequests, member.Refused(() => member.Member.Kv.Put(TestMember.PutRequest("b", "2"), member.Call)));
         Assert.Equal("1", member.Get("a"));
     }
@@ -189,7 +189,7 @@ public sealed class RefusalTests
         var row = ServiceMethods.Of(member.Member).OfType<Protocol.Calls.UnaryMethod<PutRequest, PutResponse>>().Single();
         member.Call.Headers["hasleader"] = "true";
         Assert.Equal(2, member.Run(row.Handler(TestMember.PutRequest("a", "1"), member.Call)).Header.Revision);
-        member.Member.Engine.Local.State.Lead = default;
+        member.Member.Engine.State.Lead = default;
         Assert.Equal(3, member.Run(row.Handler(TestMember.PutRequest("a", "2"), member.Call)).Header.Revision);
         member.RunFor(TimeSpan.FromSeconds(3));
         Assert.Equal(EtcdErrors.NoLeader, member.Refused(() => row.Handler(TestMember.PutRequest("a", "3"), member.Call)));

@@ -31,18 +31,19 @@ public sealed class ScrubTests
         using Backend backend = Backend.Open(_disk, Database, new BackendOptions());
         RecordingLog log = new();
         MemberEnvironment environment = new() { Files = _disk, Clock = _clock, Log = log, Random = new SeededRandom(1) };
-        LocalMember local = new(TestMember.Options with { SelfHeal = heals }, environment, new MemberMetrics(environment.Metrics), default, 0, default);
-        ScrubLoop scrub = new(local, backend, static () => false);
+        LocalMember local = new(TestMember.Options with { SelfHeal = heals }, environment.Clock, environment.Log, new MemberMetrics(environment.Metrics), default, 0, default);
+        HealingStatus healing = new(local.Options, environment);
+        ScrubLoop scrub = new(local, healing, environment.Files, DamageReport.AdviceFor(environment), backend, static () => false);
         Assert.False(scrub.RunTurn());
         Assert.InRange(Round(scrub), 6, 10);
-        Assert.Null(local.Healing.Damage);
+        Assert.Null(healing.Damage);
 
         using IFile file = _disk.Open(Database, FileOpenMode.Existing, FileAccess.ReadWrite);
         byte[] content = new byte[file.Length];
         file.Read(content, 0);
         file.Write([(byte)'w'], content.AsSpan().IndexOf("k17"u8) + 100);
         Round(scrub);
-        Assert.Contains("a page with the checksum", heals ? local.Healing.Damage : log.Lines[^1], StringComparison.Ordinal);
+        Assert.Contains("a page with the checksum", heals ? healing.Damage : log.Lines[^1], StringComparison.Ordinal);
     }
 
     [Fact]
@@ -52,9 +53,10 @@ public sealed class ScrubTests
         using Backend backend = Backend.Open(_disk, Database, new BackendOptions());
         BrokenFiles files = new(_disk, static path => path == Database);
         MemberEnvironment environment = new() { Files = files, Clock = _clock, Random = new SeededRandom(1) };
-        LocalMember local = new(TestMember.Options, environment, new MemberMetrics(environment.Metrics), default, 0, default);
-        Round(new ScrubLoop(local, backend, static () => true));
-        Assert.Contains("Input/output error", local.Healing.Damage, StringComparison.Ordinal);
+        LocalMember local = new(TestMember.Options, environment.Clock, environment.Log, new MemberMetrics(environment.Metrics), default, 0, default);
+        HealingStatus healing = new(local.Options, environment);
+        Round(new ScrubLoop(local, healing, environment.Files, DamageReport.AdviceFor(environment), backend, static () => true));
+        Assert.Contains("Input/output error", healing.Damage, StringComparison.Ordinal);
     }
 
     /// <returns>The number of steps.</returns>

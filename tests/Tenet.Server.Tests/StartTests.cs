@@ -104,7 +104,7 @@ public sealed class StartTests
         first.RunFor(TimeSpan.FromSeconds(1));
         SimFileSystem crashed = first.Disk.Crash(new SeededRandom(3));
         using TestMember second = new(crashed);
-        Assert.Equal(applied, second.Member.Engine.Local.State.CommittedIndex);
+        Assert.Equal(applied, second.Member.Engine.State.CommittedIndex);
     }
 
     [Fact]

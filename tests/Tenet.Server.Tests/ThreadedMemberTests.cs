@@ -72,7 +72,7 @@ public sealed class ThreadedMemberTests : IDisposable
         await member.Kv.Put(TestMember.PutRequest("a", "1"), call);
 
         // Entries are missing between what was applied and the next one: the apply loop finds the log contradicting itself.
-        member.Engine.Local.State.AppliedIndex -= 3;
+        member.Engine.State.AppliedIndex -= 3;
         await Assert.ThrowsAnyAsync<Exception>(async () => await member.Kv.Put(TestMember.PutRequest("a", "2"), call));
         string line = await member.Failure.WaitAsync(TimeSpan.FromSeconds(20));
         Assert.StartsWith("the member stops: an internal invariant was violated", line, StringComparison.Ordinal);
@@ -90,7 +90,7 @@ public sealed class ThreadedMemberTests : IDisposable
                 new Raft.ConfChange(null, Raft.ConfChangeType.AddLearnerNode, 7, State.Members.MemberJson.Write(learner)), null);
             Assert.Null(added.Error);
             await writing;
-            Assert.False(member.Engine.Local.State.LeadsAlone);
+            Assert.False(member.Engine.State.LeadsAlone);
             await Write(member, call, 100, 200);
             Assert.False(member.Failure.IsCompleted);
         }

@@ -66,7 +66,7 @@ public sealed class WatchAndLeaseTests
         Task watching = row.Handler(new QueueReader<WatchRequest>(), responses, call);
         member.RunFor(TimeSpan.FromSeconds(5));
         Assert.False(watching.IsCompleted);
-        member.Member.Engine.Local.State.Lead = default;
+        member.Member.Engine.State.Lead = default;
         Assert.Equal(EtcdErrors.NoLeader, Assert.Throws<RefusalException>(() => member.Run(watching)).Error);
     }
 

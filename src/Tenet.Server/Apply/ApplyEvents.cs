@@ -16,7 +16,7 @@ namespace Tenet.Server.Apply;
 /// <summary>
 /// What an applied entry causes outside the state: metrics, log lines, wake-ups, alarms. Called on the apply loop; returns at once.
 /// </summary>
-internal sealed class ApplyEvents(LocalMember member, MemberStore members, AlarmStore alarms, AuthStore auth)
+internal sealed class ApplyEvents(LocalMember member, HealingStatus healing, MemberStore members, AlarmStore alarms, AuthStore auth)
 {
     private Alarm[] _alarms = [];
     private string? _clusterVersion;
@@ -80,7 +80,7 @@ internal sealed class ApplyEvents(LocalMember member, MemberStore members, Alarm
         if ((effects & ApplyEffects.AlarmsChanged) != 0)
         {
             ShowAlarms();
-            member.Healing.Wake();
+            healing.Wake();
         }
 
         if ((effects & ApplyEffects.ClusterVersionSet) != 0)
@@ -196,13 +196,13 @@ internal sealed class ApplyEvents(LocalMember member, MemberStore members, Alarm
     private void TellHealing(InternalRaftRequest request)
     {
         if (request.Alarm is { } alarm && Leaves.IsRequest(alarm))
-            member.Healing.Leaves.OnRequested(alarm.MemberID);
+            healing.Leaves.OnRequested(alarm.MemberID);
         if (request.ClusterMemberAttrSet is not { } published)
             return;
         if (members.Current.Find(published.MemberID) is { } listed)
-            member.Healing.Leaves.OnPublished(Leaves.PlaceOf(listed));
-        member.Healing.Peers.Remove(published.MemberAttributes?.Name ?? "");
-        member.Healing.Wake();
+            healing.Leaves.OnPublished(Leaves.PlaceOf(listed));
+        healing.Peers.Remove(published.MemberAttributes?.Name ?? "");
+        healing.Wake();
     }
 
     private static string ResponseText(in ApplyOutcome outcome) => outcome.Response is { } response ? $"size:{response.CalculateSize()}" : "size:0";

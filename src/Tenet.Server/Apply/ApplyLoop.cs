@@ -76,6 +76,9 @@ internal sealed partial class ApplyLoop : ISharedTurn
 
     public ApplyLoop(
         LocalMember member,
+        MemberEnvironment environment,
+        EngineState state,
+        HealingStatus healing,
         MemberData data,
         PendingRequests pending,
         AppliedIndexWaits waits,
@@ -85,9 +88,9 @@ internal sealed partial class ApplyLoop : ISharedTurn
         Snapshot snapshot)
     {
         _options = member.Options;
-        _environment = member.Environment;
-        _state = member.State;
-        _healing = member.Healing;
+        _environment = environment;
+        _state = state;
+        _healing = healing;
         _backend = data.Backend;
         _applier = data.Applier;
         _marks = data.Marks;

@@ -1,4 +1,5 @@
 using Tenet.Foundation.Logging;
+using Tenet.Protocol.Accounting;
 using Tenet.Server.Messages;
 using Tenet.Server.Times;
 using Tenet.State.Alarms;
@@ -15,10 +16,18 @@ namespace Tenet.Server.Apply;
 /// <summary>Everything that a member stores. The apply loop alone changes it; others read.</summary>
 internal sealed class MemberData
 {
-    private MemberData(LocalMember member, Backend backend, ISimpleTokens? tokens, Action watchersWait)
+    private MemberData(
+        LocalMember member,
+        MemberEnvironment environment,
+        EngineState state,
+        bool hasDatabase,
+        MemoryBudget budget,
+        MemoryPlan plan,
+        Backend backend,
+        ISimpleTokens? tokens,
+        Action watchersWait)
     {
         MemberOptions options = member.Options;
-        MemberEnvironment environment = member.Environment;
         Backend = backend;
 
         // Leases come before the store, which attaches keys to them.
@@ -40,8 +49,8 @@ internal sealed class MemberData
         Auth = new AuthStore(backend) { Tokens = tokens };
         backend.CommitNow();
 
-        Marks = environment.Archive is null ? null : new AppliedMarks(member);
-        Times = environment.KeepsTimes && member.Healing.HasDatabase ? new RevisionTimes(member, Store.CurrentRevision) : null;
+        Marks = environment.Archive is null ? null : new AppliedMarks(member.Options, member.Clock, state);
+        Times = environment.KeepsTimes && hasDatabase ? new RevisionTimes(member, state, environment.Files, Store.CurrentRevision) : null;
         StorageVersion = new StorageVersions(backend);
         Executor = new KvExecutor(Store, Lessor);
         Quota = new Quota(backend, options.QuotaBackendBytes, options.QuotaMode);
@@ -59,7 +68,7 @@ internal sealed class MemberData
         {
             ClusterId = member.ClusterId,
             MemberId = member.MemberId,
-            RaftTerm = () => member.State.Term,
+            RaftTerm = () => state.Term,
             WorkArrived = watchersWait,
             ProgressIsNearer = watchersWait,
             FragmentBytes = environment.FragmentBytes ?? (options.MaxRequestBytes + 512 * 1024),
@@ -68,7 +77,7 @@ internal sealed class MemberData
             CompleteOnPool = environment.CompleteOnPool,
         });
         Store.Observer = Watches;
-        Memory = new StateMemory(member, Store, Lessor);
+        Memory = new StateMemory(member.Log, budget, plan, Store, Lessor);
         Memory.Update();
     }
 
@@ -105,12 +114,26 @@ internal sealed class MemberData
 
     /// <summary>Loads the state from a backend.</summary>
     /// <param name="member">The member that owns the state.</param>
+    /// <param name="environment">Its disk and network.</param>
+    /// <param name="state">What its loops publish.</param>
+    /// <param name="hasDatabase">False if the backend stands in for a damaged one.</param>
+    /// <param name="budget">The memory that clients may hold.</param>
+    /// <param name="plan">How its memory is divided.</param>
     /// <param name="backend">The backend.</param>
     /// <param name="tokens">The store for simple tokens; null if they are not used.</param>
     /// <param name="watchersWait">Called when watchers need more than the events of the entry that is being applied.</param>
-    public static MemberData Open(LocalMember member, Backend backend, ISimpleTokens? tokens, Action watchersWait)
+    public static MemberData Open(
+        LocalMember member,
+        MemberEnvironment environment,
+        EngineState state,
+        bool hasDatabase,
+        MemoryBudget budget,
+        MemoryPlan plan,
+        Backend backend,
+        ISimpleTokens? tokens,
+        Action watchersWait)
     {
-        MemberData data = new(member, backend, tokens, watchersWait);
+        MemberData data = new(member, environment, state, hasDatabase, budget, plan, backend, tokens, watchersWait);
         if (data.Store.CompactRevision > 0)
         {
             member.Log.Info(

@@ -1,15 +1,15 @@
 using Google.Protobuf;
 using Tenet.Foundation.Logging;
+using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
-using Tenet.Server.Messages;
 using Tenet.State.Leases;
 using Tenet.State.Mvcc;
 
 namespace Tenet.Server.Apply;
 
 /// <summary>The memory that grows with the data: the key index and the leases. What they leave is the budget of the clients.</summary>
-internal sealed class StateMemory(LocalMember member, MvccStore store, Lessor lessor)
+internal sealed class StateMemory(ILog log, MemoryBudget budget, MemoryPlan plan, MvccStore store, Lessor lessor)
 {
     /// <summary>The memory that deleting a key takes until the next commit: its history in the index, its record, and its place in a page.</summary>
     private const int DeletionBytes = 340;
@@ -30,10 +30,10 @@ internal sealed class StateMemory(LocalMember member, MvccStore store, Lessor le
     public long Bytes => Volatile.Read(ref _bytes);
 
     /// <summary>The most that one request can get.</summary>
-    public long Free => member.Memory.FreeBeside(Bytes);
+    public long Free => plan.FreeBeside(Bytes);
 
     /// <summary>Refuses growth if the state is full. The expiry of a lease cannot be refused, so the memory to delete its keys stays free too.</summary>
-    public EtcdError? CheckGrowth() => Bytes > member.Memory.StateBytesMax || Volatile.Read(ref _revocationBytes) > Free ? LimitErrors.StateIsFull : null;
+    public EtcdError? CheckGrowth() => Bytes > plan.StateBytesMax || Volatile.Read(ref _revocationBytes) > Free ? LimitErrors.StateIsFull : null;
 
     public EtcdError? CheckGrowth(PutRequest put) => CheckGrowth() ?? (put.Lease != 0 && put.Lease == Volatile.Read(ref _fullLease) ? LimitErrors.LeaseIsFull : null);
 
@@ -41,7 +41,7 @@ internal sealed class StateMemory(LocalMember member, MvccStore store, Lessor le
     public EtcdError? CheckGrowth(TxnRequest request)
     {
         if (CheckGrowth() is { } full)
-            return AnnouncesCompaction(request) && Bytes < member.Memory.StateBytesMax / 10 * 11 ? null : full;
+            return AnnouncesCompaction(request) && Bytes < plan.StateBytesMax / 10 * 11 ? null : full;
         return Volatile.Read(ref _fullLease) is not 0 and long lease && PutsOn(lease, request) ? LimitErrors.LeaseIsFull : null;
     }
 
@@ -56,11 +56,11 @@ internal sealed class StateMemory(LocalMember member, MvccStore store, Lessor le
         if (!hasChanged)
             return;
         _budgetedBytes = bytes;
-        member.Usage.Budget.Capacity = member.Memory.BudgetBeside(bytes);
-        long most = member.Memory.StateBytesMax;
+        budget.Capacity = plan.BudgetBeside(bytes);
+        long most = plan.StateBytesMax;
         if (!_hasWarned && bytes > most / 4 * 3)
         {
-            member.Log.Warn(
+            log.Warn(
                 "keys, revisions and leases use most of the memory limit; new ones will be refused",
                 new LogField("bytes", bytes),
                 new LogField("refused-above-bytes", most),

@@ -1,5 +1,6 @@
 using Tenet.Archive;
 using Tenet.Foundation;
+using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Server.Messages;
 
@@ -13,7 +14,7 @@ namespace Tenet.Server.Archiving;
 /// A cluster that finds another history at its start writes nothing. One that meets a rival later goes on with its own entries, so none is lost, and readers
 /// see the fork and refuse it.
 /// </remarks>
-internal sealed class ArchiveClaim(ArchiveContext archive)
+internal sealed class ArchiveClaim(ArchiveContext archive, EngineState state, IFileSystem files)
 {
     /// <summary>So many objects are searched for an entry that is not empty.</summary>
     private const int ComparedObjectsMax = 8;
@@ -47,7 +48,7 @@ internal sealed class ArchiveClaim(ArchiveContext archive)
     {
         Forget(keepsDoubt: true);
         ArchiveCatalog catalog = archive.ReadCatalog(cancellation);
-        if (catalog.End.Index > _member.State.AppliedIndex)
+        if (catalog.End.Index > state.AppliedIndex)
             return IsAheadForGood(catalog.End.Index) ? throw Foreign(catalog, cancellation) : false;
         _aheadSince = null;
         (Likeness likeness, ArchiveTail? tail) = CompareEnd(catalog, cancellation);
@@ -57,7 +58,7 @@ internal sealed class ArchiveClaim(ArchiveContext archive)
             _isForeign = likeness == Likeness.Different;
         if (_isForeign)
             throw Foreign(catalog, cancellation);
-        new OriginRecorder(archive).Record(cancellation);
+        new OriginRecorder(archive, files).Record(cancellation);
         (IsConfirmed, Tail, _watchedFrom) = (true, tail, tail?.Object.First ?? 1);
         _known.UnionWith(catalog.Covering(_watchedFrom, ulong.MaxValue));
         return true;
@@ -88,7 +89,7 @@ internal sealed class ArchiveClaim(ArchiveContext archive)
     {
         if (Tail is not { } tail || _pace.IsResting)
             return false;
-        string prefix = ObjectName.PrefixOfEntries(archive.Cluster, _watchedFrom, Math.Max(_member.State.AppliedIndex, tail.Last.Index) + 1);
+        string prefix = ObjectName.PrefixOfEntries(archive.Cluster, _watchedFrom, Math.Max(state.AppliedIndex, tail.Last.Index) + 1);
         List<ObjectName> listed = _pace.Run(() => archive.Objects.List(prefix, cancellation).Where(name => name.Last.Index >= _watchedFrom).ToList());
         if (!listed.Contains(tail.Object))
         {
@@ -119,7 +120,7 @@ internal sealed class ArchiveClaim(ArchiveContext archive)
             return false;
         }
 
-        bool isAhead = name.Last.Index > _member.State.AppliedIndex;
+        bool isAhead = name.Last.Index > state.AppliedIndex;
         (Likeness likeness, ArchiveTail? other) = CompareIfReadable(name, cancellation);
         if (likeness == Likeness.Different || (isAhead && IsAheadForGood(name.Last.Index)))
         {
@@ -143,11 +144,11 @@ internal sealed class ArchiveClaim(ArchiveContext archive)
     /// <remarks>Only time in which the member has led without a break counts. In any other it could not learn that it was replaced.</remarks>
     private bool IsAheadForGood(ulong index)
     {
-        if (!_member.State.IsLeader || index <= _member.State.CommittedIndex)
+        if (!state.IsLeader || index <= state.CommittedIndex)
             return false;
         long now = _member.Clock.GetTimestamp();
-        bool wasFrozen = _member.Clock.GetElapsedTime(_member.State.LastTickAt, now) > _member.Options.ElectionTimeout;
-        if (_aheadSince is null || wasFrozen || _aheadSince < _member.State.LeaderKnownSince)
+        bool wasFrozen = _member.Clock.GetElapsedTime(state.LastTickAt, now) > _member.Options.ElectionTimeout;
+        if (_aheadSince is null || wasFrozen || _aheadSince < state.LeaderKnownSince)
             _aheadSince = now;
         return _member.Clock.GetElapsedTime(_aheadSince.Value, now) > ElectionsToCatchUp * _member.Options.ElectionTimeout;
     }
@@ -212,7 +213,7 @@ internal sealed class ArchiveClaim(ArchiveContext archive)
         while (low < high)
         {
             int middle = (low + high) / 2;
-            bool isOther = entries[middle].Last.Index > _member.State.AppliedIndex || CompareIfReadable(entries[middle], cancellation).Likeness == Likeness.Different;
+            bool isOther = entries[middle].Last.Index > state.AppliedIndex || CompareIfReadable(entries[middle], cancellation).Likeness == Likeness.Different;
             (low, high) = isOther ? (low, middle) : (middle + 1, high);
         }
 

@@ -1,4 +1,5 @@
 using Tenet.Archive;
+using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Text;
 using Tenet.Server.Messages;
@@ -6,7 +7,7 @@ using Tenet.Server.Messages;
 namespace Tenet.Server.Archiving;
 
 /// <summary>What all parts that write a member's archive share.</summary>
-internal sealed class ArchiveContext(LocalMember member, ArchiveObjects objects, AppliedMarks marks)
+internal sealed class ArchiveContext(LocalMember member, EngineState state, IFileSystem files, ArchiveObjects objects, AppliedMarks marks)
 {
     /// <summary>The time between two writes, as a share of the interval. The rest is for the write, which must be durable within the interval.</summary>
     private const double PeriodShare = 0.75;
@@ -24,7 +25,7 @@ internal sealed class ArchiveContext(LocalMember member, ArchiveObjects objects,
 
     public string Cluster { get; } = HexId.Text(member.ClusterId);
 
-    public OwnLog OwnLog { get; } = new(member);
+    public OwnLog OwnLog { get; } = new(member.Options, state, files);
 
     public ArchiveStatus Status { get; } = new(member, objects.Store.Place);
 

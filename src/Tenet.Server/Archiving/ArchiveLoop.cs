@@ -1,4 +1,5 @@
 using Tenet.Foundation;
+using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Server.Loops;
 using Tenet.Server.Messages;
@@ -9,7 +10,7 @@ namespace Tenet.Server.Archiving;
 /// When to write entries: in each period, once more after the lead is lost, and when the member stops. <see cref="ArchiveRole"/> and
 /// <see cref="ArchiveClaim"/> say whether it may, and <see cref="EntryCopier"/> does it.
 /// </summary>
-internal sealed class ArchiveLoop(ArchiveContext archive, ArchiveRole role) : ITurn
+internal sealed class ArchiveLoop(ArchiveContext archive, EngineState state, HealingStatus healing, IFileSystem files, ArchiveRole role) : ITurn
 {
     /// <summary>Says that there will be a gap.</summary>
     public const string BeginsAnew = "the log has no longer all entries that the archive lacks; archiving the database anew";
@@ -18,7 +19,7 @@ internal sealed class ArchiveLoop(ArchiveContext archive, ArchiveRole role) : IT
 
     private readonly LocalMember _member = archive.Member;
     private readonly ArchiveStatus _status = archive.Status;
-    private readonly ArchiveClaim _claim = new(archive);
+    private readonly ArchiveClaim _claim = new(archive, state, files);
     private readonly EntryCopier _copier = new(archive);
     private readonly long _period = archive.Member.Clock.TimestampsOf(archive.Period);
 
@@ -53,7 +54,7 @@ internal sealed class ArchiveLoop(ArchiveContext archive, ArchiveRole role) : IT
         lock (_turn)
         {
             ArchiveDuty duty = role.NextDuty();
-            if (!_member.Healing.Serves || (duty == ArchiveDuty.Observe && archive.Marks.Latest.Point.Index <= role.ArchivedIndex))
+            if (!healing.Serves || (duty == ArchiveDuty.Observe && archive.Marks.Latest.Point.Index <= role.ArchivedIndex))
                 return null;
             if (duty != ArchiveDuty.Write)
                 _claim.Forget();

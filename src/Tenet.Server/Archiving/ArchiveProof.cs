@@ -1,5 +1,6 @@
 using Tenet.Archive;
 using Tenet.Foundation;
+using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Server.Messages;
 using Tenet.State.Mvcc;
@@ -7,7 +8,7 @@ using Tenet.State.Mvcc;
 namespace Tenet.Server.Archiving;
 
 /// <summary>Restores from the archive each day, and compares the hash of the result with that of the live data at the same entry.</summary>
-internal sealed class ArchiveProof(ArchiveContext archive, MvccStore live, ProofResources resources)
+internal sealed class ArchiveProof(ArchiveContext archive, Action<string> reportDamage, IFileSystem files, MvccStore live, ProofResources resources)
 {
     /// <summary>A little less than a day, so that each daily copy is restored once, with ever more entries after it.</summary>
     private const double IntervalShare = 23.0 / 24;
@@ -110,7 +111,7 @@ internal sealed class ArchiveProof(ArchiveContext archive, MvccStore live, Proof
         }
         catch (CorruptionException damage)
         {
-            _member.Healing.ReportDamage(damage.Message);
+            reportDamage(damage.Message);
             throw new ProofPostponedException("the database of this member is damaged");
         }
     }
@@ -120,7 +121,7 @@ internal sealed class ArchiveProof(ArchiveContext archive, MvccStore live, Proof
         ArchiveCatalog catalog = archive.ReadCatalog(_member.StoppingToken);
         RestoreWay way = catalog.WaysTo(state.Index).FirstOrDefault() ?? throw catalog.Lack(point => point.Index > state.Index);
         Pace pace = new(_member, TimeSpan.MaxValue);
-        using ArchiveReplay replay = new(archive.Objects, way, _member.Environment.Files, isGentle: true) { Runner = pace };
+        using ArchiveReplay replay = new(archive.Objects, way, files, isGentle: true) { Runner = pace };
         long steps = 0;
         foreach (ReplayProgress _ in replay.Run(resources.DatabasePath, _member.StoppingToken))
         {

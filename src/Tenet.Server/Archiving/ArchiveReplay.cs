@@ -2,6 +2,7 @@ using Tenet.Archive;
 using Tenet.Foundation;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Randomness;
+using Tenet.Protocol.Accounting;
 using Tenet.Raft;
 using Tenet.Raft.Wire;
 using Tenet.Server.Apply;
@@ -138,8 +139,10 @@ internal sealed class ArchiveReplay(ArchiveObjects archive, RestoreWay way, IFil
     {
         MemberOptions options = new() { Name = "archive", DataDirectory = Path.GetDirectoryName(path) ?? ".", MaxLearners = int.MaxValue, QuotaBackendBytes = -1 };
         MemberEnvironment environment = new() { Files = files, Random = new SeededRandom(0), Parallel = Runner };
-        LocalMember member = new(options, environment, new MemberMetrics(environment.Metrics), memberId: default, clusterId: 0, CancellationToken.None);
-        return MemberData.Open(member, backend, tokens: null, watchersWait: static () => { });
+        LocalMember member = new(options, environment.Clock, environment.Log, new MemberMetrics(environment.Metrics), memberId: default, clusterId: 0, CancellationToken.None);
+        MemoryPlan plan = MemoryPlan.Of(options, environment);
+        UsageLedger usage = new(plan.BudgetBeside(0), options.WarningUnaryRequestDuration, member.Log);
+        return MemberData.Open(member, environment, new EngineState(), hasDatabase: true, usage.Budget, plan, backend, tokens: null, watchersWait: static () => { });
     }
 
     private void Apply(Applier applier, in Entry entry, CancellationToken cancellation)

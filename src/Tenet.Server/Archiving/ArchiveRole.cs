@@ -23,7 +23,7 @@ internal enum ArchiveDuty
 /// Who may write, among the members: the leader, or a follower that stands in because the archive does not move. The leader may be etcd, may lack the flag or
 /// a key, or may be lost with the majority. Two writers at once do no harm: all members have the same entries.
 /// </summary>
-internal sealed class ArchiveRole(ArchiveContext archive, MemberStore members)
+internal sealed class ArchiveRole(ArchiveContext archive, EngineState state, HealingStatus healing, PeerQuestions questions, MemberStore members)
 {
     public const string StandsIn = "the leader does not write to the archive; this member stands in";
 
@@ -52,10 +52,9 @@ internal sealed class ArchiveRole(ArchiveContext archive, MemberStore members)
 
     public ArchiveDuty NextDuty()
     {
-        EngineState state = _member.State;
         if (_standsInTerm != state.Term || state.IsLeader)
             _standsInTerm = null;
-        if (!_member.Healing.Serves)
+        if (!healing.Serves)
             return ArchiveDuty.Observe;
 
         // The lead may have come and gone since the last turn.
@@ -111,7 +110,7 @@ internal sealed class ArchiveRole(ArchiveContext archive, MemberStore members)
             Advance(end);
             (_standInAt, _movedAt) = (null, _member.Clock.GetTimestamp());
         }
-        else if (isDue && _member.Healing.Serves)
+        else if (isDue && healing.Serves)
         {
             StandIn();
         }
@@ -123,8 +122,8 @@ internal sealed class ArchiveRole(ArchiveContext archive, MemberStore members)
 
     private void StandIn()
     {
-        _member.Log.Warn(StandsIn, archive.Field, new LogField("leader", _member.State.Lead));
-        (_standsInTerm, _standInAt, _askedTerm, _leaderStanding) = (_member.State.Term, null, _member.State.Term, null);
+        _member.Log.Warn(StandsIn, archive.Field, new LogField("leader", state.Lead));
+        (_standsInTerm, _standInAt, _askedTerm, _leaderStanding) = (state.Term, null, state.Term, null);
     }
 
     /// <summary>
@@ -133,14 +132,14 @@ internal sealed class ArchiveRole(ArchiveContext archive, MemberStore members)
     /// </summary>
     private bool IsLeftToEtcd()
     {
-        (EngineState state, TimeProvider clock) = (_member.State, _member.Clock);
+        TimeProvider clock = _member.Clock;
         if (_askedTerm == state.Term)
-            return _member.Healing.Serves && _leaderStanding is { IsCompletedSuccessfully: true } asked && asked.GetAwaiter().GetResult().Answer?.Kind == PeerKind.Etcd;
+            return healing.Serves && _leaderStanding is { IsCompletedSuccessfully: true } asked && asked.GetAwaiter().GetResult().Answer?.Kind == PeerKind.Etcd;
         if (members.Current.Find(state.Lead) is not { } leader || clock.GetElapsedTime(state.LeaderKnownSince) < Patience())
             return false;
         bool hasWriter = _movedAt > state.LeaderKnownSince && clock.GetElapsedTime(state.LeaderKnownSince, _movedAt) > PatienceIntervals * _member.Options.ArchiveInterval;
         _askedTerm = state.Term;
-        _leaderStanding = hasWriter ? null : new PeerQuestions(_member.Environment).FirstAsync(
+        _leaderStanding = hasWriter ? null : questions.FirstAsync(
             leader.PeerUrls, _member.Options.RequestTimeout, static (client, url, token) => client.GetStandingAsync(url, asker: null, token), failed: null, _member.StoppingToken);
         return false;
     }
@@ -166,7 +165,7 @@ internal sealed class ArchiveRole(ArchiveContext archive, MemberStore members)
 
     private TimeSpan Patience()
     {
-        int rank = members.Current.Members.Count(other => other.Id < _member.MemberId && other.Id != _member.State.Lead);
+        int rank = members.Current.Members.Count(other => other.Id < _member.MemberId && other.Id != state.Lead);
         return (1 + rank) * PatienceIntervals * TimeSpan.FromTicks(Math.Max(_member.Options.ArchiveInterval.Ticks, _member.Options.ElectionTimeout.Ticks));
     }
 }

@@ -1,10 +1,11 @@
 using Tenet.Archive;
 using Tenet.Server.Messages;
+using Tenet.Server.Threads;
 
 namespace Tenet.Server.Archiving;
 
 /// <summary>When to copy the database: on demand, at once if the latest state cannot be restored, and otherwise each day or after many entries.</summary>
-internal sealed class CopySchedule(ArchiveContext archive, DatabaseCopier copier)
+internal sealed class CopySchedule(ArchiveContext archive, Completions completions, DatabaseCopier copier)
 {
     /// <summary>An early copy needs one entry for this many bytes of the database, so copies take about as much space as the entries at most.</summary>
     private const int CopyBytesPerEntry = 100;
@@ -26,7 +27,7 @@ internal sealed class CopySchedule(ArchiveContext archive, DatabaseCopier copier
     /// <summary>Asks for a copy with all that has been applied. Any thread.</summary>
     public Task<ArchivedCopy> DemandAsync()
     {
-        TaskCompletionSource<ArchivedCopy> fresh = _member.Environment.NewCompletion<ArchivedCopy>();
+        TaskCompletionSource<ArchivedCopy> fresh = completions.New<ArchivedCopy>();
         Task<ArchivedCopy> copy = (Interlocked.CompareExchange(ref _demand, fresh, null) ?? fresh).Task;
         _status.UpkeepSignal.Set();
         return copy;

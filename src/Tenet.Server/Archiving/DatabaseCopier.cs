@@ -13,7 +13,7 @@ namespace Tenet.Server.Archiving;
 internal sealed record ArchivedCopy(ArchivePoint Point, long Bytes);
 
 /// <summary>How to copy the database: as of one commit, with its pages checked, and tied to the chain of the entries.</summary>
-internal sealed class DatabaseCopier(ArchiveContext archive, Backend backend, BackendCommits commits)
+internal sealed class DatabaseCopier(ArchiveContext archive, Action<string> reportDamage, Backend backend, BackendCommits commits)
 {
     /// <summary>The database cannot reuse pages during a copy. Once it has grown by this much, the copy takes no more rests.</summary>
     private const long GrowthMax = 16 << 20;
@@ -93,7 +93,7 @@ internal sealed class DatabaseCopier(ArchiveContext archive, Backend backend, Ba
         }
         catch (CorruptionException damage)
         {
-            _member.Healing.ReportDamage(damage.Message);
+            reportDamage(damage.Message);
             throw;
         }
     }

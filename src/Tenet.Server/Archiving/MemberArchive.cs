@@ -25,21 +25,35 @@ internal sealed class MemberArchive
     private readonly ArchiveUpkeep _upkeep;
 
     /// <param name="member">The member.</param>
+    /// <param name="environment">Its disk and network.</param>
+    /// <param name="state">What its loops publish.</param>
+    /// <param name="healing">What is wrong with its data.</param>
+    /// <param name="plan">How its memory is divided.</param>
     /// <param name="objects">The archive.</param>
     /// <param name="data">The member's state.</param>
     /// <param name="commits">Commits that state.</param>
     /// <param name="discard">Closes a large file that has been deleted.</param>
-    public MemberArchive(LocalMember member, ArchiveObjects objects, MemberData data, BackendCommits commits, Action<IFile> discard)
+    public MemberArchive(
+        LocalMember member,
+        MemberEnvironment environment,
+        EngineState state,
+        HealingStatus healing,
+        MemoryPlan plan,
+        ArchiveObjects objects,
+        MemberData data,
+        BackendCommits commits,
+        Action<IFile> discard)
     {
-        _archive = new ArchiveContext(member, objects, data.Marks!);
-        _role = new ArchiveRole(_archive, data.Members);
-        _writer = new ArchiveLoop(_archive, _role);
-        _copier = new DatabaseCopier(_archive, data.Backend, commits);
-        _copies = new CopySchedule(_archive, _copier);
-        ProofResources forClients = new(member, data, discard, "archive-read");
-        Past = new PastReads(_archive, forClients);
-        ProofResources resources = new(member, data, discard) { Preferred = forClients };
-        _upkeep = new ArchiveUpkeep(_archive, _copies, new ArchiveProof(_archive, data.Store, resources), [resources.Remove, Past.Tidy]);
+        _archive = new ArchiveContext(member, state, environment.Files, objects, data.Marks!);
+        _role = new ArchiveRole(_archive, state, healing, environment.Questions, data.Members);
+        _writer = new ArchiveLoop(_archive, state, healing, environment.Files, _role);
+        _copier = new DatabaseCopier(_archive, healing.ReportDamage, data.Backend, commits);
+        _copies = new CopySchedule(_archive, environment.Completions, _copier);
+        ProofResources forClients = new(member.Options, plan, environment.Files, environment.WalSegmentBytes, data, discard, "archive-read");
+        Past = new PastReads(_archive, state, environment.Files, forClients);
+        ProofResources resources = new(member.Options, plan, environment.Files, environment.WalSegmentBytes, data, discard) { Preferred = forClients };
+        ArchiveProof proof = new(_archive, healing.ReportDamage, environment.Files, data.Store, resources);
+        _upkeep = new ArchiveUpkeep(_archive, _copies, proof, [resources.Remove, Past.Tidy]);
         Watchdog = new ArchiveWatchdog(_archive, _writer);
         Shells =
         [

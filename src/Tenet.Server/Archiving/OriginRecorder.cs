@@ -7,7 +7,7 @@ using Tenet.Server.Messages;
 namespace Tenet.Server.Archiving;
 
 /// <summary>A restored cluster says where it comes from before it writes anything else, so that no reader meets it without that.</summary>
-internal sealed class OriginRecorder(ArchiveContext archive)
+internal sealed class OriginRecorder(ArchiveContext archive, IFileSystem files)
 {
     private readonly LocalMember _member = archive.Member;
 
@@ -30,11 +30,11 @@ internal sealed class OriginRecorder(ArchiveContext archive)
     private TimelineOrigin? ReadOrigin()
     {
         string path = Path.Combine(_member.Options.MemberDirectory, TimelineOrigin.FileName);
-        if (!_member.Environment.Files.FileExists(path))
+        if (!files.FileExists(path))
             return null;
         try
         {
-            using IFile file = _member.Environment.Files.Open(path, FileOpenMode.Existing, FileAccess.Read);
+            using IFile file = files.Open(path, FileOpenMode.Existing, FileAccess.Read);
             byte[] text = new byte[4096];
             TimelineOrigin origin = TimelineOrigin.Parse(text.AsMemory(0, file.Read(text, 0)), path);
             return origin.Cluster == archive.Cluster ? origin : null;

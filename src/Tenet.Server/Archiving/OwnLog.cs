@@ -1,5 +1,6 @@
 using Tenet.Archive;
 using Tenet.Foundation;
+using Tenet.Foundation.Files;
 using Tenet.Raft;
 using Tenet.Raft.Wire;
 using Tenet.Server.Messages;
@@ -25,20 +26,20 @@ internal enum Likeness
 /// The applied entries of this member, which are committed and final. They are read from the files of the write-ahead log, so the archive takes nothing from
 /// the loops that serve requests. Any thread.
 /// </summary>
-internal sealed class OwnLog(LocalMember member)
+internal sealed class OwnLog(MemberOptions options, EngineState state, IFileSystem files)
 {
     /// <summary>Segments of 64 MB that are kept for the archive beyond those that are kept anyway.</summary>
     private const int ExtraSegmentsMax = 32;
 
     /// <summary>Null if the log does not have all of them.</summary>
-    public EntryRange? Find(ulong first, ulong last) => EntryRange.Find(member.Environment.Files, member.Options.EffectiveWalDirectory, first, last);
+    public EntryRange? Find(ulong first, ulong last) => EntryRange.Find(files, options.EffectiveWalDirectory, first, last);
 
     /// <summary>The number of segments that must stay so that the entries after an index do.</summary>
     public int SegmentsAfter(ulong index)
     {
-        IReadOnlyList<WalSegment> segments = WalSegment.Of(member.Environment.Files, member.Options.EffectiveWalDirectory);
+        IReadOnlyList<WalSegment> segments = WalSegment.Of(files, options.EffectiveWalDirectory);
         int archived = Math.Max(0, segments.Count(segment => segment.FirstIndex <= index + 1) - 1);
-        return Math.Min(segments.Count - archived, member.Options.MaxWalFiles + ExtraSegmentsMax);
+        return Math.Min(segments.Count - archived, options.MaxWalFiles + ExtraSegmentsMax);
     }
 
     /// <summary>Continues a chain from after one entry to after another; null if the log lacks those in between.</summary>
@@ -69,7 +70,7 @@ internal sealed class OwnLog(LocalMember member)
     public (Likeness Likeness, ArchiveTail Tail) Compare(ArchiveObjects archive, ObjectName name, CancellationToken cancellation)
     {
         // The log may begin within the object.
-        ulong last = Math.Min(name.Last.Index, member.State.AppliedIndex);
+        ulong last = Math.Min(name.Last.Index, state.AppliedIndex);
         EntryRange? range = last < name.First ? null : Find(name.First, last) ?? Find(last, last);
         using IEnumerator<(ulong Index, ReadOnlyMemory<byte> Data)> own = (range?.Read() ?? []).GetEnumerator();
         bool hasOwn = own.MoveNext();

@@ -1,15 +1,17 @@
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Tenet.Archive;
+using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;
+using Tenet.Server.Messages;
 
 namespace Tenet.Server.Archiving;
 
 /// <summary>Lets callers read past states from the archive, one at a time. Each restore has its own thread, because a store may never return.</summary>
 [System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle, and a thread may outlive the member.")]
-internal sealed class PastReads(ArchiveContext archive, ProofResources resources)
+internal sealed class PastReads(ArchiveContext archive, EngineState state, IFileSystem files, ProofResources resources)
 {
     /// <summary>A caller that reads nothing for so long loses its turn.</summary>
     private static readonly TimeSpan StallMax = TimeSpan.FromMinutes(1);
@@ -31,7 +33,7 @@ internal sealed class PastReads(ArchiveContext archive, ProofResources resources
         await _turn.WaitAsync(ended);
         try
         {
-            Start(() => Restore(new PastSearch(archive, target, liveRevision, ended), range, responses.Writer, ended));
+            Start(() => Restore(new PastSearch(archive, state, target, liveRevision, ended), range, responses.Writer, ended));
             await foreach (ArchivedRangeResponse response in responses.Reader.ReadAllAsync(ended))
                 yield return response;
         }
@@ -87,7 +89,7 @@ internal sealed class PastReads(ArchiveContext archive, ProofResources resources
         try
         {
             TimeSpan began = archive.Member.Now;
-            long revision = new PastRestore(archive, resources, response => Send(responses, response, cancellation), cancellation).Run(search, range);
+            long revision = new PastRestore(archive, files, resources, response => Send(responses, response, cancellation), cancellation).Run(search, range);
             Send(responses, new ArchivedRangeResponse { Revision = revision, IsComplete = true }, cancellation);
             responses.Complete();
             archive.Member.Log.Info("read a past state from the archive for a client", archive.Field, new LogField("revision", revision), new LogField("took", archive.Member.Now - began));

@@ -1,4 +1,5 @@
 using Tenet.Archive;
+using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Text;
 using Tenet.Protocol.Etcdserverpb;
@@ -11,10 +12,12 @@ namespace Tenet.Server.Archiving;
 
 /// <summary>Restores one past state beside the live one, as gently as the proof does, and reads a range of it. On a thread that may block.</summary>
 /// <param name="archive">The archive.</param>
+/// <param name="files">Its disk.</param>
 /// <param name="resources">Disk space and memory for the state.</param>
 /// <param name="send">Takes each response, and waits while the caller does not read.</param>
 /// <param name="cancellation">Ends the work.</param>
-internal sealed class PastRestore(ArchiveContext archive, ProofResources resources, Action<ArchivedRangeResponse> send, CancellationToken cancellation)
+internal sealed class PastRestore(
+    ArchiveContext archive, IFileSystem files, ProofResources resources, Action<ArchivedRangeResponse> send, CancellationToken cancellation)
 {
     /// <summary>The writer merges and deletes objects meanwhile, and an object may be damaged.</summary>
     private const int WaysMax = 4;
@@ -47,7 +50,7 @@ internal sealed class PastRestore(ArchiveContext archive, ProofResources resourc
             while (true)
             {
                 resources.Prepare();
-                using ArchiveReplay replay = new(archive.Objects, way, _member.Environment.Files, isGentle: true) { Runner = _pace };
+                using ArchiveReplay replay = new(archive.Objects, way, files, isGentle: true) { Runner = _pace };
                 if (TryReplay(replay, way) is not var (blamed, failure))
                 {
                     search.Confirm(replay.Result);

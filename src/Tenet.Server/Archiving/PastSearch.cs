@@ -1,4 +1,5 @@
 using Tenet.Archive;
+using Tenet.Server.Messages;
 
 namespace Tenet.Server.Archiving;
 
@@ -7,10 +8,11 @@ internal sealed class PastLackException(string message) : IOException(message);
 
 /// <summary>Finds the way to a past state in the archive, and refuses one that this cluster has never been in.</summary>
 /// <param name="archive">The archive.</param>
+/// <param name="engine">What its loops publish.</param>
 /// <param name="target">A revision or a time.</param>
 /// <param name="liveRevision">The revision of the cluster when the state was asked for.</param>
 /// <param name="cancellation">Ends the search.</param>
-internal sealed class PastSearch(ArchiveContext archive, ArchiveTarget target, long liveRevision, CancellationToken cancellation)
+internal sealed class PastSearch(ArchiveContext archive, EngineState engine, ArchiveTarget target, long liveRevision, CancellationToken cancellation)
 {
     /// <summary>So many objects are searched for an entry that is not empty.</summary>
     private const int ComparedObjectsMax = 8;
@@ -96,7 +98,7 @@ internal sealed class PastSearch(ArchiveContext archive, ArchiveTarget target, l
     /// </summary>
     private void RequireOwn(ArchiveCatalog catalog, RestoreWay? way)
     {
-        ulong applied = archive.Member.State.AppliedIndex;
+        ulong applied = engine.AppliedIndex;
         IEnumerable<ObjectName> lastOfWay = way?.Entries.OrderByDescending(static each => each.Last.Index).Take(1) ?? [];
         IEnumerable<ObjectName> newest = catalog.Entries.Where(each => each.First <= applied).OrderByDescending(static each => each.Last.Index).Take(ComparedObjectsMax);
         _uncompared = null;

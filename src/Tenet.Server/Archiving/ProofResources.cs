@@ -1,7 +1,6 @@
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Text;
 using Tenet.Server.Apply;
-using Tenet.Server.Messages;
 
 namespace Tenet.Server.Archiving;
 
@@ -9,17 +8,20 @@ namespace Tenet.Server.Archiving;
 internal sealed class ProofPostponedException(string message) : IOException(message);
 
 /// <summary>The disk space and the memory for a second copy of the state. The member's own needs come first.</summary>
-/// <param name="member">The member.</param>
+/// <param name="options">The member's options.</param>
+/// <param name="plan">How its memory is divided.</param>
+/// <param name="files">Its disk.</param>
+/// <param name="walSegmentBytes">The size of a segment of its log.</param>
 /// <param name="live">Its state.</param>
 /// <param name="discard">Closes a deleted file so that syncs of the log do not wait for it.</param>
 /// <param name="name">The directory for the copy, within the member's.</param>
-internal sealed class ProofResources(LocalMember member, MemberData live, Action<IFile> discard, string name = "archive-proof")
+internal sealed class ProofResources(
+    MemberOptions options, MemoryPlan plan, IFileSystem files, long walSegmentBytes, MemberData live, Action<IFile> discard, string name = "archive-proof")
 {
     /// <summary>So many segments of the log must still fit on the disk.</summary>
     private const int ReservedSegments = 4;
 
-    private readonly IFileSystem _files = member.Environment.Files;
-    private readonly string _directory = Path.Combine(member.Options.MemberDirectory, name);
+    private readonly string _directory = Path.Combine(options.MemberDirectory, name);
     private long _memoryBytes;
 
     /// <summary>Another restore, which gets the memory if there is not enough for both.</summary>
@@ -33,7 +35,7 @@ internal sealed class ProofResources(LocalMember member, MemberData live, Action
     {
         Remove();
         Require(2 * live.Backend.Size, live.Memory.Bytes);
-        _files.CreateDirectory(_directory);
+        files.CreateDirectory(_directory);
     }
 
     /// <summary>Checks that the restored state has not grown too much, nor the live one.</summary>
@@ -44,12 +46,12 @@ internal sealed class ProofResources(LocalMember member, MemberData live, Action
     public void Remove()
     {
         Volatile.Write(ref _memoryBytes, 0);
-        if (!_files.DirectoryExists(_directory))
+        if (!files.DirectoryExists(_directory))
             return;
-        IFile? database = _files.FileExists(DatabasePath) ? _files.Open(DatabasePath, FileOpenMode.Existing, FileAccess.ReadWrite) : null;
+        IFile? database = files.FileExists(DatabasePath) ? files.Open(DatabasePath, FileOpenMode.Existing, FileAccess.ReadWrite) : null;
         try
         {
-            _files.DeleteDirectory(_directory);
+            files.DeleteDirectory(_directory);
         }
         finally
         {
@@ -60,11 +62,11 @@ internal sealed class ProofResources(LocalMember member, MemberData live, Action
 
     private void Require(long diskBytes, long memoryBytes)
     {
-        long neededDisk = diskBytes + ReservedSegments * member.Environment.WalSegmentBytes;
-        if (_files.FreeBytes(member.Options.MemberDirectory) is { } free && free < neededDisk)
-            throw new ProofPostponedException($"it needs {ByteCounts.Format(neededDisk)} free in {member.Options.MemberDirectory}, and there are {ByteCounts.Format(free)}");
+        long neededDisk = diskBytes + ReservedSegments * walSegmentBytes;
+        if (files.FreeBytes(options.MemberDirectory) is { } free && free < neededDisk)
+            throw new ProofPostponedException($"it needs {ByteCounts.Format(neededDisk)} free in {options.MemberDirectory}, and there are {ByteCounts.Format(free)}");
         long preferred = Preferred is null ? 0 : Volatile.Read(ref Preferred._memoryBytes);
-        long spareMemory = Math.Max(0, member.Memory.ProofBytesBeside(live.Memory.Bytes) - preferred);
+        long spareMemory = Math.Max(0, plan.ProofBytesBeside(live.Memory.Bytes) - preferred);
         if (memoryBytes > spareMemory)
         {
             throw new ProofPostponedException(

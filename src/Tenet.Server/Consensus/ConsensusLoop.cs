@@ -4,6 +4,7 @@ using Tenet.Foundation.Threads;
 using Tenet.Protocol.Accounting;
 using Tenet.Raft;
 using Tenet.Server.Messages;
+using Tenet.Server.Peers;
 using Tenet.Server.Requests;
 using Tenet.Server.Telemetry;
 using Tenet.Server.Threads;
@@ -21,7 +22,8 @@ internal sealed class ConsensusLoop : ISharedTurn
     /// <summary>How long a removed member continues, so that the others learn from it that it was removed.</summary>
     private static readonly TimeSpan TimeToLeave = TimeSpan.FromSeconds(1);
 
-    private readonly MemberEnvironment _environment;
+    private readonly TimeProvider _clock;
+    private readonly ILog _lines;
     private readonly TimeSpan _electionTimeout;
     private readonly EngineState _state;
     private readonly RaftNode _node;
@@ -61,6 +63,12 @@ internal sealed class ConsensusLoop : ISharedTurn
 
     public ConsensusLoop(
         LocalMember member,
+        EngineState state,
+        HealingStatus healing,
+        MemoryBudget budget,
+        RecentEvents recentEvents,
+        LeaderChanges leaderChanges,
+        IPeerTransport peers,
         RaftNode node,
         MemoryStorage storage,
         Inboxes inboxes,
@@ -68,8 +76,9 @@ internal sealed class ConsensusLoop : ISharedTurn
         PendingRequests pending,
         MemberStore members)
     {
-        (MemberOptions options, MemberEnvironment environment, EngineState state, MemberMetrics metrics) = (member.Options, member.Environment, member.State, member.Metrics);
-        _environment = environment;
+        MemberOptions options = member.Options;
+        _clock = member.Clock;
+        _lines = member.Log;
         _state = state;
         _node = node;
         _storage = storage;
@@ -77,34 +86,34 @@ internal sealed class ConsensusLoop : ISharedTurn
         _log = new LogOutbox(inboxes.Log);
         _apply = inboxes.Apply;
         _reads = reads;
-        _metrics = metrics;
+        _metrics = member.Metrics;
         _askReadIndex = node.ReadIndex;
-        _proposals = new ProposalQueue(member, node, _inbox, pending);
-        _deadlines = new RequestDeadlines(member, pending);
-        _orphans = new OrphanedProposals(member, node, pending);
-        _leaderChanges = member.LeaderChanges;
-        _recentEvents = member.Events;
-        _snapshots = new SnapshotsUnderWay(environment.Clock);
-        _outbox = new PeerOutbox(member, node, members, _apply, _snapshots);
+        _proposals = new ProposalQueue(member, state, node, _inbox, pending);
+        _deadlines = new RequestDeadlines(member, state, peers, pending);
+        _orphans = new OrphanedProposals(member, state, node, pending);
+        _leaderChanges = leaderChanges;
+        _recentEvents = recentEvents;
+        _snapshots = new SnapshotsUnderWay(member.Clock);
+        _outbox = new PeerOutbox(member, peers, node, members, _apply, _snapshots);
         _awaitingDisk = new AwaitingDisk(node, _apply, _outbox);
         _disk = new StalledDisk(member, node);
-        _transfers = new LeaderTransfers(member, node);
-        _tickInterval = environment.Clock.TimestampsOf(options.HeartbeatInterval);
+        _transfers = new LeaderTransfers(member.Options, member.Clock, peers, node);
+        _tickInterval = member.Clock.TimestampsOf(options.HeartbeatInterval);
         _loss = new LeaderLoss(node, options.PreVote, _tickInterval);
-        _nextTickAt = environment.Clock.GetTimestamp();
-        _firstElection = new FirstElection(member, node);
-        _healing = member.Healing;
-        _lossDetection = new LossDetection(member, node);
+        _nextTickAt = member.Clock.GetTimestamp();
+        _firstElection = new FirstElection(member, peers, node);
+        _healing = healing;
+        _lossDetection = new LossDetection(member.Options, state, healing, node);
         _heals = options.SelfHeal;
         _confState = storage.InitialState.ConfState;
-        _budget = member.Usage.Budget;
+        _budget = budget;
         _electionTimeout = options.ElectionTimeout;
         _tail = new LogTail(options.SnapshotCatchUpEntries, options.SnapshotCatchUpBytes);
         if (storage.Count > 0 && storage.Entries(storage.FirstIndex, storage.LastIndex + 1, ulong.MaxValue, out Entry[] recovered) == LogRead.Found)
             _tail.Appended(recovered);
         state.Term = node.Term;
         state.CommittedIndex = node.Commit;
-        state.LastTickAt = environment.Clock.GetTimestamp();
+        state.LastTickAt = member.Clock.GetTimestamp();
     }
 
     /// <summary>Called when this member is not, or no longer, the leader.</summary>
@@ -126,7 +135,7 @@ internal sealed class ConsensusLoop : ISharedTurn
 
     public bool RunTurn()
     {
-        long now = _environment.Clock.GetTimestamp();
+        long now = _clock.GetTimestamp();
         if (now >= _leaveAt)
             End();
         bool worked = StepPersisted(now);
@@ -188,7 +197,7 @@ internal sealed class ConsensusLoop : ISharedTurn
             TickRaft(now);
 
         // A member that was frozen has not heard from its leader meanwhile.
-        if (_environment.Clock.GetElapsedTime(_state.LastTickAt, now) > _electionTimeout)
+        if (_clock.GetElapsedTime(_state.LastTickAt, now) > _electionTimeout)
             _state.LeaderKnownSince = now;
         _state.LastTickAt = now;
         _deadlines.RefuseOverdue(now, _node, _confState);
@@ -297,7 +306,7 @@ internal sealed class ConsensusLoop : ISharedTurn
     {
         _confState = _node.ApplyConfChange(report.Change, report.Index);
         if (report.RemovesSelf)
-            Leave(now + _environment.Clock.TimestampsOf(TimeToLeave));
+            Leave(now + _clock.TimestampsOf(TimeToLeave));
         ForgetRemovedLeader(report.Change, now);
         UpdateLeadsAlone();
         TellOthersJoined();
@@ -356,7 +365,7 @@ internal sealed class ConsensusLoop : ISharedTurn
         if (compacted > 0 && compacted >= _storage.FirstIndex && _storage.Compact(compacted))
         {
             _tail.Compacted(compacted);
-            _environment.Log.Info("compacted Raft logs", new LogField("compact-index", compacted));
+            _lines.Info("compacted Raft logs", new LogField("compact-index", compacted));
         }
     }
 
@@ -451,7 +460,7 @@ internal sealed class ConsensusLoop : ISharedTurn
         _outbox.Send(_awaitingDisk.HoldVoteRequests(ready), now);
         _state.Term = _node.Term;
         if (RequestSpans.AreHeard && _node.Commit > _state.CommittedIndex)
-            _state.Times.Committed(_node.Commit, _environment.Clock.GetTimestamp());
+            _state.Times.Committed(_node.Commit, _clock.GetTimestamp());
         _state.CommittedIndex = _node.Commit;
 
         if (ready.Append is { } append)
@@ -529,6 +538,6 @@ internal sealed class ConsensusLoop : ISharedTurn
             (_, 0) => $"raft.node: {_node.Id:x} lost leader {previous} at term {_node.Term}",
             _ => $"raft.node: {_node.Id:x} changed leader from {previous} to {lead} at term {_node.Term}",
         };
-        _environment.Log.Write(LogLevel.Info, "raft", line, []);
+        _lines.Write(LogLevel.Info, "raft", line, []);
     }
 }

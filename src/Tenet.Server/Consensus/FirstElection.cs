@@ -2,6 +2,7 @@ using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Raft;
 using Tenet.Server.Messages;
+using Tenet.Server.Peers;
 
 namespace Tenet.Server.Consensus;
 
@@ -10,7 +11,7 @@ namespace Tenet.Server.Consensus;
 /// hear from a leader (docs/spec/consensus.md, 3.7).
 /// </summary>
 /// <remarks>Belongs to the consensus loop.</remarks>
-internal sealed class FirstElection(LocalMember member, RaftNode node)
+internal sealed class FirstElection(LocalMember member, IPeerTransport peers, RaftNode node)
 {
     /// <summary>How long after its start a member may shorten its first election timeout.</summary>
     private static readonly TimeSpan TimeToAdvance = TimeSpan.FromSeconds(5);
@@ -43,7 +44,7 @@ internal sealed class FirstElection(LocalMember member, RaftNode node)
         int connected = 0;
         foreach (ulong voter in configuration.Voters)
         {
-            if (voter != node.Id && member.Environment.Peers.ConnectedSince(voter) is not null)
+            if (voter != node.Id && peers.ConnectedSince(voter) is not null)
                 connected++;
         }
 

@@ -2,17 +2,18 @@ using Tenet.Foundation;
 using Tenet.Protocol.Errors;
 using Tenet.Raft;
 using Tenet.Server.Messages;
+using Tenet.Server.Peers;
 
 namespace Tenet.Server.Consensus;
 
 /// <summary>Transfers leadership to a chosen voter, and answers the caller when it leads (docs/spec/consensus.md, 1.12 and 3.7).</summary>
 /// <remarks>Belongs to the consensus loop.</remarks>
-internal sealed class LeaderTransfers(LocalMember member, RaftNode node)
+internal sealed class LeaderTransfers(MemberOptions options, TimeProvider clock, IPeerTransport peers, RaftNode node)
 {
     private readonly List<LeaderTransferRequest> _waiting = [];
 
     // Raft gives a transfer up after an election timeout; the message that starts the election may have been lost.
-    private readonly long _askAgainAfter = member.Clock.TimestampsOf(member.Options.ElectionTimeout);
+    private readonly long _askAgainAfter = clock.TimestampsOf(options.ElectionTimeout);
 
     public void Add(LeaderTransferRequest request, long now)
     {
@@ -33,7 +34,7 @@ internal sealed class LeaderTransfers(LocalMember member, RaftNode node)
         {
             LeaderTransferRequest request = _waiting[i];
             bool leads = node.Lead == request.To;
-            bool isGone = request.NeedsConnection && member.Environment.Peers.ConnectedSince(request.To) is null;
+            bool isGone = request.NeedsConnection && peers.ConnectedSince(request.To) is null;
 
             // Only a leader can transfer leadership, so after a third member was elected there is nothing to wait for.
             bool anotherLeads = node.Lead != 0 && node.Lead != node.Id;

@@ -6,21 +6,21 @@ namespace Tenet.Server.Consensus;
 
 /// <summary>Finds the messages that prove that this ID has run with more of a log than it has now. Raft must not see them.</summary>
 /// <remarks>Belongs to the consensus loop.</remarks>
-internal sealed class LossDetection(LocalMember member, RaftNode node)
+internal sealed class LossDetection(MemberOptions options, EngineState state, HealingStatus healing, RaftNode node)
 {
     /// <returns>True if the message is such a proof. The healing has been told then.</returns>
     public bool Proves(Message message, ConfState configuration)
     {
-        if (!member.Options.SelfHeal || EvidenceIn(message, configuration) is not { } evidence)
+        if (!options.SelfHeal || EvidenceIn(message, configuration) is not { } evidence)
             return false;
-        member.Healing.ReportLoss(evidence);
+        healing.ReportLoss(evidence);
         return true;
     }
 
     private LossEvidence? EvidenceIn(Message message, ConfState configuration)
     {
         // Nobody else can lead a cluster of one. The messages of removed members do not get here.
-        bool leadsAlone = member.State.LeadsAlone && configuration.Voters is [var only] && only == node.Id;
+        bool leadsAlone = state.LeadsAlone && configuration.Voters is [var only] && only == node.Id;
 
         // Before its first election, the founder of a cluster of one has only the entry that adds itself. Nobody can know of it yet.
         bool foundsAlone = node is { Term: 1, LastIndex: 1 };

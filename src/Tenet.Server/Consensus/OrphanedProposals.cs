@@ -13,7 +13,7 @@ namespace Tenet.Server.Consensus;
 /// what it has received on to its successor. A leader that hands over does so at once, and those proposals must succeed. So they get half an
 /// election timeout to reach this member's log, and then as long as it takes to apply that log. Belongs to the consensus loop.
 /// </remarks>
-internal sealed class OrphanedProposals(LocalMember member, RaftNode node, PendingRequests pending)
+internal sealed class OrphanedProposals(LocalMember member, EngineState state, RaftNode node, PendingRequests pending)
 {
     private readonly long _grace = member.Clock.TimestampsOf(member.Options.ElectionTimeout / 2);
     private ulong _term;
@@ -35,7 +35,7 @@ internal sealed class OrphanedProposals(LocalMember member, RaftNode node, Pendi
         if (now < _graceEndsAt)
             return;
         _lastChance ??= node.LastIndex;
-        if (member.State.AppliedIndex < _lastChance)
+        if (state.AppliedIndex < _lastChance)
             return;
         _graceEndsAt = long.MaxValue;
         foreach (PendingRequest request in pending.ProposedBefore(_term))

@@ -11,7 +11,7 @@ using Tenet.Wal;
 namespace Tenet.Server.Consensus;
 
 /// <summary>Messages from other members, and reports of the transport (docs/spec/consensus.md, 4.5, 4.6 and 4.10). Any thread.</summary>
-internal sealed class PeerInbox(LocalMember member, MemberStore members, ConsensusInbox consensus, SnapshotFiles snapshots)
+internal sealed class PeerInbox(LocalMember member, EngineState state, HealingStatus healing, MemberStore members, ConsensusInbox consensus, SnapshotFiles snapshots)
 {
     /// <summary>The number of databases that may arrive at once. A leader sends one at a time; others come from former leaders.</summary>
     private const int ReceivingMax = 4;
@@ -44,7 +44,7 @@ internal sealed class PeerInbox(LocalMember member, MemberStore members, Consens
             throw refusal.ToException();
         if (message.Snapshot.IsEmpty)
             throw PeerErrors.EmptySnapshot.ToException();
-        if (IsRequested(message) && !member.Healing.AwaitsDatabase)
+        if (IsRequested(message) && !healing.AwaitsDatabase)
             throw PeerErrors.DatabaseNotRequested.ToException();
         if (Interlocked.Increment(ref _receiving) > ReceivingMax)
         {
@@ -93,8 +93,8 @@ internal sealed class PeerInbox(LocalMember member, MemberStore members, Consens
 
         // Once Raft has recorded the snapshot, any later start may put this database in place.
         if (!IsRequested(message))
-            member.Healing.MarkCopied(message.Snapshot.Index);
-        bool isPosted = IsRequested(message) ? member.Healing.Offers.TryPost(new OfferedDatabase(database.Path, message.From)) : consensus.TryPost(message);
+            healing.MarkCopied(message.Snapshot.Index);
+        bool isPosted = IsRequested(message) ? healing.Offers.TryPost(new OfferedDatabase(database.Path, message.From)) : consensus.TryPost(message);
         if (!isPosted)
             throw new IOException(PeerErrors.InboxFull.Message);
     }
@@ -127,7 +127,7 @@ internal sealed class PeerInbox(LocalMember member, MemberStore members, Consens
             return PeerErrors.WrongReceiver;
         }
 
-        return member.State.Stopping ? EtcdErrors.Stopped : null;
+        return state.Stopping ? EtcdErrors.Stopped : null;
     }
 
     private sealed class Arrival(PeerInbox inbox, InstallSnapshot message, ReceivedDatabase database) : IncomingSnapshot

@@ -2,6 +2,7 @@ using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Raft;
 using Tenet.Server.Messages;
+using Tenet.Server.Peers;
 using Tenet.State.Members;
 
 namespace Tenet.Server.Consensus;
@@ -11,7 +12,7 @@ namespace Tenet.Server.Consensus;
 /// latest applied state, because an earlier state may not include the receiver as a member yet.
 /// </summary>
 /// <remarks>Belongs to the consensus loop.</remarks>
-internal sealed class PeerOutbox(LocalMember member, RaftNode node, MemberStore members, ApplyInbox apply, SnapshotsUnderWay snapshots)
+internal sealed class PeerOutbox(LocalMember member, IPeerTransport peers, RaftNode node, MemberStore members, ApplyInbox apply, SnapshotsUnderWay snapshots)
 {
     private readonly Dictionary<MemberId, long> _heartbeatAt = [];
     private readonly long _heartbeatTimeout = member.Clock.TimestampsOf(2 * member.Options.HeartbeatInterval);
@@ -47,7 +48,7 @@ internal sealed class PeerOutbox(LocalMember member, RaftNode node, MemberStore 
 
         messages = kept ?? messages;
         if (messages.Count > 0)
-            member.Environment.Peers.Send(messages);
+            peers.Send(messages);
     }
 
     /// <summary>

@@ -11,7 +11,7 @@ namespace Tenet.Server.Consensus;
 /// timeout. Proposals that other members have forwarded wait too, and go to the next leader.
 /// </summary>
 /// <remarks>Belongs to the consensus loop.</remarks>
-internal sealed class ProposalQueue(LocalMember member, RaftNode node, ConsensusInbox inbox, PendingRequests pending)
+internal sealed class ProposalQueue(LocalMember member, EngineState state, RaftNode node, ConsensusInbox inbox, PendingRequests pending)
 {
     /// <summary>Forwarded proposals that may wait; more are dropped, as Raft would drop them all.</summary>
     private const int ForwardedMax = 4_096;
@@ -64,7 +64,7 @@ internal sealed class ProposalQueue(LocalMember member, RaftNode node, Consensus
     private bool JoinsGroup(Proposal proposal, long now) => ConsensusInbox.BytesOf(proposal) <= ForwardedBytesMax && GroupHolds(WaitingCount + 1, now);
 
     /// <summary>A member that is alone sends no messages, and what arrives during a sync shares the next one anyway. So any number is a full group there.</summary>
-    private bool GroupHolds(int waiting, long now) => _group.Holds(member.State.LeadsAlone ? int.MaxValue : waiting, now);
+    private bool GroupHolds(int waiting, long now) => _group.Holds(state.LeadsAlone ? int.MaxValue : waiting, now);
 
     private bool Propose(long now)
     {

@@ -2,12 +2,13 @@ using Tenet.Foundation;
 using Tenet.Protocol.Errors;
 using Tenet.Raft;
 using Tenet.Server.Messages;
+using Tenet.Server.Peers;
 
 namespace Tenet.Server.Consensus;
 
 /// <summary>Refuses proposals that took too long or whose callers have gone, with the probable reason (docs/spec/consensus.md, 5.4).</summary>
 /// <remarks>Belongs to the consensus loop.</remarks>
-internal sealed class RequestDeadlines(LocalMember member, PendingRequests pending)
+internal sealed class RequestDeadlines(LocalMember member, EngineState state, IPeerTransport peers, PendingRequests pending)
 {
     private readonly List<PendingRequest> _overdue = [];
     private readonly long _timeout = member.Clock.TimestampsOf(member.Options.RequestTimeout);
@@ -44,7 +45,7 @@ internal sealed class RequestDeadlines(LocalMember member, PendingRequests pendi
         // There was no leader the whole time. In etcd the proposal also waits for a leader, and the caller gets the error of its timeout.
         if (request.ProposedAt == 0)
             return EtcdErrors.ContextDeadlineExceeded;
-        long leaderSince = member.State.LeaderSince;
+        long leaderSince = state.LeaderSince;
         if (leaderSince != long.MinValue && request.StartedAt > leaderSince - _electionTime && request.StartedAt < leaderSince)
             return EtcdErrors.TimeoutDueToLeaderFail;
         if (node.Lead == 0)
@@ -65,5 +66,5 @@ internal sealed class RequestDeadlines(LocalMember member, PendingRequests pendi
         return connected > members.Voters.Count / 2;
     }
 
-    private bool ConnectedSince(ulong voter, long moment) => member.Environment.Peers.ConnectedSince(voter) < moment;
+    private bool ConnectedSince(ulong voter, long moment) => peers.ConnectedSince(voter) < moment;
 }

@@ -7,6 +7,7 @@ using Tenet.Foundation.Randomness;
 using Tenet.Protocol.Accounting;
 using Tenet.Server.Bootstrap;
 using Tenet.Server.Peers;
+using Tenet.Server.Threads;
 using Tenet.State.Mvcc;
 
 namespace Tenet.Server;
@@ -99,23 +100,11 @@ public record MemberEnvironment
     /// <summary>True if the member keeps the times of its revisions in <c>member/times</c>.</summary>
     internal bool KeepsTimes { get; init; }
 
-    /// <summary>The options for a completion source whose continuations follow <see cref="CompleteOnPool"/>.</summary>
-    internal TaskCreationOptions Continuations => CompleteOnPool ? TaskCreationOptions.RunContinuationsAsynchronously : TaskCreationOptions.None;
+    /// <summary>Continues waiting callers as <see cref="CompleteOnPool"/> says.</summary>
+    internal Completions Completions => new(CompleteOnPool);
 
-    /// <summary>A result that others wait for.</summary>
-    internal TaskCompletionSource NewCompletion() => new(Continuations);
-
-    /// <summary>A result that others wait for.</summary>
-    internal TaskCompletionSource<T> NewCompletion<T>() => new(Continuations);
-
-    /// <summary>Cancels the source. Its callbacks run on the thread pool if <see cref="CompleteOnPool"/> is set, otherwise inline.</summary>
-    internal Task CancelAsync(CancellationTokenSource source)
-    {
-        if (CompleteOnPool)
-            return source.CancelAsync();
-        source.Cancel();
-        return Task.CompletedTask;
-    }
+    /// <summary>Asks other members through <see cref="Peers"/>.</summary>
+    internal PeerQuestions Questions => new(this);
 }
 
 /// <summary>The former name of <see cref="MemberEnvironment"/>.</summary>

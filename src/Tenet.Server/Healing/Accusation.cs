@@ -11,7 +11,8 @@ namespace Tenet.Server.Healing;
 /// Examines a CORRUPT alarm that names this member. The alarm alone proves nothing: clients can raise it, and the majority that raised it may be one
 /// wrong database and its copy.
 /// </summary>
-internal sealed class Accusation(LocalMember member, MemberData data, Witnesses witnesses, Conclusion conclusion, HealingProgress progress) : IHealingTask
+internal sealed class Accusation(
+    LocalMember member, Action<string> reportDamage, MemberData data, Witnesses witnesses, Conclusion conclusion, HealingProgress progress) : IHealingTask
 {
     private readonly Alarm _alarm = new(member.MemberId, AlarmType.Corrupt);
 
@@ -29,7 +30,7 @@ internal sealed class Accusation(LocalMember member, MemberData data, Witnesses 
         // The accusation may rest on the hash that a compaction took, of records that are gone by now.
         Testimony? compacted = !present.IsDisputed && data.Store.CompactionHashes is [.., var newest] ? await witnesses.HearAsync(newest) : null;
         if (present.IsOutvoted || compacted is { IsOutvoted: true })
-            member.Healing.ReportDamage($"the history up to revision {own.Revision} differs from that of the majority");
+            reportDamage($"the history up to revision {own.Revision} differs from that of the majority");
         else if (present.IsDisputed || compacted is { IsDisputed: true })
             progress.Enter(HealingState.NeedsOperator, HashVerdict.NoMajorityAdvice);
         else if (!present.IsShared)

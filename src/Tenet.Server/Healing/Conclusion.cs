@@ -1,3 +1,4 @@
+using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server.Apply;
@@ -11,12 +12,13 @@ namespace Tenet.Server.Healing;
 /// Ends the report that a sound member finds at its start. If the member has a new database, its CORRUPT alarm ends first: the report is the only
 /// record that this is still to do.
 /// </summary>
-internal sealed class Conclusion(LocalMember member, MemberData data, MemberRequests requests) : IHealingTask
+internal sealed class Conclusion(
+    LocalMember member, HealingStatus healing, IFileSystem files, DamagedCopies copies, MemberData data, MemberRequests requests) : IHealingTask
 {
     /// <summary>A leader that compared the old database may raise its alarm this much later.</summary>
     private static readonly TimeSpan LateAlarmMax = TimeSpan.FromMinutes(1);
 
-    private volatile DamageReport? _report = member.Options.SelfHeal ? DamageReport.Read(member.Environment.Files, member.Options.DataDirectory) : null;
+    private volatile DamageReport? _report = member.Options.SelfHeal ? DamageReport.Read(files, member.Options.DataDirectory) : null;
     private long? _endedAt;
 
     public bool IsNeeded => _report is not null;
@@ -40,7 +42,7 @@ internal sealed class Conclusion(LocalMember member, MemberData data, MemberRequ
 
         try
         {
-            member.Healing.ChangeFiles(() => End(report));
+            healing.ChangeFiles(() => End(report));
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
@@ -62,7 +64,7 @@ internal sealed class Conclusion(LocalMember member, MemberData data, MemberRequ
     private void End(DamageReport report)
     {
         // New damage has its own report by now.
-        if (member.Healing.Damage is null && member.Healing.Loss is null)
-            new DamagedCopies(member.Options, member.Environment).End(report);
+        if (healing.Damage is null && healing.Loss is null)
+            copies.End(report);
     }
 }

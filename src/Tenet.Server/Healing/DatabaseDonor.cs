@@ -10,14 +10,13 @@ using Tenet.State.Alarms;
 namespace Tenet.Server.Healing;
 
 /// <summary>Tells peers about this member's data, and sends its database to a member that asks. Any thread.</summary>
-internal sealed class DatabaseDonor(LocalMember member, MemberData data, ApplyInbox apply)
+internal sealed class DatabaseDonor(LocalMember member, EngineState state, HealingStatus healing, MemberData data, ApplyInbox apply)
 {
     /// <summary>Until the member has applied this again, its list may lack a name that it knew before its restart.</summary>
-    private readonly ulong _committedAtStart = member.State.CommittedIndex;
+    private readonly ulong _committedAtStart = state.CommittedIndex;
 
     public PeerStanding Standing(HealingPeer? asker)
     {
-        HealingStatus healing = member.Healing;
         if (asker is not null)
             healing.Peers.Add(asker);
         return new PeerStanding
@@ -25,14 +24,14 @@ internal sealed class DatabaseDonor(LocalMember member, MemberData data, ApplyIn
             Kind = PeerKind.Tenet,
             MemberId = member.MemberId,
             ClusterId = member.ClusterId,
-            Members = member.State.AppliedIndex >= _committedAtStart ? data.Members.Current.Members : [],
+            Members = state.AppliedIndex >= _committedAtStart ? data.Members.Current.Members : [],
             Awaited = data.Members.Awaited,
             Heals = member.Options.SelfHeal,
             IsDamaged = healing.Damage is not null || !healing.Serves,
             IsStarting = healing.IsStarting,
             IsSending = data.Backend.SendsUnderWay > 0,
             DatabaseBytes = data.Backend.Size,
-            AppliedIndex = member.State.AppliedIndex,
+            AppliedIndex = state.AppliedIndex,
             History = healing.Lineage.History,
             IsIndependent = healing.Lineage.IsIndependent,
         };
@@ -55,9 +54,9 @@ internal sealed class DatabaseDonor(LocalMember member, MemberData data, ApplyIn
     {
         if (to == member.MemberId || data.Members.Current.Find(to) is null)
             return PeerErrors.UnknownPeer;
-        if (member.Healing.Damage is not null || !member.Healing.Serves || data.Alarms.All.Contains(new Alarm(member.MemberId, AlarmType.Corrupt)))
+        if (healing.Damage is not null || !healing.Serves || data.Alarms.All.Contains(new Alarm(member.MemberId, AlarmType.Corrupt)))
             return PeerErrors.DonorInDoubt;
-        if (member.State.AppliedIndex < Math.Max(index, 1))
+        if (state.AppliedIndex < Math.Max(index, 1))
             return PeerErrors.DonorBehind;
         return data.Backend.SendsUnderWay > 0 ? PeerErrors.DonorBusy : null;
     }

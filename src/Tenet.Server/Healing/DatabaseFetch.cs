@@ -1,4 +1,5 @@
 using Tenet.Foundation;
+using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Server.Consensus;
 using Tenet.Server.Messages;
@@ -8,12 +9,11 @@ using Tenet.State.Members;
 namespace Tenet.Server.Healing;
 
 /// <summary>Gets a peer's database into a file beside this member's.</summary>
-internal sealed class DatabaseFetch(LocalMember member, Witnesses witnesses, PeerInbox inbox)
+internal sealed class DatabaseFetch(LocalMember member, HealingStatus healing, IFileSystem files, PeerQuestions questions, Witnesses witnesses, PeerInbox inbox)
 {
     /// <summary>The limit for one transfer. The member writes no Raft snapshot meanwhile.</summary>
     private static readonly TimeSpan TransferMax = TimeSpan.FromHours(1);
 
-    private readonly PeerQuestions _questions = new(member.Environment);
     private int _turn;
 
     public Witnesses Witnesses => witnesses;
@@ -26,14 +26,14 @@ internal sealed class DatabaseFetch(LocalMember member, Witnesses witnesses, Pee
     }
 
     /// <summary>The members with a sound database that this member's log does not continue, because it begins later.</summary>
-    public IEnumerable<ClusterMember> Lagging(PeerSurvey survey) => Sound(survey).Where(other => survey.Of(other)!.AppliedIndex < member.Healing.SnapshotIndex);
+    public IEnumerable<ClusterMember> Lagging(PeerSurvey survey) => Sound(survey).Where(other => survey.Of(other)!.AppliedIndex < healing.SnapshotIndex);
 
     /// <summary>Asks a member for its database and waits until it has arrived.</summary>
     /// <returns>Null if it does not come.</returns>
     public async Task<OfferedDatabase?> FetchAsync(ClusterMember donor)
     {
         _turn++;
-        (object? accepted, _) = await _questions.FirstAsync(donor.PeerUrls, member.Options.RequestTimeout, RequestAsync, "a member does not send its database", member.StoppingToken);
+        (object? accepted, _) = await questions.FirstAsync(donor.PeerUrls, member.Options.RequestTimeout, RequestAsync, "a member does not send its database", member.StoppingToken);
         if (accepted is null)
             return null;
         long startedAt = member.Clock.GetTimestamp();
@@ -53,7 +53,7 @@ internal sealed class DatabaseFetch(LocalMember member, Witnesses witnesses, Pee
     /// <summary>Takes the newest database that has arrived, and deletes older ones.</summary>
     public OfferedDatabase? TakeOffer()
     {
-        OfferedDatabase[] offers = [.. member.Healing.Offers.TakeAll()];
+        OfferedDatabase[] offers = [.. healing.Offers.TakeAll()];
         foreach (OfferedDatabase older in offers.Where(offer => offer.Path != offers[^1].Path))
             Discard(older);
         return offers.LastOrDefault();
@@ -63,7 +63,7 @@ internal sealed class DatabaseFetch(LocalMember member, Witnesses witnesses, Pee
     {
         try
         {
-            member.Healing.ChangeFiles(() => member.Environment.Files.DeleteFile(offer.Path));
+            healing.ChangeFiles(() => files.DeleteFile(offer.Path));
         }
         catch (IOException failure) when (failure is not CorruptionException)
         {
@@ -76,15 +76,15 @@ internal sealed class DatabaseFetch(LocalMember member, Witnesses witnesses, Pee
 
     private async Task<object> RequestAsync(IPeerClient client, string url, CancellationToken cancellation)
     {
-        await client.RequestDatabaseAsync(url, member.MemberId, member.Healing.SnapshotIndex, cancellation);
+        await client.RequestDatabaseAsync(url, member.MemberId, healing.SnapshotIndex, cancellation);
         return url;
     }
 
     /// <summary>Waits for an election timeout at most.</summary>
     private async Task<bool> ArrivesAsync()
     {
-        for (int tick = 0; tick < member.Options.ElectionTicks && member.Healing.Offers.Count == 0; tick++)
+        for (int tick = 0; tick < member.Options.ElectionTicks && healing.Offers.Count == 0; tick++)
             await Task.Delay(member.Options.HeartbeatInterval, member.Clock, member.StoppingToken);
-        return member.Healing.Offers.Count > 0;
+        return healing.Offers.Count > 0;
     }
 }

@@ -1,3 +1,4 @@
+using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Server.Apply;
 using Tenet.Server.Messages;
@@ -12,32 +13,42 @@ namespace Tenet.Server.Healing;
 /// Gets a new database for a member whose log is intact (docs/adr/0014). The member keeps its ID and its vote. It fetches a peer's database, has it
 /// confirmed, asks for leave, and restarts. The start puts the file in place, so a crash at any step loses nothing.
 /// </summary>
-internal sealed class DatabaseRepair(LocalMember member, MemberData data, MemberRequests requests, DatabaseFetch fetch, HealingProgress progress) : IHealingTask
+internal sealed class DatabaseRepair(
+    LocalMember member,
+    EngineState state,
+    HealingStatus healing,
+    IFileSystem files,
+    IPeerTransport peers,
+    string restoreAdvice,
+    DamagedCopies copies,
+    MemberData data,
+    MemberRequests requests,
+    DatabaseFetch fetch,
+    HealingProgress progress) : IHealingTask
 {
     /// <summary>So soon after this member's start, a peer that does not answer may only not be connected yet.</summary>
     private static readonly TimeSpan ConnectingTime = TimeSpan.FromSeconds(10);
 
     private readonly long _startedAt = member.Clock.GetTimestamp();
     private readonly Witnesses _witnesses = fetch.Witnesses;
-    private readonly DamagedCopies _copies = new(member.Options, member.Environment);
-    private readonly ReconfigurationChecks _checks = new(member, data.Members);
-    private readonly DonorLag _lag = new(member, fetch.Witnesses);
+    private readonly ReconfigurationChecks _checks = new(member, peers, data.Members);
+    private readonly DonorLag _lag = new(member, healing, restoreAdvice, fetch.Witnesses);
     private readonly Backoff _transfers = new(member.Clock, member.Options.ElectionTimeout, TimeSpan.FromMinutes(5));
 
     /// <summary>The index of the confirmed database on disk; null if there is none.</summary>
     private ulong? _confirmed;
 
-    public bool IsNeeded => member.Healing.Damage is not null;
+    public bool IsNeeded => healing.Damage is not null;
 
     public HealingState? FirstState => HealingState.FetchingDatabase;
 
     public Backoff Pace { get; } = new(member.Clock, member.Options.HeartbeatInterval, 2 * member.Options.ElectionTimeout);
 
     /// <summary>A member that serves restarts only if the others go on without it. One that does not serve has nothing to wait for.</summary>
-    private bool CanRestart => !member.Healing.Serves || _checks.HasMajorityWithout(member.MemberId);
+    private bool CanRestart => !healing.Serves || _checks.HasMajorityWithout(member.MemberId);
 
     /// <summary>A database from before the last Raft snapshot is of no use, because the log does not continue it.</summary>
-    private bool HasUsableDatabase => _confirmed >= member.Healing.SnapshotIndex;
+    private bool HasUsableDatabase => _confirmed >= healing.SnapshotIndex;
 
     public async Task RunAsync()
     {
@@ -57,23 +68,23 @@ internal sealed class DatabaseRepair(LocalMember member, MemberData data, Member
         }
         finally
         {
-            member.Healing.AwaitsDatabase = false;
+            healing.AwaitsDatabase = false;
         }
     }
 
     private void SayAlone()
     {
-        string advice = $"no other member has a copy; {DamageReport.AdviceFor(member.Environment)}";
-        if (member.Healing.HasDatabase)
+        string advice = $"no other member has a copy; {restoreAdvice}";
+        if (healing.HasDatabase)
             progress.Enter(HealingState.NeedsOperator, $"reads of the damaged part fail, and {advice}");
-        else if (member.State.LeadsAlone)
-            throw new MemberStartException($"{member.Healing.Damage}; {advice}");
+        else if (state.LeadsAlone)
+            throw new MemberStartException($"{healing.Damage}; {advice}");
     }
 
     private async Task GetDatabaseAsync(PeerSurvey survey)
     {
         OfferedDatabase? offer = fetch.TakeOffer();
-        if (_copies.LimitAdvice() is { } limit)
+        if (copies.LimitAdvice() is { } limit)
         {
             progress.Enter(HealingState.NeedsOperator, limit);
             if (offer is not null)
@@ -84,7 +95,7 @@ internal sealed class DatabaseRepair(LocalMember member, MemberData data, Member
         offer ??= await FetchAsync(survey);
         if (offer is null)
             return;
-        member.Healing.AwaitsDatabase = true;
+        healing.AwaitsDatabase = true;
         try
         {
             await ConfirmAsync(offer, survey);
@@ -117,7 +128,7 @@ internal sealed class DatabaseRepair(LocalMember member, MemberData data, Member
         if (!_transfers.IsDue)
             return null;
         progress.Enter(HealingState.FetchingDatabase, $"receiving the database of {donor.Name}");
-        member.Healing.AwaitsDatabase = true;
+        healing.AwaitsDatabase = true;
         OfferedDatabase? offer = await fetch.FetchAsync(donor);
         if (offer is null)
             _transfers.Wait();
@@ -127,7 +138,7 @@ internal sealed class DatabaseRepair(LocalMember member, MemberData data, Member
     /// <summary>What would make a transfer useless; null if nothing does.</summary>
     private HealingStep? Obstacle(ClusterMember donor, PeerSurvey survey)
     {
-        if (_copies.SpaceAdvice(survey.Of(donor)!.DatabaseBytes, logSegments: 1) is { } space)
+        if (copies.SpaceAdvice(survey.Of(donor)!.DatabaseBytes, logSegments: 1) is { } space)
             return new HealingStep(HealingState.NeedsOperator, space);
         ClusterMember[] thirds = [.. _witnesses.Others.Where(other => other.Id != donor.Id && !_witnesses.LacksDatabase(other, survey))];
         if (thirds.Length == 0 || thirds.Any(third => survey.Of(third) is not null))
@@ -160,13 +171,13 @@ internal sealed class DatabaseRepair(LocalMember member, MemberData data, Member
         }
 
         progress.Enter(HealingState.NeedsOperator, survey.Standings.All(static peer => peer.IsDamaged)
-            ? $"no member has a sound database; stop the cluster and {DamageReport.AdviceFor(member.Environment)}"
+            ? $"no member has a sound database; stop the cluster and {restoreAdvice}"
             : $"no member that has a sound database can send it on request. {ReplacementRequest.ByHand(member.Options, member.MemberId)}");
     }
 
     private async Task ConfirmAsync(OfferedDatabase offer, PeerSurvey survey)
     {
-        ReceivedFacts facts = await _witnesses.RunLongAsync(() => ReceivedFacts.Read(member, data, offer.Path));
+        ReceivedFacts facts = await _witnesses.RunLongAsync(() => ReceivedFacts.Read(member, files, healing.HasDatabase, data, offer.Path));
         Testimony testimony = await _witnesses.HearAsync(facts.Hash);
         if (Objection(facts, testimony, offer.From, survey) is { } objection)
         {
@@ -176,15 +187,15 @@ internal sealed class DatabaseRepair(LocalMember member, MemberData data, Member
 
         if (!await LogReachesAsync(facts.Index))
             return;
-        member.Healing.MarkCopied(facts.Index);
-        member.Healing.ChangeFiles(() => _copies.KeepConfirmedDatabase(offer.Path));
+        healing.MarkCopied(facts.Index);
+        healing.ChangeFiles(() => copies.KeepConfirmedDatabase(offer.Path));
         _confirmed = facts.Index;
         member.Log.Info("the received database is confirmed", member.IdField, new LogField("index", facts.Index), new LogField("revision", facts.Hash.Revision));
     }
 
     private HealingStep? Objection(ReceivedFacts facts, Testimony testimony, ulong source, PeerSurvey survey)
     {
-        if (OtherHistory.IsIn(survey, member.Healing.Lineage))
+        if (OtherHistory.IsIn(survey, healing.Lineage))
             return new HealingStep(HealingState.NeedsOperator, OtherHistory.Advice(member.Options));
         Confirmation confirmation = testimony.Confirms(source);
         if (confirmation == Confirmation.Unknown)
@@ -199,9 +210,9 @@ internal sealed class DatabaseRepair(LocalMember member, MemberData data, Member
     private async Task<bool> LogReachesAsync(ulong index)
     {
         long startedAt = member.Clock.GetTimestamp();
-        while (member.State.AppliedIndex < index && member.Clock.GetElapsedTime(startedAt) < member.Options.RequestTimeout)
+        while (state.AppliedIndex < index && member.Clock.GetElapsedTime(startedAt) < member.Options.RequestTimeout)
             await Task.Delay(member.Options.HeartbeatInterval, member.Clock, member.StoppingToken);
-        return member.State.AppliedIndex >= index;
+        return state.AppliedIndex >= index;
     }
 
     private async Task RestartAsync()
@@ -213,8 +224,8 @@ internal sealed class DatabaseRepair(LocalMember member, MemberData data, Member
         }
 
         // A member that takes no more entries commits nothing, so its restart costs no write. The member that has leave may be waiting for it.
-        bool needsLeave = member.Healing.HasDatabase || !member.Healing.IsLogFull;
-        member.Healing.AwaitsDatabase = true;
+        bool needsLeave = healing.HasDatabase || !healing.IsLogFull;
+        healing.AwaitsDatabase = true;
         progress.Enter(HealingState.WaitingForLeave, "one member heals at a time");
         if (!needsLeave || await TakeLeaveAsync())
             throw new HealingRestartException("it has a new database");
@@ -222,10 +233,10 @@ internal sealed class DatabaseRepair(LocalMember member, MemberData data, Member
 
     private async Task<bool> TakeLeaveAsync()
     {
-        if (data.Members.Current.Find(member.MemberId) is not { } self || !await LeaveRequest.TakeAsync(member, requests, self))
+        if (data.Members.Current.Find(member.MemberId) is not { } self || !await LeaveRequest.TakeAsync(healing.Leaves, requests.Proposals, self))
             return false;
-        if (member.State.IsLeader)
+        if (state.IsLeader)
             await requests.Leadership.LeaveAsync();
-        return LeaveRequest.IsHeld(member, self) && CanRestart;
+        return LeaveRequest.IsHeld(healing.Leaves, self) && CanRestart;
     }
 }

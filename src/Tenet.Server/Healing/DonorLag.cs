@@ -8,7 +8,7 @@ namespace Tenet.Server.Healing;
 /// Watches the sound members while all their databases are older than this member's log. A leader usually brings them up to date. If only damaged
 /// databases have the writes in between, none can.
 /// </summary>
-internal sealed class DonorLag(LocalMember member, Witnesses witnesses)
+internal sealed class DonorLag(LocalMember member, HealingStatus healing, string restoreAdvice, Witnesses witnesses)
 {
     /// <summary>Long enough for each damaged member to have led, and to have offered its log.</summary>
     private const int PatienceInElections = 20;
@@ -29,8 +29,8 @@ internal sealed class DonorLag(LocalMember member, Witnesses witnesses)
             return new HealingStep(HealingState.FetchingDatabase, $"waiting for {newest.Name} to catch up: its database is older than this member's log");
         return new HealingStep(
             HealingState.NeedsOperator,
-            $"the sound database of {newest.Name} lacks at least {member.Healing.SnapshotIndex - applied} entries that only damaged databases have. "
-            + $"Stop all members, and keep a copy of their data directories. If the cluster has a backup, {DamageReport.AdviceFor(member.Environment)}. "
+            $"the sound database of {newest.Name} lacks at least {healing.SnapshotIndex - applied} entries that only damaged databases have. "
+            + $"Stop all members, and keep a copy of their data directories. If the cluster has a backup, {restoreAdvice}. "
             + $"Otherwise start {newest.Name} once with --force-new-cluster, which loses the later writes, and add the others again with empty directories");
     }
 }

@@ -2,6 +2,7 @@ using Tenet.Foundation;
 using Tenet.Raft;
 using Tenet.Server.Loops;
 using Tenet.Server.Messages;
+using Tenet.Server.Peers;
 using Tenet.Server.Requests;
 using Tenet.State.Members;
 
@@ -11,7 +12,8 @@ namespace Tenet.Server.Healing;
 /// Gives away the leadership of a member with a damaged database, if it does not serve or if a follower needs that database. Such a member may have to
 /// win an election, because it has the longest log.
 /// </summary>
-internal sealed class HandOverLoop(LocalMember member, MemberStore members, Leadership leadership) : ITurn
+internal sealed class HandOverLoop(
+    LocalMember member, EngineState state, HealingStatus healing, IPeerTransport peers, MemberStore members, Leadership leadership) : ITurn
 {
     /// <summary>Two damaged members may pass the leadership back and forth in vain, and every change of the leader fails some writes.</summary>
     private readonly Backoff _toDamaged = new(member.Clock, 4 * member.Options.ElectionTimeout, TimeSpan.FromMinutes(5));
@@ -21,7 +23,7 @@ internal sealed class HandOverLoop(LocalMember member, MemberStore members, Lead
 
     public string Name => "hand-over";
 
-    public long WakeAt => member.Healing.Serves && !member.Healing.OwesDatabase ? long.MaxValue : _nextAt;
+    public long WakeAt => healing.Serves && !healing.OwesDatabase ? long.MaxValue : _nextAt;
 
     public bool RunTurn()
     {
@@ -29,8 +31,8 @@ internal sealed class HandOverLoop(LocalMember member, MemberStore members, Lead
         if (now < WakeAt)
             return false;
         _nextAt = now + member.Clock.TimestampsOf(member.Options.ElectionTimeout / 2);
-        if (!member.State.IsLeader)
-            member.Healing.OwesDatabase = false;
+        if (!state.IsLeader)
+            healing.OwesDatabase = false;
         else if (_moving.IsCompleted)
             _moving = MoveAsync();
         return true;
@@ -39,7 +41,7 @@ internal sealed class HandOverLoop(LocalMember member, MemberStore members, Lead
     private async Task MoveAsync()
     {
         ClusterMember[] successors = Successors(await leadership.RaftStatusAsync(member.StoppingToken));
-        bool isOwed = member.Healing.OwesDatabase;
+        bool isOwed = healing.OwesDatabase;
         if (successors.Any(IsSound))
         {
             successors = [.. successors.Where(IsSound)];
@@ -54,7 +56,7 @@ internal sealed class HandOverLoop(LocalMember member, MemberStore members, Lead
             return;
         }
 
-        member.Healing.OwesDatabase = false;
+        healing.OwesDatabase = false;
         await leadership.MoveAsync(new MemberId(successors[_turn++ % successors.Length].Id), member.StoppingToken);
     }
 
@@ -64,9 +66,9 @@ internal sealed class HandOverLoop(LocalMember member, MemberStore members, Lead
     /// </summary>
     private ClusterMember[] Successors(RaftStatus raft) =>
     [
-        .. members.Current.Members.Where(other => other.Id != member.MemberId && !other.IsLearner && member.Environment.Peers.ConnectedSince(other.Id) is not null
+        .. members.Current.Members.Where(other => other.Id != member.MemberId && !other.IsLearner && peers.ConnectedSince(other.Id) is not null
             && raft.Progress.Any(peer => peer.Id == other.Id && peer.State == ProgressState.Replicate)),
     ];
 
-    private bool IsSound(ClusterMember other) => member.Healing.Peers.All.All(peer => peer.Name != other.Name);
+    private bool IsSound(ClusterMember other) => healing.Peers.All.All(peer => peer.Name != other.Name);
 }

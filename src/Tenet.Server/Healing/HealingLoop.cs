@@ -16,32 +16,50 @@ namespace Tenet.Server.Healing;
 internal sealed class HealingLoop : ITurn
 {
     private readonly LocalMember _member;
+    private readonly HealingStatus _healing;
     private readonly HealingProgress _progress;
     private readonly IHealingTask[] _tasks;
     private IHealingTask? _current;
     private Task? _attempt;
 
-    public HealingLoop(LocalMember member, MemberData data, MemberRequests requests, PeerInbox inbox, ApplyInbox apply)
+    public HealingLoop(
+        LocalMember member,
+        MemberEnvironment environment,
+        EngineState state,
+        HealingStatus healing,
+        RecentEvents recentEvents,
+        DamagedCopies copies,
+        Witnesses witnesses,
+        MemberData data,
+        MemberRequests requests,
+        PeerInbox inbox)
     {
         _member = member;
-        _progress = new HealingProgress(member, data.Members);
-        Witnesses witnesses = new(member, data, requests);
-        Conclusion conclusion = new(member, data, requests);
-        Donor = new DatabaseDonor(member, data, apply);
+        _healing = healing;
+        _progress = new HealingProgress(member, healing, recentEvents, environment.Files, environment.Peers, copies, data.Members);
+        Conclusion conclusion = new(member, healing, environment.Files, copies, data, requests);
         _tasks = !member.Options.SelfHeal ? [] :
         [
-            new Retirement(member, data, _progress),
-            new IdConfirmation(member, data.Members, _progress),
-            new DatabaseRepair(member, data, requests, new DatabaseFetch(member, witnesses, inbox), _progress),
+            new Retirement(member, state, healing, environment.Files, environment.Questions, data, _progress),
+            new IdConfirmation(member, healing, environment.Peers, environment.Questions, data.Members, _progress),
+            new DatabaseRepair(
+                member,
+                state,
+                healing,
+                environment.Files,
+                environment.Peers,
+                DamageReport.AdviceFor(environment),
+                copies,
+                data,
+                requests,
+                new DatabaseFetch(member, healing, environment.Files, environment.Questions, witnesses, inbox),
+                _progress),
             conclusion,
-            new Accusation(member, data, witnesses, conclusion, _progress),
-            new Independence(member, witnesses),
+            new Accusation(member, healing.ReportDamage, data, witnesses, conclusion, _progress),
+            new Independence(member, state, healing, environment.Random, witnesses),
         ];
         Choose();
     }
-
-    /// <summary>What this member does for the healing of others.</summary>
-    public DatabaseDonor Donor { get; }
 
     public string Name => "healing";
 
@@ -53,7 +71,7 @@ internal sealed class HealingLoop : ITurn
         if (_attempt is not null || _current is not { Pace.IsDue: true })
             return worked;
         _attempt = _current.RunAsync();
-        _attempt.GetAwaiter().UnsafeOnCompleted(_member.Healing.Wake);
+        _attempt.GetAwaiter().UnsafeOnCompleted(_healing.Wake);
         return true;
     }
 
@@ -87,7 +105,7 @@ internal sealed class HealingLoop : ITurn
         }
         catch (CorruptionException damage)
         {
-            _member.Healing.ReportDamage(damage.Message);
+            _healing.ReportDamage(damage.Message);
         }
         catch (Exception failure) when (failure is RefusalException or OperationCanceledException)
         {

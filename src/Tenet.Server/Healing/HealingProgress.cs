@@ -1,3 +1,4 @@
+using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
 using Tenet.Server.Messages;
@@ -10,20 +11,37 @@ namespace Tenet.Server.Healing;
 internal sealed class HealingProgress
 {
     private readonly LocalMember _member;
+    private readonly HealingStatus _healing;
+    private readonly RecentEvents _recentEvents;
+    private readonly IFileSystem _files;
+    private readonly IPeerTransport _peers;
+    private readonly DamagedCopies _damagedCopies;
     private readonly MemberStore _members;
     private readonly MetricFamily<Gauge> _metric;
     private DateTimeOffset? _foundAt;
 
-    public HealingProgress(LocalMember member, MemberStore members)
+    public HealingProgress(
+        LocalMember member,
+        HealingStatus healing,
+        RecentEvents recentEvents,
+        IFileSystem files,
+        IPeerTransport peers,
+        DamagedCopies damagedCopies,
+        MemberStore members)
     {
         _member = member;
+        _healing = healing;
+        _recentEvents = recentEvents;
+        _files = files;
+        _peers = peers;
+        _damagedCopies = damagedCopies;
         _members = members;
         MetricRegistry registry = member.Metrics.Registry;
         _metric = registry.Gauges("tenet_healing_state", "1 for what this member does about its own data; 0 for the other states.", "state");
-        registry.Gauge("tenet_healing_peers", "Other members that have said in the last 30 seconds that they heal.", () => member.Healing.Peers.All.Count);
+        registry.Gauge("tenet_healing_peers", "Other members that have said in the last 30 seconds that they heal.", () => healing.Peers.All.Count);
 
         // Counted once: copies are made only before a start, and a page of metrics must not wait for the disk.
-        int copies = new DamagedCopies(member.Options, member.Environment).Names.Count;
+        int copies = damagedCopies.Names.Count;
         registry.Gauge("tenet_damaged_copies", "Directories with damaged data that this member has set aside.", () => copies);
         Show(HealingState.Healthy);
     }
@@ -42,17 +60,16 @@ internal sealed class HealingProgress
     /// <param name="next">What it waits for, or what the operator has to do.</param>
     public void Enter(HealingState state, string next = "")
     {
-        HealingStatus healing = _member.Healing;
         HealingStep step = new(state, next);
-        if (step == healing.Step)
+        if (step == _healing.Step)
             return;
-        HealingState before = healing.Step.State;
-        healing.Step = step;
+        HealingState before = _healing.Step.State;
+        _healing.Step = step;
         Show(state);
         Log(step, before);
         try
         {
-            healing.ChangeFiles(() => Store(step));
+            _healing.ChangeFiles(() => Store(step));
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or OperationCanceledException)
         {
@@ -73,7 +90,7 @@ internal sealed class HealingProgress
             SeenAt = now,
             MemberId = _member.MemberId,
             ClusterId = _member.ClusterId,
-            PeerUrls = [.. urls.Union(_member.Environment.Peers.RemoteUrls)],
+            PeerUrls = [.. urls.Union(_peers.RemoteUrls)],
         };
     }
 
@@ -88,7 +105,7 @@ internal sealed class HealingProgress
         // Every first start confirms its ID. That is worth a line only if it has to wait.
         if (step is { State: HealingState.ConfirmingId, Next: "" } || (step.State, before) == (HealingState.Healthy, HealingState.ConfirmingId))
             return;
-        _member.Events.Add(new RecentEvent.Healing(step, _member.Healing.Damage));
+        _recentEvents.Add(new RecentEvent.Healing(step, _healing.Damage));
         LogLevel level = step.State switch
         {
             HealingState.Healthy => LogLevel.Info,
@@ -96,20 +113,20 @@ internal sealed class HealingProgress
             _ => LogLevel.Warn,
         };
         _member.Log.Write(
-            level, null, "healing", [_member.IdField, new("state", step.State.Name()), new("next", step.Next), new("damage", _member.Healing.Damage ?? "")]);
+            level, null, "healing", [_member.IdField, new("state", step.State.Name()), new("next", step.Next), new("damage", _healing.Damage ?? "")]);
     }
 
     private void Store(HealingStep step)
     {
-        if (_member.Healing.Damage is { } damage)
+        if (_healing.Damage is { } damage)
         {
             _foundAt ??= _member.Clock.GetUtcNow();
-            (Report(damage) with { KeepsLog = true, State = step.State, Next = step.Next }).Write(_member.Environment.Files, _member.Options.DataDirectory);
+            (Report(damage) with { KeepsLog = true, State = step.State, Next = step.Next }).Write(_files, _member.Options.DataDirectory);
         }
         else if (_foundAt is not null)
         {
             _foundAt = null;
-            new DamagedCopies(_member.Options, _member.Environment).DeleteReport();
+            _damagedCopies.DeleteReport();
         }
     }
 }

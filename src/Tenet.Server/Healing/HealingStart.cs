@@ -164,7 +164,10 @@ internal sealed class HealingStart(MemberOptions options, MemberEnvironment envi
     }
 
     private Task<PeerSurvey> SurveyAsync(DamageReport report) => PeerSurvey.TakeAsync(
-        options, environment, new SurveyQuestion(report.PeerUrls, report.ClusterId, HealingState.Healthy, options.BootstrapTimeout), environment.StartCancellation);
+        options,
+        environment.Questions,
+        new SurveyQuestion(report.PeerUrls, report.ClusterId, HealingState.Healthy, options.BootstrapTimeout),
+        environment.StartCancellation);
 
     /// <summary>Makes the report of a failure, with the IDs and URLs that can still be read.</summary>
     private DamageReport Describe(Exception failure)

@@ -8,7 +8,8 @@ namespace Tenet.Server.Healing;
 /// Asks the peers of a member that began empty whether its ID has run before (docs/adr/0014). The member is mute until enough have said no. A
 /// member has run if it has published its client URLs.
 /// </summary>
-internal sealed class IdConfirmation(LocalMember member, MemberStore members, HealingProgress progress) : IHealingTask
+internal sealed class IdConfirmation(
+    LocalMember member, HealingStatus healing, IPeerTransport peers, PeerQuestions questions, MemberStore members, HealingProgress progress) : IHealingTask
 {
     /// <summary>A founding usually takes less, so the operator is not told before.</summary>
     private static readonly TimeSpan QuietTime = TimeSpan.FromSeconds(5);
@@ -17,7 +18,7 @@ internal sealed class IdConfirmation(LocalMember member, MemberStore members, He
     private readonly long _startedAt = member.Clock.GetTimestamp();
     private int _connected;
 
-    public bool IsNeeded => member.Healing.IsMute;
+    public bool IsNeeded => healing.IsMute;
 
     public HealingState? FirstState => HealingState.ConfirmingId;
 
@@ -26,7 +27,7 @@ internal sealed class IdConfirmation(LocalMember member, MemberStore members, He
     public async Task RunAsync()
     {
         // A peer that has just connected is asked at once, so that this check does not slow down a founding.
-        int connected = members.Current.Members.Count(other => member.Environment.Peers.ConnectedSince(other.Id) is not null);
+        int connected = members.Current.Members.Count(other => peers.ConnectedSince(other.Id) is not null);
         if (connected > _connected)
             _rounds.Reset();
         _connected = connected;
@@ -41,24 +42,24 @@ internal sealed class IdConfirmation(LocalMember member, MemberStore members, He
     {
         MemberOptions options = member.Options;
         IEnumerable<string> urls = members.Current.Members.Where(other => other.Id != member.MemberId).SelectMany(static other => other.PeerUrls)
-            .Union(member.Environment.Peers.RemoteUrls).Union(PeerSurvey.ConfiguredUrls(options));
+            .Union(peers.RemoteUrls).Union(PeerSurvey.ConfiguredUrls(options));
 
         // On a slow machine the first timeout may never be enough.
         TimeSpan timeout = member.Clock.GetElapsedTime(_startedAt) < QuietTime ? options.BootstrapTimeout : options.RequestTimeout;
-        return PeerSurvey.TakeAsync(options, member.Environment, new SurveyQuestion(urls, member.ClusterId, HealingState.ConfirmingId, timeout), member.StoppingToken);
+        return PeerSurvey.TakeAsync(options, questions, new SurveyQuestion(urls, member.ClusterId, HealingState.ConfirmingId, timeout), member.StoppingToken);
     }
 
     private void Decide(PeerSurvey survey)
     {
         if (survey.Listed.Any(listed => listed.Id == member.MemberId && HasRun(listed)))
         {
-            member.Healing.ReportLoss(new LossEvidence($"member {member.MemberId} has already been bootstrapped, but its log is empty", member.Healing.BlankIndex));
+            healing.ReportLoss(new LossEvidence($"member {member.MemberId} has already been bootstrapped, but its log is empty", healing.BlankIndex));
             return;
         }
 
         if (Succession.HasReplaced(survey, member.MemberId))
         {
-            member.Healing.ReportRemoved();
+            healing.ReportRemoved();
             return;
         }
 
@@ -66,7 +67,7 @@ internal sealed class IdConfirmation(LocalMember member, MemberStore members, He
         PeerStanding[] knowing = [.. survey.Standings.Where(Lists)];
         string[] missing = [.. knowing.Select(standing => Missing(survey, standing.Members)).OfType<string>()];
         if (knowing.Length > 0 && missing.Length == 0)
-            member.Healing.ConfirmId();
+            healing.ConfirmId();
         else if (member.Clock.GetElapsedTime(_startedAt) >= QuietTime)
             progress.Enter(HealingState.ConfirmingId, Advice(missing.FirstOrDefault() ?? "its peers"));
     }

@@ -9,13 +9,13 @@ namespace Tenet.Server.Healing;
 /// Makes a sound member a witness (<see cref="Lineage"/>): it takes the cluster's history number, and compares its database with those of all members.
 /// That happens after the first start, and again whenever the database was copied from another member.
 /// </summary>
-internal sealed class Independence(LocalMember member, Witnesses witnesses) : IHealingTask
+internal sealed class Independence(LocalMember member, EngineState state, HealingStatus healing, SeededRandom random, Witnesses witnesses) : IHealingTask
 {
     /// <summary>Pauses after a round that asked something, because a comparison makes every member read its whole database.</summary>
     private readonly Backoff _rounds = new(member.Clock, member.Options.ElectionTimeout / 2, TimeSpan.FromMinutes(10));
-    private readonly SeededRandom _random = member.Environment.Random.Fork();
+    private readonly SeededRandom _random = random.Fork();
 
-    public bool IsNeeded => !member.Healing.Lineage.IsIndependent && witnesses.HasOthers;
+    public bool IsNeeded => !healing.Lineage.IsIndependent && witnesses.HasOthers;
 
     public HealingState? FirstState => HealingState.Healthy;
 
@@ -23,14 +23,14 @@ internal sealed class Independence(LocalMember member, Witnesses witnesses) : IH
 
     public async Task RunAsync()
     {
-        bool hasHistory = member.Healing.Lineage.History != 0;
-        if (!_rounds.IsDue || member.State.Lead == 0 || (hasHistory && !witnesses.Others.All(witnesses.IsConnected)))
+        bool hasHistory = healing.Lineage.History != 0;
+        if (!_rounds.IsDue || state.Lead == 0 || (hasHistory && !witnesses.Others.All(witnesses.IsConnected)))
             return;
         PeerSurvey survey = await witnesses.SurveyAsync();
 
         // A member that has joined must not look like one of another cluster until all members are sound at once.
-        if (!hasHistory && survey.Standings.FirstOrDefault(peer => peer.MemberId == member.State.Lead) is { History: not 0 } leader)
-            member.Healing.ChangeLineage(lineage => lineage with { History = leader.History });
+        if (!hasHistory && survey.Standings.FirstOrDefault(peer => peer.MemberId == state.Lead) is { History: not 0 } leader)
+            healing.ChangeLineage(lineage => lineage with { History = leader.History });
 
         // A peer that starts may bring the number of another history. If this member took it, nothing would keep that peer out at its next start.
         if (!witnesses.Others.All(other => survey.Of(other) is { IsDamaged: false, IsStarting: false }))
@@ -45,28 +45,28 @@ internal sealed class Independence(LocalMember member, Witnesses witnesses) : IH
     /// <returns>Null until every member has a number. From then on, peers without one belong to another history.</returns>
     private ulong? SharedHistory(PeerStanding[] healers)
     {
-        ulong[] known = [.. healers.Select(static peer => peer.History).Append(member.Healing.Lineage.History).Where(static history => history != 0)];
+        ulong[] known = [.. healers.Select(static peer => peer.History).Append(healing.Lineage.History).Where(static history => history != 0)];
         if (known.Length == 0)
         {
             if (healers.All(peer => peer.MemberId > member.MemberId))
-                member.Healing.ChangeLineage(lineage => lineage with { History = Math.Max(1, _random.NextUInt64()) });
+                healing.ChangeLineage(lineage => lineage with { History = Math.Max(1, _random.NextUInt64()) });
             return null;
         }
 
         ulong common = known.CountBy(static history => history).OrderByDescending(static count => count.Value).ThenBy(static count => count.Key).First().Key;
-        if (member.Healing.Lineage.History == 0)
-            member.Healing.ChangeLineage(lineage => lineage with { History = common });
+        if (healing.Lineage.History == 0)
+            healing.ChangeLineage(lineage => lineage with { History = common });
         return healers.Any(peer => peer.History == common) && healers.All(static peer => peer.History != 0) ? common : null;
     }
 
     private async Task<bool> CompareAsync(ulong history)
     {
         // Read before the hash: a database that is put in place meanwhile has a higher index, and stays unconfirmed.
-        ulong index = member.State.AppliedIndex;
+        ulong index = state.AppliedIndex;
         HashKvResult own = await witnesses.OwnHashAsync();
         if (!(await witnesses.HearAsync(own)).IsUnanimous)
             return false;
-        member.Healing.ChangeLineage(lineage => lineage with { History = history, ComparedAt = index });
-        return member.Healing.Lineage.IsIndependent;
+        healing.ChangeLineage(lineage => lineage with { History = history, ComparedAt = index });
+        return healing.Lineage.IsIndependent;
     }
 }

@@ -9,13 +9,13 @@ namespace Tenet.Server.Healing;
 internal static class LeaveRequest
 {
     /// <returns>True if the healing member has leave now.</returns>
-    public static async Task<bool> TakeAsync(LocalMember member, MemberRequests requests, ClusterMember healing)
+    public static async Task<bool> TakeAsync(Leaves leaves, Proposals proposals, ClusterMember healing)
     {
-        if (member.Healing.Leaves.Holder != 0 && !IsHeld(member, healing))
+        if (leaves.Holder != 0 && !IsHeld(leaves, healing))
             return false;
-        ApplyOutcome outcome = await requests.Proposals.SubmitAsync(Leaves.RequestFor(Leaves.PlaceOf(healing)));
-        return outcome.Error is null && IsHeld(member, healing);
+        ApplyOutcome outcome = await proposals.SubmitAsync(Leaves.RequestFor(Leaves.PlaceOf(healing)));
+        return outcome.Error is null && IsHeld(leaves, healing);
     }
 
-    public static bool IsHeld(LocalMember member, ClusterMember healing) => member.Healing.Leaves.Holder == Leaves.PlaceOf(healing);
+    public static bool IsHeld(Leaves leaves, ClusterMember healing) => leaves.Holder == Leaves.PlaceOf(healing);
 }

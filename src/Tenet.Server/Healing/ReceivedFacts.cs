@@ -1,4 +1,5 @@
 using Tenet.Foundation;
+using Tenet.Foundation.Files;
 using Tenet.Server.Apply;
 using Tenet.Server.Messages;
 using Tenet.Server.Requests;
@@ -18,22 +19,22 @@ internal sealed record ReceivedFacts(ulong Index, HashKvResult Hash, bool Contra
 
     /// <summary>Verifies every page of the file, hashes it, and compares it with what is left of this member's database.</summary>
     /// <exception cref="IOException">The file is damaged or gone.</exception>
-    public static ReceivedFacts Read(LocalMember member, MemberData data, string path)
+    public static ReceivedFacts Read(LocalMember member, IFileSystem files, bool hasDatabase, MemberData data, string path)
     {
-        using Backend received = Backend.Open(member.Environment.Files, path, ReadOnly);
+        using Backend received = Backend.Open(files, path, ReadOnly);
         using (BackendImage image = received.OpenImage())
             image.Verify();
         using MvccStore store = MvccStore.Restore(received, new Lessor(received, new LessorOptions()), SequentialRunner.Instance);
-        return new ReceivedFacts(received.ConsistentIndex, store.HashKv(0).OrThrow(), ContradictsOwn(member, data, received));
+        return new ReceivedFacts(received.ConsistentIndex, store.HashKv(0).OrThrow(), ContradictsOwn(member, files, hasDatabase, data, received));
     }
 
-    private static bool ContradictsOwn(LocalMember member, MemberData data, Backend received)
+    private static bool ContradictsOwn(LocalMember member, IFileSystem files, bool hasDatabase, MemberData data, Backend received)
     {
         try
         {
             // A place that the disk cannot deliver would end the process when it is read through the mapping.
-            DiskReading.All(member.Environment.Files, member.Options.BackendPath);
-            using Backend? damaged = member.Healing.HasDatabase ? null : Backend.Open(member.Environment.Files, member.Options.BackendPath, ReadOnly);
+            DiskReading.All(files, member.Options.BackendPath);
+            using Backend? damaged = hasDatabase ? null : Backend.Open(files, member.Options.BackendPath, ReadOnly);
             using BackendRead own = (damaged ?? data.Backend).OpenRead();
             using BackendRead theirs = received.OpenRead();
             return AnyDiffers(own, theirs.Scan(Bucket.Key, []), member.StoppingToken);

@@ -50,7 +50,7 @@ internal sealed class ReplacementRequest(MemberOptions options, MemberEnvironmen
         ulong process = Math.Max(1, environment.Random.NextUInt64());
         environment.Peers.Announce(new PeerStanding { Kind = PeerKind.Tenet, Process = process, IsDamaged = true });
         SurveyQuestion question = new(report.PeerUrls.Union(PeerSurvey.ConfiguredUrls(options)), report.ClusterId, report.State, 2 * options.ElectionTimeout);
-        PeerSurvey all = await PeerSurvey.TakeAsync(options, environment, question, environment.StartCancellation);
+        PeerSurvey all = await PeerSurvey.TakeAsync(options, _questions, question, environment.StartCancellation);
         PeerSurvey survey = new([.. all.Answers.Where(static answer => answer.Standing.Members.Count > 0)]);
         ClusterMember[] places = [.. Succession.ListedOrAwaited(survey).Where(listed => IsThis(listed, report))];
         RequireReady(report, survey, places);

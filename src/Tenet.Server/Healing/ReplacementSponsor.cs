@@ -20,14 +20,24 @@ namespace Tenet.Server.Healing;
 /// member: what is left to do follows from the replicated state alone.
 /// </summary>
 /// <param name="member">The member that was asked.</param>
+/// <param name="healing">What is wrong with its data.</param>
+/// <param name="transport">Its connections to the others.</param>
+/// <param name="questions">Asks the other members.</param>
+/// <param name="witnesses">Compares its data with that of the others.</param>
 /// <param name="data">Its state.</param>
 /// <param name="requests">Its request path.</param>
 /// <param name="change">Replicates a change of the membership, and waits until it is in force here.</param>
-internal sealed class ReplacementSponsor(LocalMember member, MemberData data, MemberRequests requests, Func<ConfChangeType, MemberId, byte[], Task> change)
+internal sealed class ReplacementSponsor(
+    LocalMember member,
+    HealingStatus healing,
+    IPeerTransport transport,
+    PeerQuestions questions,
+    Witnesses witnesses,
+    MemberData data,
+    MemberRequests requests,
+    Func<ConfChangeType, MemberId, byte[], Task> change)
 {
-    private readonly ReconfigurationChecks _checks = new(member, data.Members);
-    private readonly Witnesses _witnesses = new(member, data, requests);
-    private readonly PeerQuestions _questions = new(member.Environment);
+    private readonly ReconfigurationChecks _checks = new(member, transport, data.Members);
 
     /// <exception cref="RefusalException">
     /// With <see cref="EtcdErrors.MemberNotFound"/> if an operator has removed the member, and with <see cref="StatusCode.AlreadyExists"/> if another
@@ -85,7 +95,7 @@ internal sealed class ReplacementSponsor(LocalMember member, MemberData data, Me
         await RequireConfirmedDataAsync(old);
         ClusterView cluster = data.Members.Current;
         ulong id = Succession.After(old.Id).First(next => !cluster.WasRemoved(next) && cluster.Find(next) is null);
-        if (!await LeaveRequest.TakeAsync(member, requests, old))
+        if (!await LeaveRequest.TakeAsync(healing.Leaves, requests.Proposals, old))
             throw PeerErrors.OtherMemberHeals.ToException();
 
         // The comparison may have taken long, and the removal cannot be undone.
@@ -118,7 +128,7 @@ internal sealed class ReplacementSponsor(LocalMember member, MemberData data, Me
     {
         if (lost.Process == 0)
             return;
-        (PeerStanding? there, Exception? failure) = await _questions.FirstAsync(
+        (PeerStanding? there, Exception? failure) = await questions.FirstAsync(
             place.PeerUrls, member.Options.RequestTimeout, static (client, url, token) => client.GetStandingAsync(url, null, token), null, cancellation);
         if (there is null)
             throw PeerErrors.AskerUnreachable(failure?.Message).ToException();
@@ -129,7 +139,7 @@ internal sealed class ReplacementSponsor(LocalMember member, MemberData data, Me
     /// <summary>Any removal ends the permit of an unfinished replacement. That one goes first, as long as its member still asks.</summary>
     private void RequireNoOtherReplacement()
     {
-        HealingPeers peers = member.Healing.Peers;
+        HealingPeers peers = healing.Peers;
         bool mayStillAsk = !peers.IsComplete || peers.All.Any(peer => data.Members.Current.Members.All(listed => listed.Name != peer.Name));
         if (data.Members.Awaited is not null && mayStillAsk)
             throw PeerErrors.OtherReplacementRuns.ToException();
@@ -138,7 +148,7 @@ internal sealed class ReplacementSponsor(LocalMember member, MemberData data, Me
     /// <summary>The new member gets a copy of one of the others' databases, and the old data is set aside. So the others must agree first.</summary>
     private async Task RequireConfirmedDataAsync(ClusterMember old)
     {
-        Testimony testimony = await _witnesses.HearAsync(await OwnHashAsync());
+        Testimony testimony = await witnesses.HearAsync(await OwnHashAsync());
         testimony = testimony with { Others = [.. testimony.Others.Select(other => other.Member.Id == old.Id ? other with { LacksDatabase = true } : other)] };
         switch (testimony.Confirms(member.MemberId))
         {
@@ -153,11 +163,11 @@ internal sealed class ReplacementSponsor(LocalMember member, MemberData data, Me
     {
         try
         {
-            return member.Healing.Damage is null ? await _witnesses.OwnHashAsync() : throw PeerErrors.SponsorDamaged.ToException();
+            return healing.Damage is null ? await witnesses.OwnHashAsync() : throw PeerErrors.SponsorDamaged.ToException();
         }
         catch (CorruptionException damage)
         {
-            member.Healing.ReportDamage(damage.Message);
+            healing.ReportDamage(damage.Message);
             throw PeerErrors.SponsorFoundDamage(damage.Message).ToException();
         }
     }

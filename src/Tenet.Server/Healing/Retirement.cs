@@ -1,3 +1,4 @@
+using Tenet.Foundation.Files;
 using Tenet.Server.Apply;
 using Tenet.Server.Messages;
 using Tenet.Server.Peers;
@@ -6,7 +7,14 @@ using Tenet.State.Members;
 namespace Tenet.Server.Healing;
 
 /// <summary>Ends the use of an ID that has lost entries or was removed. It leaves a report if the next start may ask for a new one.</summary>
-internal sealed class Retirement(LocalMember member, MemberData data, HealingProgress progress) : IHealingTask
+internal sealed class Retirement(
+    LocalMember member,
+    EngineState state,
+    HealingStatus healing,
+    IFileSystem files,
+    PeerQuestions questions,
+    MemberData data,
+    HealingProgress progress) : IHealingTask
 {
     /// <summary>A leader steps down after one whole election timeout without a majority, which is within two.</summary>
     private const int SilentElections = 3;
@@ -16,18 +24,18 @@ internal sealed class Retirement(LocalMember member, MemberData data, HealingPro
 
     private long? _firstAskedAt;
 
-    public bool IsNeeded => member.Healing.Loss is not null || member.Healing.IsRemoved;
+    public bool IsNeeded => healing.Loss is not null || healing.IsRemoved;
 
     public HealingState? FirstState => null;
 
     public Backoff Pace { get; } = new(member.Clock, member.Options.HeartbeatInterval, member.Options.ElectionTimeout);
 
     /// <summary>True if this ID has done nothing on this disk, which may be a directory under a mount point.</summary>
-    private bool IsBlank => member.State.Term <= 1;
+    private bool IsBlank => state.Term <= 1;
 
     public async Task RunAsync()
     {
-        if (member.Healing.Loss is { } loss)
+        if (healing.Loss is { } loss)
             throw loss.MayBeOneOfTwo ? await OutwaitLeaderAsync(loss) : Lost(loss);
         DamageReport report = progress.Report(Succession.WasReplaced) with { ShortUpTo = ulong.MaxValue, IsEmpty = IsBlank };
         _firstAskedAt ??= member.Clock.GetTimestamp();
@@ -41,7 +49,7 @@ internal sealed class Retirement(LocalMember member, MemberData data, HealingPro
     private Task<PeerSurvey> SurveyAsync(DamageReport report)
     {
         SurveyQuestion question = new(report.PeerUrls.Union(PeerSurvey.ConfiguredUrls(member.Options)), member.ClusterId, HealingState.Healthy, member.Options.BootstrapTimeout);
-        return PeerSurvey.TakeAsync(member.Options, member.Environment, question, member.StoppingToken);
+        return PeerSurvey.TakeAsync(member.Options, questions, question, member.StoppingToken);
     }
 
     /// <summary>
@@ -67,7 +75,7 @@ internal sealed class Retirement(LocalMember member, MemberData data, HealingPro
 
     /// <summary>An operator has added a member at this one's URLs, and this one has no data that could be meant instead.</summary>
     private bool HasPlaceAtOwnUrls(PeerSurvey survey) => survey.Listed.Any(listed =>
-        listed.Id != member.MemberId && PeerSurvey.IsAtOwnUrls(listed, member.Options) && (IsBlank || (member.Healing.Damage is not null && listed.Name.Length == 0)));
+        listed.Id != member.MemberId && PeerSurvey.IsAtOwnUrls(listed, member.Options) && (IsBlank || (healing.Damage is not null && listed.Name.Length == 0)));
 
     private Exception Lost(LossEvidence loss)
     {
@@ -85,7 +93,7 @@ internal sealed class Retirement(LocalMember member, MemberData data, HealingPro
     private HealingRestartException Restart(DamageReport report)
     {
         report = report with { FoundAt = report.SeenAt, State = report.IsEmpty ? HealingState.WaitingForDisk : HealingState.WaitingForReplacement };
-        member.Healing.ChangeFiles(() => report.Write(member.Environment.Files, member.Options.DataDirectory));
+        healing.ChangeFiles(() => report.Write(files, member.Options.DataDirectory));
         return new HealingRestartException(report.Damage);
     }
 }

@@ -1,4 +1,5 @@
 using Tenet.Foundation;
+using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Server.Loops;
 using Tenet.Server.Messages;
@@ -11,9 +12,12 @@ namespace Tenet.Server.Healing;
 /// before somebody needs the data, and before other members' copies are damaged too.
 /// </summary>
 /// <param name="member">The member.</param>
+/// <param name="healing">What is wrong with its data.</param>
+/// <param name="files">Its disk.</param>
+/// <param name="restoreAdvice">Tells an operator how to restore a backup.</param>
 /// <param name="backend">Its database.</param>
 /// <param name="hasOthers">Returns true if other members have a copy. Otherwise early news is of little use, and one pass a day is enough.</param>
-internal sealed class ScrubLoop(LocalMember member, Backend backend, Func<bool> hasOthers) : ITurn
+internal sealed class ScrubLoop(LocalMember member, HealingStatus healing, IFileSystem files, string restoreAdvice, Backend backend, Func<bool> hasOthers) : ITurn
 {
     /// <summary>The number of bytes that are read at once. With the rest in between, that is 10 MB a second at most.</summary>
     private const long StepBytes = 1 << 20;
@@ -32,7 +36,7 @@ internal sealed class ScrubLoop(LocalMember member, Backend backend, Func<bool> 
 
     public string Name => "scrub";
 
-    public long WakeAt => member.Healing.Damage is null ? _lastStepAt + _clock.TimestampsOf(_offset > 0 ? Rest : Pause) : long.MaxValue;
+    public long WakeAt => healing.Damage is null ? _lastStepAt + _clock.TimestampsOf(_offset > 0 ? Rest : Pause) : long.MaxValue;
 
     private TimeSpan Pause =>
         member.Options.SelfHeal && hasOthers() ? TimeSpan.FromTicks(Math.Min(PausePerStep.Ticks * (1 + backend.Size / StepBytes), PauseMax.Ticks)) : PauseMax;
@@ -61,18 +65,18 @@ internal sealed class ScrubLoop(LocalMember member, Backend backend, Func<bool> 
     private void Report(CorruptionException damage)
     {
         if (member.Options.SelfHeal)
-            member.Healing.ReportDamage(damage.Message);
+            healing.ReportDamage(damage.Message);
         else
-            member.Log.Error($"a part of the database is damaged, and reads of it fail; {DamageReport.AdviceFor(member.Environment)}", new LogField("damage", damage.Message));
+            member.Log.Error($"a part of the database is damaged, and reads of it fail; {restoreAdvice}", new LogField("damage", damage.Message));
     }
 
     private void ReadFile()
     {
         // The member would go on with the open file, and lose it when it stops.
-        if (!member.Environment.Files.FileExists(backend.Path))
+        if (!files.FileExists(backend.Path))
             throw new CorruptionException(backend.Path, 0, "the database", "that the file is missing");
         long size = backend.Size;
-        DiskReading.Part(member.Environment.Files, backend.Path, _offset, Math.Min(_offset + StepBytes, size));
+        DiskReading.Part(files, backend.Path, _offset, Math.Min(_offset + StepBytes, size));
         _offset += StepBytes;
         if (_offset >= size)
             _bucket = default(Bucket);

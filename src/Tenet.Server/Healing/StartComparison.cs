@@ -2,7 +2,6 @@ using Tenet.Foundation;
 using Tenet.Server.Apply;
 using Tenet.Server.Messages;
 using Tenet.Server.Peers;
-using Tenet.Server.Requests;
 using Tenet.Server.Startup;
 using Tenet.Server.Tasks;
 using Tenet.State.Mvcc;
@@ -13,14 +12,14 @@ namespace Tenet.Server.Healing;
 /// Acts on the <see cref="InitialHashCheck"/> of a member that restarts. A member that is proven wrong starts all the same, to vote and to get a new
 /// database, but does not serve.
 /// </summary>
-internal sealed class StartComparison(LocalMember member, MemberData data, MemberRequests requests)
+internal sealed class StartComparison(LocalMember member, HealingStatus healing, PeerQuestions questions, Witnesses witnesses, MemberData data)
 {
-    private readonly InitialHashCheck _check = new(member, data);
+    private readonly InitialHashCheck _check = new(member, questions, data);
 
     /// <exception cref="MemberStartException">The data differs, and nothing proves which side is wrong.</exception>
     public async Task RunAsync()
     {
-        if (!_check.IsDue || !member.Healing.HasDatabase)
+        if (!_check.IsDue || !healing.HasDatabase)
             return;
         if (!member.Options.SelfHeal)
         {
@@ -41,7 +40,6 @@ internal sealed class StartComparison(LocalMember member, MemberData data, Membe
 
     private async Task CompareAsync()
     {
-        Witnesses witnesses = new(member, data, requests);
         Task<PeerSurvey> surveying = witnesses.SurveyAsync(witnesses.Others);
         (HashKvResult own, IReadOnlyList<HashAnswer> answers) = await _check.AskAsync();
         PeerSurvey survey = await surveying;
@@ -56,7 +54,7 @@ internal sealed class StartComparison(LocalMember member, MemberData data, Membe
     /// <summary>Raft cannot tell two histories apart whose entries have the same terms, and would overwrite one with the other.</summary>
     private void RequireSameHistory(PeerSurvey survey, Testimony testimony)
     {
-        Lineage own = member.Healing.Lineage;
+        Lineage own = healing.Lineage;
         bool seesOnlyOtherNumbers = OtherHistory.IsIn(survey, own) && survey.Standings.Any(static peer => peer.History != 0);
         if (!seesOnlyOtherNumbers && !OtherHistory.HasMajority(survey, own, data.Members.Current.Members))
             return;
@@ -67,12 +65,12 @@ internal sealed class StartComparison(LocalMember member, MemberData data, Membe
             throw new MemberStartException(OtherHistory.Advice(member.Options));
 
         // The content is the same, so only the number is out of date.
-        member.Healing.ChangeLineage(static _ => Lineage.Unknown);
+        healing.ChangeLineage(static _ => Lineage.Unknown);
     }
 
     private void StopServing(string damage)
     {
-        member.Healing.Serves = false;
-        member.Healing.ReportDamage(damage);
+        healing.Serves = false;
+        healing.ReportDamage(damage);
     }
 }

@@ -4,13 +4,22 @@ using Tenet.Server.Messages;
 using Tenet.Server.Peers;
 using Tenet.Server.Requests;
 using Tenet.Server.Tasks;
+using Tenet.Server.Threads;
 using Tenet.State.Members;
 using Tenet.State.Mvcc;
 
 namespace Tenet.Server.Healing;
 
 /// <summary>Asks the other members of a running member for their standings and their hashes.</summary>
-internal sealed class Witnesses(LocalMember member, MemberData data, MemberRequests requests)
+internal sealed class Witnesses(
+    LocalMember member,
+    EngineState state,
+    HealingStatus healing,
+    IPeerTransport peers,
+    PeerQuestions questions,
+    Completions completions,
+    MemberData data,
+    MemberRequests requests)
 {
     /// <summary>The time that a peer gets to hash its whole database.</summary>
     public static readonly TimeSpan HashTimeout = TimeSpan.FromMinutes(2);
@@ -18,13 +27,13 @@ internal sealed class Witnesses(LocalMember member, MemberData data, MemberReque
     /// <summary>How often a peer is asked that has not reached the revision yet.</summary>
     private const int AttemptsMax = 5;
 
-    private readonly PeerHashes _hashes = new(member, data.Members);
+    private readonly PeerHashes _hashes = new(member, questions, data.Members);
 
     public IReadOnlyList<ClusterMember> Others => [.. data.Members.Current.Members.Where(other => other.Id != member.MemberId)];
 
     public bool HasOthers => data.Members.Current.Members.Count > 1;
 
-    public bool IsConnected(ClusterMember other) => member.Environment.Peers.ConnectedSince(other.Id) is not null;
+    public bool IsConnected(ClusterMember other) => peers.ConnectedSince(other.Id) is not null;
 
     /// <summary>Asks the connected members for their standings, and tells them this member's state.</summary>
     public Task<PeerSurvey> SurveyAsync() => SurveyAsync(Others.Where(IsConnected));
@@ -32,11 +41,11 @@ internal sealed class Witnesses(LocalMember member, MemberData data, MemberReque
     /// <summary>Asks these members for their standings, and tells them this member's state.</summary>
     public Task<PeerSurvey> SurveyAsync(IEnumerable<ClusterMember> others)
     {
-        SurveyQuestion question = new(others.SelectMany(static other => other.PeerUrls), member.ClusterId, member.Healing.Step.State, 2 * member.Options.ElectionTimeout)
+        SurveyQuestion question = new(others.SelectMany(static other => other.PeerUrls), member.ClusterId, healing.Step.State, 2 * member.Options.ElectionTimeout)
         {
             FollowsLists = false,
         };
-        return PeerSurvey.TakeAsync(member.Options, member.Environment, question, member.StoppingToken);
+        return PeerSurvey.TakeAsync(member.Options, questions, question, member.StoppingToken);
     }
 
     /// <summary>Hashes this member's whole history.</summary>
@@ -59,12 +68,12 @@ internal sealed class Witnesses(LocalMember member, MemberData data, MemberReque
     {
         uint? HashOf(ClusterMember other) => answers.FirstOrDefault(answer => answer.Member.Id == other.Id && HashVerdict.IsComparable(hash, answer))?.Hash!.Hash;
         Witness[] others = [.. Others.Select(other => new Witness(other, survey.Of(other), HashOf(other), LacksDatabase(other, survey)))];
-        return new Testimony(hash.Hash, others, member.Healing.Lineage.SharedHistory);
+        return new Testimony(hash.Hash, others, healing.Lineage.SharedHistory);
     }
 
     /// <summary>True if a member is known to have no sound database: it says so, or it has never started.</summary>
     public bool LacksDatabase(ClusterMember other, PeerSurvey survey) => survey.Of(other) is { IsDamaged: true } || other.Name.Length == 0
-        || member.Healing.Peers.All.Any(peer => peer.Name == other.Name && peer.State.IsLost());
+        || healing.Peers.All.Any(peer => peer.Name == other.Name && peer.State.IsLost());
 
     private async Task<HashAnswer> AskAsync(ClusterMember other, HashKvResult hash)
     {
@@ -81,15 +90,15 @@ internal sealed class Witnesses(LocalMember member, MemberData data, MemberReque
     private async Task<HashAnswer> AskWhileConnectedAsync(ClusterMember other, HashKvResult hash)
     {
         using var asking = CancellationTokenSource.CreateLinkedTokenSource(member.StoppingToken);
-        long? connectedSince = member.Environment.Peers.ConnectedSince(other.Id);
+        long? connectedSince = peers.ConnectedSince(other.Id);
         Task<HashAnswer> answer = _hashes.AskAsync(other, hash, HashTimeout, asking.Token);
-        while (!answer.IsCompleted && IsSameConnection(member.Environment.Peers.ConnectedSince(other.Id), connectedSince))
+        while (!answer.IsCompleted && IsSameConnection(peers.ConnectedSince(other.Id), connectedSince))
             await ((Task)answer).WaitAsync(member.Options.ElectionTimeout, member.Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         bool isAnswered = answer.IsCompleted;
-        await member.Environment.CancelAsync(asking);
+        await completions.CancelAsync(asking);
         return isAnswered ? await answer : new HashAnswer(other, null, null);
     }
 
     private bool IsSameConnection(long? now, long? before) =>
-        !member.State.Stopping && now is { } since && before is { } earlier && member.Clock.GetElapsedTime(earlier, since) < member.Options.ElectionTimeout;
+        !state.Stopping && now is { } since && before is { } earlier && member.Clock.GetElapsedTime(earlier, since) < member.Options.ElectionTimeout;
 }

@@ -1,9 +1,10 @@
 using Tenet.Protocol.Errors;
+using Tenet.Server.Threads;
 
 namespace Tenet.Server.Messages;
 
 /// <summary>Callers that wait until an entry has been applied.</summary>
-internal sealed class AppliedIndexWaits(LocalMember member)
+internal sealed class AppliedIndexWaits(TimeProvider clock, EngineState state, Completions completions)
 {
     private readonly Lock _lock = new();
     private readonly List<(ulong Index, TaskCompletionSource Waiter)> _waits = [];
@@ -11,9 +12,9 @@ internal sealed class AppliedIndexWaits(LocalMember member)
 
     public Task WaitAsync(ulong index)
     {
-        if (member.State.AppliedIndex >= index)
+        if (state.AppliedIndex >= index)
             return Task.CompletedTask;
-        TaskCompletionSource waiter = member.Environment.NewCompletion();
+        TaskCompletionSource waiter = completions.New();
         lock (_lock)
         {
             _waits.Add((index, waiter));
@@ -22,7 +23,7 @@ internal sealed class AppliedIndexWaits(LocalMember member)
 
         // The apply loop may have passed the index before it could see the waiter.
         Interlocked.MemoryBarrier();
-        Reached(member.State.AppliedIndex);
+        Reached(state.AppliedIndex);
         return waiter.Task;
     }
 
@@ -30,12 +31,12 @@ internal sealed class AppliedIndexWaits(LocalMember member)
     /// <returns>A refusal if it takes too long.</returns>
     public async ValueTask<EtcdError?> WaitCommittedAsync(CancellationToken cancellation)
     {
-        ulong committed = member.State.CommittedIndex;
-        if (member.State.AppliedIndex >= committed)
+        ulong committed = state.CommittedIndex;
+        if (state.AppliedIndex >= committed)
             return null;
         try
         {
-            await WaitAsync(committed).WaitAsync(TimeSpan.FromSeconds(1), member.Clock, cancellation);
+            await WaitAsync(committed).WaitAsync(TimeSpan.FromSeconds(1), clock, cancellation);
             return null;
         }
         catch (TimeoutException)

@@ -4,17 +4,18 @@ using Tenet.Foundation;
 namespace Tenet.Server.Messages;
 
 /// <summary>Notes ten times a second how far the member has applied, so that an archive can tell which state was current at a time.</summary>
-/// <param name="member">The member.</param>
+/// <param name="options">The member's options.</param>
+/// <param name="clock">The member's clock.</param>
+/// <param name="state">What its loops publish.</param>
 /// <param name="countMax">
 /// The default covers an hour of constant writes. If the archive is unavailable for longer, every second mark is dropped each time the limit is reached.
 /// </param>
-internal sealed class AppliedMarks(LocalMember member, int countMax = 36_000)
+internal sealed class AppliedMarks(MemberOptions options, TimeProvider clock, EngineState state, int countMax = 36_000)
 {
     private const ulong CatchUpEntries = 500;
 
-    private readonly TimeProvider _clock = member.Clock;
-    private readonly long _interval = member.Clock.TimestampsOf(TimeSpan.FromMilliseconds(100));
-    private readonly long _catchUpTime = member.Clock.TimestampsOf(2 * member.Options.ElectionTimeout);
+    private readonly long _interval = clock.TimestampsOf(TimeSpan.FromMilliseconds(100));
+    private readonly long _catchUpTime = clock.TimestampsOf(2 * options.ElectionTimeout);
     private readonly List<ArchiveMark> _marks = [];
     private readonly Lock _lock = new();
     private ArchiveMark _latest;
@@ -38,14 +39,14 @@ internal sealed class AppliedMarks(LocalMember member, int countMax = 36_000)
     /// <summary>After entries have been applied. Apply loop.</summary>
     public void Applied(ulong index, ulong term, long revision, long compactRevision)
     {
-        long now = _clock.GetTimestamp();
-        ArchivePoint point = new(index, revision, _clock.GetUtcNow());
+        long now = clock.GetTimestamp();
+        ArchivePoint point = new(index, revision, clock.GetUtcNow());
         lock (_lock)
         {
             ArchiveMark previous = _latest;
             if (index <= previous.Point.Index)
                 return;
-            bool hasJumped = (point.Time - previous.Point.Time - _clock.GetElapsedTime(_latestAt, now)).Duration() > TimeSearch.Skew;
+            bool hasJumped = (point.Time - previous.Point.Time - clock.GetElapsedTime(_latestAt, now)).Duration() > TimeSearch.Skew;
             _latest = new ArchiveMark(point, IsTimed: !IsLate(previous.Point.Index, term, now) && !hasJumped);
             (_latestAt, _term, _compactRevision) = (now, term, compactRevision);
             if (previous.Point.Index == 0 || (now < _nextAt && previous.IsTimed == _latest.IsTimed))
@@ -85,7 +86,6 @@ internal sealed class AppliedMarks(LocalMember member, int countMax = 36_000)
     /// </summary>
     private bool IsLate(ulong after, ulong term, long now)
     {
-        EngineState state = member.State;
         _committedAtStart ??= state.CommittedIndex;
 
         // A follower that catches up gets one large batch after another.

@@ -1,10 +1,11 @@
 using System.Diagnostics.CodeAnalysis;
+using Tenet.Server.Threads;
 
 namespace Tenet.Server.Messages;
 
 /// <summary>Ends waits for a leader when the member learns of the next one.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "A source without a timer or a wait handle holds no resources.")]
-internal sealed class LeaderChanges(MemberEnvironment environment)
+internal sealed class LeaderChanges(Completions completions)
 {
     private CancellationTokenSource _next = new();
 
@@ -12,5 +13,5 @@ internal sealed class LeaderChanges(MemberEnvironment environment)
     public CancellationToken Next => Volatile.Read(ref _next).Token;
 
     /// <summary>Called on the consensus loop, after it has published the new leader. The callers continue on the thread pool.</summary>
-    public void Announce() => _ = environment.CancelAsync(Interlocked.Exchange(ref _next, new CancellationTokenSource()));
+    public void Announce() => _ = completions.CancelAsync(Interlocked.Exchange(ref _next, new CancellationTokenSource()));
 }

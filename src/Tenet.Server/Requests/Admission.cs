@@ -94,11 +94,11 @@ internal sealed class Admission(LocalMember member, Quota quota, StateMemory mem
     /// Refuses while the member is too far behind with applying. With priority requests on, revocations may go on for longer: they free
     /// memory.
     /// </summary>
-    public static EtcdError? CheckLoad(LocalMember member, InternalRaftRequest request)
+    public static EtcdError? CheckLoad(MemberOptions options, EngineState state, InternalRaftRequest request)
     {
-        ulong lagMax = member.Options.PriorityRequests && request.LeaseRevoke is not null ? 2 * ApplyLagMax : ApplyLagMax;
-        bool isBehind = member.State.CommittedIndex > member.State.AppliedIndex + lagMax;
-        return isBehind || (member.State.IsLogCrowded && request.CalculateSize() > SmallEntryBytes) ? EtcdErrors.TooManyRequests : null;
+        ulong lagMax = options.PriorityRequests && request.LeaseRevoke is not null ? 2 * ApplyLagMax : ApplyLagMax;
+        bool isBehind = state.CommittedIndex > state.AppliedIndex + lagMax;
+        return isBehind || (state.IsLogCrowded && request.CalculateSize() > SmallEntryBytes) ? EtcdErrors.TooManyRequests : null;
     }
 
     /// <summary>What a crowded log takes of the requests that a follower has forwarded together; null for nothing.</summary>

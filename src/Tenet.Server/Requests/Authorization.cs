@@ -14,7 +14,7 @@ namespace Tenet.Server.Requests;
 /// Authentication and authorization of callers (docs/spec/api.md, 2.7). While authentication is off, its only cost is reading <see cref="IsOn"/>.
 /// </summary>
 internal sealed class Authorization(
-    LocalMember member, AuthStore store, Lessor leases, TokenIssuer tokens, LinearizableReads reads, AppliedIndexWaits applied)
+    LocalMember member, EngineState state, AuthStore store, Lessor leases, TokenIssuer tokens, LinearizableReads reads, AppliedIndexWaits applied)
 {
     /// <summary>Callers that may wait until the login of their token has been applied here.</summary>
     private const int WaitingMax = 1_024;
@@ -153,7 +153,7 @@ internal sealed class Authorization(
     /// </summary>
     private async ValueTask<bool> IsLoginAppliedAsync(ulong index, CancellationToken cancellation)
     {
-        if (index <= member.State.AppliedIndex)
+        if (index <= state.AppliedIndex)
             return true;
         if (Interlocked.Increment(ref _waiting) > WaitingMax)
         {

@@ -10,7 +10,7 @@ namespace Tenet.Server.Requests;
 /// One call that only the leader can answer. It runs here or at the leader, until there is an answer or the request timeout has passed. A leader
 /// that has been replaced may never answer, so its successor is asked at once. Only for calls that are safe to repeat.
 /// </summary>
-internal sealed class LeaderCall<T>(LocalMember member, Leadership leadership)
+internal sealed class LeaderCall<T>(LocalMember member, EngineState state, LeaderChanges leaderChanges, IPeerTransport peers, Leadership leadership)
     where T : class
 {
     /// <summary>Between two tries to reach the leader.</summary>
@@ -40,7 +40,7 @@ internal sealed class LeaderCall<T>(LocalMember member, Leadership leadership)
         {
             while (true)
             {
-                T? answer = member.State.IsLeader ? await Here(deadline.Token) : await ForwardAsync(deadline.Token);
+                T? answer = state.IsLeader ? await Here(deadline.Token) : await ForwardAsync(deadline.Token);
                 if (answer is not null)
                     return answer;
                 await Task.Delay(RetryInterval, member.Clock, deadline.Token);
@@ -54,7 +54,7 @@ internal sealed class LeaderCall<T>(LocalMember member, Leadership leadership)
 
     private async ValueTask<T?> ForwardAsync(CancellationToken cancellation)
     {
-        CancellationToken replaced = member.LeaderChanges.Next;
+        CancellationToken replaced = leaderChanges.Next;
         ClusterMember leader = await leadership.WaitLeaderAsync(cancellation);
         if (leader.Id == member.MemberId || replaced.IsCancellationRequested)
             return null;
@@ -63,7 +63,7 @@ internal sealed class LeaderCall<T>(LocalMember member, Leadership leadership)
         {
             try
             {
-                return await There(member.Environment.Peers.Client, url, wanted.Token);
+                return await There(peers.Client, url, wanted.Token);
             }
             catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
             {

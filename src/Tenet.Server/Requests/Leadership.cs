@@ -3,6 +3,8 @@ using Tenet.Foundation.Logging;
 using Tenet.Protocol.Errors;
 using Tenet.Raft;
 using Tenet.Server.Messages;
+using Tenet.Server.Peers;
+using Tenet.Server.Threads;
 using Tenet.State.Members;
 
 namespace Tenet.Server.Requests;
@@ -10,7 +12,7 @@ namespace Tenet.Server.Requests;
 /// <summary>
 /// Finds the leader, and transfers leadership on request or when this member stops (docs/spec/consensus.md, 3.7).
 /// </summary>
-internal sealed class Leadership(LocalMember member, MemberStore members, ConsensusInbox consensus)
+internal sealed class Leadership(LocalMember member, EngineState state, IPeerTransport peers, Completions completions, MemberStore members, ConsensusInbox consensus)
 {
     /// <summary>Makes another voter the leader, as leader.</summary>
     /// <returns>Null once this member sees the target as leader; otherwise etcd's error.</returns>
@@ -20,7 +22,7 @@ internal sealed class Leadership(LocalMember member, MemberStore members, Consen
     {
         if (members.Current.Find(to) is not { IsLearner: false })
             return EtcdErrors.BadLeaderTransferee;
-        if (!member.State.IsLeader)
+        if (!state.IsLeader)
             return EtcdErrors.NotLeader;
         long startedAt = member.Clock.GetTimestamp();
         long deadline = startedAt + member.Clock.TimestampsOf(member.Options.RequestTimeout);
@@ -29,9 +31,9 @@ internal sealed class Leadership(LocalMember member, MemberStore members, Consen
             member.IdField,
             new LogField("current-leader-member-id", member.MemberId),
             new LogField("transferee-member-id", to));
-        LeaderTransferRequest request = new(to, deadline, member.Environment.Continuations, cancellation) { NeedsConnection = needsConnection };
+        LeaderTransferRequest request = new(to, deadline, completions.Options, cancellation) { NeedsConnection = needsConnection };
         consensus.Transfers.TryPost(request);
-        if (member.State.Stopping)
+        if (state.Stopping)
             request.TrySetResult(EtcdErrors.Stopped);
         if (await request.Task is { } refusal)
             return refusal;
@@ -50,12 +52,12 @@ internal sealed class Leadership(LocalMember member, MemberStore members, Consen
     /// </summary>
     public async Task LeaveAsync()
     {
-        if (!member.State.IsLeader)
+        if (!state.IsLeader)
         {
             member.Log.Info(
                 "skipped leadership transfer; local server is not leader",
                 member.IdField,
-                new LogField("current-leader-member-id", member.State.Lead));
+                new LogField("current-leader-member-id", state.Lead));
             return;
         }
 
@@ -65,7 +67,7 @@ internal sealed class Leadership(LocalMember member, MemberStore members, Consen
             member.Log.Info(
                 "skipped leadership transfer for single voting member cluster",
                 member.IdField,
-                new LogField("current-leader-member-id", member.State.Lead));
+                new LogField("current-leader-member-id", state.Lead));
             return;
         }
 
@@ -75,7 +77,7 @@ internal sealed class Leadership(LocalMember member, MemberStore members, Consen
     }
 
     /// <summary>A leader that has not ticked for three heartbeats may have been replaced without knowing (docs/spec/consensus.md, 3.3).</summary>
-    public bool IsDoubtful => member.Clock.GetElapsedTime(member.State.LastTickAt) > 3 * member.Options.HeartbeatInterval;
+    public bool IsDoubtful => member.Clock.GetElapsedTime(state.LastTickAt) > 3 * member.Options.HeartbeatInterval;
 
     /// <summary>The leader, as soon as there is one that the membership knows.</summary>
     /// <exception cref="RefusalException">There is none until <paramref name="timeout"/> fires.</exception>
@@ -83,7 +85,7 @@ internal sealed class Leadership(LocalMember member, MemberStore members, Consen
     {
         while (true)
         {
-            if (members.Current.Find(member.State.Lead) is { PeerUrls.Count: > 0 } leader)
+            if (members.Current.Find(state.Lead) is { PeerUrls.Count: > 0 } leader)
                 return leader;
             try
             {
@@ -91,7 +93,7 @@ internal sealed class Leadership(LocalMember member, MemberStore members, Consen
             }
             catch (OperationCanceledException)
             {
-                throw (member.State.Stopping ? EtcdErrors.Stopped : EtcdErrors.NoLeader).ToException();
+                throw (state.Stopping ? EtcdErrors.Stopped : EtcdErrors.NoLeader).ToException();
             }
         }
     }
@@ -99,7 +101,7 @@ internal sealed class Leadership(LocalMember member, MemberStore members, Consen
     /// <summary>Gets Raft's status.</summary>
     public Task<RaftStatus> RaftStatusAsync(CancellationToken cancellation)
     {
-        TaskCompletionSource<RaftStatus> demand = member.Environment.NewCompletion<RaftStatus>();
+        TaskCompletionSource<RaftStatus> demand = completions.New<RaftStatus>();
         consensus.StatusDemands.TryPost(demand);
         return demand.Task.WaitAsync(cancellation);
     }
@@ -110,7 +112,7 @@ internal sealed class Leadership(LocalMember member, MemberStore members, Consen
         long best = long.MaxValue;
         foreach (ulong voter in view.Voters)
         {
-            if (voter == member.MemberId || member.Environment.Peers.ConnectedSince(voter) is not { } since || since >= best)
+            if (voter == member.MemberId || peers.ConnectedSince(voter) is not { } since || since >= best)
                 continue;
             best = since;
             longest = new(voter);

@@ -3,6 +3,7 @@ using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Errors;
 using Tenet.Server.Messages;
+using Tenet.Server.Threads;
 
 namespace Tenet.Server.Requests;
 
@@ -11,7 +12,7 @@ namespace Tenet.Server.Requests;
 /// each read runs on its own thread. A member that leads alone needs no round (<see cref="EngineState.LeadsAlone"/>).
 /// </summary>
 /// <remarks><see cref="WaitAsync"/> is for any thread; all other members belong to the consensus loop.</remarks>
-internal sealed class LinearizableReads(LocalMember member, RequestIdGenerator ids, ConsensusInbox consensus)
+internal sealed class LinearizableReads(LocalMember member, EngineState state, Completions completions, RequestIdGenerator ids, ConsensusInbox consensus)
 {
     /// <summary>While this many rounds wait for the apply loop, new reads share one round that starts later.</summary>
     private const int WaitingRoundsMax = 1_024;
@@ -22,14 +23,14 @@ internal sealed class LinearizableReads(LocalMember member, RequestIdGenerator i
     private readonly Lock _lock = new();
     private readonly List<ulong> _asked = [];
     private readonly List<ReadRound> _waitingForApply = [];
-    private ReadRound _next = new(member.Environment.Continuations);
+    private ReadRound _next = new(completions.Options);
     private ReadRound? _current;
     private long _askedAt;
 
     /// <summary>Completes when a read from the local store is linearizable.</summary>
     /// <exception cref="RefusalException">The request timed out, or the member stops.</exception>
     /// <exception cref="OperationCanceledException">The caller gave up.</exception>
-    public ValueTask WaitAsync(CancellationToken cancellation) => member.State.LeadsAlone && !member.State.Stopping ? default : JoinAsync(cancellation);
+    public ValueTask WaitAsync(CancellationToken cancellation) => state.LeadsAlone && !state.Stopping ? default : JoinAsync(cancellation);
 
     /// <summary>Starts a round if somebody waits and none is under way; asks again if one has had no answer for too long.</summary>
     /// <param name="now">A timestamp.</param>
@@ -73,7 +74,7 @@ internal sealed class LinearizableReads(LocalMember member, RequestIdGenerator i
             return;
         round.Index = index;
         _current = null;
-        if (index <= member.State.AppliedIndex)
+        if (index <= state.AppliedIndex)
             round.SetResult(null);
         else
             _waitingForApply.Add(round);
@@ -124,7 +125,7 @@ internal sealed class LinearizableReads(LocalMember member, RequestIdGenerator i
         }
 
         // If the member has begun to stop, the consensus loop may never complete this round.
-        if (member.State.Stopping)
+        if (state.Stopping)
             throw EtcdErrors.Stopped.ToException();
         consensus.Wake();
         if (await round.Task.WaitAsync(cancellation) is { } refusal)
@@ -138,7 +139,7 @@ internal sealed class LinearizableReads(LocalMember member, RequestIdGenerator i
             if (!_next.Wanted)
                 return false;
             _current = _next;
-            _next = new ReadRound(member.Environment.Continuations);
+            _next = new ReadRound(completions.Options);
         }
 
         _current.StartedAt = now;

@@ -18,25 +18,35 @@ namespace Tenet.Server.Requests;
 internal sealed class MemberRequests
 {
     private readonly LocalMember _member;
+    private readonly EngineState _state;
 
-    public MemberRequests(LocalMember member, MemberData data, TokenIssuer tokens, Inboxes inboxes)
+    public MemberRequests(
+        LocalMember member,
+        MemberEnvironment environment,
+        EngineState state,
+        Action<string> reportDamage,
+        EtcdError shedReason,
+        MemberData data,
+        TokenIssuer tokens,
+        Inboxes inboxes)
     {
         _member = member;
+        _state = state;
         Ids = new RequestIdGenerator(member.MemberId, member.Clock.GetUtcNow());
         Pending = new PendingRequests();
-        Applied = new AppliedIndexWaits(member);
-        Proposals = new Proposals(member, Ids, data.Auth, Pending, inboxes.Consensus);
+        Applied = new AppliedIndexWaits(member.Clock, state, environment.Completions);
+        Proposals = new Proposals(member, state, shedReason, environment.Completions, Ids, data.Auth, Pending, inboxes.Consensus);
         Admission = new Admission(member, data.Quota, data.Memory, Proposals);
-        Reads = new LinearizableReads(member, Ids, inboxes.Consensus);
-        int threads = member.Environment.CompleteOnPool ? LongReads.DefaultThreads : 0;
-        Scheduler scheduler = member.Environment.Scheduler;
+        Reads = new LinearizableReads(member, state, environment.Completions, Ids, inboxes.Consensus);
+        int threads = environment.CompleteOnPool ? LongReads.DefaultThreads : 0;
+        Scheduler scheduler = environment.Scheduler;
         LongReads = new LongReads("tenet long reads", scheduler.HasThreads ? threads : 1, scheduler);
         WholeReads = new LongReads("tenet hashes", (threads + 1) / 2, scheduler);
-        Stepped = new SteppedReads(member, data.Members, data.Memory, LongReads, data.Store.Limits, scheduler);
-        Access = new Authorization(member, data.Auth, data.Lessor, tokens, Reads, Applied);
-        Commits = new BackendCommits(member.Environment, inboxes.Apply);
-        Leadership = new Leadership(member, data.Members, inboxes.Consensus);
-        Headers = new ResponseHeaders(member, data.Store);
+        Stepped = new SteppedReads(member, state, reportDamage, data.Members, data.Memory, LongReads, data.Store.Limits, scheduler);
+        Access = new Authorization(member, state, data.Auth, data.Lessor, tokens, Reads, Applied);
+        Commits = new BackendCommits(environment.Completions, inboxes.Apply);
+        Leadership = new Leadership(member, state, environment.Peers, environment.Completions, data.Members, inboxes.Consensus);
+        Headers = new ResponseHeaders(member, state, data.Store);
     }
 
     public RequestIdGenerator Ids { get; }
@@ -100,7 +110,7 @@ internal sealed class MemberRequests
         ResultAsync(kind, Submit(request, context, default));
 
     private async ValueTask<PendingRequest> SubmitAdmittedAsync(InternalRaftRequest request, CallContext context) =>
-        Admission.CheckLoad(_member, request) is { } refusal
+        Admission.CheckLoad(_member.Options, _state, request) is { } refusal
             ? throw refusal.ToException()
             : Submit(request, context, await Access.AdmitAsync(request, context));
 

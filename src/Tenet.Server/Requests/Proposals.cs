@@ -4,6 +4,7 @@ using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
 using Tenet.Server.Messages;
 using Tenet.Server.Telemetry;
+using Tenet.Server.Threads;
 using Tenet.State.Apply;
 using Tenet.State.Auth;
 using Tenet.State.Mvcc;
@@ -14,7 +15,15 @@ namespace Tenet.Server.Requests;
 /// Passes requests to the consensus loop for replication (docs/spec/consensus.md, 5.4). Each gets an identifier and a waiter, which the apply loop
 /// completes. The waiter is unregistered on every path, also on failure.
 /// </summary>
-internal sealed class Proposals(LocalMember member, RequestIdGenerator ids, AuthStore auth, PendingRequests pending, ConsensusInbox consensus)
+internal sealed class Proposals(
+    LocalMember member,
+    EngineState state,
+    EtcdError shedReason,
+    Completions completions,
+    RequestIdGenerator ids,
+    AuthStore auth,
+    PendingRequests pending,
+    ConsensusInbox consensus)
 {
     /// <summary>Replicates what the member itself asks for and waits until it has been applied here.</summary>
     /// <returns>The result; refusals are results too. The response belongs to the caller.</returns>
@@ -24,7 +33,7 @@ internal sealed class Proposals(LocalMember member, RequestIdGenerator ids, Auth
     public ValueTask<ApplyOutcome> SubmitChangeAsync(ConfChange change, CallContext? context)
     {
         ulong id = ids.Next();
-        return ResultOf(Post(new PendingRequest(id, null, default, context, member.Clock.GetTimestamp(), member.Environment.CompleteOnPool) { Change = change with { Id = id } }));
+        return ResultOf(Post(new PendingRequest(id, null, default, context, member.Clock.GetTimestamp(), completions.OnPool) { Change = change with { Id = id } }));
     }
 
     /// <summary>Proposes a request.</summary>
@@ -36,7 +45,7 @@ internal sealed class Proposals(LocalMember member, RequestIdGenerator ids, Auth
     public Outcome<PendingRequest> Submit(InternalRaftRequest request, CallContext? context, AuthIdentity who = default, ulong? leaderTerm = null)
     {
         long startedAt = member.Clock.GetTimestamp();
-        if (Admission.CheckLoad(member, request) is { } refusal)
+        if (Admission.CheckLoad(member.Options, state, request) is { } refusal)
             return refusal;
 
         ulong id = ids.Next();
@@ -54,12 +63,12 @@ internal sealed class Proposals(LocalMember member, RequestIdGenerator ids, Auth
         {
             if (Admission.Encode(request, member.Options.MaxRequestBytes) is not { } data)
                 return EtcdErrors.RequestTooLarge;
-            waiter = new(id, request, data, context, startedAt, member.Environment.CompleteOnPool) { LeaderTerm = leaderTerm, Span = RequestSpans.Parent };
+            waiter = new(id, request, data, context, startedAt, completions.OnPool) { LeaderTerm = leaderTerm, Span = RequestSpans.Parent };
         }
         catch (OutOfMemoryException) when (context is not null)
         {
             // A small heap may refuse a large array for a moment. Nothing was proposed, so the caller can try again.
-            return member.Usage.ShedReason;
+            return shedReason;
         }
 
         return Post(waiter);
@@ -73,7 +82,7 @@ internal sealed class Proposals(LocalMember member, RequestIdGenerator ids, Auth
         pending.Add(waiter);
 
         // Stopping is set before the stop sweeps the waiters, so a request that is registered and does not see the flag is swept.
-        if (member.State.Stopping)
+        if (state.Stopping)
             return Withdraw(waiter, EtcdErrors.Stopped);
         if (consensus.Proposals.TryPost(waiter))
             return waiter;

@@ -4,6 +4,7 @@ using Tenet.Protocol.Errors;
 using Tenet.Raft;
 using Tenet.Server.Errors;
 using Tenet.Server.Messages;
+using Tenet.Server.Peers;
 using Tenet.State.Members;
 using ClusterMember = Tenet.State.Members.ClusterMember;
 
@@ -13,7 +14,7 @@ namespace Tenet.Server.Requests;
 /// Refuses membership changes that could cost the cluster its quorum, before they are proposed (docs/spec/consensus.md, 6.5).
 /// All but the check of a learner's progress can be switched off.
 /// </summary>
-internal sealed class ReconfigurationChecks(LocalMember local, MemberStore cluster)
+internal sealed class ReconfigurationChecks(LocalMember local, IPeerTransport peers, MemberStore cluster)
 {
     /// <summary>The time for which a peer must have been connected to count as healthy.</summary>
     private static readonly TimeSpan HealthInterval = TimeSpan.FromSeconds(5);
@@ -53,7 +54,7 @@ internal sealed class ReconfigurationChecks(LocalMember local, MemberStore clust
             throw Refused("rejecting member remove request; not enough healthy members", id, EtcdErrors.MemberNotEnoughStarted);
 
         // A member that is down does not count for the quorum that is connected now.
-        if (id != local.MemberId && local.Environment.Peers.ConnectedSince(id) is null)
+        if (id != local.MemberId && peers.ConnectedSince(id) is null)
             return;
         if (Connected(voters) - 1 < 1 + (voters.Count - 1) / 2)
         {
@@ -93,7 +94,7 @@ internal sealed class ReconfigurationChecks(LocalMember local, MemberStore clust
     /// <exception cref="RefusalException">The member may not be replaced now.</exception>
     public void RequireReplaceable(ClusterMember member)
     {
-        if (member.Id == local.MemberId || local.Environment.Peers.ConnectedSince(member.Id) is not null)
+        if (member.Id == local.MemberId || peers.ConnectedSince(member.Id) is not null)
             throw Refused("rejecting member replace request; the member runs", new(member.Id), PeerErrors.StillRuns);
         if (!HasMajorityWithout(new(member.Id)))
             throw Refused("rejecting member replace request; not enough healthy members", new(member.Id), PeerErrors.NoMajorityWithout);
@@ -115,7 +116,7 @@ internal sealed class ReconfigurationChecks(LocalMember local, MemberStore clust
     private int Connected(List<ClusterMember> voters)
     {
         long since = local.Clock.GetTimestamp() - local.Clock.TimestampsOf(HealthInterval);
-        return voters.Count(member => member.Id == local.MemberId || local.Environment.Peers.ConnectedSince(member.Id) < since);
+        return voters.Count(member => member.Id == local.MemberId || peers.ConnectedSince(member.Id) < since);
     }
 
     private RefusalException Refused(string line, MemberId id, EtcdError error)

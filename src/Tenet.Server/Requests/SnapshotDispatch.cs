@@ -13,14 +13,14 @@ namespace Tenet.Server.Requests;
 /// Sends the database to followers that are too far behind. It is verified first: a follower that received a damaged one would lose its own data for it. If it
 /// is damaged, another member has to lead, which then sends its database.
 /// </summary>
-internal sealed class SnapshotDispatch(LocalMember member, MemberRequests requests, ConsensusInbox consensus)
+internal sealed class SnapshotDispatch(LocalMember member, HealingStatus healing, IPeerTransport peers, MemberRequests requests, ConsensusInbox consensus)
 {
     /// <summary>Takes the image and sends it with the message, or reports to Raft that it was not delivered.</summary>
     public void Send(InstallSnapshot message, BackendImage image) => _ = VerifyAndSendAsync(message, image);
 
     private async Task VerifyAndSendAsync(InstallSnapshot message, BackendImage image)
     {
-        if (member.Healing.Damage is { } known)
+        if (healing.Damage is { } known)
         {
             image.Dispose();
             await RefuseAsync(message, known);
@@ -34,7 +34,7 @@ internal sealed class SnapshotDispatch(LocalMember member, MemberRequests reques
         catch (CorruptionException damage)
         {
             image.Dispose();
-            member.Healing.ReportDamage(damage.Message);
+            healing.ReportDamage(damage.Message);
             await RefuseAsync(message, damage.Message);
             return;
         }
@@ -52,7 +52,7 @@ internal sealed class SnapshotDispatch(LocalMember member, MemberRequests reques
             new LogField("snapshot-index", message.Snapshot.Index),
             new LogField("bytes", image.Length),
             new LogField("size", ByteCounts.Format(image.Length)));
-        member.Environment.Peers.Send(new OutgoingSnapshot(message, image));
+        peers.Send(new OutgoingSnapshot(message, image));
     }
 
     private static bool Verify(BackendImage image)
@@ -66,10 +66,10 @@ internal sealed class SnapshotDispatch(LocalMember member, MemberRequests reques
     /// <summary>The member gives up its leadership but keeps running, because the lagging follower may be needed for the quorum.</summary>
     private async Task RefuseAsync(InstallSnapshot message, string damage)
     {
-        if (!member.Healing.OwesDatabase)
+        if (!healing.OwesDatabase)
             member.Log.Error("the database is damaged, so it is not sent to a follower", new LogField("to", new MemberId(message.To)), new LogField("damage", damage));
-        member.Healing.OwesDatabase = true;
-        member.Healing.Wake();
+        healing.OwesDatabase = true;
+        healing.Wake();
 
         // Raft asks again at the next heartbeat after the report.
         await Task.Delay(member.Options.ElectionTimeout, member.Clock, member.StoppingToken)

@@ -15,7 +15,15 @@ namespace Tenet.Server.Requests;
 /// Runs reads of unknown size. A read begins on its caller's thread. When it has in fact done much, it moves to the long-read threads, where it gets a
 /// millisecond at a time.
 /// </summary>
-internal sealed class SteppedReads(LocalMember member, MemberStore cluster, StateMemory memory, LongReads threads, ReadLimits limits, Scheduler scheduler)
+internal sealed class SteppedReads(
+    LocalMember member,
+    EngineState state,
+    Action<string> reportDamage,
+    MemberStore cluster,
+    StateMemory memory,
+    LongReads threads,
+    ReadLimits limits,
+    Scheduler scheduler)
 {
     /// <summary>While this many items wait for the thread pool, a read moves after an eighth of that work.</summary>
     private const int BusyPoolItems = 16;
@@ -66,7 +74,7 @@ internal sealed class SteppedReads(LocalMember member, MemberStore cluster, Stat
     /// <returns>True if another member can answer. Otherwise the client gets the damage itself.</returns>
     public bool Report(CorruptionException damage)
     {
-        member.Healing.ReportDamage(damage.Message);
+        reportDamage(damage.Message);
         return member.Options.SelfHeal && cluster.Current.Members.Count > 1;
     }
 
@@ -104,7 +112,7 @@ internal sealed class SteppedReads(LocalMember member, MemberStore cluster, Stat
     /// <returns>False if the read is complete.</returns>
     private bool RunTurn(IEnumerator<ReadStep> steps, Func<bool> isEnough)
     {
-        if (member.State.Stopping)
+        if (state.Stopping)
             throw EtcdErrors.Stopped.ToException();
         long end = member.Clock.GetTimestamp() + _turnTicks;
         while (Step(steps))

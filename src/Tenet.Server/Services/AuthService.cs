@@ -2,6 +2,7 @@ using System.Text;
 using Google.Protobuf;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Text;
+using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Authpb;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
@@ -9,6 +10,7 @@ using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server.Messages;
 using Tenet.Server.Requests;
 using Tenet.Server.Telemetry;
+using Tenet.Server.Threads;
 using Tenet.State.Auth;
 using Tenet.State.Auth.Passwords;
 
@@ -28,12 +30,12 @@ public sealed class AuthService
     private readonly int _cost;
     private readonly ByteString _hashOfNobody;
 
-    internal AuthService(LocalMember member, MemberRequests requests)
+    internal AuthService(LocalMember member, Completions completions, Scheduler scheduler, Func<int, byte[]> secrets, MemberRequests requests)
     {
         _member = member;
         _requests = requests;
-        _passwords = new Passwords(Environment.ProcessorCount, member.Clock, member.Environment.Continuations, Bcrypt.Verify, member.Environment.Scheduler);
-        _secrets = member.Environment.Secrets;
+        _passwords = new Passwords(Environment.ProcessorCount, member.Clock, completions.Options, Bcrypt.Verify, scheduler);
+        _secrets = secrets;
         _cost = member.Options.BcryptCost;
         if (_cost is < Bcrypt.CostMin or > Bcrypt.CostMax)
         {

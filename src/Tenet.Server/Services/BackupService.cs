@@ -4,13 +4,12 @@ using Tenet.Protocol.Errors;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Archiving;
 using Tenet.Server.Errors;
-using Tenet.Server.Messages;
 using Tenet.Server.Requests;
 
 namespace Tenet.Server.Services;
 
 /// <summary>tenetpb.Backup: the state of the archive, and a copy on demand.</summary>
-internal sealed class BackupService(LocalMember member, MemberRequests requests, MemberArchive? archive)
+internal sealed class BackupService(MemberOptions options, TimeProvider clock, MemberRequests requests, MemberArchive? archive)
 {
     /// <summary>A copy and a proof are made each day. One may be missed before the status is bad.</summary>
     private const int DaysMax = 2;
@@ -18,7 +17,7 @@ internal sealed class BackupService(LocalMember member, MemberRequests requests,
     public async ValueTask<BackupStatusResponse> Status(BackupStatusRequest request, CallContext context)
     {
         await requests.Access.RequireRootAsync(context);
-        BackupStatusResponse response = new() { Header = requests.Headers.New(), NowUnixNanos = UnixNanos.Of(member.Clock.GetUtcNow()) };
+        BackupStatusResponse response = new() { Header = requests.Headers.New(), NowUnixNanos = UnixNanos.Of(clock.GetUtcNow()) };
         if (archive is null)
             return response;
         ArchiveFacts facts = archive.Status.Facts;
@@ -64,10 +63,10 @@ internal sealed class BackupService(LocalMember member, MemberRequests requests,
             return "the writer has just begun, and has not found or made a copy of the database yet";
         if (facts.Proof is not { } proof)
             return "no restore from the archive has been tried yet; the first one follows the first copy of the database";
-        TimeSpan ageMax = DaysMax * member.Options.ArchiveCopyInterval;
-        if (member.Clock.GetUtcNow() - copy.Time > ageMax)
+        TimeSpan ageMax = DaysMax * options.ArchiveCopyInterval;
+        if (clock.GetUtcNow() - copy.Time > ageMax)
             return "the last copy of the database is more than two days old";
-        return member.Clock.GetUtcNow() - proof.Time > ageMax ? "the last restore from the archive is more than two days old" : null;
+        return clock.GetUtcNow() - proof.Time > ageMax ? "the last restore from the archive is more than two days old" : null;
     }
 
     private static BackupPoint? PointOf(ArchivePoint? point) => point is { } known ? new BackupPoint { Revision = known.Revision, UnixNanos = UnixNanos.Of(known.Time) } : null;

@@ -15,7 +15,7 @@ using Tenet.State.Mvcc;
 namespace Tenet.Server.Services;
 
 /// <summary>Runs the checks that every call passes before it reaches its service: checks 2 to 5 of docs/spec/api.md, 2.1, in that order.</summary>
-internal sealed class CallGate(LocalMember member, MemberStore cluster, LeaderWatch leaderWatch, SteppedReads reads)
+internal sealed class CallGate(LocalMember member, EngineState state, HealingStatus healing, MemberStore cluster, LeaderWatch leaderWatch, SteppedReads reads)
 {
     private const string ApiVersionHeader = "client-api-version";
     private const string LeaderHeader = "hasleader";
@@ -105,9 +105,9 @@ internal sealed class CallGate(LocalMember member, MemberStore cluster, LeaderWa
 
     private void Enter(CallContext context, string type, bool allowedForLearner)
     {
-        if (member.State.Stopping)
+        if (state.Stopping)
             throw EtcdErrors.Stopped.ToException();
-        if (!member.Healing.Serves)
+        if (!healing.Serves)
             throw MemberErrors.Damaged.ToException();
         ClusterView members = cluster.Current;
         if (members.ClusterVersion is null)

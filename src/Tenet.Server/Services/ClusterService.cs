@@ -7,6 +7,7 @@ using Tenet.Raft;
 using Tenet.Server.Apply;
 using Tenet.Server.Errors;
 using Tenet.Server.Messages;
+using Tenet.Server.Peers;
 using Tenet.Server.Requests;
 using Tenet.Server.Tasks;
 using Tenet.State.Apply;
@@ -21,16 +22,22 @@ namespace Tenet.Server.Services;
 public sealed class ClusterService
 {
     private readonly LocalMember _member;
+    private readonly EngineState _state;
+    private readonly LeaderChanges _leaderChanges;
+    private readonly IPeerTransport _peers;
     private readonly MemberStore _members;
     private readonly MemberRequests _requests;
     private readonly ReconfigurationChecks _checks;
 
-    internal ClusterService(LocalMember member, MemberData data, MemberRequests requests)
+    internal ClusterService(LocalMember member, EngineState state, LeaderChanges leaderChanges, IPeerTransport peers, MemberData data, MemberRequests requests)
     {
         _member = member;
+        _state = state;
+        _leaderChanges = leaderChanges;
+        _peers = peers;
         _members = data.Members;
         _requests = requests;
-        _checks = new ReconfigurationChecks(member, _members);
+        _checks = new ReconfigurationChecks(member, peers, _members);
     }
 
     /// <summary>Adds a member, which may start afterwards: as a learner, or with a vote at once.</summary>
@@ -103,7 +110,7 @@ public sealed class ClusterService
         bool canForward = token is not null || !_requests.Access.IsOn;
 
         // Repeating is safe: a member that has a vote never becomes a learner again, so at most one try changes something.
-        LeaderCall<IReadOnlyList<ClusterMember>> call = new(_member, _requests.Leadership)
+        LeaderCall<IReadOnlyList<ClusterMember>> call = new(_member, _state, _leaderChanges, _peers, _requests.Leadership)
         {
             Here = deadline => PromoteHereAsync(id, context, deadline),
             There = (peer, url, deadline) => canForward ? peer.PromoteAsync(url, id, token, deadline) : throw MemberErrors.PromoteAtLeader.ToException(),
@@ -162,7 +169,7 @@ public sealed class ClusterService
             return;
         foreach (ClusterMember other in cluster.Members)
         {
-            if (_member.Environment.Peers.VersionOf(other.Id) is not { } version || version >= ClusterVersions.CountsLearnersByOption)
+            if (_peers.VersionOf(other.Id) is not { } version || version >= ClusterVersions.CountsLearnersByOption)
                 continue;
             throw MemberErrors.OneLearnerOnly(other.HexId, version.ToString()).ToException();
         }

@@ -1,4 +1,5 @@
 using Tenet.Foundation;
+using Tenet.Foundation.Files;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Healing;
@@ -9,37 +10,44 @@ using Tenet.State.Members;
 namespace Tenet.Server.Services;
 
 /// <summary>tenetpb.Usage/Events: elections and healing, in sentences. It needs no leader.</summary>
-internal sealed class EventsService(LocalMember member, MemberStore members, MemberRequests requests)
+internal sealed class EventsService(
+    LocalMember member,
+    HealingStatus healing,
+    RecentEvents recentEvents,
+    IFileSystem files,
+    DamagedCopies copies,
+    MemberStore members,
+    MemberRequests requests)
 {
     private const string Election = "election";
     private const string Healing = "healing";
 
     /// <summary>A healing ends with a restart, which forgets the events before it. Its report stays with the data that was set aside.</summary>
-    private readonly Lazy<MemberEvent[]> _earlierHealings = new(() => ReadReports(member), LazyThreadSafetyMode.PublicationOnly);
+    private readonly Lazy<MemberEvent[]> _earlierHealings = new(() => ReadReports(member, files, copies), LazyThreadSafetyMode.PublicationOnly);
 
     public async ValueTask<EventsResponse> Events(EventsRequest request, CallContext context)
     {
         await requests.Access.RequireRootAsync(context);
-        (RecentEvent[] events, DateTimeOffset since) = member.Events.Read();
-        HealingStep step = member.Healing.Step;
+        (RecentEvent[] events, DateTimeOffset since) = recentEvents.Read();
+        HealingStep step = healing.Step;
         return new EventsResponse
         {
             Header = requests.Headers.New(),
             NowUnixNanos = UnixNanos.Of(member.Clock.GetUtcNow()),
             SinceUnixNanos = UnixNanos.Of(since),
             Events = { _earlierHealings.Value.Concat(events.Select(Describe)).Reverse() },
-            Healing = step.State is HealingState.Healthy or HealingState.ConfirmingId ? "" : Text(step, member.Healing.Damage),
+            Healing = step.State is HealingState.Healthy or HealingState.ConfirmingId ? "" : Text(step, healing.Damage),
         };
     }
 
-    private static MemberEvent[] ReadReports(LocalMember member)
+    private static MemberEvent[] ReadReports(LocalMember member, IFileSystem files, DamagedCopies copies)
     {
         try
         {
             return
             [
-                .. new DamagedCopies(member.Options, member.Environment).Names
-                    .Select(name => (Name: name, Report: DamageReport.Read(member.Environment.Files, Path.Combine(member.Options.DataDirectory, name))))
+                .. copies.Names
+                    .Select(name => (Name: name, Report: DamageReport.Read(files, Path.Combine(member.Options.DataDirectory, name))))
                     .Where(static copy => copy.Report?.FoundAt > DateTimeOffset.UnixEpoch)
                     .Select(static copy => New(copy.Report!.FoundAt, Healing, $"The member found damage and has healed: {copy.Report.Damage}. The damaged data is in {copy.Name}.")),
             ];
@@ -64,7 +72,7 @@ internal sealed class EventsService(LocalMember member, MemberStore members, Mem
     {
         RecentEvent.Leader { After.Value: 0 } lost => New(lost.Time, Election, $"The leader {NameOf(lost.Before)} was lost."),
         RecentEvent.Leader found => New(found.Time, Election, $"{NameOf(found.After)} leads in term {found.Term}."),
-        RecentEvent.Healing healing => New(healing.Time, Healing, Text(healing.Step, healing.Damage)),
+        RecentEvent.Healing change => New(change.Time, Healing, Text(change.Step, change.Damage)),
         _ => throw new InvariantException($"an event of the type {recent.GetType().Name} has no text"),
     };
 

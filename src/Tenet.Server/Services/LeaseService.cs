@@ -20,12 +20,18 @@ public sealed class LeaseService
     private const int KeyBytes = 256;
 
     private readonly LocalMember _member;
+    private readonly EngineState _state;
+    private readonly LeaderChanges _leaderChanges;
+    private readonly IPeerTransport _peers;
     private readonly Lessor _lessor;
     private readonly MemberRequests _requests;
 
-    internal LeaseService(LocalMember member, Lessor lessor, MemberRequests requests)
+    internal LeaseService(LocalMember member, EngineState state, LeaderChanges leaderChanges, IPeerTransport peers, Lessor lessor, MemberRequests requests)
     {
         _member = member;
+        _state = state;
+        _leaderChanges = leaderChanges;
+        _peers = peers;
         _lessor = lessor;
         _requests = requests;
     }
@@ -67,7 +73,7 @@ public sealed class LeaseService
                 await responses.WriteAsync(new LeaseKeepAliveResponse { Header = header, ID = request.ID, TTL = ttl }, ended.Token);
             }
         }
-        catch (OperationCanceledException) when (_member.State.Stopping)
+        catch (OperationCanceledException) when (_state.Stopping)
         {
             throw EtcdErrors.Stopped.ToException();
         }
@@ -81,7 +87,7 @@ public sealed class LeaseService
         // What follows copies the keys, and continues on a long-read thread if they are many.
         if (request.Keys)
             await _requests.Stepped.BuildAsync(_lessor.KeyCountOf(request.ID), KeyBytes, static () => true, context);
-        LeaderCall<LeaseTimeToLiveResponse> call = new(_member, _requests.Leadership)
+        LeaderCall<LeaseTimeToLiveResponse> call = new(_member, _state, _leaderChanges, _peers, _requests.Leadership)
         {
             Here = token => TryLookUpHereAsync(request, token),
             There = (peer, url, token) => LookUpAtAsync(peer, url, request, token),
@@ -183,9 +189,8 @@ public sealed class LeaseService
     /// <returns>The granted time to live in seconds; null if that is not possible, or there is no such lease.</returns>
     private long? RenewAtOnce(LeaseId id)
     {
-        EngineState state = _member.State;
-        bool ready = state.IsLeader && !_requests.Leadership.IsDoubtful && !_requests.Access.IsOn && !state.Stopping
-            && (_member.Options.FastLeaseKeepAlive || state.AppliedIndex >= state.CommittedIndex);
+        bool ready = _state.IsLeader && !_requests.Leadership.IsDoubtful && !_requests.Access.IsOn && !_state.Stopping
+            && (_member.Options.FastLeaseKeepAlive || _state.AppliedIndex >= _state.CommittedIndex);
         if (!ready || _lessor.Renew(id, _member.Now) is not { Status: RenewStatus.Renewed, CheckpointMustBeCleared: false } renewed)
             return null;
         _member.Metrics.LeaseRenewed.Increment();
@@ -197,7 +202,7 @@ public sealed class LeaseService
     private async ValueTask<long> RenewAsync(LeaseId id, CallContext context, CancellationToken cancellation)
     {
         await AllowRenewalAsync(id, context);
-        LeaderCall<LeaseKeepAliveResponse> call = new(_member, _requests.Leadership)
+        LeaderCall<LeaseKeepAliveResponse> call = new(_member, _state, _leaderChanges, _peers, _requests.Leadership)
         {
             Here = async token => await RenewHereAsync(id, token) is { } seconds ? new LeaseKeepAliveResponse { TTL = seconds } : null,
             There = (peer, url, token) => RenewAtAsync(peer, url, id, token),
@@ -209,9 +214,9 @@ public sealed class LeaseService
     /// <summary>Whether this member leads. A leader that has not ticked for a while may have been replaced without knowing, so it asks a majority.</summary>
     private async ValueTask<bool> LeadsAsync(CancellationToken cancellation)
     {
-        if (_member.State.IsLeader && _requests.Leadership.IsDoubtful)
+        if (_state.IsLeader && _requests.Leadership.IsDoubtful)
             await _requests.Reads.WaitAsync(cancellation);
-        return _member.State.IsLeader;
+        return _state.IsLeader;
     }
 
     /// <returns>Null if this member's lessor is not primary.</returns>

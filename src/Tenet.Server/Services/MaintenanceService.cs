@@ -29,13 +29,18 @@ public sealed class MaintenanceService
     private const int SnapshotChunkBytes = 32 * 1024;
 
     private readonly LocalMember _member;
+    private readonly EngineState _state;
+    private readonly HealingStatus _healing;
     private readonly MemberData _data;
     private readonly MemberRequests _requests;
     private readonly DefragmentationLoop _defragmentation;
 
-    internal MaintenanceService(LocalMember member, MemberData data, MemberRequests requests, DefragmentationLoop defragmentation)
+    internal MaintenanceService(
+        LocalMember member, EngineState state, HealingStatus healing, MemberData data, MemberRequests requests, DefragmentationLoop defragmentation)
     {
         _member = member;
+        _state = state;
+        _healing = healing;
         _data = data;
         _requests = requests;
         _defragmentation = defragmentation;
@@ -48,7 +53,6 @@ public sealed class MaintenanceService
     public async ValueTask<StatusResponse> Status(StatusRequest request, CallContext context)
     {
         await _requests.Access.RequireUserAsync(context);
-        EngineState state = _member.State;
         StatusResponse response = new()
         {
             Header = _requests.Headers.New(),
@@ -56,10 +60,10 @@ public sealed class MaintenanceService
             DbSize = _data.Backend.Size,
             DbSizeInUse = _data.Backend.SizeInUse,
             DbSizeQuota = _member.Options.QuotaBackendBytes == 0 ? Quota.DefaultBytes : _member.Options.QuotaBackendBytes,
-            Leader = state.Lead,
-            RaftIndex = state.CommittedIndex,
-            RaftTerm = state.Term,
-            RaftAppliedIndex = state.AppliedIndex,
+            Leader = _state.Lead,
+            RaftIndex = _state.CommittedIndex,
+            RaftTerm = _state.Term,
+            RaftAppliedIndex = _state.AppliedIndex,
             IsLearner = _data.Members.Current.Find(_member.MemberId) is { IsLearner: true },
             StorageVersion = _data.StorageVersion.Detect()?.ToString(3) ?? "",
             DowngradeInfo = new DowngradeInfo
@@ -72,7 +76,7 @@ public sealed class MaintenanceService
             response.Errors.Add(EtcdErrors.NoLeader.Message);
         foreach (Alarm alarm in _data.Alarms.All)
             response.Errors.Add($"memberID:{alarm.MemberId} alarm:{AlarmNames.Of(alarm.Type)} ");
-        response.Errors.AddRange(HealingProgress.Lines(_member.Healing));
+        response.Errors.AddRange(HealingProgress.Lines(_healing));
         return response;
     }
 
@@ -120,7 +124,7 @@ public sealed class MaintenanceService
     public async ValueTask<MoveLeaderResponse> MoveLeader(MoveLeaderRequest request, CallContext context)
     {
         await _requests.Access.RequireRootAsync(context);
-        if (!_member.State.IsLeader)
+        if (!_state.IsLeader)
             throw EtcdErrors.NotLeader.ToException();
         if (await _requests.Leadership.MoveAsync(new(request.TargetID), context.Cancellation) is { } refusal)
             throw refusal.ToException();
@@ -162,7 +166,7 @@ public sealed class MaintenanceService
         catch (OperationCanceledException)
         {
             demand.Leave();
-            if (_member.State.Stopping)
+            if (_state.Stopping)
                 throw EtcdErrors.Stopped.ToException();
             throw;
         }

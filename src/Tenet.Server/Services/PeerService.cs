@@ -21,6 +21,7 @@ namespace Tenet.Server.Peers;
 public sealed class PeerService : IPeerService
 {
     private readonly LocalMember _member;
+    private readonly HealingStatus _healing;
     private readonly MemberData _data;
     private readonly MemberRequests _requests;
     private readonly PeerInbox _inbox;
@@ -29,16 +30,26 @@ public sealed class PeerService : IPeerService
     private readonly DatabaseDonor _donor;
     private readonly ReplacementSponsor _sponsor;
 
-    internal PeerService(LocalMember member, MemberData data, MemberRequests requests, PeerInbox inbox, LeaseService leases, ClusterService cluster, DatabaseDonor donor)
+    internal PeerService(
+        LocalMember member,
+        HealingStatus healing,
+        MemberData data,
+        MemberRequests requests,
+        PeerInbox inbox,
+        LeaseService leases,
+        ClusterService cluster,
+        DatabaseDonor donor,
+        ReplacementSponsor sponsor)
     {
         _member = member;
+        _healing = healing;
         _data = data;
         _requests = requests;
         _inbox = inbox;
         _leases = leases;
         _cluster = cluster;
         _donor = donor;
-        _sponsor = new ReplacementSponsor(member, data, requests, (type, id, change) => cluster.ChangeAsync(type, id, change, null).AsTask());
+        _sponsor = sponsor;
     }
 
     /// <inheritdoc/>
@@ -95,7 +106,7 @@ public sealed class PeerService : IPeerService
         }
         catch (CorruptionException damage) when (_member.Options.SelfHeal)
         {
-            _member.Healing.ReportDamage(damage.Message);
+            _healing.ReportDamage(damage.Message);
             throw MemberErrors.Damaged.ToException();
         }
     }
@@ -139,7 +150,7 @@ public sealed class PeerService : IPeerService
     /// <summary>A member without a sound database knows no leases and no users, so its "not found" and "permitted" would be wrong.</summary>
     private void RequireServing()
     {
-        if (!_member.Healing.Serves)
+        if (!_healing.Serves)
             throw MemberErrors.Damaged.ToException();
     }
 }

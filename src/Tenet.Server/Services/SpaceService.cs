@@ -1,10 +1,10 @@
+using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Space;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Apply;
 using Tenet.Server.Errors;
-using Tenet.Server.Messages;
 using Tenet.Server.Requests;
 using Tenet.State.Apply;
 using Tenet.State.Auth;
@@ -13,7 +13,7 @@ using Tenet.State.Mvcc;
 namespace Tenet.Server.Services;
 
 /// <summary>tenetpb.Usage/Space. It reads the member's own data like a serializable range, so it needs neither a leader nor free space.</summary>
-internal sealed class SpaceService(LocalMember member, MemberData data, MemberRequests requests)
+internal sealed class SpaceService(MemberOptions options, MemoryBudget budget, MemberData data, MemberRequests requests)
 {
     public async ValueTask<SpaceResponse> Space(SpaceRequest request, CallContext context)
     {
@@ -25,7 +25,7 @@ internal sealed class SpaceService(LocalMember member, MemberData data, MemberRe
         (byte[] start, byte[] end) = SpaceScan.IntervalOf(query);
         if (users.FindReadable(who, start, end, out List<(byte[] Start, byte[] End)> readable) is { } refusal)
             throw requests.Access.Refuse(who, start, refusal);
-        long reservationMax = member.Usage.Budget.ReservationMax;
+        long reservationMax = budget.ReservationMax;
         (long memory, long readAhead) = SpaceScan.MemoryFor(data.Store, query, readAheadMax: reservationMax / 2);
         await context.Account.ReserveAsync(Math.Min(memory, reservationMax), context.Cancellation);
 
@@ -52,7 +52,7 @@ internal sealed class SpaceService(LocalMember member, MemberData data, MemberRe
         response.DatabaseBytes = data.Backend.Size;
         response.DatabaseBytesInUse = data.Backend.SizeInUse;
         response.QuotaBytes = Math.Max(0, data.Quota.Bytes);
-        response.IsQuotaForBytesInUse = member.Options.QuotaMode == QuotaMode.InUse;
+        response.IsQuotaForBytesInUse = options.QuotaMode == QuotaMode.InUse;
     }
 
     private bool ReleasePages()

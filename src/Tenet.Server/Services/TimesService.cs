@@ -2,14 +2,13 @@ using Tenet.Protocol.Calls;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Apply;
 using Tenet.Server.Errors;
-using Tenet.Server.Messages;
 using Tenet.Server.Requests;
 using Tenet.Server.Times;
 
 namespace Tenet.Server.Services;
 
 /// <summary>The methods of tenetpb.History that turn times into revisions and back. They tell nothing about keys, so every user may call them.</summary>
-internal sealed class TimesService(LocalMember member, MemberData data, MemberRequests requests)
+internal sealed class TimesService(TimeProvider clock, MemberData data, MemberRequests requests)
 {
     private const int RevisionsMax = 10_000;
 
@@ -36,7 +35,7 @@ internal sealed class TimesService(LocalMember member, MemberData data, MemberRe
         {
             Header = requests.Headers.New(),
             UnixSeconds = { Times.SecondsOf(request.Revisions) },
-            NowUnixNanos = UnixNanos.Of(member.Clock.GetUtcNow()),
+            NowUnixNanos = UnixNanos.Of(clock.GetUtcNow()),
             OldestUnixSeconds = Times.Oldest,
         };
     }
@@ -52,7 +51,7 @@ internal sealed class TimesService(LocalMember member, MemberData data, MemberRe
         if (moment is not { WhenCase: Moment.WhenOneofCase.UnixNanos })
             throw HistoryErrors.NoMoment.ToException();
         DateTimeOffset time = DateTimeOffset.UnixEpoch.AddTicks(moment.UnixNanos / TimeSpan.NanosecondsPerTick);
-        DateTimeOffset now = member.Clock.GetUtcNow();
+        DateTimeOffset now = clock.GetUtcNow();
         return time.ToUnixTimeSeconds() <= now.ToUnixTimeSeconds()
             ? time
             : throw HistoryErrors.TimeToCome($"{now.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}").ToException();

@@ -1,19 +1,19 @@
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Text;
+using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Tenetpb;
-using Tenet.Server.Messages;
 using Tenet.Server.Requests;
 
 namespace Tenet.Server.Services;
 
 /// <summary>tenetpb.Usage: who uses this member. It needs neither a leader nor the log, so it answers under any load.</summary>
-internal sealed class UsageService(LocalMember member, MemberRequests requests)
+internal sealed class UsageService(ILog log, UsageLedger usage, MemberRequests requests)
 {
     public async ValueTask<TopResponse> Top(TopRequest request, CallContext context)
     {
         await requests.Access.RequireRootAsync(context);
-        TopResponse response = member.Usage.Report();
+        TopResponse response = usage.Report();
         response.Header = requests.Headers.New();
         response.WaitingForThreads = requests.LongReads.Waiting + requests.WholeReads.Waiting;
         return response;
@@ -23,9 +23,9 @@ internal sealed class UsageService(LocalMember member, MemberRequests requests)
     {
         await requests.Access.RequireRootAsync(context);
         string caller = ByteText.Decode(request.Caller.Span);
-        int connections = member.Usage.Disconnect(caller, except: context.Account.Connection);
+        int connections = usage.Disconnect(caller, except: context.Account.Connection);
         if (connections > 0)
-            member.Log.Warn("closed the connections of a caller", new("client", caller), new("connections", connections), new LogField("asked-by", context.Account.Caller.Name));
+            log.Warn("closed the connections of a caller", new("client", caller), new("connections", connections), new LogField("asked-by", context.Account.Caller.Name));
         return new DisconnectResponse { Header = requests.Headers.New(), Connections = connections };
     }
 }

@@ -8,6 +8,7 @@ using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server.Messages;
 using Tenet.Server.Requests;
+using Tenet.Server.Threads;
 using Tenet.State.Auth;
 using Tenet.State.Watch;
 
@@ -21,13 +22,17 @@ public sealed class WatchService
     private const int ErrandResponsesMax = 16;
 
     private readonly LocalMember _member;
+    private readonly EngineState _state;
+    private readonly Completions _completions;
     private readonly WatchHub _watches;
     private readonly Authorization _access;
     private readonly SteppedReads _reads;
 
-    internal WatchService(LocalMember member, WatchHub watches, MemberRequests requests)
+    internal WatchService(LocalMember member, EngineState state, Completions completions, WatchHub watches, MemberRequests requests)
     {
         _member = member;
+        _state = state;
+        _completions = completions;
         _watches = watches;
         _access = requests.Access;
         _reads = requests.Stepped;
@@ -54,11 +59,11 @@ public sealed class WatchService
         }
         finally
         {
-            await _member.Environment.CancelAsync(ended);
+            await _completions.CancelAsync(ended);
             await reading;
         }
 
-        throw (_member.State.Stopping ? EtcdErrors.Stopped : EtcdErrors.WatchCanceled).ToException();
+        throw (_state.Stopping ? EtcdErrors.Stopped : EtcdErrors.WatchCanceled).ToException();
     }
 
     private async Task ReadRequests(WatchStream stream, IRequestReader<WatchRequest> requests, CallContext context, CancellationToken ended)

@@ -2,6 +2,7 @@ using Tenet.Foundation.Logging;
 using Tenet.Protocol.Errors;
 using Tenet.Server.Apply;
 using Tenet.Server.Messages;
+using Tenet.Server.Peers;
 using Tenet.Server.Tasks;
 using Tenet.State.Mvcc;
 
@@ -12,7 +13,7 @@ namespace Tenet.Server.Startup;
 /// not start, because its data may be wrong. If a majority agrees with it, it starts; etcd would not, so that one wrong member could keep
 /// the others from starting.
 /// </summary>
-internal sealed class InitialHashCheck(LocalMember member, MemberData data)
+internal sealed class InitialHashCheck(LocalMember member, PeerQuestions questions, MemberData data)
 {
     /// <summary>False if the options turn it off, or if there is nobody to compare with.</summary>
     public bool IsDue =>
@@ -29,7 +30,7 @@ internal sealed class InitialHashCheck(LocalMember member, MemberData data)
             throw new MemberStartException($"{member.MemberId} failed to fetch hash ({outcome.Error.Message})");
 
         HashKvResult own = outcome.Response;
-        IReadOnlyList<HashAnswer> answers = await new PeerHashes(member, data.Members).AskAsync(own, member.StoppingToken);
+        IReadOnlyList<HashAnswer> answers = await new PeerHashes(member, questions, data.Members).AskAsync(own, member.StoppingToken);
         foreach (HashAnswer answer in answers)
             Log(answer, own);
         return (own, answers);

@@ -26,7 +26,8 @@ internal sealed class AutoCompactionLoop : ITurn
     private static readonly TimeSpan RevisionInterval = TimeSpan.FromMinutes(5);
 
     private readonly MemberOptions _options;
-    private readonly MemberEnvironment _environment;
+    private readonly TimeProvider _clock;
+    private readonly ILog _log;
     private readonly EngineState _state;
     private readonly MvccStore _store;
     private readonly Proposals _requests;
@@ -40,12 +41,13 @@ internal sealed class AutoCompactionLoop : ITurn
     private long _lastRevision;
     private Running? _running;
 
-    public AutoCompactionLoop(LocalMember member, MvccStore store, Proposals requests)
+    public AutoCompactionLoop(LocalMember member, EngineState state, MvccStore store, Proposals requests)
     {
         MemberOptions options = member.Options;
         _options = options;
-        _environment = member.Environment;
-        _state = member.State;
+        _clock = member.Clock;
+        _log = member.Log;
+        _state = state;
         _store = store;
         _requests = requests;
         bool periodic = options.AutoCompaction == AutoCompactionMode.Periodic;
@@ -68,12 +70,12 @@ internal sealed class AutoCompactionLoop : ITurn
 
             // Nothing wakes this loop when a compaction has ended.
             if (_running is not null)
-                return _environment.Clock.GetTimestamp() + _environment.Clock.TimestampsOf(CheckInterval);
-            return _environment.Clock.TimestampsOf(_nextAt) + 1;
+                return _clock.GetTimestamp() + _clock.TimestampsOf(CheckInterval);
+            return _clock.TimestampsOf(_nextAt) + 1;
         }
     }
 
-    private TimeSpan Now => _environment.Clock.GetElapsedTime(0);
+    private TimeSpan Now => _clock.GetElapsedTime(0);
 
     public bool RunTurn()
     {
@@ -121,7 +123,7 @@ internal sealed class AutoCompactionLoop : ITurn
 
     private void Start(long revision, string mode, LogField retention)
     {
-        _environment.Log.Info($"starting auto {mode} compaction", new LogField("revision", revision), retention);
+        _log.Info($"starting auto {mode} compaction", new LogField("revision", revision), retention);
         InternalRaftRequest request = new() { Compaction = new CompactionRequest { Revision = revision } };
         _running = new Running(revision, mode, retention, Now, _requests.SubmitAsync(request).AsTask());
     }
@@ -136,7 +138,7 @@ internal sealed class AutoCompactionLoop : ITurn
         {
             _lastRevision = running.Revision;
             _lastSuccess = Now;
-            _environment.Log.Info(
+            _log.Info(
                 $"completed auto {running.Mode} compaction",
                 new LogField("revision", running.Revision),
                 running.Retention,
@@ -144,7 +146,7 @@ internal sealed class AutoCompactionLoop : ITurn
         }
         else
         {
-            _environment.Log.Warn(
+            _log.Warn(
                 $"failed auto {running.Mode} compaction",
                 new LogField("revision", running.Revision),
                 running.Retention,

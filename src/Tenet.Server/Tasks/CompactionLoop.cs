@@ -14,7 +14,7 @@ namespace Tenet.Server.Tasks;
 /// Runs compactions in small steps with a rest after each, so that clients notice little, however much there is to remove. The revisions
 /// cannot be read any more once the compaction was applied; this only frees their space.
 /// </summary>
-internal sealed class CompactionLoop(LocalMember member, MvccStore store, Backend backend, WakeSignal signal, Action backendWritten) : ITurn
+internal sealed class CompactionLoop(LocalMember member, Completions completions, MvccStore store, Backend backend, WakeSignal signal, Action backendWritten) : ITurn
 {
     /// <summary>Time between two checks whether the file is still being defragmented.</summary>
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(50);
@@ -44,7 +44,7 @@ internal sealed class CompactionLoop(LocalMember member, MvccStore store, Backen
     /// <summary>Completes when the compaction at a revision has removed its records.</summary>
     public Task WhenFinished(long revision)
     {
-        TaskCompletionSource waiter = member.Environment.NewCompletion();
+        TaskCompletionSource waiter = completions.New();
         lock (_lock)
             _waiters.Add((revision, waiter));
         signal.Set();

@@ -6,6 +6,7 @@ using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server.Apply;
 using Tenet.Server.Loops;
 using Tenet.Server.Messages;
+using Tenet.Server.Peers;
 using Tenet.Server.Requests;
 using Tenet.Server.Threads;
 using Tenet.State.Alarms;
@@ -28,6 +29,8 @@ internal sealed class CorruptionLoop : ITurn
     private const int AheadChecks = 3;
 
     private readonly LocalMember _member;
+    private readonly EngineState _state;
+    private readonly HealingStatus _healing;
     private readonly MemberData _data;
     private readonly MemberRequests _requests;
     private readonly PeerHashes _peers;
@@ -39,13 +42,16 @@ internal sealed class CorruptionLoop : ITurn
     private long _nextCompactionAt;
     private long _checkedRevision;
 
-    public CorruptionLoop(LocalMember member, MemberData data, MemberRequests requests, WakeSignal signal)
+    public CorruptionLoop(
+        LocalMember member, EngineState state, HealingStatus healing, PeerQuestions questions, MemberData data, MemberRequests requests, WakeSignal signal)
     {
         _member = member;
+        _state = state;
+        _healing = healing;
         _data = data;
         _requests = requests;
         _signal = signal;
-        _peers = new PeerHashes(member, data.Members);
+        _peers = new PeerHashes(member, questions, data.Members);
         _fullInterval = member.Clock.TimestampsOf(member.Options.CorruptCheckTime);
         _compactionInterval = member.Options.CompactHashCheck ? member.Clock.TimestampsOf(member.Options.CompactHashCheckTime) : 0;
         long now = member.Clock.GetTimestamp();
@@ -142,7 +148,7 @@ internal sealed class CorruptionLoop : ITurn
 
     /// <summary>A member whose own state may be wrong accuses nobody.</summary>
     private bool BeginAsLeader(Func<Task> check) =>
-        !_member.State.IsLeader || !_member.Healing.Serves || _data.Members.Current.Members.Count < 2 || Begin(check());
+        !_state.IsLeader || !_healing.Serves || _data.Members.Current.Members.Count < 2 || Begin(check());
 
     private bool Begin(Task check)
     {
@@ -161,7 +167,7 @@ internal sealed class CorruptionLoop : ITurn
             case null or OperationCanceledException:
                 return true;
             case CorruptionException damage when _member.Options.SelfHeal:
-                _member.Healing.ReportDamage(damage.Message);
+                _healing.ReportDamage(damage.Message);
                 return true;
             case RefusalException or IOException:
                 _member.Log.Warn("failed to check hash KV", new LogField("error", check.Exception.InnerException.Message));
@@ -207,7 +213,7 @@ internal sealed class CorruptionLoop : ITurn
             (await _requests.Applied.WaitCommittedAsync(_member.StoppingToken)).ThrowIfRefused();
         }
 
-        return _member.State.IsLeader && (hash.Revision > _data.Store.CurrentRevision || hash.CompactRevision > _data.Store.CompactRevision);
+        return _state.IsLeader && (hash.Revision > _data.Store.CurrentRevision || hash.CompactRevision > _data.Store.CompactRevision);
     }
 
     private async Task AccuseAsync(string line, HashVerdict verdict, HashKvResult own)

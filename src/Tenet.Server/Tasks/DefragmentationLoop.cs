@@ -19,7 +19,8 @@ namespace Tenet.Server.Tasks;
 /// more urgent. If a leader's snapshot replaces the file, it starts again with the new one. Callers that ask before it starts share it. It
 /// continues to its end even if they stop waiting, as in etcd: tools give up after seconds, and the work would be lost.
 /// </remarks>
-internal sealed class DefragmentationLoop(LocalMember member, MvccStore store, Backend backend, WakeSignal signal) : ITurn
+internal sealed class DefragmentationLoop(
+    LocalMember member, Action<string> reportDamage, Completions completions, int stepRecords, MvccStore store, Backend backend, WakeSignal signal) : ITurn
 {
     /// <summary>Bytes in one step: what a sync of the log may have to wait for.</summary>
     private const long StepBytes = 256 << 10;
@@ -49,7 +50,7 @@ internal sealed class DefragmentationLoop(LocalMember member, MvccStore store, B
     /// <summary>Asks for a defragmentation that begins after this call.</summary>
     public DefragmentationDemand Demand()
     {
-        DefragmentationDemand demand = new(member.Environment.Continuations, signal);
+        DefragmentationDemand demand = new(completions.Options, signal);
         _inbox.TryPost(demand);
         return demand;
     }
@@ -76,7 +77,7 @@ internal sealed class DefragmentationLoop(LocalMember member, MvccStore store, B
         {
             // The old file is still in use, so the member continues, and the callers get the error. If the old file is damaged too, the next commit fails.
             if (failure is CorruptionException)
-                member.Healing.ReportDamage(failure.Message);
+                reportDamage(failure.Message);
             End(failure);
             return true;
         }
@@ -129,7 +130,7 @@ internal sealed class DefragmentationLoop(LocalMember member, MvccStore store, B
     {
         if (backend.SendsUnderWay > 0)
             return false;
-        if (!current.IsObsolete && current.Step(member.Environment.DefragmentStepRecords, StepBytes))
+        if (!current.IsObsolete && current.Step(stepRecords, StepBytes))
             return true;
         long pausedAt = member.Clock.GetTimestamp();
         if (!current.Switch())

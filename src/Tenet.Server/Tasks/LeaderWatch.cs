@@ -1,6 +1,7 @@
 using Tenet.Foundation;
 using Tenet.Server.Loops;
 using Tenet.Server.Messages;
+using Tenet.Server.Threads;
 
 namespace Tenet.Server.Tasks;
 
@@ -8,7 +9,7 @@ namespace Tenet.Server.Tasks;
 /// Cancels streams that require a leader when there is none: it checks once per election timeout, and cancels them after three checks
 /// without a leader (docs/spec/api.md, 2.1).
 /// </summary>
-internal sealed class LeaderWatch(LocalMember member) : ITurn
+internal sealed class LeaderWatch(LocalMember member, EngineState state, Completions completions) : ITurn
 {
     private const int ChecksMax = 3;
 
@@ -26,7 +27,7 @@ internal sealed class LeaderWatch(LocalMember member) : ITurn
     /// True if there has been no leader for longer than an election takes. Shorter gaps are normal when a leader stops or transfers leadership, and
     /// clients abandon a watch when they get the no-leader error.
     /// </summary>
-    public bool IsLeaderless => member.State.Lead == 0 && _checksWithoutLeader > 1;
+    public bool IsLeaderless => state.Lead == 0 && _checksWithoutLeader > 1;
 
     /// <summary>Watches on behalf of one stream until disposed.</summary>
     public Condition Open(CancellationToken call)
@@ -43,7 +44,7 @@ internal sealed class LeaderWatch(LocalMember member) : ITurn
         if (now < _nextAt)
             return false;
         _nextAt = now + _interval;
-        _checksWithoutLeader = member.State.Lead == 0 ? _checksWithoutLeader + 1 : 0;
+        _checksWithoutLeader = state.Lead == 0 ? _checksWithoutLeader + 1 : 0;
         if (_checksWithoutLeader < ChecksMax)
             return true;
 
@@ -59,7 +60,7 @@ internal sealed class LeaderWatch(LocalMember member) : ITurn
         return true;
     }
 
-    private Task CancelAsync(CancellationTokenSource source) => member.Environment.CancelAsync(source);
+    private Task CancelAsync(CancellationTokenSource source) => completions.CancelAsync(source);
 
     private void Close(Condition condition)
     {

@@ -11,7 +11,7 @@ namespace Tenet.Server.Tasks;
 /// Tracks lease expiry while this member leads, and revokes expired leases through the log (docs/spec/api.md, 2.4). The remaining
 /// times are kept in <see cref="Lessor"/>; on other members they do not run down.
 /// </summary>
-internal sealed class LeaseClock(LocalMember member, Lessor lessor, Proposals proposals) : ITurn
+internal sealed class LeaseClock(LocalMember member, EngineState state, Lessor lessor, Proposals proposals) : ITurn
 {
     /// <summary>How often a turn asks the lessor for expired leases. Compaction and other tasks share the thread.</summary>
     private const int StepsPerTurn = 8;
@@ -24,7 +24,7 @@ internal sealed class LeaseClock(LocalMember member, Lessor lessor, Proposals pr
     private readonly long _interval = member.Clock.TimestampsOf(Interval);
     private readonly long _pause = member.Clock.TimestampsOf(Pause);
     private readonly RevocationQueue _waiting = new();
-    private readonly Revocations _revocations = new(member, lessor, proposals);
+    private readonly Revocations _revocations = new(member.Clock, member.Metrics, state, lessor, proposals);
     private readonly List<ExpiredLease> _found = [];
     private long _nextAt = member.Clock.GetTimestamp();
     private ulong _term;
@@ -65,7 +65,7 @@ internal sealed class LeaseClock(LocalMember member, Lessor lessor, Proposals pr
             return false;
 
         // The term is read before the leases, so the lessor is primary for this term or a later one, never for an earlier one.
-        ulong term = member.State.Term;
+        ulong term = state.Term;
         bool revokes = Leads(term) && !member.Options.ReadOnly;
         if (!revokes || term != _term)
             Forget(term);
@@ -79,7 +79,7 @@ internal sealed class LeaseClock(LocalMember member, Lessor lessor, Proposals pr
         return _revocations.Propose(_waiting, term, time);
     }
 
-    private bool Leads(ulong term) => member.State.IsLeader && member.State.Term == term;
+    private bool Leads(ulong term) => state.IsLeader && state.Term == term;
 
     /// <summary>What expired in another term does not count: the leader in between may have renewed it.</summary>
     private void Forget(ulong term)

@@ -14,42 +14,54 @@ namespace Tenet.Server.Tasks;
 /// <summary>The background tasks of a member, and their threads.</summary>
 internal sealed class MemberTasks
 {
-    public MemberTasks(LocalMember member, MemberData data, MemberRequests requests, WriteAheadLog log, Inboxes inboxes, ArchiveObjects? archive)
+    public MemberTasks(
+        LocalMember member,
+        MemberEnvironment environment,
+        EngineState state,
+        HealingStatus healing,
+        MemoryPlan plan,
+        MemberData data,
+        MemberRequests requests,
+        WriteAheadLog log,
+        Inboxes inboxes,
+        ArchiveObjects? archive)
     {
         WakeSignal upkeepSignal = new();
         WakeSignal defragmentationSignal = new();
-        Leases = new LeaseClock(member, data.Lessor, requests.Proposals);
-        Compaction = new CompactionLoop(member, data.Store, data.Backend, upkeepSignal, inboxes.ApplySignal.Set);
-        Defragmentation = new DefragmentationLoop(member, data.Store, data.Backend, defragmentationSignal);
-        Versions = new VersionLoop(member, data.Members, data.StorageVersion, requests.Proposals, inboxes.Apply, upkeepSignal);
-        LeaderWatch = new LeaderWatch(member);
+        Leases = new LeaseClock(member, state, data.Lessor, requests.Proposals);
+        Compaction = new CompactionLoop(member, environment.Completions, data.Store, data.Backend, upkeepSignal, inboxes.ApplySignal.Set);
+        Defragmentation = new DefragmentationLoop(
+            member, healing.ReportDamage, environment.Completions, environment.DefragmentStepRecords, data.Store, data.Backend, defragmentationSignal);
+        Versions = new VersionLoop(
+            member, state, healing, environment.Files, environment.Questions, data.Members, data.StorageVersion, requests.Proposals, inboxes.Apply, upkeepSignal);
+        LeaderWatch = new LeaderWatch(member, state, environment.Completions);
         UnlinkedFiles = new UnlinkedFiles(PurgeSignal);
         data.Backend.TakesReplaced = UnlinkedFiles.Add;
-        Archive = archive is null ? null : new MemberArchive(member, archive, data, requests.Commits, UnlinkedFiles.Add);
-        PurgeLoop purge = new(member.Options, member.Environment, log, UnlinkedFiles, Archive);
+        Archive = archive is null ? null : new MemberArchive(member, environment, state, healing, plan, archive, data, requests.Commits, UnlinkedFiles.Add);
+        PurgeLoop purge = new(member.Options, environment, log, UnlinkedFiles, Archive);
 
         // The other tasks would take the stand-in for the member's state.
-        if (!member.Healing.HasDatabase)
+        if (!healing.HasDatabase)
         {
             Checks = [];
             Shells = [new("tenet purge", PurgeSignal, [purge])];
             return;
         }
 
-        Checks = [new CorruptionLoop(member, data, requests, member.Healing.Signal)];
-        List<ITurn> upkeep = [Leases, Compaction, Versions, LeaderWatch, new AutoCompactionLoop(member, data.Store, requests.Proposals)];
+        Checks = [new CorruptionLoop(member, state, healing, environment.Questions, data, requests, healing.Signal)];
+        List<ITurn> upkeep = [Leases, Compaction, Versions, LeaderWatch, new AutoCompactionLoop(member, state, data.Store, requests.Proposals)];
         if (Archive is not null)
             upkeep.Add(Archive.Watchdog);
         List<ITurn> onDisk = [purge];
         if (member.Options.QuotaMode == QuotaMode.InUse)
             onDisk.Add(new SpaceLoop(member, data, requests.Proposals));
-        Times = data.Times is { } times ? new TimesLoop(member, times) : null;
+        Times = data.Times is { } times ? new TimesLoop(member.Log, member.Clock, times) : null;
         if (Times is not null)
             onDisk.Add(Times);
         Shells =
         [
             new("tenet defragment", defragmentationSignal, [Defragmentation]),
-            new("tenet watch", inboxes.WatchSignal, [new WatchLoop(member.Environment, data.Watches)]),
+            new("tenet watch", inboxes.WatchSignal, [new WatchLoop(member.Clock, data.Watches)]),
             new("tenet upkeep", upkeepSignal, upkeep),
 
             // It waits for the disk, which must not delay the timers of the other tasks.

@@ -6,10 +6,8 @@ using Tenet.State.Mvcc;
 namespace Tenet.Server.Tasks;
 
 /// <summary>Asks all other members, learners too, for the hash over their history.</summary>
-internal sealed class PeerHashes(LocalMember member, MemberStore members)
+internal sealed class PeerHashes(LocalMember member, PeerQuestions questions, MemberStore members)
 {
-    private readonly PeerQuestions _questions = new(member.Environment);
-
     /// <param name="own">The hash that theirs are to be compared with.</param>
     /// <param name="cancellation">Ends the wait.</param>
     public async Task<IReadOnlyList<HashAnswer>> AskAsync(HashKvResult own, CancellationToken cancellation) => await Task.WhenAll(
@@ -37,7 +35,7 @@ internal sealed class PeerHashes(LocalMember member, MemberStore members)
 
     private async Task<HashAnswer> AskAsync(ClusterMember other, long revision, TimeSpan timeout, CancellationToken cancellation)
     {
-        (PeerHash? hash, Exception? failure) = await _questions.FirstAsync(
+        (PeerHash? hash, Exception? failure) = await questions.FirstAsync(
             other.PeerUrls,
             timeout,
             (client, url, token) => client.GetHashKvAsync(url, member.ClusterId, revision, token),

@@ -2,6 +2,7 @@ using Tenet.Foundation;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server.Messages;
 using Tenet.Server.Requests;
+using Tenet.Server.Telemetry;
 using Tenet.State.Leases;
 using Tenet.State.Mvcc;
 
@@ -11,7 +12,7 @@ namespace Tenet.Server.Tasks;
 /// Revokes expired leases in batches. A batch is proposed when the one before it has been applied, so the apply loop sets the pace, and another write
 /// waits for one batch at most. The size of a batch counts its leases and their keys.
 /// </summary>
-internal sealed class Revocations(LocalMember member, Lessor lessor, Proposals proposals)
+internal sealed class Revocations(TimeProvider clock, MemberMetrics metrics, EngineState state, Lessor lessor, Proposals proposals)
 {
     private const int SizeMin = 32;
 
@@ -21,7 +22,7 @@ internal sealed class Revocations(LocalMember member, Lessor lessor, Proposals p
     /// <summary>How long a batch may keep the apply loop busy. The time for disks and peers does not count: smaller batches would not shorten it.</summary>
     private static readonly TimeSpan ApplyTimeMax = TimeSpan.FromMilliseconds(10);
 
-    private readonly long _applyTimeMax = member.Clock.TimestampsOf(ApplyTimeMax);
+    private readonly long _applyTimeMax = clock.TimestampsOf(ApplyTimeMax);
     private readonly List<PendingRequest> _proposed = [];
     private readonly List<ExpiredLease> _batch = [];
     private int _size = SizeMin;
@@ -49,7 +50,7 @@ internal sealed class Revocations(LocalMember member, Lessor lessor, Proposals p
                 continue;
             }
 
-            member.Metrics.LeaseExpired.Increment();
+            metrics.LeaseExpired.Increment();
             _proposed.Add(submitted.Response);
         }
 
@@ -59,7 +60,7 @@ internal sealed class Revocations(LocalMember member, Lessor lessor, Proposals p
     private void Resize()
     {
         long took = _proposed.Sum(static request => request.AppliedAt - request.ApplyStartedAt);
-        if (member.State.CommittedIndex > member.State.AppliedIndex + Admission.ApplyLagMax / 2)
+        if (state.CommittedIndex > state.AppliedIndex + Admission.ApplyLagMax / 2)
             _size = SizeMin;
         else if (took > _applyTimeMax)
             _size = Math.Max(SizeMin, _size / 2);

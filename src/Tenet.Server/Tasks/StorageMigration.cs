@@ -1,4 +1,5 @@
 using Tenet.Foundation;
+using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Server.Apply;
 using Tenet.Server.Messages;
@@ -11,7 +12,7 @@ namespace Tenet.Server.Tasks;
 /// Keeps the storage version equal to the cluster version (docs/spec/storage.md, 5.9). It is raised at once, but lowered only if no entry that would
 /// have to be replayed is newer than the target.
 /// </summary>
-internal sealed class StorageMigration(LocalMember member, MemberStore members, StorageVersions storage, ApplyInbox apply)
+internal sealed class StorageMigration(MemberOptions options, ILog log, IFileSystem files, MemberStore members, StorageVersions storage, ApplyInbox apply)
 {
     /// <summary>Checks the version. The apply loop stores a new one.</summary>
     public void Check()
@@ -22,23 +23,23 @@ internal sealed class StorageMigration(LocalMember member, MemberStore members, 
         Version current = ClusterVersions.Minor(stored);
         if (current == target)
             return;
-        member.Log.Info(
+        log.Info(
             "cluster version differs from storage version.",
             new LogField("cluster-version", target.ToString(3)),
             new LogField("storage-version", current.ToString(3)));
         if (Problem(current, target) is { } problem)
         {
-            member.Log.Error("failed to update storage version", new LogField("cluster-version", target.ToString(3)), new LogField("error", problem));
+            log.Error("failed to update storage version", new LogField("cluster-version", target.ToString(3)), new LogField("error", problem));
             return;
         }
 
         int step = current < target ? 1 : -1;
         for (int minor = current.Minor + step; minor != target.Minor + step; minor += step)
-            member.Log.Info("updated storage version", new LogField("new-storage-version", new Version(target.Major, minor, 0).ToString(3)));
+            log.Info("updated storage version", new LogField("new-storage-version", new Version(target.Major, minor, 0).ToString(3)));
         apply.StorageVersions.TryPost(target.ToString(3));
         if (cluster.Downgrade.Enabled)
         {
-            member.Log.Info(
+            log.Info(
                 "The server is ready to downgrade",
                 new LogField("target-version", cluster.Downgrade.TargetVersion),
                 new LogField("server-version", MemberOptions.ServerVersion));
@@ -53,7 +54,7 @@ internal sealed class StorageMigration(LocalMember member, MemberStore members, 
             return null;
         try
         {
-            Version? needed = EntryVersions.NeededFor(WriteAheadLog.EntriesAfterSnapshot(member.Environment.Files, member.Options.EffectiveWalDirectory));
+            Version? needed = EntryVersions.NeededFor(WriteAheadLog.EntriesAfterSnapshot(files, options.EffectiveWalDirectory));
             return needed is not null && target < needed
                 ? $"cannot downgrade storage, WAL contains newer entries, as the target version ({target.ToString(3)}) is lower than the version ({needed.ToString(3)}) detected from WAL logs"
                 : null;

@@ -1,10 +1,12 @@
 using Tenet.Foundation;
+using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Membershippb;
 using Tenet.Server.Apply;
 using Tenet.Server.Loops;
 using Tenet.Server.Messages;
+using Tenet.Server.Peers;
 using Tenet.Server.Requests;
 using Tenet.Server.Threads;
 using Tenet.State.Apply;
@@ -23,8 +25,8 @@ internal sealed class VersionLoop : ITurn
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
     private readonly LocalMember _member;
+    private readonly HealingStatus _healing;
     private readonly MemberOptions _options;
-    private readonly MemberEnvironment _environment;
     private readonly EngineState _state;
     private readonly MemberStore _members;
     private readonly StorageMigration _storage;
@@ -46,6 +48,10 @@ internal sealed class VersionLoop : ITurn
 
     public VersionLoop(
         LocalMember member,
+        EngineState state,
+        HealingStatus healing,
+        IFileSystem files,
+        PeerQuestions questions,
         MemberStore members,
         StorageVersions storage,
         Proposals requests,
@@ -53,15 +59,15 @@ internal sealed class VersionLoop : ITurn
         WakeSignal signal)
     {
         _member = member;
+        _healing = healing;
         _options = member.Options;
-        _environment = member.Environment;
-        _state = member.State;
+        _state = state;
         _members = members;
-        _storage = new StorageMigration(member, members, storage, apply);
-        _survey = new VersionSurvey(member, members);
+        _storage = new StorageMigration(member.Options, member.Log, files, members, storage, apply);
+        _survey = new VersionSurvey(member, questions, members);
         _requests = requests;
         _signal = signal;
-        _interval = _environment.Clock.TimestampsOf(Interval);
+        _interval = _member.Clock.TimestampsOf(Interval);
         _nextAt = member.Clock.GetTimestamp();
     }
 
@@ -82,7 +88,7 @@ internal sealed class VersionLoop : ITurn
     public bool RunTurn()
     {
         bool worked = TakeResults();
-        long now = _environment.Clock.GetTimestamp();
+        long now = _member.Clock.GetTimestamp();
         bool due = now >= _nextAt;
         if (Interlocked.Exchange(ref _woken, 0) == 0 && !due && !worked && now < WakeAt)
             return false;
@@ -128,9 +134,9 @@ internal sealed class VersionLoop : ITurn
             _deciding = null;
             worked = true;
             if (deciding.GetAwaiter().GetResult().Error is { } error)
-                _environment.Log.Warn("failed to update cluster version", new LogField("error", error.Message));
+                _member.Log.Warn("failed to update cluster version", new LogField("error", error.Message));
             else if (_decided is { } version)
-                _environment.Log.Info("cluster version is updated", new LogField("cluster-version", version.ToString(2)));
+                _member.Log.Info("cluster version is updated", new LogField("cluster-version", version.ToString(2)));
             _decided = null;
         }
 
@@ -144,7 +150,7 @@ internal sealed class VersionLoop : ITurn
             return;
 
         // A published name tells the cluster that this ID has run. The log must show that first, or a power cut would look like a lost disk.
-        if (_state.AppliedIndex <= _member.Healing.BlankIndex || !_member.Healing.Serves)
+        if (_state.AppliedIndex <= _healing.BlankIndex || !_healing.Serves)
             return;
         _publishing = Submit(new InternalRaftRequest
         {
@@ -160,8 +166,8 @@ internal sealed class VersionLoop : ITurn
     {
         if (result.Error is { } error)
         {
-            _publishAgainAt = _environment.Clock.GetTimestamp() + _environment.Clock.TimestampsOf(RetryInterval);
-            _environment.Log.Warn(
+            _publishAgainAt = _member.Clock.GetTimestamp() + _member.Clock.TimestampsOf(RetryInterval);
+            _member.Log.Warn(
                 "failed to publish local member to cluster through raft",
                 _member.IdField,
                 new LogField("local-member-attributes", AttributesText()),
@@ -171,7 +177,7 @@ internal sealed class VersionLoop : ITurn
         }
 
         _published = true;
-        _environment.Log.Info(
+        _member.Log.Info(
             "published local member to cluster through raft",
             _member.IdField,
             new LogField("local-member-attributes", AttributesText()),
@@ -205,11 +211,11 @@ internal sealed class VersionLoop : ITurn
     {
         if (inForce is null)
         {
-            _environment.Log.Info("setting up initial cluster version using v3 API", new LogField("cluster-version", decided.ToString(2)));
+            _member.Log.Info("setting up initial cluster version using v3 API", new LogField("cluster-version", decided.ToString(2)));
         }
         else
         {
-            _environment.Log.Info(
+            _member.Log.Info(
                 "updating cluster version using v3 API",
                 new LogField("from", inForce.ToString(2)),
                 new LogField("to", decided.ToString(2)));
@@ -222,14 +228,14 @@ internal sealed class VersionLoop : ITurn
     /// <summary>A downgrade is over when every member announces the target version.</summary>
     private void EndDowngrade(DowngradeInfo downgrade, IReadOnlyList<Version> versions)
     {
-        long now = _environment.Clock.GetTimestamp();
+        long now = _member.Clock.GetTimestamp();
         if (_options.DowngradeCheckTime <= TimeSpan.Zero || now < _nextDowngradeCheckAt)
             return;
-        _nextDowngradeCheckAt = now + _environment.Clock.TimestampsOf(_options.DowngradeCheckTime);
+        _nextDowngradeCheckAt = now + _member.Clock.TimestampsOf(_options.DowngradeCheckTime);
         Version? target = ClusterVersions.Parse(downgrade.TargetVersion);
         if (versions.Any(version => ClusterVersions.Minor(version) != target))
             return;
-        _environment.Log.Info("the cluster has been downgraded", new LogField("cluster-version", downgrade.TargetVersion));
+        _member.Log.Info("the cluster has been downgraded", new LogField("cluster-version", downgrade.TargetVersion));
         _deciding = Submit(new InternalRaftRequest { DowngradeInfoSet = new DowngradeInfoSetRequest { Enabled = false } });
     }
 

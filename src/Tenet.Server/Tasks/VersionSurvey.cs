@@ -6,15 +6,13 @@ using Tenet.State.Members;
 namespace Tenet.Server.Tasks;
 
 /// <summary>Asks every member for its version.</summary>
-internal sealed class VersionSurvey(LocalMember member, MemberStore members)
+internal sealed class VersionSurvey(LocalMember member, PeerQuestions questions, MemberStore members)
 {
-    private readonly PeerQuestions _questions = new(member.Environment);
-
     /// <returns>The versions that all members announce, this one included; null if one of them could not be asked.</returns>
     public async Task<IReadOnlyList<Version>?> AskAsync(CancellationToken stopping)
     {
-        Task<PeerVersions?>[] questions = [.. members.Current.Members.Where(other => other.Id != member.MemberId).Select(other => AskAsync(other, stopping))];
-        PeerVersions?[] answers = await Task.WhenAll(questions);
+        Task<PeerVersions?>[] asked = [.. members.Current.Members.Where(other => other.Id != member.MemberId).Select(other => AskAsync(other, stopping))];
+        PeerVersions?[] answers = await Task.WhenAll(asked);
         if (answers.Contains(null))
             return null;
         Version own = ClusterVersions.Announced(members.Current, member.Options.ClusterVersion);
@@ -23,7 +21,7 @@ internal sealed class VersionSurvey(LocalMember member, MemberStore members)
 
     private async Task<PeerVersions?> AskAsync(ClusterMember other, CancellationToken stopping)
     {
-        (PeerVersions? answer, Exception? failure) = await _questions.FirstAsync(
+        (PeerVersions? answer, Exception? failure) = await questions.FirstAsync(
             other.PeerUrls,
             member.Options.RequestTimeout,
             static (client, url, token) => client.GetVersionsAsync(url, token),

@@ -5,11 +5,11 @@ using Tenet.State.Watch;
 namespace Tenet.Server.Tasks;
 
 /// <summary>Serves watchers that are behind, watchers whose client reads again, and progress notifications.</summary>
-internal sealed class WatchLoop(MemberEnvironment environment, WatchHub hub) : ITurn
+internal sealed class WatchLoop(TimeProvider clock, WatchHub hub) : ITurn
 {
     public string Name => "watch";
 
-    public long WakeAt => hub.NextProgress is var next && next < TimeSpan.MaxValue ? environment.Clock.TimestampsOf(next) + 1 : long.MaxValue;
+    public long WakeAt => hub.NextProgress is var next && next < TimeSpan.MaxValue ? clock.TimestampsOf(next) + 1 : long.MaxValue;
 
     public bool RunTurn()
     {
@@ -26,7 +26,7 @@ internal sealed class WatchLoop(MemberEnvironment environment, WatchHub hub) : I
             worked = true;
         }
 
-        TimeSpan now = environment.Clock.GetElapsedTime(0);
+        TimeSpan now = clock.GetElapsedTime(0);
         if (now < hub.NextProgress)
             return worked;
         hub.RunProgress(now);

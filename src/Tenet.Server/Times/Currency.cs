@@ -25,9 +25,9 @@ internal sealed class Currency
     private ulong _appliedIndex;
     private ulong _appliedTerm;
 
-    public Currency(LocalMember member)
+    public Currency(LocalMember member, EngineState state)
     {
-        _state = member.State;
+        _state = state;
         SettleTime = 2 * member.Options.ElectionTimeout;
         _settleTime = member.Clock.TimestampsOf(SettleTime);
         _pause = member.Clock.TimestampsOf(2 * CheckInterval);

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Errors;
 using Tenet.Server.Errors;
@@ -16,6 +17,7 @@ internal sealed class RevisionTimes
     private static readonly TimeSpan StepMin = TimeSpan.FromSeconds(1);
 
     private readonly LocalMember _member;
+    private readonly EngineState _state;
     private readonly TimesFile _file;
     private readonly Currency _currency;
     private readonly Lock _lock = new();
@@ -26,12 +28,15 @@ internal sealed class RevisionTimes
     private long? _steppedAt;
 
     /// <param name="member">The member.</param>
+    /// <param name="state">What its loops publish.</param>
+    /// <param name="files">Its disk.</param>
     /// <param name="revision">The revision of its database.</param>
-    public RevisionTimes(LocalMember member, long revision)
+    public RevisionTimes(LocalMember member, EngineState state, IFileSystem files, long revision)
     {
         _member = member;
-        _file = new TimesFile(member.Environment.Files, member.Options.MemberDirectory, member.ClusterId);
-        _currency = new Currency(member);
+        _state = state;
+        _file = new TimesFile(files, member.Options.MemberDirectory, member.ClusterId);
+        _currency = new Currency(member, state);
         _lastReading = (member.Clock.GetUtcNow(), member.Clock.GetTimestamp());
         try
         {
@@ -94,7 +99,7 @@ internal sealed class RevisionTimes
             _currency.Check(now);
             _marks.SetClock(SecondOf(wall));
             if (_currency.IsCurrent(now))
-                _marks.AddQuiet(SecondOf(_member.State.LeadsAlone ? wall : wall - _currency.SettleTime));
+                _marks.AddQuiet(SecondOf(_state.LeadsAlone ? wall : wall - _currency.SettleTime));
         }
     }
 

@@ -1,12 +1,11 @@
 using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Server.Loops;
-using Tenet.Server.Messages;
 
 namespace Tenet.Server.Times;
 
 /// <summary>Checks and saves the times of revisions once a second. The member goes on if they cannot be saved.</summary>
-internal sealed class TimesLoop(LocalMember member, RevisionTimes times) : ITurn
+internal sealed class TimesLoop(ILog log, TimeProvider clock, RevisionTimes times) : ITurn
 {
     /// <summary>After a failure the whole file is written, so a full disk gets time.</summary>
     private static readonly TimeSpan RetryPause = TimeSpan.FromMinutes(1);
@@ -15,7 +14,7 @@ internal sealed class TimesLoop(LocalMember member, RevisionTimes times) : ITurn
     private const int TurnsPerSync = 10;
 
     private long _turns;
-    private long _nextAt = member.Clock.GetTimestamp() + member.Clock.TimestampsOf(Currency.CheckInterval);
+    private long _nextAt = clock.GetTimestamp() + clock.TimestampsOf(Currency.CheckInterval);
     private long _retryAt = long.MinValue;
 
     public string Name => "times";
@@ -24,10 +23,10 @@ internal sealed class TimesLoop(LocalMember member, RevisionTimes times) : ITurn
 
     public bool RunTurn()
     {
-        long now = member.Clock.GetTimestamp();
+        long now = clock.GetTimestamp();
         if (now < _nextAt)
             return false;
-        _nextAt = now + member.Clock.TimestampsOf(Currency.CheckInterval);
+        _nextAt = now + clock.TimestampsOf(Currency.CheckInterval);
         times.Check();
         if (now >= _retryAt)
             Save(isLast: false);
@@ -51,8 +50,8 @@ internal sealed class TimesLoop(LocalMember member, RevisionTimes times) : ITurn
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            _retryAt = member.Clock.GetTimestamp() + member.Clock.TimestampsOf(RetryPause);
-            member.Log.Warn("failed to save the times of revisions", new LogField("error", failure.Message));
+            _retryAt = clock.GetTimestamp() + clock.TimestampsOf(RetryPause);
+            log.Warn("failed to save the times of revisions", new LogField("error", failure.Message));
         }
     }
 }

@@ -41,7 +41,7 @@ internal sealed class ClusterMemberUnderTest(TestCluster cluster, string name, M
     /// <summary>Turns of these names are not run: the threads behind them wait for their disk, or for a processor.</summary>
     public string[] Stalled { get; set; } = [];
 
-    public EngineState State => Running.Engine.Local.State;
+    public EngineState State => Running.Engine.State;
 
     public Member Running => Member ?? throw new InvalidOperationException($"{name} does not run");
 
@@ -113,7 +113,7 @@ internal sealed class ClusterMemberUnderTest(TestCluster cluster, string name, M
     /// <summary>True if it serves, and knows of no damage.</summary>
     public bool IsSound => Member is { Ready.IsCompleted: true } && Healing is { Damage: null, IsMute: false, Step.State: HealingState.Healthy };
 
-    public HealingStatus Healing => Running.Engine.Local.Healing;
+    public HealingStatus Healing => Running.Engine.Healing;
 
     /// <summary>The directories that it has set aside.</summary>
     public string[] Copies => [.. Disk.List("/data").Where(static each => each.StartsWith(DamageReport.SetAsidePrefix, StringComparison.Ordinal))];

@@ -34,7 +34,7 @@ internal sealed class TestMember : IDisposable
             Clock.Advance(TimeSpan.FromMilliseconds(100));
         Member = opening.GetAwaiter().GetResult();
         _turns = Member.Turns;
-        Call = new TestCall(Member.Engine.Local.Usage);
+        Call = new TestCall(Member.Engine.Usage);
     }
 
     public static MemberOptions Options { get; } = new()

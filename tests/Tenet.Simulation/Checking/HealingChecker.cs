@@ -108,7 +108,7 @@ internal sealed class HealingChecker(World world)
         injury.ToLog &= injury.Unmounted is not null || machine.Process.Life < injury.FirstLifeAfter;
 
         // Otherwise the limit of three copies in an hour would end the healing.
-        machine.WithoutFaults(disk => new DamagedCopies(machine.Options, machine.Member!.Engine.Local.Environment).Names.ToList()
+        machine.WithoutFaults(disk => new DamagedCopies(machine.Options, machine.Member!.Engine.Environment).Names.ToList()
             .ForEach(name => disk.DeleteDirectory($"{machine.Options.DataDirectory}/{name}")));
     }
 
@@ -118,7 +118,7 @@ internal sealed class HealingChecker(World world)
         {
             using BackendImage image = machine.Member!.Engine.Data.Backend.OpenImage();
             image.Verify();
-            return machine.Member.Engine.Local.Healing.Damage is null && !machine.Disk.FileExists($"{machine.Options.DataDirectory}/damaged.json");
+            return machine.Member.Engine.Healing.Damage is null && !machine.Disk.FileExists($"{machine.Options.DataDirectory}/damaged.json");
         }
         catch (CorruptionException)
         {

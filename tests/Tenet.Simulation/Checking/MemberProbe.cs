@@ -24,7 +24,7 @@ internal sealed class MemberProbe(Member member, int life) : IMemberProbe
 
     public ulong Commit => _node.Commit;
 
-    public ulong Applied => member.Engine.Local.State.AppliedIndex;
+    public ulong Applied => member.Engine.State.AppliedIndex;
 
     public ulong FirstIndex => _log.FirstIndex;
 

@@ -117,7 +117,7 @@ internal sealed class Damage(World world, SeededRandom random) : Fault(world, ra
 
     /// <summary>The wrong value is one that no client reads. Only independent copies can outvote it, and an archive would keep it.</summary>
     private bool MayMiswrite() => !ChangesMembers && World.Archive is null
-        && Machines.All(static machine => machine is { IsServing: true, Injury.IsOpen: false } && machine.Member!.Engine.Local.Healing.Lineage.IsIndependent);
+        && Machines.All(static machine => machine is { IsServing: true, Injury.IsOpen: false } && machine.Member!.Engine.Healing.Lineage.IsIndependent);
 
     private void Miswrite(SimMember victim)
     {

@@ -73,7 +73,7 @@ internal sealed class NoWriteAtStop : NoLastWrite
 /// <summary>A leader that has lost its majority archives nothing.</summary>
 internal sealed class NoWriteAfterLead : NoLastWrite
 {
-    protected override bool IsDone(Member member) => !member.Engine.Local.State.IsLeader && !member.Engine.Local.StoppingToken.IsCancellationRequested;
+    protected override bool IsDone(Member member) => !member.Engine.State.IsLeader && !member.Engine.Local.StoppingToken.IsCancellationRequested;
 }
 
 /// <summary>A copy of the database lacks a lease.</summary>

@@ -12,7 +12,7 @@ internal sealed class DoubledProposal : PlantedBug
 
     public override void BeforeTurn(Member member, ITurn turn)
     {
-        if (turn.Name != "consensus" || member.Engine.Local.State.Lead == 0)
+        if (turn.Name != "consensus" || member.Engine.State.Lead == 0)
             return;
         Mailbox<PendingRequest> proposals = member.Engine.Consensus.Proposals;
         foreach (PendingRequest proposal in proposals.TakeAll().ToArray())

@@ -12,7 +12,7 @@ namespace Tenet.Simulation.Planted;
 /// <summary>A member that begins empty and hears from nobody takes that for a first start, and votes at once.</summary>
 internal sealed class EmptyMemberVotes : PlantedBug
 {
-    public override void BeforeTurn(Member member, ITurn turn) => member.Engine.Local.Healing.ConfirmId();
+    public override void BeforeTurn(Member member, ITurn turn) => member.Engine.Healing.ConfirmId();
 }
 
 /// <summary>A page that changes while its member runs is served, and gets a new checksum with the next write.</summary>
@@ -26,7 +26,7 @@ internal sealed class CopyIsAWitness : PlantedBug
 {
     public override void AfterTurn(Member member, ITurn turn)
     {
-        HealingStatus healing = member.Engine.Local.Healing;
+        HealingStatus healing = member.Engine.Healing;
         if (healing.Lineage is { IsIndependent: false, ComparedAt: > 0 })
             healing.ChangeLineage(static lineage => lineage with { CopiedAt = 0 });
     }
@@ -37,7 +37,7 @@ internal sealed class DamagedMemberStops : PlantedBug
 {
     public override void AfterTurn(Member member, ITurn turn)
     {
-        if (member.Engine.Local.Healing is { Damage: { } damage } healing)
+        if (member.Engine.Healing is { Damage: { } damage } healing)
             healing.ReportLoss(new LossEvidence(damage, ulong.MaxValue));
     }
 }
@@ -59,6 +59,6 @@ internal sealed class AccusedCannotCompare : PlantedBug
     public override void BeforeTurn(Member member, ITurn turn)
     {
         bool isAccused = member.Engine.Data.Alarms.All.Contains(new Alarm(member.Peers.MemberId, AlarmType.Corrupt));
-        ((SimPeerClient)member.Engine.Local.Environment.Peers.Client).ChangeHash = isAccused ? static hash => hash with { CompactRevision = -2 } : null;
+        ((SimPeerClient)member.Engine.Environment.Peers.Client).ChangeHash = isAccused ? static hash => hash with { CompactRevision = -2 } : null;
     }
 }

@@ -15,7 +15,7 @@ internal sealed class LeaseRevokedByDeposedLeader : PlantedBug
         LocalMember local = member.Engine.Local;
         if (turn.Name != "leases")
             return;
-        if (local.State.IsLeader)
+        if (member.Engine.State.IsLeader)
         {
             _counted.Clear();
             foreach (long id in member.Engine.Data.Lessor.Ids())
@@ -29,7 +29,7 @@ internal sealed class LeaseRevokedByDeposedLeader : PlantedBug
 
         foreach (long id in _counted.Keys.ToArray())
         {
-            if (_counted[id] > local.Now || local.State.Lead == 0)
+            if (_counted[id] > local.Now || member.Engine.State.Lead == 0)
                 continue;
             _counted.Remove(id);
             member.Engine.Requests.Proposals.Submit(new InternalRaftRequest { LeaseRevoke = new LeaseRevokeRequest { ID = id } }, null);

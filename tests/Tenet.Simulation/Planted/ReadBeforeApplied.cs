@@ -11,6 +11,6 @@ internal sealed class ReadBeforeApplied : PlantedBug
     {
         RaftNode node = member.Engine.Node;
         if (node.Role == RaftRole.Leader && node.Status.ConfState is { Voters: [var only], VotersOutgoing.Count: 0, Learners.Count: 0 } && only == node.Id)
-            member.Engine.Local.State.LeadsAlone = true;
+            member.Engine.State.LeadsAlone = true;
     }
 }

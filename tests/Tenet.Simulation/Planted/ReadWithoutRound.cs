@@ -6,5 +6,5 @@ namespace Tenet.Simulation.Planted;
 /// <summary>Every member acts as the leader of a single-member cluster and answers linearizable reads without a read index round.</summary>
 internal sealed class ReadWithoutRound : PlantedBug
 {
-    public override void AfterTurn(Member member, ITurn turn) => member.Engine.Local.State.LeadsAlone = true;
+    public override void AfterTurn(Member member, ITurn turn) => member.Engine.State.LeadsAlone = true;
 }

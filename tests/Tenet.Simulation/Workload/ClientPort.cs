@@ -33,7 +33,7 @@ internal sealed class ClientPort(World world, SeededRandom random)
             if (outcome.Task.IsCompleted)
                 return;
             server = target.Process;
-            if (server is not { IsOver: false, Member: { Engine.Local.Healing.Serves: true } member })
+            if (server is not { IsOver: false, Member: { Engine.Healing.Serves: true } member })
             {
                 Lose("connection refused", reached: false);
                 return;

@@ -50,7 +50,7 @@ internal sealed class SimMember
     public bool IsRunning => Process is { IsOver: false, Member: not null } && !IsPaused;
 
     /// <summary>True if its member takes clients.</summary>
-    public bool IsServing => IsRunning && Member!.Ready.IsCompleted && Member.Engine.Local.Healing is { Serves: true, IsMute: false };
+    public bool IsServing => IsRunning && Member!.Ready.IsCompleted && Member.Engine.Healing is { Serves: true, IsMute: false };
 
     /// <summary>The number of starts so far.</summary>
     public int Lives { get; private set; }
@@ -64,7 +64,7 @@ internal sealed class SimMember
     /// <summary>True if an operator has added it, so that it is no founder.</summary>
     public bool HasJoined { get; private set; }
 
-    public Lineage Lineage => Member?.Engine.Local.Healing.Lineage ?? Lineage.Read(Disk.Clone(), Options.MemberDirectory);
+    public Lineage Lineage => Member?.Engine.Healing.Lineage ?? Lineage.Read(Disk.Clone(), Options.MemberDirectory);
 
     /// <summary>The identifier of the member that started here last; 0 before the first start.</summary>
     public ulong MemberId { get; private set; }

@@ -182,7 +182,7 @@ internal sealed class SimProcess
 
         // A member that was removed before it did anything would take the place that was added at its URL since. Here the operator starts that one.
         bool isRemoved = failure is MemberRemovedException
-            || (failure is HealingRestartException && Member?.Engine.Local.Healing.IsRemoved == true && !Machine.Injury.WasEverStruck);
+            || (failure is HealingRestartException && Member?.Engine.Healing.IsRemoved == true && !Machine.Injury.WasEverStruck);
         bool excused = failure switch
         {
             _ when isRemoved => World.Plan.Faults.Contains(Faults.FaultKind.MembershipChange),

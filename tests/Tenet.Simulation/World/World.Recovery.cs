@@ -37,7 +37,7 @@ internal sealed partial class World
             if (Healings.IsStranded)
                 return false;
             IEnumerable<string> stuck = _members.Where(static member => member.IsWanted && (!member.IsServing || member.Injury.IsOpen))
-                .Select(static member => $"{member.Name} ({member.Member?.Engine.Local.Healing.Step.ToString() ?? member.LastFailure})");
+                .Select(static member => $"{member.Name} ({member.Member?.Engine.Healing.Step.ToString() ?? member.LastFailure})");
             throw new CheckFailedException(new Violation(CheckerNames.Healing, $"not healed {RecoveryMax.TotalSeconds:F0} s after the faults: {string.Join(", ", stuck)}"));
         }
 
@@ -51,9 +51,9 @@ internal sealed partial class World
     private bool IsStranded()
     {
         MemberEngine[] running = [.. _members.Where(static member => member.IsWanted && member.IsRunning).Select(static member => member.Member!.Engine)];
-        MemberEngine[] damaged = [.. running.Where(static engine => engine.Local.Healing.Damage is not null)];
-        return damaged.Length > 0 && damaged.Length < running.Length && Array.TrueForAll(damaged, engine => engine.Local.Healing.Step.State == HealingState.NeedsOperator
-            && running.Except(damaged).All(sound => sound.Node.LastIndex < engine.Local.Healing.SnapshotIndex));
+        MemberEngine[] damaged = [.. running.Where(static engine => engine.Healing.Damage is not null)];
+        return damaged.Length > 0 && damaged.Length < running.Length && Array.TrueForAll(damaged, engine => engine.Healing.Step.State == HealingState.NeedsOperator
+            && running.Except(damaged).All(sound => sound.Node.LastIndex < engine.Healing.SnapshotIndex));
     }
 
     /// <summary>True if a member has a wrong value, and independent copies with the right one are no majority of those that can start beside it.</summary>

@@ -22,8 +22,8 @@ internal sealed partial class World
         SimMember? leader = null;
         foreach (SimMember member in _members)
         {
-            if (member is { IsRunning: true, Member: { } running } && running.Engine.Local.State.IsLeader
-                && (leader is null || running.Engine.Local.State.Term > leader.Member!.Engine.Local.State.Term))
+            if (member is { IsRunning: true, Member: { } running } && running.Engine.State.IsLeader
+                && (leader is null || running.Engine.State.Term > leader.Member!.Engine.State.Term))
             {
                 leader = member;
             }
@@ -204,8 +204,8 @@ internal sealed partial class World
                 continue;
             if (!member.IsRunning)
                 return false;
-            ulong own = member.Member!.Engine.Local.State.AppliedIndex;
-            if (own != member.Member.Engine.Local.State.CommittedIndex || own != (applied ??= own))
+            ulong own = member.Member!.Engine.State.AppliedIndex;
+            if (own != member.Member.Engine.State.CommittedIndex || own != (applied ??= own))
                 return false;
         }
 

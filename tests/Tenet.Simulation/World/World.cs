@@ -196,7 +196,7 @@ internal sealed partial class World
     /// <summary>A member that began empty has promised nothing as long as it is mute. From then on it answers for all that its ID has ever said.</summary>
     private void Follow(SimProcess process)
     {
-        if (process is not { IsOver: false, Probe: null, Member: { Engine.Local.Healing.IsMute: false } member })
+        if (process is not { IsOver: false, Probe: null, Member: { Engine.Healing.IsMute: false } member })
             return;
         process.Probe = new MemberProbe(member, process.Life);
         Checker?.Started(process.Probe);

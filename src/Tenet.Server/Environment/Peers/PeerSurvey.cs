@@ -17,12 +17,11 @@ internal sealed class PeerSurvey(IReadOnlyList<(string Url, PeerStanding Standin
 
     /// <summary>Asks at these URLs at the same time, and then at further ones that the answers list.</summary>
     /// <param name="options">The member that asks.</param>
-    /// <param name="environment">Its transport and clock.</param>
+    /// <param name="questions">Asks at each URL.</param>
     /// <param name="question">Where to ask, and what to tell.</param>
     /// <param name="cancellation">Ends the round.</param>
-    public static async Task<PeerSurvey> TakeAsync(MemberOptions options, MemberEnvironment environment, SurveyQuestion question, CancellationToken cancellation)
+    public static async Task<PeerSurvey> TakeAsync(MemberOptions options, PeerQuestions questions, SurveyQuestion question, CancellationToken cancellation)
     {
-        PeerQuestions questions = new(environment);
         HealingPeer? asker = question.State is HealingState.Healthy or HealingState.ConfirmingId ? null : new HealingPeer(options.Name, question.State);
         List<string> asked = [.. OwnUrls(options)];
         List<(string Url, PeerStanding Standing)> answers = [];

@@ -1,7 +1,7 @@
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
-using Tenet.Server.Messages;
+using Tenet.Server.Threads;
 using Tenet.State.Watch;
 
 namespace Tenet.Server.Services.Recipes;
@@ -9,22 +9,25 @@ namespace Tenet.Server.Services.Recipes;
 /// <summary>One watcher on a stream of its own, inside the member.</summary>
 internal sealed class LocalWatch : IRequestReader<WatchRequest>, IResponseWriter<WatchReply>
 {
-    private readonly LocalMember _member;
+    private readonly TimeProvider _clock;
+    private readonly Completions _completions;
     private readonly Func<WatchResponse, ValueTask<bool>> _take;
     private readonly CancellationTokenSource _ended;
     private WatchCreateRequest? _create;
     private bool _finished;
 
-    private LocalWatch(LocalMember member, WatchCreateRequest create, Func<WatchResponse, ValueTask<bool>> take, CancellationTokenSource ended)
+    private LocalWatch(TimeProvider clock, Completions completions, WatchCreateRequest create, Func<WatchResponse, ValueTask<bool>> take, CancellationTokenSource ended)
     {
-        _member = member;
+        _clock = clock;
+        _completions = completions;
         _create = create;
         _take = take;
         _ended = ended;
     }
 
     /// <summary>Watches until <paramref name="take"/> returns true.</summary>
-    /// <param name="member">The member.</param>
+    /// <param name="clock">The member's clock.</param>
+    /// <param name="completions">Where the stream continues when it ends.</param>
     /// <param name="watches">Its watch service.</param>
     /// <param name="create">What to watch.</param>
     /// <param name="take">Receives each response, including one that cancels the watcher. Returns true to stop watching.</param>
@@ -32,10 +35,10 @@ internal sealed class LocalWatch : IRequestReader<WatchRequest>, IResponseWriter
     /// <exception cref="OperationCanceledException">The caller has gone.</exception>
     /// <exception cref="RefusalException">The member stops.</exception>
     public static async ValueTask RunAsync(
-        LocalMember member, WatchService watches, WatchCreateRequest create, Func<WatchResponse, ValueTask<bool>> take, CallContext call)
+        TimeProvider clock, Completions completions, WatchService watches, WatchCreateRequest create, Func<WatchResponse, ValueTask<bool>> take, CallContext call)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(call.Cancellation);
-        LocalWatch watch = new(member, create, take, ended);
+        LocalWatch watch = new(clock, completions, create, take, ended);
         try
         {
             await watches.Watch(watch, watch, new ConditionalCallContext(call, ended.Token));
@@ -57,7 +60,7 @@ internal sealed class LocalWatch : IRequestReader<WatchRequest>, IResponseWriter
             return new WatchRequest { CreateRequest = create };
         }
 
-        await Task.Delay(Timeout.InfiniteTimeSpan, _member.Clock, cancellation);
+        await Task.Delay(Timeout.InfiniteTimeSpan, _clock, cancellation);
         return null;
     }
 
@@ -69,6 +72,6 @@ internal sealed class LocalWatch : IRequestReader<WatchRequest>, IResponseWriter
         if (!await _take(response) && !response.Canceled)
             return;
         _finished = true;
-        await _member.Environment.CancelAsync(_ended);
+        await _completions.CancelAsync(_ended);
     }
 }

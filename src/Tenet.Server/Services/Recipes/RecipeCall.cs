@@ -7,6 +7,7 @@ using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Mvccpb;
 using Tenet.Protocol.Wire;
 using Tenet.Server.Messages;
+using Tenet.Server.Threads;
 using Tenet.State.Mvcc;
 
 namespace Tenet.Server.Services.Recipes;
@@ -15,7 +16,7 @@ namespace Tenet.Server.Services.Recipes;
 /// One call of a recipe (docs/spec/api.md, 2.8): a sequence of ordinary operations on this member, with the caller's permissions. Each contender for a
 /// name has a key under that name, derived from its lease. The contender with the oldest key holds the lock or the leadership.
 /// </summary>
-internal sealed class RecipeCall(LocalMember member, KvService kv, LeaseService leases, WatchService watches, CallContext call)
+internal sealed class RecipeCall(LocalMember member, Completions completions, KvService kv, LeaseService leases, WatchService watches, CallContext call)
 {
     /// <summary>The time to live of the lease that is granted to a caller without one. Only the caller keeps it alive.</summary>
     private const long SessionSeconds = 60;
@@ -69,7 +70,8 @@ internal sealed class RecipeCall(LocalMember member, KvService kv, LeaseService 
     }
 
     /// <summary>Watches until <paramref name="take"/> returns true or the watcher is cancelled. The callback also gets the cancellation.</summary>
-    public ValueTask WatchAsync(WatchCreateRequest create, Func<WatchResponse, ValueTask<bool>> take) => LocalWatch.RunAsync(member, watches, create, take, call);
+    public ValueTask WatchAsync(WatchCreateRequest create, Func<WatchResponse, ValueTask<bool>> take) =>
+        LocalWatch.RunAsync(member.Clock, completions, watches, create, take, call);
 
     /// <summary>Watches the keys of all contenders for a name.</summary>
     public ValueTask WatchNameAsync(ByteString name, long fromRevision, Func<WatchResponse, ValueTask<bool>> take)
@@ -111,7 +113,7 @@ internal sealed class RecipeCall(LocalMember member, KvService kv, LeaseService 
     {
         try
         {
-            await work(new RecipeCall(member, kv, leases, watches, new ConditionalCallContext(call, member.StoppingToken)));
+            await work(new RecipeCall(member, completions, kv, leases, watches, new ConditionalCallContext(call, member.StoppingToken)));
         }
         catch (Exception failure) when (failure is RefusalException or OperationCanceledException)
         {
