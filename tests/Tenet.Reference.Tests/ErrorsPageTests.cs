@@ -30,7 +30,7 @@ public sealed class ErrorsPageTests
     }
 
     [Fact]
-    public void Every_refusal_has_a_meaning() => Assert.Empty(
+    public void Every_refusal_has_a_meaning() => AssertNone(
         from catalogue in ErrorCatalogue.All
         from row in catalogue.Rows()
         where !row.Meaning.EndsWith('.') || row.Meaning.Contains('<') || row.Text.Contains(row.Meaning.TrimEnd('.'), StringComparison.OrdinalIgnoreCase)
@@ -49,7 +49,7 @@ public sealed class ErrorsPageTests
         ];
         IEnumerable<MethodBase> allowed = ErrorCatalogue.All.SelectMany(static catalogue => catalogue.Entries.Append<MethodBase>(catalogue.Class.TypeInitializer!));
 
-        Assert.Empty(making.Except(allowed).Select(static method => $"{method.DeclaringType}.{method.Name} makes an EtcdError; move it into a catalogue"));
+        AssertNone(making.Except(allowed).Select(static method => $"{method.DeclaringType}.{method.Name} makes an EtcdError; move it into a catalogue"));
         Assert.All(ErrorCatalogue.All, catalogue => Assert.Contains(making, method => method.DeclaringType == catalogue.Class));
 
         // A field without a property would get no row.
@@ -57,6 +57,9 @@ public sealed class ErrorsPageTests
             ErrorCatalogue.All.SelectMany(static catalogue => catalogue.Class.GetFields(ErrorCatalogue.Statics)),
             static field => Assert.EndsWith("BackingField", field.Name, StringComparison.Ordinal));
     }
+
+    /// <summary>Prints each problem in full; <c>Assert.Empty</c> would cut it off.</summary>
+    private static void AssertNone(IEnumerable<string> problems) => Assert.All(problems, static problem => Assert.Fail(problem));
 
     /// <summary>Searches compiled code, because the source of a <c>new(...)</c> or a <c>with</c> need not name the type.</summary>
     private static MethodBase[] MethodsThatMakeRefusals(string path)

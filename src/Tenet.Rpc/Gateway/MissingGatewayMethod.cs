@@ -1,6 +1,5 @@
 using Google.Protobuf.Reflection;
 using Tenet.Protocol.Errors;
-using Tenet.Rpc.Calls;
 
 namespace Tenet.Rpc.Gateway;
 
