@@ -1,3 +1,4 @@
+using Tenet.Simulation.Calls;
 using Tenet.Simulation.Checking;
 using Tenet.Simulation.Faults;
 using Tenet.Simulation.Planted;
@@ -57,6 +58,7 @@ public sealed class HealingTests(ITestOutputHelper output)
         Clients = 2,
         ClientPause = TimeSpan.FromMilliseconds(200),
         Imports = [],
+        Calls = CallPlan.Plain,
         Archive = null,
         Faults = changesMembers ? [FaultKind.Damage, FaultKind.MembershipChange] : [FaultKind.Damage],
     };

@@ -1,3 +1,5 @@
+using Tenet.Simulation.Calls;
+
 namespace Tenet.Simulation.Tests;
 
 /// <summary>The seeds that test runs go through: some of them always, the others where there is time.</summary>
@@ -13,10 +15,14 @@ internal static class SeedRange
     /// <summary>Runs every second seed; a failure says which seed, its faults and its last events.</summary>
     private static void RequireToPass(ulong first, ulong last)
     {
+        CallCounts calls = new();
         for (ulong seed = first; seed <= last; seed += 2)
         {
             RunResult result = Runner.Run(seed);
             Assert.True(result.Failure is null, result.Report);
+            calls.AddRun(result.Calls);
         }
+
+        Assert.True(calls.Missing.Count == 0, calls.ToString());
     }
 }

@@ -1,4 +1,5 @@
 using Tenet.Simulation.Archives;
+using Tenet.Simulation.Calls;
 
 namespace Tenet.Simulation;
 
@@ -10,7 +11,8 @@ namespace Tenet.Simulation;
 /// <param name="Line">One line about it.</param>
 /// <param name="Healings">The damage in it, and what came of it.</param>
 /// <param name="Archive">The faults of its archive, and the restores from it.</param>
-internal sealed record RunResult(ulong Seed, ulong Hash, Exception? Failure, string Report, string Line, HealingCounts Healings, ArchiveCounts Archive);
+/// <param name="Calls">What its calls have met; null for a story.</param>
+internal sealed record RunResult(ulong Seed, ulong Hash, Exception? Failure, string Report, string Line, HealingCounts Healings, ArchiveCounts Archive, CallCounts? Calls = null);
 
 /// <summary>Damage and healings in some runs.</summary>
 /// <param name="Runs">The runs with damage.</param>

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Tenet.Simulation.Archives;
+using Tenet.Simulation.Calls;
 using Tenet.Simulation.Checking;
 using Tenet.Simulation.Planted;
 using Tenet.Simulation.Worlds;
@@ -19,7 +20,7 @@ internal static class Runner
                … --archive                          with an archive in every run
                … --stories                          stories of an archive instead: rivals, restored clusters, last writes
         The same seed gives the same hash on every run. Exit code 1 if a seed fails, if too few healings ended among the faults,
-        or if sound archives refuse too many times.
+        if sound archives refuse too many times, or if the calls of 70 seeds or more never met one of the counted situations.
         """;
 
     public static int Main(string[] args)
@@ -96,7 +97,7 @@ internal static class Runner
         string report = failure is null ? $"{world.Plan}" : $"{(echo is null ? world.Trace.Last() : "")}{world.Plan}\n{failure}\n{line}\n";
         HealingChecker seen = world.Healings;
         HealingCounts healings = new(world.Plan.HasDamage ? 1 : 0, seen.Strikes, seen.NewDatabases, seen.Replacements, seen.AmongFaults, seen.ByHand, seen.IsStranded ? 1 : 0);
-        return new RunResult(seed, world.Trace.Hash, failure, report, line, healings, CountsOf(world.Archive));
+        return new RunResult(seed, world.Trace.Hash, failure, report, line, healings, CountsOf(world.Archive), world.Calls);
     }
 
     /// <summary>Runs the story of one seed to its end, whatever that is.</summary>
@@ -139,7 +140,7 @@ internal static class Runner
         return archive?.Counts ?? new ArchiveCounts();
     }
 
-    /// <returns>True if all pass, with enough healings and few refused times.</returns>
+    /// <returns>True if all pass, with enough healings, few refused times, and every situation of calls.</returns>
     private static bool RunMany(ulong first, ulong last, int parallel, bool verbose, bool areStories, Func<ulong, RunResult> run)
     {
         var watch = Stopwatch.StartNew();
@@ -150,6 +151,7 @@ internal static class Runner
         long told = 0;
         HealingCounts healings = default;
         ArchiveCounts archives = new();
+        CallCounts calls = new();
 
         void Work()
         {
@@ -169,6 +171,7 @@ internal static class Runner
                     done++;
                     healings = healings.Plus(result.Healings);
                     archives.Add(result.Archive);
+                    calls.AddRun(result.Calls);
                     if (verbose || result.Failure is not null)
                         Console.WriteLine($"{result.Report}\n{result.Line}");
                     if (result.Failure is not null)
@@ -190,7 +193,9 @@ internal static class Runner
         Console.WriteLine($"{healings}{(healings.AreTooFew ? ": too few" : "")}");
         if (archives[ArchiveEvent.Runs] > 0)
             Console.WriteLine($"{archives}{(archives.RefuseTooMuch(areStories) ? ": too many times are refused" : "")}");
-        return failed.Count == 0 && !healings.AreTooFew && !archives.RefuseTooMuch(areStories);
+        if (calls.Runs > 0)
+            Console.WriteLine(calls);
+        return failed.Count == 0 && calls.Missing.Count == 0 && !healings.AreTooFew && !archives.RefuseTooMuch(areStories);
     }
 
     /// <summary>The seeds with damage to data come first, because a long run should show its failures early, and most are among them.</summary>

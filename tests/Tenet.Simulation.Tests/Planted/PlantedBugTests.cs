@@ -45,6 +45,15 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     public void A_planted_bug_of_the_archive_is_found(string name, ulong first, string symptom) =>
         RequireFound(name, first, static (seed, plant) => Runner.RunStory(seed, planted: plant), symptom);
 
+    /// <inheritdoc cref="A_planted_bug_of_the_archive_is_found"/>
+    [Theory]
+    [InlineData(nameof(LayoutSwapsRanges), 1UL, "it would be answered")]
+    [InlineData(nameof(ReadSurvivesRevocation), 1UL, "answered without the permission")]
+    [InlineData(nameof(ChargeNotReleased), 1UL, "bytes on its account")]
+    [Trait("Run", "Long")]
+    public void A_planted_bug_of_the_request_path_is_found(string name, ulong first, string symptom) =>
+        RequireFound(name, first, static (seed, plant) => Runner.Run(seed, planted: plant), symptom);
+
     private void RequireFound(string name, ulong first, Func<ulong, Func<PlantedBug>, RunResult> run, string symptom = "")
     {
         (Func<PlantedBug> plant, string checker) = PlantedBugs.All[name];

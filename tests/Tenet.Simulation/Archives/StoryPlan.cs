@@ -1,4 +1,5 @@
 using Tenet.Foundation.Randomness;
+using Tenet.Simulation.Calls;
 using Tenet.Simulation.Faults;
 using Tenet.Simulation.Worlds;
 
@@ -49,6 +50,7 @@ internal sealed class StoryPlan
             Clients = 2,
             ClientPause = TimeSpan.FromMilliseconds(_random.Next(100, 600)),
             Watchers = 0,
+            Calls = CallPlan.Plain,
             Imports = [],
             FaultPhase = TimeSpan.FromSeconds(_random.Next(15, 30)),
             Faults = _memberFaults,

@@ -16,6 +16,10 @@ internal static class CheckerNames
     public const string Leases = "leases";
     public const string Archive = "archive";
     public const string Healing = "healing";
+    public const string Permissions = "permissions";
+    public const string Locks = "locks";
+    public const string Accounts = "accounts";
+    public const string Encoding = "encoding";
 
     /// <summary>No member ends or refuses to start unless its disk failed or it was removed.</summary>
     public const string Running = "members run";

@@ -99,6 +99,7 @@ internal sealed class ClusterChecker
     public void CheckHistory(bool canExpire = true)
     {
         Require(LinearizabilityChecker.Check(History.Operations, Reference.Keys));
+        Require(LockChecker.Check(History.Locks, Reference.Keys));
         long[] compactions = [.. Reference.Compactions.Select(static compaction => compaction.Revision)];
         foreach (WatchRecord watch in History.Watches)
             Require(WatchChecker.Check(watch, Reference.Keys, compactions));

@@ -14,6 +14,9 @@ internal sealed class History
     /// <summary>All watchers.</summary>
     public List<WatchRecord> Watches { get; } = [];
 
+    /// <summary>All locks that clients got.</summary>
+    public List<LockGrant> Locks { get; } = [];
+
     /// <summary>The next place in the order of invocations and answers.</summary>
     public long Next() => ++_order;
 

@@ -238,6 +238,8 @@ internal sealed class LinearizabilityChecker
             return isItsPlace && EndsLease(revision, revoke.ID);
         }
 
+        if (operation.Request is DeleteRangeRequest && _model.ChangesAt(revision)[0].Type == Event.Types.EventType.Put)
+            return false;
         Execution execution = ModelExecution.Run(_model, operation.Request, revision - 1);
         return execution.Changes.SequenceEqual(_model.ChangesAt(revision));
     }

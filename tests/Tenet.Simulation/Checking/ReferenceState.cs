@@ -14,6 +14,7 @@ internal sealed class ReferenceState(Func<TimeSpan> now)
     private readonly List<long> _revisions = [1];
     private readonly Dictionary<long, LeaseLife> _alive = [];
     private readonly HashSet<(ulong Member, AlarmType Alarm)> _alarms = [];
+    private readonly List<(ulong Index, AuthModel Model)> _auth = [(0, new AuthModel())];
 
     /// <summary>The key space.</summary>
     public KvModel Keys { get; } = new();
@@ -29,6 +30,11 @@ internal sealed class ReferenceState(Func<TimeSpan> now)
 
     /// <summary>The last revision compacted to; −1 for none.</summary>
     public long CompactRevision => Compactions.Count == 0 ? -1 : Compactions[^1].Revision;
+
+    private AuthModel Auth => _auth[^1].Model;
+
+    /// <summary>The permissions after an entry, and all later ones.</summary>
+    public IEnumerable<AuthModel> AuthSince(ulong index) => _auth.Skip(_auth.FindLastIndex(auth => auth.Index <= index)).Select(static auth => auth.Model);
 
     /// <summary>The revision after an entry.</summary>
     public long RevisionAt(ulong index) => _revisions[(int)index];
@@ -48,23 +54,27 @@ internal sealed class ReferenceState(Func<TimeSpan> now)
         if (IsRefusedByAlarm(request))
             return;
         if (request.Put is { } put)
-            Write(put);
+            Write(request.Header, put);
         else if (request.DeleteRange is { } delete)
-            Write(delete);
+            Write(request.Header, delete);
         else if (request.Txn is { } txn)
-            Write(txn);
+            Write(request.Header, txn);
         else if (request.LeaseGrant is { } grant)
             Grant(grant, index);
         else if (request.LeaseRevoke is { } revoke)
-            Revoke(revoke.ID, index);
+            Revoke(request.Header, revoke.ID, index);
         else if (request.Compaction is { } compaction && compaction.Revision > CompactRevision && compaction.Revision <= Keys.Revision)
             Compactions.Add((index, compaction.Revision));
         else if (request.Alarm is { } alarm)
             Raise(alarm);
+        else if (Auth.After(request) is var next && !ReferenceEquals(next, Auth))
+            _auth.Add((index, next));
     }
 
-    private void Write(IMessage request)
+    private void Write(RequestHeader header, IMessage request)
     {
+        if (!Auth.Applies(header, request))
+            return;
         Execution execution = ModelExecution.Run(Keys, request, Keys.Revision, _alive.ContainsKey, CompactRevision);
         if (execution.Changes.Count > 0)
             Keys.Append(execution.Changes);
@@ -79,21 +89,15 @@ internal sealed class ReferenceState(Func<TimeSpan> now)
         Leases.Add(life);
     }
 
-    private void Revoke(long id, ulong index)
+    private void Revoke(RequestHeader header, long id, ulong index)
     {
-        if (!_alive.Remove(id, out LeaseLife? life))
+        ByteString[] keys = [.. Keys.Keys.Where(key => Keys.Find(key, Keys.Revision)?.Lease == id)];
+        if (!Auth.Revokes(header, keys) || !_alive.Remove(id, out LeaseLife? life))
             return;
         life.EndedIndex = index;
         life.EndedAt = now();
-        List<Event> changes = [];
-        foreach (ByteString key in Keys.Keys)
-        {
-            if (Keys.Find(key, Keys.Revision)?.Lease == id)
-                changes.Add(new Event { Type = Event.Types.EventType.Delete, Kv = new KeyValue { Key = key, ModRevision = Keys.Revision + 1 } });
-        }
-
-        if (changes.Count > 0)
-            Keys.Append(changes);
+        if (keys.Length > 0)
+            Keys.Append([.. keys.Select(key => new Event { Type = Event.Types.EventType.Delete, Kv = new KeyValue { Key = key, ModRevision = Keys.Revision + 1 } })]);
     }
 
     private void Raise(AlarmRequest request)

@@ -11,7 +11,8 @@ internal static class Refusals
         EtcdErrors.EmptyKey, EtcdErrors.KeyNotFound, EtcdErrors.ValueIsProvided, EtcdErrors.LeaseIsProvided, EtcdErrors.TooManyOps,
         EtcdErrors.DuplicateKey, EtcdErrors.InvalidSortOption, EtcdErrors.Compacted, EtcdErrors.FutureRevision, EtcdErrors.LeaseNotFound,
         EtcdErrors.LeaseExists, EtcdErrors.LeaseTtlTooLarge, EtcdErrors.RequestTooLarge, EtcdErrors.TooManyRequests,
-        EtcdErrors.NotSupportedForLearner, EtcdErrors.Corrupt,
+        EtcdErrors.NotSupportedForLearner, EtcdErrors.Corrupt, EtcdErrors.PermissionDenied, EtcdErrors.InvalidAuthToken, EtcdErrors.AuthOldRevision,
+        EtcdErrors.UserNameIsEmpty,
     ];
 
     /// <summary>

@@ -202,7 +202,7 @@ internal sealed class Damage(World world, SeededRandom random) : Fault(world, ra
             return;
         Tell(victim, "is removed for its damage");
         MemberRemoveRequest request = new() { ID = victim.MemberId };
-        World.Operator.Do(asked, (member, call) => member.Cluster.MemberRemove(request, call).AsTask());
+        World.Operator.Do<MemberRemoveResponse>(asked, request);
         for (int start = 1; start <= 3; start++)
             Later(TimeSpan.FromSeconds(start), TimeSpan.FromSeconds(start + 1), victim.Start);
     }

@@ -12,6 +12,6 @@ internal sealed class Defragmentation(World world, SeededRandom random) : Fault(
         if (PickRunning() is not { } member)
             return;
         Tell(member, "defragments");
-        World.Operator.Do(member, static (target, call) => target.Maintenance.Defragment(new DefragmentRequest(), call).AsTask());
+        World.Operator.Do<DefragmentResponse>(member, new DefragmentRequest());
     }
 }

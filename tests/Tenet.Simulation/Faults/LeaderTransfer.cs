@@ -1,4 +1,5 @@
 using Tenet.Foundation.Randomness;
+using Tenet.Protocol.Etcdserverpb;
 using Tenet.Simulation.Worlds;
 
 namespace Tenet.Simulation.Faults;
@@ -11,8 +12,6 @@ internal sealed class LeaderTransfer(World world, SeededRandom random) : Fault(w
         if (Leader() is not { } leader || Pick(member => member.MemberId != 0 && member != leader) is not { } next)
             return;
         Tell(leader, $"hands over to {next.Name}");
-        World.Operator.Do(
-            leader,
-            async (member, call) => await member.Engine.Requests.Leadership.MoveAsync(new(next.MemberId), call.Cancellation) is { } refusal ? throw refusal.ToException() : "moved");
+        World.Operator.Do<MoveLeaderResponse>(leader, new MoveLeaderRequest { TargetID = next.MemberId });
     }
 }

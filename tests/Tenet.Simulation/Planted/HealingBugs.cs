@@ -1,8 +1,8 @@
+using Tenet.Protocol.Calls;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server;
 using Tenet.Server.Loops;
 using Tenet.Server.Messages;
-using Tenet.Simulation.Workload;
 using Tenet.Simulation.Worlds;
 using Tenet.State.Alarms;
 using Member = Tenet.Server.Member;
@@ -48,8 +48,21 @@ internal sealed class RemovedMemberReturns : PlantedBug
     public override MemberEnvironment Decorate(MemberEnvironment environment)
     {
         ((SimPeerClient)environment.Peers.Client).OnUnknownMember = static (peer, lost) =>
-            _ = peer.Cluster.MemberAdd(new MemberAddRequest { PeerURLs = { lost.PeerUrls } }, new SimCall()).AsTask();
+            _ = peer.Cluster.MemberAdd(new MemberAddRequest { PeerURLs = { lost.PeerUrls } }, new OwnCall()).AsTask();
         return environment;
+    }
+
+    private sealed class OwnCall : CallContext
+    {
+        public override string Method => "/planted";
+
+        public override string Peer => "@";
+
+        public override string CommonName => "root";
+
+        public override CancellationToken Cancellation => CancellationToken.None;
+
+        public override string? RequestHeader(string name) => null;
     }
 }
 

@@ -1,4 +1,5 @@
 using Tenet.Archive;
+using Tenet.Protocol.Calls;
 using Tenet.Server;
 using Tenet.Server.Loops;
 
@@ -23,6 +24,11 @@ internal abstract class PlantedBug
 
     /// <summary>The member has run a turn; the checkers look after this.</summary>
     public virtual void AfterTurn(Member member, ITurn turn)
+    {
+    }
+
+    /// <summary>A large answer is measured, and its first piece is about to be encoded.</summary>
+    public virtual void BeforeSending(AnswerCursor cursor)
     {
     }
 }

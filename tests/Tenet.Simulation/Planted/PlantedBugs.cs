@@ -35,5 +35,8 @@ internal static class PlantedBugs
             [nameof(RemovedMemberReturns)] = (static () => new RemovedMemberReturns(), CheckerNames.Healing),
             [nameof(AccusedCannotCompare)] = (static () => new AccusedCannotCompare(), CheckerNames.Healing),
             [nameof(DoubledProposal)] = (static () => new DoubledProposal(), CheckerNames.Linearizability),
+            [nameof(LayoutSwapsRanges)] = (static () => new LayoutSwapsRanges(), CheckerNames.Linearizability),
+            [nameof(ReadSurvivesRevocation)] = (static () => new ReadSurvivesRevocation(), CheckerNames.Permissions),
+            [nameof(ChargeNotReleased)] = (static () => new ChargeNotReleased(), CheckerNames.Accounts),
         };
 }

@@ -1,11 +1,8 @@
 using System.Globalization;
 using Google.Protobuf;
 using Tenet.Foundation.Randomness;
-using Tenet.Protocol.Calls;
-using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
-using Member = Tenet.Server.Member;
-using Tenet.Simulation.Checking;
+using Tenet.Simulation.Calls;
 using Tenet.Simulation.Worlds;
 
 namespace Tenet.Simulation.Workload;
@@ -14,15 +11,14 @@ namespace Tenet.Simulation.Workload;
 /// One client: call after call, at its member as long as that answers, else at another. Values are unique in the world, so that every read says
 /// which write it saw.
 /// </summary>
-internal sealed class Client(World world, ClientPort port, SeededRandom random, int number)
+internal sealed class Client(World world, ClientPort port, SeededRandom random)
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(3);
 
     private readonly List<long> _leases = [];
-    private readonly string _name = $"c{number}";
+    private readonly Session _session = new(world, port, random, MaxWait);
     private int _values;
     private int _granted;
-    private SimMember _target = world.Members[number % world.Plan.Members];
 
     public async Task RunAsync()
     {
@@ -38,7 +34,7 @@ internal sealed class Client(World world, ClientPort port, SeededRandom random, 
     /// <returns>Whether the member confirmed it.</returns>
     public async Task<bool> WriteThroughAsync(SimMember member, PutRequest? request = null)
     {
-        _target = member;
+        _session.Target = member;
         return await (request is null ? PutAsync() : PutAsync(request)) is not null;
     }
 
@@ -47,7 +43,7 @@ internal sealed class Client(World world, ClientPort port, SeededRandom random, 
     {
         while (world.Now < world.Load.WitnessedUntil && !world.Load.IsStopping)
         {
-            _target = member;
+            _session.Target = member;
             await world.Delay(random.NextDouble() * TimeSpan.FromMilliseconds(5));
             if (random.Chance(0.5))
                 await PutAsync();
@@ -67,11 +63,10 @@ internal sealed class Client(World world, ClientPort port, SeededRandom random, 
                 await GetAsync(serializable: random.Chance(0.2));
                 break;
             case < 72:
-                await CallAsync(
-                    new DeleteRangeRequest { Key = Key() }, static (member, request, call) => member.Gate.Unary<DeleteRangeRequest, DeleteRangeResponse>(member.Kv.DeleteRange)(request, call));
+                await _session.CallAsync<DeleteRangeResponse>(new DeleteRangeRequest { Key = Key(), PrevKv = random.Chance(0.3) });
                 break;
             case < 85:
-                await CallAsync(Transaction(), static (member, request, call) => member.Gate.Unary<TxnRequest, TxnResponse>(member.Kv.Txn)(request, call));
+                await _session.CallAsync<TxnResponse>(Transaction());
                 break;
             case < 95:
                 await LeaseAsync();
@@ -80,7 +75,7 @@ internal sealed class Client(World world, ClientPort port, SeededRandom random, 
                 await CompactAsync();
                 break;
             default:
-                _target = world.PickForClient(random);
+                _session.Target = world.PickForClient(random);
                 break;
         }
     }
@@ -88,13 +83,12 @@ internal sealed class Client(World world, ClientPort port, SeededRandom random, 
     private Task<PutResponse?> PutAsync()
     {
         PutRequest request = new() { Key = Key(), Value = Value(), PrevKv = random.Chance(0.3) };
-        if (_leases.Count > 0 && random.Chance(0.2))
+        if (_leases.Count > 0 && request.Key != Administrator.ContestedKey && random.Chance(0.2))
             request.Lease = _leases[random.Next(_leases.Count)];
         return PutAsync(request);
     }
 
-    private Task<PutResponse?> PutAsync(PutRequest request) =>
-        CallAsync(request, static (member, put, call) => member.Gate.Unary<PutRequest, PutResponse>(member.Kv.Put)(put, call));
+    private Task<PutResponse?> PutAsync(PutRequest request) => _session.CallAsync<PutResponse>(request);
 
     private Task<RangeResponse?> GetAsync(bool serializable)
     {
@@ -106,11 +100,7 @@ internal sealed class Client(World world, ClientPort port, SeededRandom random, 
             request.Limit = random.Chance(0.3) ? random.Next(1, 4) : 0;
         }
 
-        return CallAsync(request, static (member, range, call) => member.Gate.Unary<RangeRequest, Tenet.State.Mvcc.RangeResult>(member.Kv.Range)(range, call), static result =>
-        {
-            using (result)
-                return result.ToResponse();
-        });
+        return _session.CallAsync<RangeResponse>(request);
     }
 
     private TxnRequest Transaction()
@@ -152,9 +142,7 @@ internal sealed class Client(World world, ClientPort port, SeededRandom random, 
         int what = random.Next(4);
         if (_leases.Count == 0 || (what == 0 && _leases.Count < 4))
         {
-            LeaseGrantResponse? granted = await CallAsync(
-                new LeaseGrantRequest { TTL = random.Next(2, 8), ID = (number + 1) * 1000 + ++_granted },
-                static (member, request, call) => member.Gate.Unary<LeaseGrantRequest, LeaseGrantResponse>(member.Lease.LeaseGrant)(request, call));
+            LeaseGrantResponse? granted = await _session.CallAsync<LeaseGrantResponse>(new LeaseGrantRequest { TTL = random.Next(2, 8), ID = (port.Number + 1) * 1000 + ++_granted });
             if (granted is not null)
                 _leases.Add(granted.ID);
             return;
@@ -163,13 +151,11 @@ internal sealed class Client(World world, ClientPort port, SeededRandom random, 
         int index = random.Next(_leases.Count);
         if (what > 1)
         {
-            await RecordAsync(new LeaseKeepAliveRequest { ID = _leases[index] }, (target, request, arrived) => KeepAlive.CallAsync(world, port, target, MaxWait, request, arrived));
+            await _session.CallAsync<LeaseKeepAliveResponse>(new LeaseKeepAliveRequest { ID = _leases[index] });
             return;
         }
 
-        await CallAsync(
-            new LeaseRevokeRequest { ID = _leases[index] },
-            static (member, request, call) => member.Gate.Unary<LeaseRevokeRequest, LeaseRevokeResponse>(member.Lease.LeaseRevoke)(request, call));
+        await _session.CallAsync<LeaseRevokeResponse>(new LeaseRevokeRequest { ID = _leases[index] });
         _leases.RemoveAt(index);
     }
 
@@ -178,69 +164,14 @@ internal sealed class Client(World world, ClientPort port, SeededRandom random, 
         long revision = world.HighestRevision - random.Next(100);
         if (revision < 1)
             return Task.CompletedTask;
-        return CallAsync(
-            new CompactionRequest { Revision = revision, Physical = random.Chance(0.5) },
-            static (member, request, call) => member.Gate.Unary<CompactionRequest, CompactionResponse>(member.Kv.Compact)(request, call));
+        return _session.CallAsync<CompactionResponse>(new CompactionRequest { Revision = revision, Physical = random.Chance(0.5) });
     }
 
-    private Task<TResponse?> CallAsync<TRequest, TResponse>(TRequest request, Func<Member, TRequest, CallContext, ValueTask<TResponse>> method)
-        where TRequest : class, IMessage<TRequest>
-        where TResponse : class, IMessage =>
-        CallAsync(request, method, static response => response);
+    private ByteString Key() => world.Plan.Calls.HasUsers && random.Chance(0.1)
+        ? Administrator.ContestedKey
+        : ByteString.CopyFromUtf8(string.Create(CultureInfo.InvariantCulture, $"k{random.Next(world.Plan.Keys)}"));
 
-    private Task<TResponse?> CallAsync<TRequest, TResult, TResponse>(
-        TRequest request, Func<Member, TRequest, CallContext, ValueTask<TResult>> method, Func<TResult, TResponse> convert)
-        where TRequest : class, IMessage<TRequest>
-        where TResponse : class, IMessage =>
-        RecordAsync(
-            request,
-            (target, sent, arrived) => port.CallAsync(target, MaxWait, async (member, call) =>
-            {
-                arrived();
-                return convert(await method(member, sent, call));
-            }));
-
-    private async Task<TResponse?> RecordAsync<TRequest, TResponse>(TRequest request, Func<SimMember, TRequest, Action, Task<TResponse>> send)
-        where TRequest : class, IMessage<TRequest>
-        where TResponse : class, IMessage
-    {
-        SimMember target = _target;
-        Operation operation = world.History.Invoke(request.Clone(), number, target.MemberId, 0, world.Time);
-        world.Trace.Add(world.Now, TraceKind.Client, _name, target.Index, operation.Invoked, request);
-        try
-        {
-            TResponse response = await send(target, request, () => target.Reached(operation));
-            operation.Answer(response, world.History.Next(), world.Time);
-            world.Trace.Add(world.Now, TraceKind.Client, _name, response.CalculateSize(), operation.Completed, response);
-            world.Answered(response);
-            return response;
-        }
-        catch (RefusalException refusal)
-        {
-            operation.Fail(refusal.Error, world.History.Next(), world.Time);
-            world.Trace.Add(world.Now, TraceKind.Client, _name, (int)refusal.Error.Code, 1, refusal.Message);
-            if (operation.Outcome != OperationOutcome.Refused)
-                await MoveOnAsync();
-        }
-        catch (CallLostException lost)
-        {
-            world.Trace.Add(world.Now, TraceKind.Client, _name, 0, 1, lost.Message);
-            await MoveOnAsync();
-        }
-
-        return null;
-    }
-
-    /// <summary>The member does not answer as it should: another one may.</summary>
-    private Task MoveOnAsync()
-    {
-        _target = world.PickForClient(random);
-        return world.Delay(random.NextDouble() * TimeSpan.FromMilliseconds(300));
-    }
-
-    private ByteString Key() => ByteString.CopyFromUtf8(string.Create(CultureInfo.InvariantCulture, $"k{random.Next(world.Plan.Keys)}"));
-
-    private ByteString Value() => ByteString.CopyFromUtf8(string.Create(CultureInfo.InvariantCulture, $"{number}-{_values++}"));
+    private ByteString Value() => ByteString.CopyFromUtf8(string.Create(CultureInfo.InvariantCulture, $"{port.Number}-{_values++}"));
 
     private RequestOp PutOf(ByteString key) => new() { RequestPut = new PutRequest { Key = key, Value = Value() } };
 

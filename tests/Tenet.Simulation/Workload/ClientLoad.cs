@@ -1,5 +1,6 @@
 using Tenet.Foundation.Randomness;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Simulation.Calls;
 using Tenet.Simulation.Worlds;
 
 namespace Tenet.Simulation.Workload;
@@ -10,25 +11,57 @@ internal sealed class ClientLoad
     private const int WitnessesOfEach = 2;
 
     private readonly World _world;
-    private readonly List<Client> _clients = [];
+    private readonly SeededRandom _random;
+    private readonly List<ClientPort> _ports = [];
+    private readonly List<Func<Task>> _clients = [];
     private readonly List<Task> _running = [];
     private readonly Client _auditor;
     private readonly List<Watcher> _watchers = [];
     private readonly List<Client> _witnesses = [];
     private readonly Import _import;
+    private readonly Session _compactor;
 
-    public ClientLoad(World world, ClientPort port, SeededRandom random)
+    public ClientLoad(World world, SeededRandom random)
     {
         _world = world;
+        _random = random;
+        CallPlan calls = world.Plan.Calls;
         for (int i = 0; i < world.Plan.Clients; i++)
-            _clients.Add(new Client(world, port, random.Fork(), i));
-        _auditor = new Client(world, port, random.Fork(), world.Plan.Clients);
-        for (int i = 0; i < world.Plan.Watchers; i++)
-            _watchers.Add(new Watcher(world, port, random.Fork(), i));
-        int number = world.Plan.Clients;
-        _import = new Import(world, port, random.Fork(), ++number);
+            _clients.Add(new Client(world, NewPort(Administrator.UserOf(i)), random.Fork()).RunAsync);
+        for (int i = 0; i < calls.BulkClients; i++)
+            _clients.Add(new BulkClient(world, NewPort(Administrator.UserOf(i)), random.Fork()).RunAsync);
+        for (int i = 0; i < calls.Lockers; i++)
+            _clients.Add(new Locker(world, NewPort(Administrator.UserOf(i)), random.Fork()).RunAsync);
+        for (int i = 0; i < world.Plan.Watchers + calls.BulkClients; i++)
+            _watchers.Add(new Watcher(world, NewPort(Administrator.UserOf(i)), random.Fork(), i, isBulk: i < calls.BulkClients));
         for (int i = 0; i < WitnessesOfEach * world.Members.Count; i++)
-            _witnesses.Add(new Client(world, port, random.Fork(), ++number));
+            _witnesses.Add(new Client(world, NewPort(Credentials.RootCertificate), random.Fork()));
+        _auditor = new Client(world, NewPort(Credentials.RootCertificate), random.Fork());
+        _import = new Import(world, NewPort(Credentials.RootCertificate), random.Fork());
+        ClientPort root = NewPort(Credentials.RootCertificate);
+        _compactor = new Session(world, root, random.Fork(), TimeSpan.FromSeconds(3));
+        Operator = new Operator(world, root);
+        Administrator = new Administrator(world, root, random.Fork());
+        if (calls.HasUsers)
+            _clients.AddRange([Administrator.RunAsync, new Stranger(world, NewPort(Credentials.Nobody), random.Fork()).RunAsync]);
+    }
+
+    public Operator Operator { get; }
+
+    public Administrator Administrator { get; }
+
+    /// <summary>Runs code as a client. The run waits for it at its end, and fails if it throws.</summary>
+    public Task Start(Func<Task> client)
+    {
+        _world.Clients.Within(() => _running.Add(client()));
+        return _running[^1];
+    }
+
+    /// <summary>Compacts all history that clients know of, as root; to be awaited by clients' code.</summary>
+    public Task CompactAsync(SimMember member)
+    {
+        _compactor.Target = member;
+        return _compactor.CallAsync<CompactionResponse>(new CompactionRequest { Revision = Math.Max(1, _world.HighestRevision) });
     }
 
     /// <summary>Writes a key at this very member; to be awaited by clients' code.</summary>
@@ -44,12 +77,12 @@ internal sealed class ClientLoad
 
     public void Begin() => _world.Clients.Within(() =>
     {
-        foreach (Client client in _clients)
-            _running.Add(client.RunAsync());
+        foreach (Func<Task> client in _clients)
+            _running.Add(client());
         foreach (Watcher watcher in _watchers)
             watcher.Begin();
         foreach ((TimeSpan at, int count) in _world.Plan.Imports)
-            _world.After(at, () => _world.Clients.Within(() => _running.Add(_import.RunAsync(count))));
+            _world.After(at, () => Start(() => _import.RunAsync(count)));
     });
 
     /// <summary>
@@ -76,6 +109,8 @@ internal sealed class ClientLoad
             watcher.Finish(revision);
     }
 
+    public void Disconnect() => _ports.ForEach(static port => port.Disconnect());
+
     public void Stop() => IsStopping = true;
 
     /// <summary>A client's own mistake is a mistake of the simulation.</summary>
@@ -86,5 +121,11 @@ internal sealed class ClientLoad
             if (task.IsFaulted)
                 throw new SimulationFailedException("a client failed", task.Exception!.InnerException);
         }
+    }
+
+    private ClientPort NewPort(Credentials credentials)
+    {
+        _ports.Add(new ClientPort(_world, _random.Fork(), _ports.Count, credentials));
+        return _ports[^1];
     }
 }

@@ -1,17 +1,16 @@
 using System.Globalization;
 using Google.Protobuf;
 using Tenet.Foundation.Randomness;
-using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Simulation.Calls;
 using Tenet.Simulation.Checking;
 using Tenet.Simulation.Worlds;
-using Member = Tenet.Server.Member;
 
 namespace Tenet.Simulation.Workload;
 
 /// <summary>A program that writes many small values, hundreds at a time on one connection: the cheapest way to a long log.</summary>
-internal sealed class Import(World world, ClientPort port, SeededRandom random, int number)
+internal sealed class Import(World world, ClientPort port, SeededRandom random)
 {
     private const int TogetherMax = 1_000;
 
@@ -29,7 +28,7 @@ internal sealed class Import(World world, ClientPort port, SeededRandom random, 
             SimMember target = world.PickForClient(random);
             var operations = new Operation[Math.Min(count, random.Next(1, TogetherMax + 1))];
             for (int i = 0; i < operations.Length; i++)
-                operations[i] = world.History.Invoke(Next(), number, target.MemberId, 0, world.Time);
+                operations[i] = world.History.Invoke(Next(), port.Number, target.MemberId, 0, world.Time);
             world.Trace.Add(world.Now, TraceKind.Client, "i", target.Index, operations.Length, "imports");
             int written = await WriteAsync(target, operations);
             world.Trace.Add(world.Now, TraceKind.Client, "i", target.Index, written, "imported");
@@ -43,20 +42,19 @@ internal sealed class Import(World world, ClientPort port, SeededRandom random, 
 
     private async Task<int> WriteAsync(SimMember target, Operation[] operations)
     {
-        (PutResponse? Response, EtcdError? Error)[] answers;
-        try
+        (PutResponse? Response, EtcdError? Error)[] answers = [];
+        TaskCompletionSource<EtcdError?> status = new();
+        ClientLink link = new(world, port, status.SetResult);
+        link.Limit(MaxWait);
+        link.Open(target, async () =>
         {
-            answers = await port.CallAsync(target, MaxWait, (member, call) =>
-            {
-                foreach (Operation operation in operations)
-                    target.Reached(operation);
-                return PutAll(member, call, operations);
-            });
-        }
-        catch (CallLostException)
-        {
+            foreach (Operation operation in operations)
+                target.Reached(operation);
+            answers = await PutAll(link, operations);
+            return null;
+        });
+        if (await status.Task is not null)
             return 0;
-        }
 
         int written = 0;
         for (int i = 0; i < answers.Length; i++)
@@ -77,13 +75,13 @@ internal sealed class Import(World world, ClientPort port, SeededRandom random, 
     }
 
     /// <summary>A thousand answers that wait to be chosen by lot would cost more than the writes: each call goes on as soon as it is completed.</summary>
-    private static Task<(PutResponse? Response, EtcdError? Error)[]> PutAll(Member member, CallContext call, Operation[] operations)
+    private static Task<(PutResponse? Response, EtcdError? Error)[]> PutAll(ClientLink link, Operation[] operations)
     {
         SynchronizationContext? before = SynchronizationContext.Current;
         SynchronizationContext.SetSynchronizationContext(Inline);
         try
         {
-            return Task.WhenAll(operations.Select(operation => PutAsync(member, call, (PutRequest)operation.Request)));
+            return Task.WhenAll(operations.Select(operation => PutAsync(link, (PutRequest)operation.Request)));
         }
         finally
         {
@@ -91,22 +89,18 @@ internal sealed class Import(World world, ClientPort port, SeededRandom random, 
         }
     }
 
-    private static async Task<(PutResponse? Response, EtcdError? Error)> PutAsync(Member member, CallContext call, PutRequest request)
+    private static async Task<(PutResponse? Response, EtcdError? Error)> PutAsync(ClientLink link, PutRequest request)
     {
-        try
-        {
-            return (await member.Gate.Unary<PutRequest, PutResponse>(member.Kv.Put)(request, call), null);
-        }
-        catch (RefusalException refusal)
-        {
-            return (null, refusal.Error);
-        }
+        PutResponse? response = null;
+        SimCall call = link.Begin(new CallHead(CallHead.PathOf(request), Token: null, Pace.Prompt), bytes => response = PutResponse.Parser.ParseFrom(bytes));
+        EtcdError? error = await call.RunAsync(request.ToByteArray());
+        return (response, error);
     }
 
     private PutRequest Next() => new()
     {
         Key = ByteString.CopyFromUtf8(string.Create(CultureInfo.InvariantCulture, $"i{random.Next(20)}")),
-        Value = ByteString.CopyFromUtf8(string.Create(CultureInfo.InvariantCulture, $"{number}-{_values++}")),
+        Value = ByteString.CopyFromUtf8(string.Create(CultureInfo.InvariantCulture, $"{port.Number}-{_values++}")),
     };
 
     private sealed class InlineContext : SynchronizationContext

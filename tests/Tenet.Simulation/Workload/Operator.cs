@@ -1,7 +1,7 @@
-using Tenet.Protocol.Calls;
-using Tenet.Protocol.Errors;
-using Tenet.Server;
+using Google.Protobuf;
+using Tenet.Simulation.Calls;
 using Tenet.Simulation.Worlds;
+using Tenet.State.Mvcc;
 
 namespace Tenet.Simulation.Workload;
 
@@ -11,32 +11,17 @@ internal sealed class Operator(World world, ClientPort port)
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
 
     /// <summary>Asks and does not wait.</summary>
-    public void Do<T>(SimMember member, Func<Member, CallContext, Task<T>> method, Action<T>? then = null)
-        where T : class =>
-        world.Clients.Within(() => _ = DoAsync(member, method, then));
+    public void Do<T>(SimMember member, IMessage request)
+        where T : class, IMessage, new() =>
+        world.Clients.Within(() => _ = AskAsync<T>(member, request));
 
     /// <summary>Asks; to be awaited by clients' code.</summary>
     /// <returns>The answer; null if there was none or a refusal.</returns>
-    public async Task<T?> AskAsync<T>(SimMember member, Func<Member, CallContext, Task<T>> method)
-        where T : class
+    public async Task<T?> AskAsync<T>(SimMember member, IMessage request)
+        where T : class, IMessage, new()
     {
-        try
-        {
-            T result = await port.CallAsync(member, MaxWait, method);
-            world.Trace.Add(world.Now, TraceKind.Client, "op", member.Index, 0, result);
-            return result;
-        }
-        catch (Exception failure) when (failure is RefusalException or CallLostException)
-        {
-            world.Trace.Add(world.Now, TraceKind.Client, "op", member.Index, 1, failure.Message);
-            return null;
-        }
-    }
-
-    private async Task DoAsync<T>(SimMember member, Func<Member, CallContext, Task<T>> method, Action<T>? then)
-        where T : class
-    {
-        if (await AskAsync(member, method) is { } result)
-            then?.Invoke(result);
+        Outcome<T> outcome = await port.CallAsync<T>(member, request, MaxWait);
+        world.Trace.Add(world.Now, TraceKind.Client, "op", member.Index, outcome.IsRefused ? 1 : 0, outcome.Error?.Message ?? (object?)outcome.Response);
+        return outcome.Response;
     }
 }

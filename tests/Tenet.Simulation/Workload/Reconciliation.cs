@@ -18,7 +18,7 @@ internal sealed class Reconciliation(World world)
     public async Task<bool> RunAsync(SimMember asked)
     {
         MemberListRequest request = new() { Linearizable = true };
-        MemberListResponse? list = await world.Operator.AskAsync(asked, (member, call) => member.Cluster.MemberList(request, call).AsTask());
+        MemberListResponse? list = await world.Operator.AskAsync<MemberListResponse>(asked, request);
         return list is not null && Follow(list.Members);
     }
 
@@ -28,7 +28,7 @@ internal sealed class Reconciliation(World world)
         if (await RunAsync(asked))
             return true;
         if (world.Members.Any(static machine => machine.IsWanted && machine.Injury.IsOpen) && world.Leader() is null)
-            await StartListedAsync();
+            StartListed();
         return false;
     }
 
@@ -36,16 +36,17 @@ internal sealed class Reconciliation(World world)
     /// Starts whoever is listed by the member that has applied most: a cluster whose newest voter was never started has no majority, and so
     /// nobody who could tell its list with certainty.
     /// </summary>
-    public async Task StartListedAsync()
+    public void StartListed()
     {
-        SimMember? asked = world.Members.Where(static member => member.IsRunning).MaxBy(static member => member.Member!.Status.AppliedIndex);
-        if (asked is null)
+        // Read from that member's state, as from its log lines: it may be a learner, which refuses MemberList.
+        Server.Member? asked = world.Members.Where(static member => member.IsRunning).MaxBy(static member => member.Member!.Status.AppliedIndex)?.Member;
+        if (asked is not { Engine.Local.Healing.Serves: true })
             return;
-        MemberListResponse? list = await world.Operator.AskAsync(asked, static (member, call) => member.Cluster.MemberList(new MemberListRequest(), call).AsTask());
-        foreach (SimMember machine in list is null ? [] : world.Members)
+        ListedMember[] list = [.. asked.Members.Select(static member => new ListedMember { ID = member.Id, PeerURLs = { member.PeerUrls } })];
+        foreach (SimMember machine in world.Members)
         {
-            if (list!.Members.FirstOrDefault(member => member.PeerURLs[0] == machine.PeerUrl) is { } listed)
-                BringUp(machine, listed, list.Members);
+            if (list.FirstOrDefault(member => member.PeerURLs[0] == machine.PeerUrl) is { } listed)
+                BringUp(machine, listed, list);
         }
     }
 

@@ -25,7 +25,7 @@ internal sealed class Resizing(World world, SeededRandom random)
     public async Task<bool> StepAsync(SimMember asked)
     {
         MemberListRequest request = new() { Linearizable = true };
-        MemberListResponse? list = await world.Operator.AskAsync(asked, (member, call) => member.Cluster.MemberList(request, call).AsTask());
+        MemberListResponse? list = await world.Operator.AskAsync<MemberListResponse>(asked, request);
         if (list is null || world.Load.IsStopping)
             return false;
         bool settled = _reconciliation.Follow(list.Members);
@@ -43,7 +43,7 @@ internal sealed class Resizing(World world, SeededRandom random)
         {
             Tell(learner, "is promoted");
             MemberPromoteRequest promote = new() { ID = learner.ID };
-            return (await world.Operator.AskAsync(asked, (member, call) => member.Cluster.MemberPromote(promote, call).AsTask()))?.Members;
+            return (await world.Operator.AskAsync<MemberPromoteResponse>(asked, promote))?.Members;
         }
 
         if (learner is null && list.Count < Voters)
@@ -54,7 +54,7 @@ internal sealed class Resizing(World world, SeededRandom random)
             MemberAddRequest add = new() { PeerURLs = { spare[random.Next(spare.Length)].PeerUrl }, IsLearner = random.Chance(0.7) };
             world.Trace.Add(world.Now, TraceKind.Fault, "", (int)FaultKind.MembershipChange, 0, $"{add.PeerURLs[0]} is added{(add.IsLearner ? " as a learner" : "")}");
             world.Healings.OperatorAdds(add.PeerURLs[0]);
-            return (await world.Operator.AskAsync(asked, (member, call) => member.Cluster.MemberAdd(add, call).AsTask()))?.Members;
+            return (await world.Operator.AskAsync<MemberAddResponse>(asked, add))?.Members;
         }
 
         ListedMember victim = learner ?? list[random.Next(list.Count)];
@@ -64,7 +64,7 @@ internal sealed class Resizing(World world, SeededRandom random)
         MemberRemoveRequest remove = new() { ID = victim.ID };
         if (random.Chance(0.8))
             CutOffOnceRemoved(victim.ID, world.FindByUrl(victim.PeerURLs[0])!, world.Now + Witnessed.Ticks);
-        MemberRemoveResponse? removed = await world.Operator.AskAsync(asked, (member, call) => member.Cluster.MemberRemove(remove, call).AsTask());
+        MemberRemoveResponse? removed = await world.Operator.AskAsync<MemberRemoveResponse>(asked, remove);
         if (removed is null)
             world.Load.Witness(TimeSpan.Zero);
         return removed?.Members;

@@ -2,9 +2,9 @@ using Google.Protobuf;
 using Tenet.Foundation.Randomness;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Simulation.Calls;
 using Tenet.Simulation.Checking;
 using Tenet.Simulation.Worlds;
-using Tenet.State.Watch;
 
 namespace Tenet.Simulation.Workload;
 
@@ -12,13 +12,13 @@ namespace Tenet.Simulation.Workload;
 /// A client that watches: one watcher on one stream at a time. When the stream breaks it goes on at another member from the revision after the
 /// last that it saw; when that is compacted, from the first that is left.
 /// </summary>
-internal sealed class Watcher(World world, ClientPort port, SeededRandom random, int number)
+internal sealed class Watcher(World world, ClientPort port, SeededRandom random, int number, bool isBulk)
 {
     /// <summary>A watcher on a healed cluster is created and has everything within this time.</summary>
     private static readonly TimeSpan CatchUpMax = TimeSpan.FromSeconds(2);
 
-    private readonly WatchCreateRequest _wish = Wish(random);
-    private ClientStream<WatchRequest, WatchReply, WatchResponse>? _stream;
+    private readonly WatchCreateRequest _wish = Wish(random, isBulk);
+    private ClientLink? _stream;
     private WatchRecord? _record;
     private long _next;
     private long _openedAt;
@@ -33,26 +33,31 @@ internal sealed class Watcher(World world, ClientPort port, SeededRandom random,
         PlanWhim();
     }
 
-    /// <summary>The world is at its end; the stream stays as it is.</summary>
+    /// <summary>The world is at its end, and the client goes away.</summary>
     /// <param name="revision">What must have arrived by now.</param>
     public void Finish(long revision)
     {
         _stopping = true;
         if (_record is not null && world.Now - _openedAt >= CatchUpMax.Ticks)
             _record.MustReach = revision;
+        _stream?.Close();
     }
 
-    private static WatchCreateRequest Wish(SeededRandom random)
+    private static WatchCreateRequest Wish(SeededRandom random, bool isBulk)
     {
         WatchCreateRequest wish = new()
         {
             Key = ByteString.CopyFromUtf8("k"),
             RangeEnd = ByteString.CopyFromUtf8("l"),
-            PrevKv = random.Chance(0.3),
+            PrevKv = random.Chance(isBulk ? 0.7 : 0.3),
             ProgressNotify = random.Chance(0.5),
-            Fragment = random.Chance(0.2),
+            Fragment = random.Chance(isBulk ? 0.5 : 0.2),
         };
-        if (random.Chance(0.3))
+        if (isBulk)
+        {
+            (wish.Key, wish.RangeEnd) = (BulkClient.First, BulkClient.End);
+        }
+        else if (random.Chance(0.3))
         {
             wish.Key = ByteString.CopyFromUtf8("k1");
             wish.RangeEnd = ByteString.Empty;
@@ -63,11 +68,29 @@ internal sealed class Watcher(World world, ClientPort port, SeededRandom random,
         return wish;
     }
 
-    private void Open()
+    private void Open() => world.Load.Start(OpenAsync);
+
+    private async Task OpenAsync()
     {
-        if (_stopping)
-            return;
-        SimMember target = world.PickForClient(random);
+        while (!_stopping)
+        {
+            SimMember target = world.PickForClient(random);
+
+            // A login is an entry, and the log must come to rest at the end.
+            if (port.NeedsLogin && world.Load.IsStopping)
+                return;
+            if (await port.LogInAsync(target))
+            {
+                Watch(target);
+                return;
+            }
+
+            await world.Delay(TimeSpan.FromMilliseconds(random.Next(10, 500)));
+        }
+    }
+
+    private void Watch(SimMember target)
+    {
         WatchCreateRequest request = _wish.Clone();
         request.StartRevision = _next;
         int opened = ++_streams;
@@ -75,22 +98,33 @@ internal sealed class Watcher(World world, ClientPort port, SeededRandom random,
         WatchRecord record = world.History.Watch(request.Clone(), target.MemberId);
         _record = record;
         world.Trace.Add(world.Now, TraceKind.Client, $"w{number}", target.Index, _next, "watches");
-        _stream = new ClientStream<WatchRequest, WatchReply, WatchResponse>(
-            world, port, static reply => reply.ToMessage(), response => OnResponse(record, opened, response), error => OnEnded(opened, error));
-        _stream.Open(target, static (member, stream, call) => member.Gate.Stream(call, false, inner => member.Watch.Watch(stream, stream, inner)));
-        _stream.Send(new WatchRequest { CreateRequest = request });
+        Pace pace = isBulk
+            ? new Pace(random.Logarithmic(512, 16_384), 0.2, TimeSpan.FromMilliseconds(random.Logarithmic(300, 5_000)))
+            : new Pace(random.Logarithmic(64, 65_536), 0.01, TimeSpan.FromMilliseconds(600));
+        PermissionChecker permissions = new(world, port.User, request);
+        _stream = port.Open<WatchResponse>(
+            target,
+            new CallHead(CallHead.Watch, port.Token, pace),
+            new WatchRequest { CreateRequest = request },
+            () => permissions.Arrived(target),
+            response => OnResponse(record, permissions, opened, response),
+            error => OnEnded(opened, error));
     }
 
-    private void OnResponse(WatchRecord record, int opened, WatchResponse response)
+    private void OnResponse(WatchRecord record, PermissionChecker permissions, int opened, WatchResponse response)
     {
         if (opened != _streams)
             return;
         record.Responses.Add(response);
         world.Trace.Add(world.Now, TraceKind.Client, $"w{number}", response.Events.Count, response.Header.Revision, response);
+        world.Calls.Add(CallEvent.WatchFragments, response.Fragment);
+        if (response.Created)
+            permissions.Ended(response.Canceled ? response.CancelReason : null);
         if (response.Canceled)
         {
+            port.NoteRefusal(port.Token, response.CancelReason);
             _next = Math.Max(_next, response.CompactRevision);
-            Reopen();
+            Reopen(pauseMax: response.Created ? 2_000 : 200);
             return;
         }
 
@@ -111,13 +145,13 @@ internal sealed class Watcher(World world, ClientPort port, SeededRandom random,
         world.After(random.Next(10, 500) * TimeSpan.TicksPerMillisecond, Open);
     }
 
-    private void Reopen()
+    private void Reopen(int pauseMax)
     {
         _record = null;
         _streams++;
         _stream?.Close();
         _stream = null;
-        world.After(random.Next(1, 200) * TimeSpan.TicksPerMillisecond, Open);
+        world.After(random.Next(1, pauseMax) * TimeSpan.TicksPerMillisecond, Open);
     }
 
     /// <summary>Now and then it asks for progress, or goes to another member.</summary>
@@ -126,9 +160,9 @@ internal sealed class Watcher(World world, ClientPort port, SeededRandom random,
         if (_stopping)
             return;
         if (_record is not null && random.Chance(0.7))
-            _stream!.Send(new WatchRequest { ProgressRequest = new WatchProgressRequest() });
+            _stream!.Send(new WatchRequest { ProgressRequest = new WatchProgressRequest() }.ToByteArray());
         else if (_record is not null && random.Chance(0.3))
-            world.Clients.Within(Reopen);
+            Reopen(pauseMax: 200);
         PlanWhim();
     });
 }

@@ -27,6 +27,7 @@ internal sealed class LateObserver(ClusterChecker? checker, SimProcess process) 
 
     public void Installing(Snapshot snapshot)
     {
+        process.Snapshots++;
         if (checker is not null)
             Observer.Installing(snapshot);
     }

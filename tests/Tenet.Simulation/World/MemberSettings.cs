@@ -40,6 +40,8 @@ internal sealed class MemberSettings
             FastLeaseKeepAlive = Keep("FastLeaseKeepAlive", defaults.FastLeaseKeepAlive, 0.8),
             PriorityRequests = Keep("PriorityRequest", defaults.PriorityRequests, 0.8),
             WatchProgressNotifyInterval = TimeSpan.FromSeconds(5),
+            BcryptCost = 4,
+            ClientCertAuth = true,
         };
         WalSegmentBytes = Draw("segment bytes", 64 << 20, 8_192, 1 << 20, 0.4);
         ApplyStepEntries = Draw("entries an apply turn", 1_000, 1, 15, 0.3);

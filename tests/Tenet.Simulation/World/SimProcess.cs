@@ -1,5 +1,8 @@
 using Tenet.Foundation;
+using Tenet.Protocol.Accounting;
+using Tenet.Protocol.Calls;
 using Tenet.Server;
+using Tenet.Server.Services;
 
 namespace Tenet.Simulation.Worlds;
 
@@ -40,6 +43,18 @@ internal sealed class SimProcess
 
     /// <summary>The member; null while it is starting.</summary>
     public Member? Member { get; private set; }
+
+    /// <summary>The member's method table, by path.</summary>
+    public IReadOnlyDictionary<string, Method> Methods => field ??= ServiceMethods.Of(Member!).ToDictionary(static row => row.Path);
+
+    /// <summary>The accounts of the member's callers.</summary>
+    public UsageLedger Usage => Member!.Engine.Local.Usage;
+
+    /// <summary>The snapshots that it has installed.</summary>
+    public int Snapshots { get; set; }
+
+    /// <summary>The turns in which it has defragmented.</summary>
+    public int DefragmentationTurns { get; private set; }
 
     public TurnSlot[] Slots { get; private set; } = [];
 
@@ -90,6 +105,9 @@ internal sealed class SimProcess
         WakeAll();
     }
 
+    /// <summary>Runs some of its code soon, as another thread would.</summary>
+    public void Post(Action action) => World.After(World.ThreadDelay(), () => Run(action));
+
     public bool RunTurn(TurnSlot slot)
     {
         bool worked = false;
@@ -107,6 +125,8 @@ internal sealed class SimProcess
             SynchronizationContext.SetSynchronizationContext(null);
         }
 
+        if (worked && slot.Turn == Member!.Engine.Tasks.Defragmentation)
+            DefragmentationTurns++;
         if (worked)
             WakeAll();
         else if (!IsOver)

@@ -48,6 +48,9 @@ internal sealed class Trace(int kept, Action<string>? echo)
         return text.ToString();
     }
 
+    /// <summary>Large values would bury the other events.</summary>
+    private static string Shortened(string text) => text.Length <= 1_000 ? text : text[..1_000] + "…";
+
     private static ulong Mix(ulong hash, ulong value)
     {
         hash ^= value;
@@ -58,6 +61,6 @@ internal sealed class Trace(int kept, Action<string>? echo)
     private readonly record struct Entry(long At, TraceKind Kind, string Who, long A, long B, object? What)
     {
         public override string ToString() => string.Create(
-            CultureInfo.InvariantCulture, $"{At / 10_000_000.0,12:F7} {Kind,-12} {Who,-4} {What} {(A != 0 || B != 0 ? $"({A}, {B})" : "")}");
+            CultureInfo.InvariantCulture, $"{At / 10_000_000.0,12:F7} {Kind,-12} {Who,-4} {Shortened($"{What}")} {(A != 0 || B != 0 ? $"({A}, {B})" : "")}");
     }
 }

@@ -85,11 +85,11 @@ internal sealed partial class World
     private async Task<bool> DisarmAsync()
     {
         SimMember asked = PickForClient(_schedule);
-        AlarmResponse? alarms = await Operator.AskAsync(asked, static (member, call) => member.Maintenance.Alarm(new AlarmRequest(), call).AsTask());
+        AlarmResponse? alarms = await Operator.AskAsync<AlarmResponse>(asked, new AlarmRequest());
         foreach (AlarmMember alarm in alarms?.Alarms.Where(alarm => alarm.MemberID == 0 || Healings.ByHand > 0) ?? [])
         {
             AlarmRequest request = new() { Action = AlarmRequest.Types.AlarmAction.Deactivate, MemberID = alarm.MemberID, Alarm = alarm.Alarm };
-            await Operator.AskAsync(asked, (member, call) => member.Maintenance.Alarm(request, call).AsTask());
+            await Operator.AskAsync<AlarmResponse>(asked, request);
         }
 
         return alarms is { Alarms.Count: 0 };

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Simulation.Archives;
+using Tenet.Simulation.Checking;
 using Tenet.Simulation.Faults;
 using Tenet.Simulation.Workload;
 
@@ -50,6 +51,7 @@ internal sealed partial class World
     {
         Archive?.IsFaulty = true;
         Found();
+        CreateUsers();
         PrepareDamage();
         Load.Begin();
         FaultMix.Begin();
@@ -70,12 +72,20 @@ internal sealed partial class World
         Require(FoundingMax, "a founded cluster that serves", () => _members.TrueForAll(static member => !member.IsWanted || member.Member?.Ready.IsCompleted == true));
     }
 
+    private void CreateUsers()
+    {
+        if (!Plan.Calls.HasUsers)
+            return;
+        Task setUp = Load.Start(Load.Administrator.SetUpAsync);
+        Require(HealingMax, "authentication", () => setUp.IsCompleted);
+    }
+
     private void Heal()
     {
         Phase("healing");
         FaultMix.End();
         if (Plan.Faults.Contains(FaultKind.MembershipChange))
-            After(TimeSpan.FromSeconds(2), () => Clients.Within(() => _ = new Reconciliation(this).StartListedAsync()));
+            After(TimeSpan.FromSeconds(2), new Reconciliation(this).StartListed);
         if (!Plan.HasDamage || Plan.Faults.Contains(FaultKind.MembershipChange))
         {
             Require(HealingMax, "leader", () => Leader() is not null);
@@ -102,6 +112,7 @@ internal sealed partial class World
         long revision = _members.First(static member => member.IsWanted).Member!.Engine.Data.Store.CurrentRevision;
         RunUntil(Now + TimeSpan.TicksPerSecond * 3);
         Load.FinishWatches(revision);
+        RequireEmptyAccounts();
         RequireEqualHashes();
         CheckArchive();
         Phase("end");
@@ -210,6 +221,20 @@ internal sealed partial class World
         }
 
         return true;
+    }
+
+    private void RequireEmptyAccounts()
+    {
+        // First the calls that are on their way arrive and end, then the connections close.
+        long moment = TimeSpan.TicksPerSecond / 10;
+        RunUntil(Now + moment);
+        Load.Disconnect();
+        RunUntil(Now + moment);
+        Load.ThrowIfFailed();
+        foreach (SimMember member in _members.Where(static member => member.IsRunning))
+            AccountChecker.ClientsGone(member.Process!);
+        if (_failure is not null)
+            throw _failure;
     }
 
     private void RequireEqualHashes()

@@ -2,6 +2,7 @@ using Tenet.Foundation.Randomness;
 using Tenet.Foundation.Text;
 using Tenet.Server;
 using Tenet.Simulation.Archives;
+using Tenet.Simulation.Calls;
 using Tenet.Simulation.Checking;
 using Tenet.Simulation.Faults;
 using Tenet.Simulation.Planted;
@@ -53,9 +54,7 @@ internal sealed partial class World
             AddMachine();
         Network = new SimNetwork(this, _seeds.Fork(), machines) { Quality = plan.Network };
         FaultMix = new FaultMix(this, _seeds.Fork());
-        ClientPort port = new(this, _seeds.Fork());
-        Operator = new Operator(this, port);
-        Load = new ClientLoad(this, port, _seeds.Fork());
+        Load = new ClientLoad(this, _seeds.Fork());
     }
 
     /// <summary>How much faster or slower than the world's a machine's clock may run.</summary>
@@ -84,7 +83,10 @@ internal sealed partial class World
 
     public ClientLoad Load { get; }
 
-    public Operator Operator { get; }
+    public Operator Operator => Load.Operator;
+
+    /// <summary>What its calls have met.</summary>
+    public CallCounts Calls { get; } = new();
 
     /// <summary>Who watches it all; null in a world that is only driven.</summary>
     public ClusterChecker? Checker { get; }
@@ -119,6 +121,9 @@ internal sealed partial class World
         After(time, () => Clients.Within(elapsed.SetResult));
         return elapsed.Task;
     }
+
+    /// <summary>The ticks until work gets a thread. Now and then it is long enough for a write to pass.</summary>
+    public long ThreadDelay() => TimeSpan.TicksPerMicrosecond * _schedule.Next(1, _schedule.Chance(0.1) ? 20_000 : 100);
 
     /// <summary>Says that the run has failed. The scheduler ends it before the next step.</summary>
     public void Fail(string message) => _failure ??= new SimulationFailedException(message);
@@ -172,8 +177,20 @@ internal sealed partial class World
         DefragmentStepRecords = Plan.Settings.DefragmentStepRecords,
         ApplyStepEntries = Plan.Settings.ApplyStepEntries,
         EntriesPerCut = (ulong)Plan.Settings.EntriesPerCut,
+        ReadLimits = Plan.Calls.Limits,
+        BudgetBytes = Plan.Calls.BudgetBytes,
+        FragmentBytes = Plan.Calls.FragmentBytes,
+        Background = process.Post,
+        Secrets = Secret,
         Observer = Checker is null && Model is null ? null : new LateObserver(Checker, process),
     };
+
+    private byte[] Secret(int length)
+    {
+        byte[] bytes = new byte[length];
+        _seeds.Fill(bytes);
+        return bytes;
+    }
 
     private void AddMachine()
     {

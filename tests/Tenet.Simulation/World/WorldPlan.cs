@@ -2,6 +2,7 @@ using System.Globalization;
 using Tenet.Foundation.Randomness;
 using Tenet.Server;
 using Tenet.Simulation.Archives;
+using Tenet.Simulation.Calls;
 using Tenet.Simulation.Faults;
 
 namespace Tenet.Simulation.Worlds;
@@ -42,6 +43,8 @@ internal sealed record WorldPlan
     public required int Keys { get; init; }
 
     public required int Watchers { get; init; }
+
+    public required CallPlan Calls { get; init; }
 
     /// <summary>Null if the cluster has no archive.</summary>
     public ArchivePlan? Archive { get; init; }
@@ -87,6 +90,7 @@ internal sealed record WorldPlan
             ClientPause = TimeSpan.FromMilliseconds(random.Next(5, 200)),
             Keys = random.Next(2, 9),
             Watchers = random.Next(4),
+            Calls = CallPlan.Draw(seed),
             Archive = random.Chance(0.3) ? ArchivePlan.Draw(seed) : null,
             ClusterToken = string.Create(CultureInfo.InvariantCulture, $"world-{seed}"),
         };
@@ -119,7 +123,7 @@ internal sealed record WorldPlan
     public override string ToString() => string.Create(
         CultureInfo.InvariantCulture,
         $"seed {Seed}: {Members} members, {Clients} clients on {Keys} keys, {FaultPhase.TotalSeconds:F0} s, intensity {Intensity:F2}, faults: {string.Join(", ", Faults)}{(Archive is null ? "" : $", with {Archive}")}; "
-        + $"imports: {string.Join(", ", Imports.Select(static import => $"{import.Count} at {import.At.TotalSeconds:F1} s"))}; {Settings}; "
+        + $"imports: {string.Join(", ", Imports.Select(static import => $"{import.Count} at {import.At.TotalSeconds:F1} s"))}; {Settings}; {Calls}; "
         + $"network {Network.DelayMin / 10_000.0:F1}-{Network.DelayMax / 10_000.0:F1} ms, disk {DiskTime.Min / 10_000.0:F1}-{DiskTime.Max / 10_000.0:F1} ms");
 
     /// <summary>

@@ -1,0 +1,68 @@
+namespace Tenet.Simulation.Calls;
+
+/// <summary>What is counted about calls.</summary>
+internal enum CallEvent
+{
+    Logins,
+    WrongPasswords,
+    PermissionChanges,
+    DeniedCalls,
+    DeniedWatches,
+    Locks,
+    LocksAfterWaiting,
+    RangeStreams,
+    WatchFragments,
+
+    // Answers that were sent as cursors, and arrived whole.
+    LargeRanges,
+    LargeTransactions,
+    LargePreviousValues,
+    LargeWatchResponses,
+
+    // Of these, the answers that were half sent when this happened at their member.
+    AcrossCompaction,
+    AcrossDefragmentation,
+    AcrossSnapshot,
+
+    /// <summary>Calls that ended because the revision of their answer was compacted.</summary>
+    CutOff,
+
+    /// <summary>Pieces that waited for memory.</summary>
+    MemoryWaits,
+
+    /// <summary>Calls that were ended to free memory.</summary>
+    Shed,
+}
+
+/// <summary>How often the calls of some runs have met each situation.</summary>
+internal sealed class CallCounts
+{
+    /// <summary>Below this number, chance decides whether a rare situation occurs.</summary>
+    private const int RunsMin = 70;
+
+    private static readonly CallEvent[] Events = Enum.GetValues<CallEvent>();
+
+    private readonly long[] _counts = new long[Events.Length];
+
+    public int Runs { get; private set; }
+
+    /// <summary>What has never happened, although there were enough runs. They prove nothing about it.</summary>
+    public IReadOnlyList<CallEvent> Missing => Runs < RunsMin ? [] : [.. Events.Where(what => this[what] == 0)];
+
+    public long this[CallEvent what] => _counts[(int)what];
+
+    public void Add(CallEvent what, bool hasHappened = true) => _counts[(int)what] += hasHappened ? 1 : 0;
+
+    /// <summary>Adds the counts of one run; null for a story, which has none.</summary>
+    public void AddRun(CallCounts? run)
+    {
+        if (run is null)
+            return;
+        Runs++;
+        foreach (CallEvent what in Events)
+            _counts[(int)what] += run[what];
+    }
+
+    public override string ToString() =>
+        $"calls: {string.Join(", ", Events.Select(what => $"{what} {this[what]}"))}{(Missing.Count > 0 ? $"; never happened: {string.Join(", ", Missing)}" : "")}";
+}
