@@ -26,7 +26,7 @@ internal sealed class ClientLink(World world, ClientPort port, Action<EtcdError?
     /// <param name="serve">Runs in the member's process. It begins the calls, and returns their status.</param>
     public void Open(SimMember target, Func<Task<EtcdError?>> serve) => world.At(NextThere(), () =>
     {
-        if (target.Process is not { IsOver: false, Member.Engine.Local.Healing.Serves: true } server)
+        if (target.Process is not { IsOver: false, Member.Engine.Healing.Serves: true } server)
         {
             Break();
             return;

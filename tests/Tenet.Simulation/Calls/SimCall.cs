@@ -3,7 +3,6 @@ using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Simulation.Checking;
-using Tenet.State.Mvcc;
 
 namespace Tenet.Simulation.Calls;
 
@@ -50,7 +49,7 @@ internal sealed class SimCall : CallContext, ICallOwner, IMethodVisitor<Task>
         EtcdError? status = Account.Budget.Admits(Account) ? await HandleAsync() : shed;
         status = Account.Failure = Account.ShedReason ?? status;
         _connection.Server.World.Calls.Add(CallEvent.Shed, status == shed);
-        _connection.Server.World.Calls.Add(CallEvent.CutOff, status == PinnedView.Lost);
+        _connection.Server.World.Calls.Add(CallEvent.CutOff, status == LimitErrors.RevisionLost);
 
         // A watch never ends with OK. Locks open one after another within one call, so it must clean up all the same.
         AccountChecker.HandlerEnded(_connection.Server, Account, isComplete: status is null || Method == CallHead.Watch);

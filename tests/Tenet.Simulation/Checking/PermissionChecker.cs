@@ -18,7 +18,7 @@ internal sealed class PermissionChecker(World world, string user, IMessage reque
     public void Arrived(SimMember target)
     {
         bool isLocal = request is WatchCreateRequest or CompactionRequest || Answers.IsLocal(request);
-        _firstIndex = isLocal ? target.Member!.Engine.Local.State.AppliedIndex : world.Checker?.Reference.Index ?? 0;
+        _firstIndex = isLocal ? target.Member!.Engine.State.AppliedIndex : world.Checker?.Reference.Index ?? 0;
     }
 
     /// <summary>The client has its answer, or the text of an error.</summary>

@@ -16,6 +16,8 @@ internal sealed class BulkClient(World world, ClientPort port, SeededRandom rand
     private const int Keys = 24;
     private const int ValueBytesMax = 2_000;
 
+    private static readonly Pace Hoarding = new(16_384, 1, TimeSpan.FromSeconds(3));
+
     private readonly Session _session = new(world, port, random, TimeSpan.FromSeconds(10));
     private int _values;
 
@@ -27,6 +29,20 @@ internal sealed class BulkClient(World world, ClientPort port, SeededRandom rand
     public async Task RunAsync()
     {
         await _session.CallAsync<TxnResponse>(new TxnRequest { Success = { Puts(0, Keys) } });
+
+        // Two at a time, so that a long pause in one answer does not leave the client idle.
+        await Task.WhenAll(KeepAskingAsync(), KeepAskingAsync());
+    }
+
+    /// <summary>Reads all large values from a member's own state, with a pause after each piece.</summary>
+    public Task ReadAtAsync(SimMember member)
+    {
+        _session.Target = member;
+        return ReadAllAsync(new Pace(2_048, 1, TimeSpan.FromMilliseconds(400)));
+    }
+
+    private async Task KeepAskingAsync()
+    {
         while (!world.Load.IsStopping)
         {
             await world.Delay(random.NextDouble() * TimeSpan.FromMilliseconds(600));
@@ -46,8 +62,8 @@ internal sealed class BulkClient(World world, ClientPort port, SeededRandom rand
         < 45 => _session.StreamAsync(AtAnyTime(Range()), Slowly()),
         < 60 => _session.CallAsync<TxnResponse>(new TxnRequest { Success = { Read(), Read() } }, Slowly()),
         < 85 => _session.CallAsync<TxnResponse>(Transaction(), Slowly()),
-        < 94 => _session.CallAsync<DeleteRangeResponse>(Deletion(random.Next(Keys)), Slowly()),
-        _ => Task.WhenAll(Enumerable.Range(0, random.Next(8, 24)).Select(_ => HoardAsync())),
+        < 96 => _session.CallAsync<DeleteRangeResponse>(Deletion(random.Next(Keys)), Slowly()),
+        _ => Task.WhenAll(Enumerable.Range(0, random.Next(8, 24)).Select(_ => ReadAllAsync(Hoarding))),
     };
 
     private async Task DisturbAsync()
@@ -55,12 +71,11 @@ internal sealed class BulkClient(World world, ClientPort port, SeededRandom rand
         await world.Delay(random.NextDouble() * random.NextDouble() * TimeSpan.FromMilliseconds(100));
         if (random.Chance(0.6))
             await _session.CallAsync<PutResponse>(Put(random.Next(Keys)));
-        if (random.Chance(0.15))
+        if (random.Chance(0.08))
             await world.Load.CompactAsync(_session.Target);
     }
 
-    private Task<RangeResponse?> HoardAsync() =>
-        _session.CallAsync<RangeResponse>(new RangeRequest { Key = First, RangeEnd = End, Serializable = true }, new Pace(16_384, 1, TimeSpan.FromSeconds(3)));
+    private Task<RangeResponse?> ReadAllAsync(Pace pace) => _session.CallAsync<RangeResponse>(new RangeRequest { Key = First, RangeEnd = End, Serializable = true }, pace);
 
     /// <summary>Some pauses are longer than a compaction waits.</summary>
     private Pace Slowly()

@@ -20,6 +20,8 @@ internal sealed class ClientLoad
     private readonly List<Client> _witnesses = [];
     private readonly Import _import;
     private readonly Session _compactor;
+    private readonly BulkClient _snapshotReader;
+    private Task _snapshotRead = Task.CompletedTask;
 
     public ClientLoad(World world, SeededRandom random)
     {
@@ -40,6 +42,7 @@ internal sealed class ClientLoad
         _import = new Import(world, NewPort(Credentials.RootCertificate), random.Fork());
         ClientPort root = NewPort(Credentials.RootCertificate);
         _compactor = new Session(world, root, random.Fork(), TimeSpan.FromSeconds(3));
+        _snapshotReader = new BulkClient(world, root, random.Fork());
         Operator = new Operator(world, root);
         Administrator = new Administrator(world, root, random.Fork());
         if (calls.HasUsers)
@@ -62,6 +65,13 @@ internal sealed class ClientLoad
     {
         _compactor.Target = member;
         return _compactor.CallAsync<CompactionResponse>(new CompactionRequest { Revision = Math.Max(1, _world.HighestRevision) });
+    }
+
+    /// <summary>A snapshot is on its way to a member. Chance alone would seldom have a large answer half sent when it arrives.</summary>
+    public void ReadDuringSnapshot(SimMember member)
+    {
+        if (_world.Plan.Calls.BulkClients > 0 && !IsStopping && _snapshotRead.IsCompleted)
+            _snapshotRead = Start(() => _snapshotReader.ReadAtAsync(member));
     }
 
     /// <summary>Writes a key at this very member; to be awaited by clients' code.</summary>

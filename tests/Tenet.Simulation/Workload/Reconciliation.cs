@@ -40,7 +40,7 @@ internal sealed class Reconciliation(World world)
     {
         // Read from that member's state, as from its log lines: it may be a learner, which refuses MemberList.
         Server.Member? asked = world.Members.Where(static member => member.IsRunning).MaxBy(static member => member.Member!.Status.AppliedIndex)?.Member;
-        if (asked is not { Engine.Local.Healing.Serves: true })
+        if (asked is not { Engine.Healing.Serves: true })
             return;
         ListedMember[] list = [.. asked.Members.Select(static member => new ListedMember { ID = member.Id, PeerURLs = { member.PeerUrls } })];
         foreach (SimMember machine in world.Members)

@@ -48,7 +48,7 @@ internal sealed class SimProcess
     public IReadOnlyDictionary<string, Method> Methods => field ??= ServiceMethods.Of(Member!).ToDictionary(static row => row.Path);
 
     /// <summary>The accounts of the member's callers.</summary>
-    public UsageLedger Usage => Member!.Engine.Local.Usage;
+    public UsageLedger Usage => Member!.Engine.Usage;
 
     /// <summary>The snapshots that it has installed.</summary>
     public int Snapshots { get; set; }

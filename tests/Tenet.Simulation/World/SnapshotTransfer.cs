@@ -18,6 +18,7 @@ internal sealed class SnapshotTransfer(SimProcess from, SimMember to, OutgoingSn
     {
         _world.Trace.Add(_world.Now, TraceKind.Snapshot, from.Machine.Name, (long)snapshot.Message.Snapshot.Index, snapshot.Image.Length, "begins");
         from.OnEnd(BreakOff);
+        _world.Load.ReadDuringSnapshot(to);
         _world.After(_world.Network.Delay(), Arrive);
     }
 
