@@ -11,7 +11,7 @@ namespace Tenet.Simulation;
 /// <param name="Line">One line about it.</param>
 /// <param name="Healings">The damage in it, and what came of it.</param>
 /// <param name="Archive">The faults of its archive, and the restores from it.</param>
-/// <param name="Calls">What its calls have met; null for a story.</param>
+/// <param name="Calls">What its calls have met; null if they were plain.</param>
 internal sealed record RunResult(ulong Seed, ulong Hash, Exception? Failure, string Report, string Line, HealingCounts Healings, ArchiveCounts Archive, CallCounts? Calls = null);
 
 /// <summary>Damage and healings in some runs.</summary>

@@ -18,6 +18,7 @@ internal static class Runner
                … --planted NAME                     with one of the planted bugs
                … --damage                           with damage to data in every run, not only in a third
                … --archive                          with an archive in every run
+               … --plain                            without users, locks, large values or a small budget
                … --stories                          stories of an archive instead: rivals, restored clusters, last writes
         The same seed gives the same hash on every run. Exit code 1 if a seed fails, if too few healings ended among the faults,
         if sound archives refuse too many times, or if the calls of 70 seeds or more never met one of the counted situations.
@@ -32,6 +33,7 @@ internal static class Runner
         bool trace = false;
         bool verbose = false;
         bool stories = false;
+        bool isPlain = false;
         Func<PlantedBug>? planted = null;
         Func<WorldPlan, WorldPlan>? change = null;
         while (options.TryDequeue(out string? option))
@@ -55,6 +57,9 @@ internal static class Runner
                     break;
                 case "--archive":
                     change = static plan => plan with { Archive = ArchivePlan.Draw(plan.Seed) };
+                    break;
+                case "--plain":
+                    isPlain = true;
                     break;
                 case "--stories":
                     stories = true;
@@ -80,7 +85,8 @@ internal static class Runner
         }
 
         Action<string>? echo = trace ? Console.WriteLine : null;
-        return RunMany(first, last, trace ? 1 : parallel, verbose, stories, seed => stories ? RunStory(seed, echo, planted) : Run(seed, echo, planted, change)) ? 0 : 1;
+        WorldPlan Changed(WorldPlan plan) => (change?.Invoke(plan) ?? plan) with { Calls = isPlain ? CallPlan.Plain : plan.Calls };
+        return RunMany(first, last, trace ? 1 : parallel, verbose, stories, seed => stories ? RunStory(seed, echo, planted) : Run(seed, echo, planted, Changed)) ? 0 : 1;
     }
 
     /// <summary>Runs one seed to its end, whatever that is.</summary>
@@ -97,7 +103,7 @@ internal static class Runner
         string report = failure is null ? $"{world.Plan}" : $"{(echo is null ? world.Trace.Last() : "")}{world.Plan}\n{failure}\n{line}\n";
         HealingChecker seen = world.Healings;
         HealingCounts healings = new(world.Plan.HasDamage ? 1 : 0, seen.Strikes, seen.NewDatabases, seen.Replacements, seen.AmongFaults, seen.ByHand, seen.IsStranded ? 1 : 0);
-        return new RunResult(seed, world.Trace.Hash, failure, report, line, healings, CountsOf(world.Archive), world.Calls);
+        return new RunResult(seed, world.Trace.Hash, failure, report, line, healings, CountsOf(world.Archive), world.Plan.Calls == CallPlan.Plain ? null : world.Calls);
     }
 
     /// <summary>Runs the story of one seed to its end, whatever that is.</summary>

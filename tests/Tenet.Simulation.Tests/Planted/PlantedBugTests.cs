@@ -1,3 +1,4 @@
+using Tenet.Simulation.Calls;
 using Tenet.Simulation.Checking;
 using Tenet.Simulation.Planted;
 using Xunit.Abstractions;
@@ -10,24 +11,26 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     // A change of the code can give a seed another history. If a test gets slow, start it at the seed that its output names.
     private const ulong SeedsMax = 40;
 
+    /// <summary>These bugs need no users, locks or large values. Without those, a change of that workload leaves their seeds alone.</summary>
     /// <param name="name">The bug.</param>
     /// <param name="first">A seed that was seen to find it; the following ones are tried too.</param>
     [Theory]
-    [InlineData(nameof(AcknowledgedBeforeSync), 31UL)]
-    [InlineData(nameof(UnsyncedVote), 192UL)]
+    [InlineData(nameof(AcknowledgedBeforeSync), 45UL)]
+    [InlineData(nameof(UnsyncedVote), 1960UL)]
     [InlineData(nameof(AppliedOutOfOrder), 12UL)]
     [InlineData(nameof(LostTombstone), 4UL)]
-    [InlineData(nameof(IndexApartFromData), 17UL)]
+    [InlineData(nameof(IndexApartFromData), 23UL)]
     [InlineData(nameof(WatchGapAfterCatchUp), 6UL)]
     [InlineData(nameof(LeaseRevokedByDeposedLeader), 27UL)]
     [InlineData(nameof(LeasesThatNeverEnd), 9UL)]
     [InlineData(nameof(ReadWithoutRound), 16UL)]
     [InlineData(nameof(CutBeforeRaftKnows), 30UL)]
-    [InlineData(nameof(RemovedLeaderAnswersAlone), 188UL)]
-    [InlineData(nameof(ReadBeforeApplied), 443UL)]
+    [InlineData(nameof(RemovedLeaderAnswersAlone), 49UL)]
+    [InlineData(nameof(ReadBeforeApplied), 376UL)]
     [InlineData(nameof(DoubledProposal), 2UL)]
     [Trait("Run", "Long")]
-    public void A_planted_bug_is_found_by_the_checker_whose_business_it_is(string name, ulong first) => RequireFound(name, first, static (seed, plant) => Runner.Run(seed, planted: plant));
+    public void A_planted_bug_is_found_by_the_checker_whose_business_it_is(string name, ulong first) =>
+        RequireFound(name, first, static (seed, plant) => Runner.Run(seed, planted: plant, change: static plan => plan with { Calls = CallPlan.Plain }));
 
     /// <param name="name">The bug.</param>
     /// <param name="first">A seed that was seen to find it; the following ones are tried too.</param>
@@ -47,9 +50,9 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
 
     /// <inheritdoc cref="A_planted_bug_of_the_archive_is_found"/>
     [Theory]
-    [InlineData(nameof(LayoutSwapsRanges), 1UL, "it would be answered")]
-    [InlineData(nameof(ReadSurvivesRevocation), 1UL, "answered without the permission")]
-    [InlineData(nameof(ChargeNotReleased), 1UL, "bytes on its account")]
+    [InlineData(nameof(LayoutSwapsRanges), 2UL, "it would be answered")]
+    [InlineData(nameof(ReadSurvivesRevocation), 2UL, "answered without the permission")]
+    [InlineData(nameof(ChargeNotReleased), 2UL, "bytes on its account")]
     [Trait("Run", "Long")]
     public void A_planted_bug_of_the_request_path_is_found(string name, ulong first, string symptom) =>
         RequireFound(name, first, static (seed, plant) => Runner.Run(seed, planted: plant), symptom);

@@ -53,7 +53,7 @@ internal sealed class CallCounts
 
     public void Add(CallEvent what, bool hasHappened = true) => _counts[(int)what] += hasHappened ? 1 : 0;
 
-    /// <summary>Adds the counts of one run; null for a story, which has none.</summary>
+    /// <summary>Adds the counts of one run; null for one with plain calls, which does not count.</summary>
     public void AddRun(CallCounts? run)
     {
         if (run is null)
