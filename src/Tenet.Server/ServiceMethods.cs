@@ -128,12 +128,12 @@ public static class ServiceMethods
         string name,
         Func<TRequest, CallContext, ValueTask<Answer<TResponse>>> handler,
         IMessageCodec<TResponse> codec,
-        Func<ValueTask<Answer<TResponse>>, CallContext, ValueTask<TResponse>> drain)
+        Func<Answer<TResponse>, CallContext, ValueTask<TResponse>> drain)
         where TRequest : class, IMessage<TRequest>, new()
         where TResponse : class
     {
         Func<TRequest, CallContext, ValueTask<Answer<TResponse>>> gated = gate.WithCursor(handler);
-        return new("/etcdserverpb." + name, ProtobufCodec<TRequest>.Instance, codec, (request, context) => drain(gated(request, context), context))
+        return new("/etcdserverpb." + name, ProtobufCodec<TRequest>.Instance, codec, async (request, context) => await drain(await gated(request, context), context))
         {
             IsQuick = true,
             CursorHandler = gated,

@@ -176,7 +176,9 @@ internal sealed class SharedWatch
                     return false;
                 }
 
-                FailAll(failure.IsTooLarge ? ProxyErrors.WatchResponseTooLarge(failure.Message).ToException() : leaderless ? EtcdErrors.NoLeader.ToException() : Upstream.Refusal(failure, cancellation));
+                FailAll(failure.IsTooLarge
+                    ? ProxyErrors.WatchResponseTooLarge(failure.Message).ToException()
+                    : leaderless ? EtcdErrors.NoLeader.ToException() : Upstream.Refusal(failure, cancellation));
                 return true;
             }
         }

@@ -16,7 +16,7 @@ public sealed partial class KvService
     private const string Ranged = "range keys from in-memory index tree";
 
     /// <summary>Reads keys at one revision. The caller must dispose the result; writing it through its codec does that.</summary>
-    public ValueTask<RangeResult> Range(RangeRequest request, CallContext context) => AnswerAsync(request, context).WholeAsync(context);
+    public async ValueTask<RangeResult> Range(RangeRequest request, CallContext context) => await (await AnswerAsync(request, context)).WholeAsync(context);
 
     /// <summary>Reads keys at one revision, in pieces of bounded size.</summary>
     public async Task RangeStream(RangeRequest request, IResponseWriter<RangeResult> responses, CallContext context)

@@ -39,13 +39,13 @@ public sealed partial class KvService
     }
 
     /// <summary>Writes one key.</summary>
-    public ValueTask<PutResponse> Put(PutRequest request, CallContext context) => AnswerAsync(request, context).WholeAsync(context);
+    public async ValueTask<PutResponse> Put(PutRequest request, CallContext context) => await (await AnswerAsync(request, context)).WholeAsync(context);
 
     /// <summary>Deletes keys.</summary>
-    public ValueTask<DeleteRangeResponse> DeleteRange(DeleteRangeRequest request, CallContext context) => AnswerAsync(request, context).WholeAsync(context);
+    public async ValueTask<DeleteRangeResponse> DeleteRange(DeleteRangeRequest request, CallContext context) => await (await AnswerAsync(request, context)).WholeAsync(context);
 
     /// <summary>Compares, then does one list of operations or the other, all at one revision.</summary>
-    public ValueTask<TxnResponse> Txn(TxnRequest request, CallContext context) => AnswerAsync(request, context).WholeAsync(context);
+    public async ValueTask<TxnResponse> Txn(TxnRequest request, CallContext context) => await (await AnswerAsync(request, context)).WholeAsync(context);
 
     /// <summary>Drops history below a revision; with <c>physical</c>, completes after it is gone from the disk.</summary>
     public async ValueTask<CompactionResponse> Compact(CompactionRequest request, CallContext context)

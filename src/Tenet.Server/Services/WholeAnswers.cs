@@ -13,19 +13,18 @@ namespace Tenet.Server.Services;
 /// </summary>
 internal static class WholeAnswers
 {
-    public static ValueTask<T> WholeAsync<T>(this ValueTask<Answer<T>> answering, CallContext context)
+    public static ValueTask<T> WholeAsync<T>(this Answer<T> answer, CallContext context)
         where T : class, IMessage<T>, new() =>
-        DecodeAsync(answering, static bytes => ProtobufCodec<T>.Instance.Read(new ReadOnlySequence<byte>(bytes)), context);
+        DecodeAsync(answer, static bytes => ProtobufCodec<T>.Instance.Read(new ReadOnlySequence<byte>(bytes)), context);
 
-    public static ValueTask<RangeResult> WholeAsync(this ValueTask<Answer<RangeResult>> answering, CallContext context) => DecodeAsync(answering, RangeResult.Decode, context);
+    public static ValueTask<RangeResult> WholeAsync(this Answer<RangeResult> answer, CallContext context) => DecodeAsync(answer, RangeResult.Decode, context);
 
     /// <summary>Gets a writer's own way to send cursors, or one that drains them.</summary>
     public static ICursorWriter ForCursors(this IResponseWriter<WatchReply> responses, CallAccount account) => responses as ICursorWriter ?? new DrainingWriter(responses, account);
 
-    private static async ValueTask<T> DecodeAsync<T>(ValueTask<Answer<T>> answering, Func<ReadOnlyMemory<byte>, T> decode, CallContext context)
+    private static async ValueTask<T> DecodeAsync<T>(Answer<T> answer, Func<ReadOnlyMemory<byte>, T> decode, CallContext context)
         where T : class
     {
-        Answer<T> answer = await answering;
         using AnswerCursor? cursor = answer.Cursor;
         return cursor is null ? answer.Message! : decode(await cursor.DrainAsync(context.Cancellation));
     }
