@@ -79,7 +79,7 @@ add_files() {
   local platform=$1
   node eng/notices.mjs "$version" "$platform" "$out/$platform"
   cp LICENSE "$out/$platform/"
-  dotnet msbuild src/Tenet.Foundation -v:q -t:PackReadme -p:PackageNotice= -p:PackageReadmeSource="$root"/docs/getting-started.md -p:PublishedReadme="$out/$platform"/README.md
+  dotnet msbuild src/Tenet.Foundation -v:q -t:FindVersion,PackReadme -p:PackageNotice= -p:PackageReadmeSource="$root"/docs/getting-started.md -p:PublishedReadme="$out/$platform"/README.md
   case $platform in
     linux-*) cp packaging/systemd/* packaging/monitoring/* "$out/$platform/" ;;
     win-*) cp packaging/windows/install-service.ps1 "$out/$platform/" ;;

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Reflection;
 using System.Runtime.InteropServices;
 using System.Xml.Linq;
 
@@ -125,9 +126,11 @@ public sealed class PackageFeed : IAsyncLifetime
                 File.Copy(Path.Combine(Published, name, name), Path.Combine(NativePrograms, name));
         }
 
+        // The assemblies that were built beside these tests are packed as they are.
+        string configuration = typeof(PackageFeed).Assembly.GetCustomAttribute<AssemblyConfigurationAttribute>()!.Configuration;
         await Command.RunAsync(
             SourceTree.Root, "dotnet", "pack", "packaging/packages.proj", "-o", Packages, "-v", "q", $"-p:PackageVersion={Version}", $"-p:ReleaseDir={_directory["release"]}",
-            "-p:TenetAllFrameworks=false");
+            "-p:TenetAllFrameworks=false", "-p:KnowsCommit=false", "-c", configuration);
     }
 
     private async Task CopyAsync(string release)

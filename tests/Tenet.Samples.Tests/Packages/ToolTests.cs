@@ -22,7 +22,7 @@ public sealed class ToolTests(PackageFeed feed) : IClassFixture<PackageFeed>
     {
         string installed = await feed.InstallAsync(tool, $"native-{tool}");
         await feed.RunAsync("cmp", installed, Path.Combine(feed.NativePrograms, tool));
-        Assert.Matches(@"(?s)^etcd Version: 3\.7\.1\n.*\nTenet Version: 20\d\d\.\d+\.\d+\S*$", await feed.RunAsync(installed, "--version"));
+        Assert.Matches(@"(?s)^etcd Version: 3\.7\.1\nGit SHA: [0-9a-f]{40}.*\nTenet Version: 20\d\d\.\d+\.\d+\S*$", await feed.RunAsync(installed, "--version"));
     }
 
     [Theory]
@@ -41,7 +41,12 @@ public sealed class ToolTests(PackageFeed feed) : IClassFixture<PackageFeed>
     {
         string[] inner = [.. BoundaryTests.Inner.Select(static row => (string)row[0])];
         string[] files = Directory.GetFiles(feed.Packages, $"*.{feed.Version}.nupkg");
-        Assert.InRange(files.Length, 31, 37);
+        // Tenet.Offline comes only within the tools.
+        string[] libraries = [.. Directory.GetDirectories(Path.Combine(SourceTree.Root, "src"), "Tenet.*").Select(static folder => Path.GetFileName(folder)).Except(["Tenet.Offline"])];
+        string[] platforms = ["any", .. Directory.GetDirectories(Path.GetDirectoryName(feed.Packages)!, "linux-*").Select(static folder => Path.GetFileName(folder))];
+        string[] tools = ["tenet", "tenetctl", "tenetutl"];
+        string[] expected = [.. libraries, .. tools, .. from tool in tools from platform in platforms select $"{tool}.{platform}"];
+        Assert.Equal(expected.Select(name => $"{name}.{feed.Version}.nupkg").Order(), files.Select(static file => Path.GetFileName(file)).Order());
         Assert.All(files, file =>
         {
             using ZipArchive package = ZipFile.OpenRead(file);

@@ -1,3 +1,5 @@
+using System.Diagnostics;
+
 namespace Tenet.Samples.Tests.Packages;
 
 /// <summary>The version of a build, in a repository that has only the build's settings.</summary>
@@ -31,6 +33,32 @@ public sealed class VersionTests : IDisposable
         // A copy within another repository knows nothing, and takes none of that one's tags.
         await ShellAsync("mkdir tenet/copy; cp -r tenet/Directory.Build.props tenet/eng tenet/src tenet/copy");
         Assert.Equal($"{first}-dev", await VersionAsync("tenet/copy"));
+    }
+
+    [Fact]
+    [Trait("Run", "Long")]
+    public async Task A_commit_compiles_nothing_again_and_a_package_knows_it()
+    {
+        await ShellAsync($"""
+            mkdir -p tenet/src
+            cd tenet
+            cp -r {SourceTree.Root}/Directory.* {SourceTree.Root}/eng .
+            cp -r {SourceTree.Root}/src/Directory.* {SourceTree.Root}/src/Tenet.Foundation src
+            git init -q
+            git remote add origin https://github.com/example/tenet
+            git add .
+            """);
+        const string Library = "tenet/artifacts/obj/Tenet.Foundation/release/Tenet.Foundation.dll";
+        const string Options = "tenet/src/Tenet.Foundation -c Release -p:RunAnalyzers=false -p:TenetAllFrameworks=false";
+        await CommitAsync(1);
+        await ShellAsync($"dotnet build {Options}");
+        DateTime built = File.GetLastWriteTimeUtc(_directory[Library]);
+        string commit = await CommitAsync(2);
+        await ShellAsync($"dotnet build {Options}");
+        Assert.Equal(built, File.GetLastWriteTimeUtc(_directory[Library]));
+
+        await ShellAsync($"dotnet pack {Options}");
+        Assert.StartsWith($"{PackageFeed.FirstVersion}-dev.1800000002.g{commit}+{commit}", FileVersionInfo.GetVersionInfo(_directory[Library]).ProductVersion);
     }
 
     private Task<string> ShellAsync(string script) => Command.RunAsync(_directory.Path, "sh", "-ec", script);
