@@ -7,6 +7,7 @@ using static Microsoft.Playwright.Assertions;
 namespace Tenet.WebConsole.Tests;
 
 [Collection(BrowserGroup.Name)]
+[Trait("Run", "Long")]
 public sealed class ClusterTests(Browser browser)
 {
     [BrowserFact]
@@ -52,7 +53,6 @@ public sealed class ClusterTests(Browser browser)
     }
 
     [BrowserFact]
-    [Trait("Run", "Long")]
     public async Task A_member_is_added_and_a_snapshot_saved()
     {
         await using TenetMember member = await Browser.StartMemberAsync();
@@ -76,7 +76,6 @@ public sealed class ClusterTests(Browser browser)
     }
 
     [BrowserFact]
-    [Trait("Run", "Long")]
     public async Task A_full_database_raises_an_alarm_that_can_be_cleared()
     {
         TenetOptions options = TenetOptions.InMemory() with { Console = ConsoleMode.Write, ListenClientUrls = [Server.EtcdUrl.Parse("http://127.0.0.1:0")] };

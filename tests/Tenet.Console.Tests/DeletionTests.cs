@@ -6,6 +6,7 @@ namespace Tenet.WebConsole.Tests;
 
 /// <summary>Deleting a prefix, what a search finds, or a selection; and renaming a folder.</summary>
 [Collection(BrowserGroup.Name)]
+[Trait("Run", "Long")]
 public sealed class DeletionTests(Browser browser) : MemberTestBase(browser)
 {
     [BrowserFact]
@@ -59,7 +60,6 @@ public sealed class DeletionTests(Browser browser) : MemberTestBase(browser)
     }
 
     [BrowserFact]
-    [Trait("Run", "Long")]
     public async Task A_large_deletion_needs_typing_and_is_undone_whatever_its_size()
     {
         await Store.PutAllAsync(25_000, i => $"/orders/{i}");

@@ -13,6 +13,7 @@ namespace Tenet.WebConsole.Tests;
 public sealed class DeployedKeysTests(Browser browser)
 {
     [BrowserFact]
+    [Trait("Run", "Long")]
     public async Task A_user_imports_deletes_and_rolls_back_to_a_time_within_her_rights()
     {
         await using Deployment deployment = await Deployment.StartAsync();
@@ -21,7 +22,16 @@ public sealed class DeployedKeysTests(Browser browser)
         await deployment.OtherClient.HoldsAsync();
     }
 
+    [BrowserAndNativeFact]
+    public async Task The_native_program_serves_the_same()
+    {
+        await using Deployment deployment = await Deployment.StartNativeAsync();
+        await using Window window = await ImportAndDeleteAsync(deployment, KeySteps.TimeBetweenWritesAsync);
+        await deployment.OtherClient.HoldsAsync();
+    }
+
     [BrowserAndEtcdFact]
+    [Trait("Run", "Long")]
     public async Task Against_etcd_the_same_works_with_revisions()
     {
         await using Deployment deployment = await Deployment.StartEtcdAsync();

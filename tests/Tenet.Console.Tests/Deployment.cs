@@ -48,6 +48,9 @@ internal sealed class Deployment : IAsyncDisposable
     /// <summary>Starts real etcd, and <c>tenetctl console --write</c> for it.</summary>
     public static Task<Deployment> StartEtcdAsync() => StartAsync(one => one.StartEtcdAndCommandAsync());
 
+    /// <summary>Starts the native program, with TLS and a memory limit.</summary>
+    public static Task<Deployment> StartNativeAsync() => StartAsync(one => one.StartProgramAsync());
+
     /// <summary>Creates a client that is signed in as a user.</summary>
     public TenetClient CreateClient(string user) => Connect(options =>
     {
@@ -114,6 +117,17 @@ internal sealed class Deployment : IAsyncDisposable
             ClientTls = new() { CertFile = pair.CertFile, KeyFile = pair.KeyFile },
         }));
         return _member.Urls[0];
+    }
+
+    /// <summary>The console is reached over TLS. The plain port is for the test's own client.</summary>
+    private async Task<string> StartProgramAsync()
+    {
+        TestPair pair = _authority.Issue("member", "", "127.0.0.1");
+        int plainPort = Ports.Next();
+        string url = $"https://127.0.0.1:{Ports.Next()}";
+        string[] flags = [$"--listen-client-urls=http://127.0.0.1:{plainPort},{url}", $"--cert-file={pair.CertFile}", $"--key-file={pair.KeyFile}", "--console=write", $"--memory-limit={512 << 20}"];
+        _etcd = await Task.Run(() => new RealEtcd(BrowserAndNativeFactAttribute.Program!, _directory["member"], plainPort, flags));
+        return url;
     }
 
     private async Task<string> StartEtcdAndCommandAsync()

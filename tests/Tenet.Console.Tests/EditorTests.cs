@@ -6,6 +6,7 @@ namespace Tenet.WebConsole.Tests;
 
 /// <summary>The editor, the viewer and the charts, with their libraries and without.</summary>
 [Collection(BrowserGroup.Name)]
+[Trait("Run", "Long")]
 public sealed class EditorTests(Browser browser) : MemberTestBase(browser)
 {
     private const string Awkward = "\ufeffone\r\ntwo\0\nthree\rfour\r\n";

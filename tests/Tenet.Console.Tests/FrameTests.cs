@@ -7,6 +7,7 @@ namespace Tenet.WebConsole.Tests;
 
 /// <summary>What every screen says: which cluster it shows, and how that is.</summary>
 [Collection(BrowserGroup.Name)]
+[Trait("Run", "Long")]
 public sealed class FrameTests(Browser browser)
 {
     [BrowserFact]

@@ -15,10 +15,10 @@ namespace Tenet.WebConsole.Tests;
 
 /// <summary>Is the cluster well, and if not, why.</summary>
 [Collection(BrowserGroup.Name)]
+[Trait("Run", "Long")]
 public sealed class HealthTests(Browser browser)
 {
     [BrowserFact]
-    [Trait("Run", "Long")]
     public async Task A_cluster_that_loses_one_member_after_another_is_never_called_healthy()
     {
         using TemporaryDirectory directory = new();
@@ -94,7 +94,6 @@ public sealed class HealthTests(Browser browser)
     }
 
     [BrowserFact]
-    [Trait("Run", "Long")]
     public async Task A_member_that_has_lost_its_disk_is_healing_and_is_not_to_be_replaced_by_hand()
     {
         using TemporaryDirectory directory = new();
@@ -123,7 +122,6 @@ public sealed class HealthTests(Browser browser)
 
     /// <summary>Some states take too long to bring about, so the answers of m3 are changed on their way.</summary>
     [BrowserFact]
-    [Trait("Run", "Long")]
     public async Task Each_complaint_of_another_member_is_named()
     {
         using TemporaryDirectory directory = new();
@@ -165,7 +163,6 @@ public sealed class HealthTests(Browser browser)
     }
 
     [BrowserFact]
-    [Trait("Run", "Long")]
     public async Task The_archive_shows_its_last_proof_and_its_problems()
     {
         SimFileSystem disk = new();

@@ -7,6 +7,7 @@ namespace Tenet.WebConsole.Tests;
 
 /// <summary>Files of keys, as the page imports and exports them.</summary>
 [Collection(BrowserGroup.Name)]
+[Trait("Run", "Long")]
 public sealed class ImportTests(Browser browser) : MemberTestBase(browser)
 {
     [BrowserFact]
@@ -59,7 +60,6 @@ public sealed class ImportTests(Browser browser) : MemberTestBase(browser)
     [BrowserTheory]
     [InlineData("JSON")]
     [InlineData("YAML")]
-    [Trait("Run", "Long")]
     public async Task An_export_after_a_compaction_has_the_present_keys_and_imports_to_the_same_bytes(string format)
     {
         await Store.Kv.PutAsync("/x/bytes", new byte[] { 0, 255, 10, 13 });

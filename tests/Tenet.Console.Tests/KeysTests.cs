@@ -9,6 +9,7 @@ using static Microsoft.Playwright.Assertions;
 namespace Tenet.WebConsole.Tests;
 
 [Collection(BrowserGroup.Name)]
+[Trait("Run", "Long")]
 public sealed class KeysTests(Browser browser, ITestOutputHelper output) : MemberTestBase(browser)
 {
     [BrowserFact]
@@ -58,7 +59,6 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : Membe
     }
 
     [BrowserFact]
-    [Trait("Run", "Long")]
     public async Task An_object_of_Kubernetes_is_shown_with_the_names_of_its_fields()
     {
         static byte[] Field(int number, params byte[][] parts) => [(byte)((number << 3) | 2), (byte)parts.Sum(part => part.Length), .. parts.SelectMany(part => part)];
@@ -91,7 +91,6 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : Membe
     }
 
     [BrowserFact]
-    [Trait("Run", "Long")]
     public async Task Undo_and_Delete_mean_the_key_that_somebody_sees()
     {
         await Store.Kv.PutAsync("first", "1");
@@ -219,7 +218,6 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : Membe
     }
 
     [BrowserFact]
-    [Trait("Run", "Long")]
     public async Task Keys_are_found_by_prefix_and_by_text()
     {
         for (int i = 0; i < 300; i++)
@@ -254,7 +252,6 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : Membe
     }
 
     [BrowserFact]
-    [Trait("Run", "Long")]
     public async Task Values_are_searched_too_if_somebody_asks_for_it()
     {
         for (int i = 0; i < 300; i++)
@@ -272,7 +269,6 @@ public sealed class KeysTests(Browser browser, ITestOutputHelper output) : Membe
 
     /// <summary>The page finds a position by counting the keys before it, without reading them.</summary>
     [BrowserFact]
-    [Trait("Run", "Long")]
     public async Task The_end_and_the_middle_of_a_long_list_are_read_without_what_is_before()
     {
         const int Count = 30_000;

@@ -9,6 +9,7 @@ using static Microsoft.Playwright.Assertions;
 namespace Tenet.WebConsole.Tests;
 
 [Collection(BrowserGroup.Name)]
+[Trait("Run", "Long")]
 public sealed class LiveTests(Browser browser)
 {
     [BrowserFact]
@@ -40,7 +41,6 @@ public sealed class LiveTests(Browser browser)
     }
 
     [BrowserFact]
-    [Trait("Run", "Long")]
     public async Task Changes_that_were_compacted_are_said_to_be_missing()
     {
         await using TenetMember member = await Browser.StartMemberAsync();
@@ -87,7 +87,6 @@ public sealed class LiveTests(Browser browser)
     }
 
     [BrowserAndEtcdFact]
-    [Trait("Run", "Long")]
     public async Task With_etcd_only_changes_that_the_page_has_seen_have_a_time()
     {
         await using Deployment deployment = await Deployment.StartEtcdAsync();
@@ -106,7 +105,6 @@ public sealed class LiveTests(Browser browser)
     }
 
     [BrowserFact]
-    [Trait("Run", "Long")]
     public async Task A_stream_that_a_proxy_holds_back_is_not_taken_for_a_quiet_one()
     {
         await using TenetMember member = await Browser.StartMemberAsync();
@@ -119,7 +117,6 @@ public sealed class LiveTests(Browser browser)
     }
 
     [BrowserFact]
-    [Trait("Run", "Long")]
     public async Task Nothing_is_missed_when_the_leader_dies_and_when_the_member_restarts()
     {
         using TemporaryDirectory directory = new();

@@ -8,6 +8,7 @@ namespace Tenet.WebConsole.Tests;
 
 /// <summary>What takes the space and who makes the load, asked with TLS and users below a proxy's sub-path.</summary>
 [Collection(BrowserGroup.Name)]
+[Trait("Run", "Long")]
 public sealed class OverviewTests(Browser browser)
 {
     private const string Markup = "<img src=x onerror=alert(1)>";

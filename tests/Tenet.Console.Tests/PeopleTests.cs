@@ -8,10 +8,10 @@ namespace Tenet.WebConsole.Tests;
 
 /// <summary>Locks with those who hold them, and users with what they may do.</summary>
 [Collection(BrowserGroup.Name)]
+[Trait("Run", "Long")]
 public sealed class PeopleTests(Browser browser)
 {
     [BrowserFact]
-    [Trait("Run", "Long")]
     public async Task Locks_show_who_holds_them_and_who_waits()
     {
         await using TenetMember member = await Browser.StartMemberAsync();
@@ -43,7 +43,6 @@ public sealed class PeopleTests(Browser browser)
     }
 
     [BrowserFact]
-    [Trait("Run", "Long")]
     public async Task Users_and_roles_are_made_authentication_is_switched_on_and_everybody_sees_what_is_theirs()
     {
         await using TenetMember member = await Browser.StartMemberAsync();
@@ -88,7 +87,6 @@ public sealed class PeopleTests(Browser browser)
     }
 
     [BrowserFact]
-    [Trait("Run", "Long")]
     public async Task A_lock_among_many_leases_is_found_with_all_who_wait()
     {
         await using TenetMember member = await Browser.StartMemberAsync();

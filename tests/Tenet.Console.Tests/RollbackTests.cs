@@ -7,6 +7,7 @@ namespace Tenet.WebConsole.Tests;
 
 /// <summary>The past of keys: its times, what has changed since, and the way back.</summary>
 [Collection(BrowserGroup.Name)]
+[Trait("Run", "Long")]
 public sealed class RollbackTests(Browser browser) : MemberTestBase(browser)
 {
     [BrowserFact]
@@ -142,7 +143,6 @@ public sealed class RollbackTests(Browser browser) : MemberTestBase(browser)
 
     /// <summary>A proxy that buffers answers lets nothing of a watch through.</summary>
     [BrowserFact]
-    [Trait("Run", "Long")]
     public async Task Without_a_watch_the_history_has_the_versions_and_says_what_it_lacks()
     {
         for (int i = 1; i <= 30; i++)

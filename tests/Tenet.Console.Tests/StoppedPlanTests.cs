@@ -6,6 +6,7 @@ namespace Tenet.WebConsole.Tests;
 
 /// <summary>Changes of many keys that do not go through. The page writes 100 keys with each transaction.</summary>
 [Collection(BrowserGroup.Name)]
+[Trait("Run", "Long")]
 public sealed class StoppedPlanTests(Browser browser) : MemberTestBase(browser)
 {
     [BrowserFact]

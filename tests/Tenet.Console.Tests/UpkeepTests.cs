@@ -9,6 +9,7 @@ namespace Tenet.WebConsole.Tests;
 /// <summary>What the section Cluster does to a cluster: the same orders to three members of Tenet and, by <c>tenetctl console</c>, to etcd.</summary>
 [Collection(BrowserGroup.Name)]
 [Trait("Run", "Long")]
+[Trait("Run", "Long")]
 public sealed class UpkeepTests(Browser browser) : IDisposable
 {
     private readonly TemporaryDirectory _directory = new();

@@ -33,27 +33,36 @@ public abstract class FailureTests(Failure failure, RestoreKind restore = defaul
     }
 }
 
+[Trait("Run", "Long")]
 public sealed class SilentEndpointTests() : FailureTests(Failure.SilentEndpoint);
 
 public sealed class FrozenLeaderTests() : FailureTests(Failure.FrozenLeader);
 
+[Trait("Run", "Long")]
 public sealed class LostQuorumTests() : FailureTests(Failure.LostQuorum);
 
+[Trait("Run", "Long")]
 public sealed class RestoreWithOtherClusterIdTests() : FailureTests(Failure.Restore, RestoreKind.OtherClusterId);
 
+[Trait("Run", "Long")]
 public sealed class RestoreWithSameClusterIdTests() : FailureTests(Failure.Restore, RestoreKind.SameClusterId);
 
+[Trait("Run", "Long")]
 public sealed class RestoreWithBumpedRevisionTests() : FailureTests(Failure.Restore, RestoreKind.BumpedRevision);
 
+[Trait("Run", "Long")]
 public sealed class CompactionInAnOutageTests() : FailureTests(Failure.CompactionInAnOutage);
 
+[Trait("Run", "Long")]
 public sealed class ChangedRolesTests() : FailureTests(Failure.ChangedRoles);
 
+[Trait("Run", "Long")]
 public sealed class DisposalTests() : FailureTests(Failure.Disposal);
 
 /// <summary>Runs alone, because the process has only one pool.</summary>
 [CollectionDefinition(nameof(BlockedPoolTests), DisableParallelization = true)]
 [Collection(nameof(BlockedPoolTests))]
+[Trait("Run", "Long")]
 public sealed class BlockedPoolTests() : FailureTests(Failure.BlockedPool);
 
 [AttributeUsage(AttributeTargets.Method)]

@@ -3,13 +3,17 @@ using Xunit.Abstractions;
 
 namespace Tenet.Interop.Tests.Field;
 
-/// <summary>Real programs use a cluster with production settings on a busy host, while its members restart, are killed and freeze.</summary>
+/// <summary>Real programs use a cluster with production settings, while its members restart, are killed and freeze.</summary>
 [Collection(nameof(FieldTests))]
 [CollectionDefinition(nameof(FieldTests), DisableParallelization = true)]
 public sealed class FieldTests(ITestOutputHelper output)
 {
     [FieldFact]
-    public Task Real_programs_lose_nothing_in_a_rolling_restart_and_when_leaders_are_killed_or_frozen() => RunAsync(rounds: 1, databaseNodes: 1, busyPerCore: 1);
+    public Task Real_programs_lose_nothing_in_a_rolling_restart_and_when_leaders_are_killed_or_frozen() => RunAsync(rounds: 1, databaseNodes: 1, busyPerCore: 0);
+
+    [FieldFact]
+    [Trait("Run", "Long")]
+    public Task They_lose_nothing_on_a_busy_host() => RunAsync(rounds: 1, databaseNodes: 1, busyPerCore: 1);
 
     [FieldFact]
     [Trait("Run", "Long")]

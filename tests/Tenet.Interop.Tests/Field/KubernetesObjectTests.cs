@@ -26,6 +26,7 @@ public sealed class KubernetesObjectTests(ITestOutputHelper output)
     private static readonly string[] NotCompared = ["componentstatuses", "events.events.k8s.io", "customresourcedefinitions.apiextensions.k8s.io"];
 
     [KubernetesFact(Node)]
+    [Trait("Run", "Long")]
     public async Task The_console_reads_each_kind_as_the_API_server_does()
     {
         await using Site site = new();

@@ -6,6 +6,7 @@ using Tenet.Interop.Tests.Shipped.Runtime;
 namespace Tenet.Interop.Tests.Shipped;
 
 [Collection(Images.Collection)]
+[Trait("Run", "Long")]
 public sealed class KubernetesTests(Images images) : IDisposable
 {
     /// <summary>Where the recipe pushes the image.</summary>

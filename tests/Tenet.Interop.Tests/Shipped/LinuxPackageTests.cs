@@ -4,6 +4,7 @@ namespace Tenet.Interop.Tests.Shipped;
 
 /// <summary>Installs the deb and the rpm as packaging/README.md says, on Debian with systemd.</summary>
 [Collection(Images.Collection)]
+[Trait("Run", "Long")]
 public sealed class LinuxPackageTests(Images images)
 {
     private const string Page = "packaging/README.md";

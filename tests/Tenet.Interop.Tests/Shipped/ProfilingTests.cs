@@ -7,6 +7,7 @@ using Tenet.Interop.Tests.Shipped.Runtime;
 namespace Tenet.Interop.Tests.Shipped;
 
 /// <summary>Runs the commands that a native member and the operations page advise, against that member.</summary>
+[Trait("Run", "Long")]
 public sealed class ProfilingTests : IDisposable
 {
     private readonly Scratch _scratch = new();

@@ -4,6 +4,7 @@ namespace Tenet.Interop.Tests.Shipped;
 
 /// <summary>Boots Debian with systemd in a container, and types into it what packaging/README.md says.</summary>
 [Collection(Images.Collection)]
+[Trait("Run", "Long")]
 public sealed class SystemdTests(Images images)
 {
     [ShippedFact]

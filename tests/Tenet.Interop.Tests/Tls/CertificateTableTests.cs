@@ -60,6 +60,7 @@ public sealed class CertificateTableTests : IDisposable
     }
 
     [ShownCertificatesFact]
+    [Trait("Run", "Long")]
     public async Task Tools_client_and_peers_accept_the_servers_that_etcdctl_accepts()
     {
         foreach (Arrangement row in _table)

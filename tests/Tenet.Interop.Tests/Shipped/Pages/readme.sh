@@ -2,8 +2,8 @@
 ip link set lo up
 cat >dev <<'DEV'
 #!/bin/sh
-# The gate runs `./dev test` itself, and these tests through it.
-[ "$1" = test ] && exec grep -q ' \./dev test$' "$CHECKOUT/.ci/run"
+# Jobs of their own run `./dev test`, in a fresh clone.
+[ "$1" = test ] && exec grep -q eng/test-readme.sh "$CHECKOUT/tests/jobs.sh"
 exec "$CHECKOUT/dev" "$@"
 DEV
 chmod +x dev
