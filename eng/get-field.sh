@@ -9,7 +9,10 @@ source "$(dirname "$0")/debian.sh"
 
 fail() { echo "get-field: $*" >&2; exit 1; }
 
-debian_install patroni postgresql prometheus python3-etcd python3-etcd3 python3-grpcio
+packages=(patroni prometheus python3-etcd python3-etcd3 python3-grpcio)
+# Any version will do. The metapackage could add a second one to the machine's own service.
+compgen -G '/usr/lib/postgresql/*/bin/postgres' >/dev/null || packages+=(postgresql)
+debian_install "${packages[@]}"
 
 if [[ ! -x $kubernetes/bin/kube-apiserver || ! -x $kubernetes/bin/kubectl ]]; then
   command -v micromamba >/dev/null || fail "this needs micromamba. Without it, put kube-apiserver and kubectl 1.34 into $kubernetes/bin."

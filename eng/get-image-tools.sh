@@ -66,4 +66,4 @@ DOCKERFILE
 build --file "$work/machine" --tag tenet-machine
 
 wait "$programs"
-touch "$dir/complete"
+[[ -e $dir/complete ]] || touch "$dir/complete"

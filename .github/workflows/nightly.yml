@@ -10,8 +10,13 @@ jobs:
     uses: ./.github/workflows/test.yml
     with:
       name: long
-      command: ./dev long
-  # Each night has another seed. A failure prints the command that repeats it.
+      command: ./dev tools && ./dev long
+  # Each night has other seeds. A failure prints the command that repeats it.
+  simulator:
+    uses: ./.github/workflows/test.yml
+    with:
+      name: simulator
+      command: ./dev sim --seeds ${{ github.run_number }}0000..${{ github.run_number }}0999
   fuzz:
     uses: ./.github/workflows/test.yml
     with:

@@ -15,7 +15,7 @@ jobs:
     uses: ./.github/workflows/test.yml
     with:
       name: long
-      command: ./dev long
+      command: ./dev tools && ./dev long --fresh
   platforms:
     uses: ./.github/workflows/platforms.yml
   build:
@@ -39,7 +39,7 @@ jobs:
       - name: The release has the version of the tag
         run: test -e "artifacts/release/tenet-${GITHUB_REF_NAME#v}-linux-x64.tar.gz"
       - name: Install it in each way
-        run: TENET_RELEASE=$PWD/artifacts/release ./dev installs
+        run: ./dev tools && TENET_RELEASE=$PWD/artifacts/release ./dev installs
       # An artifact loses the modes of files, and a tar file keeps them.
       - run: tar -cf release.tar -C artifacts release
       - uses: actions/upload-artifact@v4

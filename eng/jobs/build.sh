@@ -1,0 +1,52 @@
+# shellcheck shell=bash disable=SC2154
+# Builds what jobs need, in $configuration. All of it ends before the first test starts, so no deadline of a test runs beside these compilers.
+
+# compile COMMAND: the compilers collect garbage on all cores, and those threads spin for each other on a busy machine.
+# This lets them allocate 256 MiB between two collections. Their servers outlive the run, and must not inherit its lock.
+compile() { DOTNET_GCgen0size=0x10000000 DOTNET_gcConcurrent=0 "$@" 9>&-; }
+
+# The compiler's server is no child of this shell, so a build is charged with the CPU time of the whole machine.
+machine_cpu() { awk '/^cpu / { printf "%d\n", ($2 + $3 + $4 + $7 + $8) / 100 }' /proc/stat; }
+
+# build_step NAME BUDGET COMMAND
+build_step() {
+  local start=$SECONDS cpu outcome=built
+  cpu=$(machine_cpu)
+  compile "${@:3}" || outcome=FAILED
+  print_row "$1" $((SECONDS - start)) "$2" $(($(machine_cpu) - cpu)) $outcome
+  [[ $outcome == built ]] || { echo '0 passed, 1 failed, 0 skipped'; exit 1; }
+}
+
+# build_projects JOBS...
+build_projects() {
+  local solution=Tenet.slnx projects
+  if ! values_of needs "$@" | grep -x solution >/dev/null; then
+    projects=$(projects_of "$@" | tr ' ' '\n' | sort -u | sed -E 's|.*/(.*)|"&/\1.csproj"|' | paste -sd,)
+    [[ -n $projects ]] || return 0
+    solution=artifacts/jobs.slnf
+    echo "{\"solution\": {\"path\": \"../Tenet.slnx\", \"projects\": [$projects]}}" >$solution
+  fi
+  build_step build "$build_budget" dotnet build $solution -c "$configuration" -v q -clp:NoSummary
+}
+
+# build_native JOBS...: compiles the programs from the assemblies that were just built, unless TENET_PROGRAMS names some. Sets $native_programs.
+# Each commit changes their version. They are compiled again only if their sources have changed too.
+build_native() {
+  [[ -z ${TENET_PROGRAMS:-} ]] && values_of needs "$@" | grep -x native >/dev/null || return 0
+  native_programs=$PWD/artifacts/test-programs
+  [[ ! -e $native_programs/$native_key ]] || return 0
+  rm -rf "$native_programs"
+  build_step native "$native_budget" env NativeLineNumbers=false BuildProjectReferences=false ./dev publish "$native_programs"
+  [[ $native_key != "$(key_of_programs)" ]] || touch "$native_programs/$native_key"
+}
+
+key_of_programs() { { echo "$sdk" && source_files present_files "${programs[@]}" apps/native.proj | hash_files; } | digest; }
+
+# build_for JOBS...
+build_for() {
+  # Taken before the build and compared after it, because a file may be edited meanwhile.
+  local native_key
+  native_key=$(key_of_programs)
+  build_projects "$@"
+  build_native "$@"
+}

@@ -1,0 +1,90 @@
+# shellcheck shell=bash disable=SC2154
+# What a job depends on, and the hash of that. Assemblies and native programs count by their sources, so no answer needs a build.
+build_settings=(global.json '*Directory.*.props' '*Directory.*.targets' 'eng/*.props' 'eng/*.targets' 'eng/*.cs' 'eng/*.mjs' eng/Friends.txt src/Polyfills)
+programs=(apps/tenet apps/tenetctl apps/tenetutl)
+
+# sources_of FOLDERS...: these projects, all that they refer to, and the files that they link from elsewhere.
+sources_of() {
+  find . -path ./artifacts -prune -o -name '*.csproj' -printf '%P\0' | xargs -0 awk -v wanted="$*" '
+    function visit(path,    list, i) {
+      if (seen[path]++) return
+      print path
+      split(refers[path], list, " ")
+      for (i in list) visit(list[i])
+    }
+    /<(ProjectReference|Compile|None|EmbeddedResource) / && match($0, /Include="\.\.\/[^"]*/) {
+      split(substr($0, RSTART + 9, RLENGTH - 9), targets, ";")
+      folder = FILENAME
+      sub(/\/[^\/]*$/, "", folder)
+      for (i in targets) {
+        path = folder "/" targets[i]
+        while (sub(/[^\/.][^\/]*\/\.\.\//, "", path)) {}
+        sub(/\/[^\/]*\.csproj$/, "", path)
+        refers[folder] = refers[folder] " " path
+      }
+    }
+    END { split(wanted, roots, " "); for (root in roots) visit(roots[root]) }' | sort
+}
+
+# projects_of JOBS...: the folders that must be built for them. tests/Directory.Build.props gives each test project the second one.
+projects_of() {
+  local project
+  for project in $(values_of project "$@"); do echo "tests/Tenet.$project.Tests" tests/Tenet.TestSupport; done
+  ! values_of needs "$@" | grep -x native >/dev/null || echo "${programs[@]}"
+}
+
+# The two ways to list files below paths: those that exist, and those that differ from the commit $base. New files count in both.
+present_files() { git ls-files -z --cached --others --exclude-standard -- "$@"; }
+changed_files() { git diff -z --name-only --no-renames "$base" -- "$@" && git ls-files -z --others --exclude-standard -- "$@"; }
+
+# source_files LISTER FOLDERS...: pages in a project's folder are not its sources.
+source_files() {
+  local sources
+  mapfile -t sources < <(sources_of "${@:2}")
+  "$1" "${sources[@]}" "${build_settings[@]}" ':!*.md'
+}
+
+# input_files LISTER JOB
+input_files() {
+  local reads
+  source_files "$1" "$(projects_of "$2" | xargs)"
+  mapfile -t reads < <(values_of reads "$2")
+  ((${#reads[@]} == 0)) || "$1" "${reads[@]}"
+}
+
+# A file that was deleted, and that git still lists, leaves the hash as it will be after the commit.
+hash_files() { LC_ALL=C sort -zu | { xargs -0 -r sha256sum 2>/dev/null || true; }; }
+
+digest() { sha256sum | cut -c1-32; }
+
+# Outside programs are large, and nobody edits them. Their sizes and times stand for their content.
+describe_outside() {
+  local path
+  while read -r path; do
+    [[ ! -e $path ]] || find -L "$path" -type f -printf '%p %s %T@\n'
+  done | LC_ALL=C sort
+}
+
+# key_of JOB: $sdk is the version of the SDK.
+key_of() {
+  local job=$1 need
+  {
+    echo "$sdk ${field[$job.project]} ${field[$job.needs]} ${field[$job.command]:-$(filter_of "$job")}"
+    env | sed -n '/^TENET_/p' | LC_ALL=C sort
+    cat .ci/allowed-skips
+    input_files present_files "$job" | hash_files
+    for need in ${field[$job.needs]}; do files_of "$need"; done | describe_outside
+    printf '%s\n' "${TENET_PROGRAMS:-}" "${TENET_RELEASE:-}" | describe_outside
+  } | digest
+}
+
+# changed_jobs JOBS...: those with an input that differs from the commit $base. The table itself, and a file that no job names, choose all.
+changed_jobs() {
+  local job unknown
+  unknown=$(comm -z -23 <(changed_files . | sort -zu) <(for job in "${all_jobs[@]}"; do input_files changed_files "$job"; done | sort -zu) | tr '\0' ' ')
+  unknown+=$(changed_files tests/jobs.sh .ci/allowed-skips | tr '\0' ' ')
+  [[ -z $unknown ]] || echo "dev: all jobs are chosen, because any of them may depend on these changed files: $unknown" >&2
+  for job in "$@"; do
+    [[ -z $unknown$(input_files changed_files "$job" | tr -d '\0') ]] || echo "$job"
+  done
+}

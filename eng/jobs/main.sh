@@ -1,0 +1,72 @@
+#!/usr/bin/env bash
+# The verbs of ./dev that work from the table of jobs, tests/jobs.sh. docs/testing.md describes them.
+#   usage: eng/jobs/main.sh gate|test|long|quick|stress|installs|tools|jobs [arguments]
+# shellcheck disable=SC2034
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+source eng/jobs/table.sh
+source eng/jobs/inputs.sh
+source eng/jobs/build.sh
+source eng/jobs/run.sh
+source eng/jobs/report.sh
+source eng/jobs/long.sh
+source eng/jobs/quick.sh
+
+# The compiler, MSBuild and the tests end before .NET's profile-guided optimization pays.
+export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_TieredPGO=0
+# Tests run in directories of their own.
+[[ -z ${TENET_PROGRAMS:-} ]] || TENET_PROGRAMS=$(realpath -m "$TENET_PROGRAMS")
+configuration=Release allowed_skips=.ci/allowed-skips only='' after_job=true
+
+# Only this installs anything, and only the gate and `./dev tools` call it.
+verb_tools() {
+  local name status=0
+  (($# > 0)) || set -- "${all_tools[@]}"
+  for name in "$@"; do has "$name" "${all_tools[@]}" || refuse "there is no tool '$name'. There are: ${all_tools[*]}"; done
+  for name in "$@"; do
+    timeout --foreground 1200 "eng/get-$name.sh" >/dev/null || { echo "dev: eng/get-$name.sh did not get everything" >&2; status=1; }
+  done
+  return $status
+}
+
+verb_gate() {
+  local jobs tools
+  mapfile -t jobs < <(jobs_with tier gate)
+  mapfile -t tools < <(values_of needs "${jobs[@]}" | grep -vx -e native -e solution)
+  # The gate tests this checkout, whatever the caller was trying out.
+  unset TENET_PROGRAMS TENET_RELEASE TENET_INTEROP_SUBJECT
+  sdk=$(dotnet --version)
+  begin_run
+  # Downloads run beside the build. If one fails, its tests skip, and that fails their jobs.
+  verb_tools "${tools[@]}" 9>&- &
+  build_for "${jobs[@]}"
+  wait
+  run_jobs "${jobs[@]}"
+  report "${jobs[@]}"
+}
+
+# The gate's tests with what this machine has: no analyzers, no lint and no native programs.
+verb_test() {
+  local job jobs=()
+  [[ $# -le 1 && ${1:-} != -* ]] || refuse "usage: ./dev test [filter]"
+  configuration=Quick allowed_skips='' only=${1:-}
+  for job in $(jobs_with tier gate); do [[ -n ${field[$job.command]} ]] || jobs+=("$job"); done
+  begin_run
+  build_projects "${jobs[@]}"
+  run_jobs "${jobs[@]}"
+  report "${jobs[@]}"
+}
+
+# The jobs of both tiers that install something, with the release that ./dev has named in TENET_RELEASE.
+verb_installs() {
+  local jobs
+  mapfile -t jobs < <(jobs_with area shipped)
+  begin_run
+  build_projects "${jobs[@]}"
+  run_jobs "${jobs[@]}"
+  report "${jobs[@]}"
+}
+
+verb_jobs() { print_table; }
+
+"verb_$1" "${@:2}"

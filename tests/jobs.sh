@@ -1,0 +1,119 @@
+# shellcheck shell=bash disable=SC2034
+# The table of test jobs. The gate, ./dev test, ./dev quick and ./dev long run from it (eng/jobs), and Tenet.Dev.Tests proves that each test is in one job.
+#
+#   gate NAME BUDGET FIELDS...   a job of the gate and of ./dev test
+#   long NAME BUDGET FIELDS...   a job of ./dev long. Its tests have [Trait("Run", "Long")]
+#
+#   BUDGET     its time on two cores, beside two other jobs. Split a job that needs more than five minutes
+#   project=   X for tests/Tenet.X.Tests. Its sources, and those of all that it refers to, are the job's inputs
+#   tests=     parts of full names. Without it, the job has the project's tests that no other job of its tier names
+#   command=   a command in place of tests
+#   needs=     tools from the list below; `native` for the native programs; `solution` if every project must be built
+#   reads=     further inputs, as git's paths. Pages count only if they are named here
+#   alone=yes  nothing runs beside it, because it compiles or brings its own load
+build_budget=150
+native_budget=160
+
+# tool NAME FILES...: eng/get-NAME.sh installs it. The files show that it is there, and when it has changed.
+etcd_dir=${TENET_ETCD_DIR:-~/.cache/tenet-etcd}
+tool compilers     /usr/bin/gcc
+tool linters       /usr/bin/shellcheck /usr/bin/pyflakes3
+tool etcd          "$etcd_dir" "$etcd_dir"/{sid,trixie,bookworm}/etcdctl
+tool clients       /usr/bin/{chromium,curl,nghttp,node,python3} "${TENET_OTHER_CLIENTS:-$HOME/.cache/tenet-clients}/package-lock.json"
+tool s3            ~/.cache/tenet-s3/bin/weed
+tool field         /usr/bin/{patroni,prometheus} /usr/lib/postgresql ~/.cache/tenet-field/kubernetes/bin/kube-apiserver
+tool release-tools /usr/bin/rpmbuild ~/.cache/tenet-release/bin/{helm,actionlint}
+tool image-tools   /usr/bin/{buildah,bwrap} ~/.cache/tenet-images/{complete,kubeadm/bin/kubeadm}
+
+area engine
+gate foundation       10s  project=Foundation reads='*.md docs bench'
+gate protocol          5s  project=Protocol
+gate raft             10s  project=Raft
+gate wal              20s  project=Wal needs=etcd
+gate bolt             20s  project=Bolt needs=etcd
+gate state            30s  project=State needs=etcd
+gate server           75s  project=Server needs=etcd
+gate transport        10s  project=Transport
+gate rpc              35s  project=Rpc
+gate peer             15s  project=Peer
+gate hosting          40s  project=Hosting
+gate fuzz             20s  project=Fuzz
+long wal-long         60s  project=Wal needs=etcd
+long bolt-long        60s  project=Bolt needs=etcd
+long transport-long   60s  project=Transport
+long rpc-long         60s  project=Rpc
+
+area simulator
+gate simulation       40s  project=Simulation
+long odd-seeds       300s  project=Simulation tests=more_odd_seeds
+long even-seeds      300s  project=Simulation tests=more_even_seeds
+long simulation-long 300s  project=Simulation
+
+area clusters
+gate interop         170s  project=Interop needs='native etcd clients'
+long membership      300s  project=Interop needs='native etcd' tests='.BootstrapTests. .ClusterLifeTests. .DiscoveryTests. ReplacementTests. .NewerEtcdTests.'
+long healing         300s  project=Interop needs='native etcd' tests='HealingTests. .CorruptionTests. .FullDiskTests. .ProcessFaultTests.'
+long restarts        300s  project=Interop needs='native etcd' tests='.DataDirectory. .Ends.'
+long overload        300s  project=Interop needs='native etcd' tests='.Limits. .HeavyReadTests.'
+long interop-long    300s  project=Interop needs='native etcd clients'
+
+area archive
+gate utl              25s  project=Utl needs=etcd
+long backups         120s  project=Interop needs='native etcd s3' tests='.Offline. .AwsSettingsTests.' reads=tests/Tenet.Utl.Tests/Archives
+long archive-stories 300s  project=Simulation tests=.ArchiveStoryTests.
+
+area client
+gate client           90s  project=Client needs=etcd
+gate orleans          25s  project=Orleans needs=etcd
+gate aspire            5s  project=Aspire.Hosting
+gate testing          10s  project=Testing
+gate frozen-leader    55s  project=Failures needs=native
+gate samples          20s  project=Samples
+long client-long     120s  project=Client needs=etcd
+long orleans-long    120s  project=Orleans needs=etcd
+long aspire-long      60s  project=Aspire.Hosting
+long failures-long   300s  project=Failures needs='native etcd' alone=yes
+long trimmed-client  200s  project=Client needs=compilers tests=.PublishedProgramTests. reads=tests/Tenet.ClientProgram alone=yes
+long frameworks      300s  project=Client needs=etcd command=eng/test-frameworks.sh reads='apps/tenet src/*.cs eng/test-frameworks.sh eng/get-runtimes.sh' alone=yes
+long submodule       200s  project=Samples reads=src/Tenet.Client/README.md alone=yes
+long package-users   300s  project=Samples needs=native tests=.PackageTests. reads='src apps README.md docs/recipes.md packaging/tools packaging/packages.proj eng/get-released.sh' alone=yes
+
+area console
+gate console          40s  project=Console needs='native etcd clients'
+long console-keys    300s  project=Console needs='etcd clients' tests='KeysTests. .DeletionTests. .EditorTests. .ImportTests. .RollbackTests. .StoppedPlanTests.'
+long console-long    300s  project=Console needs='etcd clients'
+
+area tools
+gate app              10s  project=App
+gate commandline       5s  project=CommandLine
+gate ctl              60s  project=Ctl needs=etcd
+gate proxy            20s  project=Proxy
+long app-long        200s  project=App needs=etcd
+long tool-scenes     300s  project=Interop needs='native etcd' tests=.Tools.
+
+# Each of these makes a release, or installs the one in TENET_RELEASE (./dev installs).
+area shipped
+images='native etcd field release-tools image-tools'
+release='packaging LICENSE eng/licenses docs/getting-started.md'
+gate image            80s  project=Interop needs="$images" tests=.Shipped.
+gate dotnet-tools     40s  project=Samples needs=native tests=.ToolTests. alone=yes
+long installations   300s  project=Interop needs="$images" tests='.DockerTests. .LinuxPackageTests. .SystemdTests. .KubernetesTests. .ProfilingTests. .ProductionTests.' \
+  reads="$release docs/migration.md docs/operations/README.md docs/operations/production.md"
+long pages           300s  project=Interop needs="$images" tests=.The_commands_of_a_page reads="$release docs/operations"
+long chart           300s  project=Interop needs="$images" tests=.ChartTests. reads="$release docs/operations/kubernetes.md"
+
+area field
+gate production       80s  project=Interop needs='native etcd field' tests=.Field.
+long busy-host       300s  project=Interop needs='native etcd field' tests=.FieldTests. alone=yes
+long upgrades        300s  project=Interop needs='native etcd field' tests=.UpgradeTests. reads=eng/get-released.sh
+long kubernetes      120s  project=Interop needs='native etcd field clients' tests='.KubernetesObjectTests. .CertificateUserTests.' reads=tests/Tenet.Console.Tests/Modules
+
+area checkout
+readme='README.md dev eng Tenet.slnx *.cs *.csproj tests/jobs.sh'
+gate lint             15s  command=eng/lint.sh needs='linters release-tools' reads='.github .editorconfig'
+gate dev              30s  project=Dev needs=solution reads=.ci
+gate reference         5s  project=Reference
+long reference-long   20s  project=Reference
+long readme-try      200s  project=Interop needs='native image-tools' tests=.The_commands_of_the_README reads='README.md dev' alone=yes
+long readme-user     600s  command='eng/test-readme.sh user' reads="$readme" alone=yes
+long readme-root     600s  command='eng/test-readme.sh root' reads="$readme" alone=yes
