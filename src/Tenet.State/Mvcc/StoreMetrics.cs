@@ -35,6 +35,9 @@ internal sealed class StoreMetrics(MetricRegistry registry)
 
     /// <summary>Adds a store transaction that only reads.</summary>
     public void AddReads(int reads) => Add(new OperationCounts { Reads = reads });
+
+    /// <summary>Adds the previous values that one watcher gets. etcd reads each by itself, for every event that did not create its key.</summary>
+    public void AddWatchReads(int reads) => _ranges.Add(reads);
 }
 
 /// <summary>What one store transaction has executed.</summary>

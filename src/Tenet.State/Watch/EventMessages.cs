@@ -86,6 +86,9 @@ internal sealed class EventMessages(MvccStore store, WatchReply reply, PinnedVie
             events[taken].AddTo(sink, previous);
         }
 
+        // Each event passes here twice: it is measured without an output, and then written.
+        if (reply.WithPrevious && sink.Output is not null)
+            store.Metrics?.AddWatchReads(WatchEvent.CountWithPast(events[..taken]));
         _at = new Position(_at.Index + taken, taken < events.Length ? events[taken].Change.Revision : next);
         _sliceRecords = taken < events.Length ? Math.Max(1, taken) : Math.Min(MvccStore.SliceKeys, _sliceRecords + 1 + _sliceRecords / 8);
         _isAtEnd = taken == events.Length && !hasMore;

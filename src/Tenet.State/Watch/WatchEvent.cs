@@ -41,6 +41,15 @@ internal sealed class WatchEvent(MvccEvent change)
         return new WatchEvent(decoded) { _previous = new Previous(sent.PrevKv?.ToByteArray()) };
     }
 
+    /// <summary>Counts the events that did not create their key.</summary>
+    public static int CountWithPast(ReadOnlySpan<WatchEvent> events)
+    {
+        int count = 0;
+        foreach (WatchEvent each in events)
+            count += each.Change.IsCreate ? 0 : 1;
+        return count;
+    }
+
     /// <summary>
     /// Loads the previous KeyValue, unless that was done before. There is none if the event created the key, or if the previous revision is
     /// compacted. Any thread; if two threads do it at the same time, one result is kept.

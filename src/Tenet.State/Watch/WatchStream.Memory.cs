@@ -36,9 +36,11 @@ public sealed partial class WatchStream : IWatchUsage
         long bytes = reply.EventBytes;
         if (view is null && reply.WithPrevious && !TryLoadPrevious(reply, ref bytes))
             view = Pin(reply.FirstRevision);
-        if (view is null && bytes <= Limits.SmallBytes)
-            return null;
-        return new EventMessages(_hub.History.Store!, reply, view, _hub.Options.FragmentBytes);
+        if (view is not null || bytes > Limits.SmallBytes)
+            return new EventMessages(_hub.History.Store!, reply, view, _hub.Options.FragmentBytes);
+        if (reply.WithPrevious)
+            _hub.History.Store?.Metrics?.AddWatchReads(WatchEvent.CountWithPast(reply.Events));
+        return null;
     }
 
     /// <summary>The first revision of each watcher that is queued or being sent.</summary>

@@ -4,6 +4,7 @@ using Tenet.Foundation.Randomness;
 using Tenet.Interop.Tests.Clusters;
 using Tenet.Interop.Tests.History;
 using Tenet.Interop.Tests.Processes;
+using Tenet.Interop.Tests.Wire;
 using Tenet.Protocol.Etcdserverpb;
 
 namespace Tenet.Interop.Tests.CommandLine;
@@ -31,6 +32,33 @@ public sealed partial class MetricsComparisonTests
     [InteropFact]
     [Trait("Run", "Long")]
     public Task A_long_random_history_is_counted_as_in_etcd() => CompareCountsAsync(seed: 6, steps: 3000);
+
+    /// <summary>The sizes give a whole response, a cursor over memory, and a cursor over the history.</summary>
+    [InteropTheory]
+    [InlineData(10)]
+    [InlineData(10_000)]
+    [InlineData(200_000)]
+    public async Task Previous_values_for_a_watcher_are_counted_as_in_etcd(int valueBytes)
+    {
+        foreach (ServerBinary program in (ServerBinary[])[Binaries.NewEtcd, Binaries.Subject])
+        {
+            using Scratch scratch = new();
+            using HttpClient http = new();
+            await using ServerProcess server = await ServerProcess.StartAsync(program, scratch["data"]);
+            for (int i = 0; i < 4; i++)
+                await server.Client.PutAsync("key", new string('v', valueBytes));
+            await server.Client.DeleteAsync(new DeleteRangeRequest { Key = EtcdClient.Zero, RangeEnd = EtcdClient.Zero });
+            Dictionary<string, double> expected = await CountsAsync(http, server);
+            expected["etcd_mvcc_range_total"] += 4;
+
+            using GrpcStream<WatchRequest, WatchResponse> watch = server.Client.Watch();
+            foreach (bool withPrevious in (bool[])[false, true])
+                watch.Send(new WatchRequest { CreateRequest = new() { Key = EtcdClient.Zero, RangeEnd = EtcdClient.Zero, StartRevision = 1, PrevKv = withPrevious } });
+            for (int events = 0; events < 10;)
+                events += (await watch.ReadAsync())!.Events.Count;
+            Assert.Equal(expected, await CountsAsync(http, server));
+        }
+    }
 
     [InteropFact]
     public async Task One_member_shows_every_family_of_etcd()
