@@ -75,7 +75,7 @@ long aspire-long      60s  project=Aspire.Hosting
 long failures-long   300s  project=Failures needs='native etcd' alone=yes
 long trimmed-client  200s  project=Client needs=compilers tests=.PublishedProgramTests. reads=tests/Tenet.ClientProgram alone=yes
 long frameworks      300s  project=Client needs=etcd command=eng/test-frameworks.sh reads='apps/tenet src/*.cs eng/test-frameworks.sh eng/get-runtimes.sh' alone=yes
-long submodule       200s  project=Samples reads=src/Tenet.Client/README.md alone=yes
+long submodule       200s  project=Samples reads='src .editorconfig' alone=yes
 long package-users   300s  project=Samples needs=native tests=.PackageTests. reads='src apps README.md docs/recipes.md packaging/tools packaging/packages.proj eng/get-released.sh' alone=yes
 
 area console
@@ -109,7 +109,8 @@ long upgrades        300s  project=Interop needs='native etcd field' tests=.Upgr
 long kubernetes      120s  project=Interop needs='native etcd field clients' tests='.KubernetesObjectTests. .CertificateUserTests.' reads=tests/Tenet.Console.Tests/Modules
 
 area checkout
-readme='README.md dev eng Tenet.slnx *.cs *.csproj tests/jobs.sh'
+# These run the gate's tests. The other pages are left to the gate, because their tests need no program.
+readme='README.md dev eng Tenet.slnx src apps tests bench packaging :!*/*.md'
 gate lint             15s  command=eng/lint.sh needs='linters release-tools' reads='.github .editorconfig'
 gate dev              30s  project=Dev needs=solution reads=.ci
 gate reference         5s  project=Reference

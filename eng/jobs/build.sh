@@ -2,8 +2,8 @@
 # Builds what jobs need, in $configuration. All of it ends before the first test starts, so no deadline of a test runs beside these compilers.
 
 # compile COMMAND: the compilers collect garbage on all cores, and those threads spin for each other on a busy machine.
-# This lets them allocate 256 MiB between two collections. Their servers outlive the run, and must not inherit its lock.
-compile() { DOTNET_GCgen0size=0x10000000 DOTNET_gcConcurrent=0 "$@" 9>&-; }
+# This lets them allocate 256 MiB between two collections.
+compile() { DOTNET_GCgen0size=0x10000000 DOTNET_gcConcurrent=0 "${holding_lock[@]}" "$@"; }
 
 # The compiler's server is no child of this shell, so a build is charged with the CPU time of the whole machine.
 machine_cpu() { awk '/^cpu / { printf "%d\n", ($2 + $3 + $4 + $7 + $8) / 100 }' /proc/stat; }
@@ -20,6 +20,7 @@ build_step() {
 # build_projects JOBS...
 build_projects() {
   local solution=Tenet.slnx projects
+  print_heading
   if ! values_of needs "$@" | grep -x solution >/dev/null; then
     projects=$(projects_of "$@" | tr ' ' '\n' | sort -u | sed -E 's|.*/(.*)|"&/\1.csproj"|' | paste -sd,)
     [[ -n $projects ]] || return 0
@@ -36,11 +37,11 @@ build_native() {
   native_programs=$PWD/artifacts/test-programs
   [[ ! -e $native_programs/$native_key ]] || return 0
   rm -rf "$native_programs"
-  build_step native "$native_budget" env NativeLineNumbers=false BuildProjectReferences=false ./dev publish "$native_programs"
-  [[ $native_key != "$(key_of_programs)" ]] || touch "$native_programs/$native_key"
+  build_step native "$native_budget" env NativeLineNumbers=false BuildProjectReferences=false RunAnalyzers=false eng/publish.sh "$native_programs"
+  if [[ $native_key == "$(key_of_programs)" ]] && program_files present_files | none_edited; then touch "$native_programs/$native_key"; fi
 }
 
-key_of_programs() { { echo "$sdk" && source_files present_files "${programs[@]}" apps/native.proj | hash_files; } | digest; }
+key_of_programs() { { echo "$sdk" && program_files present_files | hash_files; } | digest; }
 
 # build_for JOBS...
 build_for() {

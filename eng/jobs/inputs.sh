@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2154
 # What a job depends on, and the hash of that. Assemblies and native programs count by their sources, so no answer needs a build.
-build_settings=(global.json '*Directory.*.props' '*Directory.*.targets' 'eng/*.props' 'eng/*.targets' 'eng/*.cs' 'eng/*.mjs' eng/Friends.txt src/Polyfills)
+build_settings=(global.json '*Directory.*.props' '*Directory.*.targets' 'eng/*.props' 'eng/*.targets' 'eng/*.cs' 'eng/*.mjs' 'eng/*.txt' eng/icon.png src/Polyfills)
 programs=(apps/tenet apps/tenetctl apps/tenetutl)
 
 # sources_of FOLDERS...: these projects, all that they refer to, and the files that they link from elsewhere.
@@ -44,16 +44,32 @@ source_files() {
   "$1" "${sources[@]}" "${build_settings[@]}" ':!*.md'
 }
 
+# program_files LISTER: what the native programs are made from.
+program_files() { source_files "$1" "${programs[@]}" apps/native.proj eng/publish.sh eng/get-sysroot.sh; }
+
 # input_files LISTER JOB
 input_files() {
   local reads
   source_files "$1" "$(projects_of "$2" | xargs)"
+  ! has native "${field[$2.needs]}" || program_files "$1"
   mapfile -t reads < <(values_of reads "$2")
   ((${#reads[@]} == 0)) || "$1" "${reads[@]}"
 }
 
 # A file that was deleted, and that git still lists, leaves the hash as it will be after the commit.
-hash_files() { LC_ALL=C sort -zu | { xargs -0 -r sha256sum 2>/dev/null || true; }; }
+hash_files() {
+  local files
+  mapfile -d '' files < <(LC_ALL=C sort -zu)
+  sha256sum "${files[@]}" 2>/dev/null || true
+  find "${files[@]}" -maxdepth 0 -perm -u+x 2>/dev/null || true
+}
+
+# Reads a list of files, and fails if one was written since the run began. An edit that was undone leaves the hash as it was, but may have been built.
+none_edited() {
+  local files
+  mapfile -d '' files
+  [[ -z $(find "${files[@]}" -maxdepth 0 -cnewer "$run_lock" 2>/dev/null) ]]
+}
 
 digest() { sha256sum | cut -c1-32; }
 

@@ -11,7 +11,7 @@ remember() {
   file=$(pass_file "$1")
   if [[ ! -e $results/$1/passed ]]; then
     rm -f "$file"
-  elif [[ $(key_of "$1") == "${key[$1]}" ]]; then
+  elif [[ $(key_of "$1") == "${key[$1]}" ]] && input_files present_files "$1" | none_edited; then
     sum_of "$1" >"$file"
   else
     echo "dev: the inputs of $1 changed during the run, so it is still owed" >&2
@@ -56,7 +56,6 @@ run_owed() {
   ((${#owed[@]} > 0)) || return 0
   missing=$(missing_tools "${owed[@]}" | xargs)
   [[ -z $missing ]] || refuse "these jobs need programs that are missing. Run: ./dev tools $missing"
-  begin_run
   mkdir -p "$passes"
   find "$passes" -type f -mtime +30 -delete
   # Forgotten now, so that a plain run resumes an interrupted --fresh.
@@ -80,10 +79,12 @@ verb_long() {
       *) names+=("$argument") ;;
     esac
   done
+  [[ -z $fresh || $action == run_owed ]] || refuse "--status runs nothing, so it cannot be combined with --fresh"
   chosen=$(long_jobs "${names[@]}")
   mapfile -t jobs <<<"$chosen"
   [[ -z $base ]] || mapfile -t jobs < <(changed_jobs "${jobs[@]}")
   ((${#jobs[@]} > 0)) || { echo "None of these jobs depends on what has changed since ${base:0:8}."; return; }
+  [[ $action == print_status ]] || begin_run
   sdk=$(dotnet --version)
   for job in "${jobs[@]}"; do key[$job]=$(key_of "$job"); done
   $action "${jobs[@]}"

@@ -30,13 +30,17 @@ verb_tools() {
 }
 
 verb_gate() {
-  local jobs tools
+  local jobs tools name
   mapfile -t jobs < <(jobs_with tier gate)
   mapfile -t tools < <(values_of needs "${jobs[@]}" | grep -vx -e native -e solution)
-  # The gate tests this checkout, whatever the caller was trying out.
-  unset TENET_PROGRAMS TENET_RELEASE TENET_INTEROP_SUBJECT
+  # Most variables make tests check less, or check something else. These only say where things are.
+  for name in "${!TENET_@}"; do
+    has "${name#TENET_}" ETCD_DIR RAFT_TESTDATA OTHER_CLIENTS DEBIAN_MIRROR CLUSTER_LOGS || unset "$name"
+  done
   sdk=$(dotnet --version)
   begin_run
+  # The gate relies on nothing that an earlier run has remembered.
+  rm -rf artifacts/test-programs
   # Downloads run beside the build. If one fails, its tests skip, and that fails their jobs.
   verb_tools "${tools[@]}" 9>&- &
   build_for "${jobs[@]}"

@@ -8,13 +8,20 @@ results=artifacts/test-results
 # A job that takes this many seconds more than three times its budget hangs.
 grace=${TENET_JOB_GRACE:-240}
 
-# Two runs in one checkout would share their outputs. Jobs that a killed run left behind hold the lock until they end.
+run_lock=artifacts/jobs.lock
+# A command behind this keeps the lock until it ends, even if the run is killed. What it leaves running, such as the compiler's server, does not.
+# shellcheck disable=SC2016
+holding_lock=(bash -c 'trap : TERM; "$@" 9>&-; exit $?' dev)
+
+# Two runs in one checkout would share their outputs. The time of the lock's file is the start of the run.
 begin_run() {
   mkdir -p $results
-  exec 9>artifacts/jobs.lock
+  exec 9>>$run_lock
   flock -n 9 || { echo "dev: waiting for another run of tests in this checkout" >&2; flock 9; }
-  printf '%-20s %7s %7s %7s\n' job time budget CPU
+  touch $run_lock
 }
+
+print_heading() { printf '%-20s %7s %7s %7s\n' job time budget CPU; }
 
 # print_row NAME SECONDS BUDGET CPU OUTCOME
 print_row() {
@@ -32,7 +39,7 @@ start_command() {
   # A test process ends before it pays to optimize each method that has run 30 times.
   variables=(DOTNET_TC_CallCountThreshold=0x1000 "JOB_RESULTS=$PWD/$results/$job")
   ! has native "${field[$job.needs]}" || variables+=("TENET_PROGRAMS=${native_programs:-${TENET_PROGRAMS:-}}")
-  env "${variables[@]}" timeout --kill-after=10 $((3 * ${field[$job.budget]} + grace)) "${command[@]}" &>"$results/$job/log" </dev/null 9>&- &
+  env "${variables[@]}" timeout --kill-after=10 $((3 * ${field[$job.budget]} + grace)) "${holding_lock[@]}" "${command[@]}" &>"$results/$job/log" </dev/null &
 }
 
 # judge JOB STATUS: prints what failed, and last the job's sum. A command without result files counts as one test.

@@ -17,6 +17,7 @@ public sealed class LongTests
             ("rm src/Lower/Code.cs", "A"),
             ("commit; git clone -q . ../other; cd ../other", ""),
             ("echo 1 >docs/page.txt", "B"),
+            ("chmod +x docs/page.txt", "B"),
             ("echo 1 >tests/Tenet.A.Tests/Linked.cs", "AB"),
             ("echo newer >~/witness", "C"),
             ("sed -i 's/c-long 1s/& tests=Some/' tests/jobs.sh", "C"),
@@ -58,10 +59,30 @@ public sealed class LongTests
     }
 
     [LinuxFact]
-    public async Task A_pass_does_not_count_if_an_input_changed_during_the_run()
+    public async Task A_job_that_outlives_a_killed_run_keeps_the_next_run_waiting()
     {
         using Checkout checkout = await Checkout.CreateAsync();
-        await checkout.RanAsync("echo 'echo 1 >docs/page.txt; result Passed' >~/A; ./dev long");
+        Shell run = await checkout.RunAsync("""
+            mkfifo ~/started ~/finish
+            echo 'echo >~/started; read <~/finish' >~/C
+            setsid ./dev long second &
+            read <~/started
+            kill -9 -- -$!
+            wait
+            flock --nonblock artifacts/jobs.lock echo free || echo held
+            echo >~/finish
+            flock --timeout 60 artifacts/jobs.lock echo free
+            """);
+        Assert.EndsWith("held\nfree", run.Succeeded());
+    }
+
+    [LinuxTheory]
+    [InlineData("rm docs/page.txt")]
+    [InlineData("echo 1 >docs/page.txt; git checkout -q .")]
+    public async Task A_pass_does_not_count_if_an_input_changed_during_the_run(string change)
+    {
+        using Checkout checkout = await Checkout.CreateAsync();
+        await checkout.RanAsync($"echo '{change}; result Passed' >~/A; ./dev long");
         Assert.Equal("B", await checkout.RanAsync("git checkout -q .; ./dev long"));
     }
 

@@ -8,11 +8,12 @@ public sealed class VerdictTests
     [InlineData("result Passed; result NotExecuted 'needs a program'", 1, "3 passed, 1 failed, 0 skipped")]
     [InlineData("result Failed; exit 1", 1, "2 passed, 1 failed, 0 skipped")]
     [InlineData("result Passed; kill -9 $$", 1, "3 passed, 1 failed, 0 skipped")]
+    [InlineData("result ${TENET_REWRITE:-Failed}", 1, "2 passed, 1 failed, 0 skipped")]
     [InlineData("true", 1, "2 passed, 1 failed, 0 skipped")]
     public async Task The_gate_installs_its_tools_runs_each_job_once_and_accepts_only_listed_skips(string tests, int exitCode, string sum)
     {
         using Checkout checkout = await Checkout.CreateAsync();
-        Shell gate = await checkout.RunAsync($"cat >~/A <<'TESTS'\n{tests}\nTESTS\neng/jobs/main.sh gate");
+        Shell gate = await checkout.RunAsync($"cat >~/A <<'TESTS'\n{tests}\nTESTS\nTENET_REWRITE=Passed eng/jobs/main.sh gate");
         Assert.Equal((exitCode, sum, "ABC"), (gate.ExitCode, gate.LastLine, string.Concat(checkout.Ran.Order())));
         Assert.Equal("installed", (await checkout.RunAsync("cat ~/witness")).Output);
     }
