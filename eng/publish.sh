@@ -5,4 +5,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 platform=linux-$(uname -m | sed 's/x86_64/x64/; s/aarch64/arm64/')
 eng/get-sysroot.sh "$platform" || echo "dev: the programs will need the glibc of this machine, or a newer one" >&2
-exec dotnet publish apps/native.proj -c Release -r "$platform" -m:3 -v q -clp:NoSummary -p:ProgramsDir="$(realpath -m "${1:-artifacts/publish}")"
+options=(-c Release -r "$platform" -v q -clp:NoSummary -p:ProgramsDir="$(realpath -m "${1:-artifacts/publish}")")
+dotnet build apps/native.proj "${options[@]}"
+# Much of the native compiler's work uses one core. Within one build, MSBuild often gives all three programs to one node, which takes them in turn.
+printf '%s\n' tenet tenetctl tenetutl | xargs -P 3 -I PROGRAM dotnet publish apps/PROGRAM --no-build -m:1 "${options[@]}"
