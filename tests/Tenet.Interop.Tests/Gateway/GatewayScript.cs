@@ -51,7 +51,9 @@ internal static class GatewayScript
 
     public static IEnumerable<GatewayRequest> Bad()
     {
-        foreach ((string path, string method) in Bindings)
+        // A grant without a TTL lasts two seconds, and each server ends it by its own clock. So those come last, and the lists show this lease.
+        yield return new("/v3/lease/grant", """{"TTL":"600"}""");
+        foreach ((string path, string method) in Bindings.OrderBy(static binding => binding.Method == "Lease/LeaseGrant"))
         {
             bool waits = Waiting.Contains(path);
             if (path != "/v3/watch")
