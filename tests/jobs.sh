@@ -11,8 +11,8 @@
 #   needs=     tools from the list below; `native` for the native programs; `solution` if every project must be built
 #   reads=     further inputs, as git's paths. Pages count only if they are named here
 #   alone=yes  nothing runs beside it, because it compiles or brings its own load
-build_budget=150
-native_budget=160
+build_budget=140
+native_budget=170
 
 # tool NAME FILES...: eng/get-NAME.sh installs it. The files show that it is there, and when it has changed.
 etcd_dir=${TENET_ETCD_DIR:-~/.cache/tenet-etcd}
@@ -32,64 +32,65 @@ gate raft             10s  project=Raft
 gate wal              20s  project=Wal needs=etcd
 gate bolt             20s  project=Bolt needs=etcd
 gate state            30s  project=State needs=etcd
-gate server           75s  project=Server needs=etcd
+gate server           65s  project=Server needs=etcd
 gate transport        10s  project=Transport
 gate rpc              35s  project=Rpc
 gate peer             15s  project=Peer
 gate hosting          40s  project=Hosting
 gate fuzz             20s  project=Fuzz
-long wal-long         60s  project=Wal needs=etcd
-long bolt-long        60s  project=Bolt needs=etcd
-long transport-long   60s  project=Transport
-long rpc-long         60s  project=Rpc
+long wal-long         15s  project=Wal needs=etcd
+long bolt-long        20s  project=Bolt needs=etcd
+long transport-long   15s  project=Transport
+long rpc-long         15s  project=Rpc
 
 area simulator
 gate simulation       40s  project=Simulation
-long odd-seeds       300s  project=Simulation tests=more_odd_seeds
-long even-seeds      300s  project=Simulation tests=more_even_seeds
-long simulation-long 300s  project=Simulation
+long odd-seeds       150s  project=Simulation tests=more_odd_seeds
+long even-seeds      150s  project=Simulation tests=more_even_seeds
+long simulation-long  80s  project=Simulation
 
 area clusters
-gate interop         170s  project=Interop needs='native etcd clients'
-long membership      300s  project=Interop needs='native etcd' tests='.BootstrapTests. .ClusterLifeTests. .DiscoveryTests. ReplacementTests. .NewerEtcdTests.'
-long healing         300s  project=Interop needs='native etcd' tests='HealingTests. .CorruptionTests. .FullDiskTests. .ProcessFaultTests.'
-long restarts        300s  project=Interop needs='native etcd' tests='.DataDirectory. .Ends.'
-long overload        300s  project=Interop needs='native etcd' tests='.Limits. .HeavyReadTests.'
-long interop-long    300s  project=Interop needs='native etcd clients'
+gate interop         150s  project=Interop needs='native etcd clients'
+long membership      130s  project=Interop needs='native etcd' tests='.BootstrapTests. .ClusterLifeTests. .DiscoveryTests. ReplacementTests. .NewerEtcdTests.'
+long healing         130s  project=Interop needs='native etcd' tests='HealingTests. .CorruptionTests. .FullDiskTests. .ProcessFaultTests.'
+long restarts        120s  project=Interop needs='native etcd' tests='.DataDirectory. .Ends.'
+long overload        240s  project=Interop needs='native etcd' tests='.Limits. .HeavyReadTests.'
+long interop-long    240s  project=Interop needs='native etcd clients'
 
 area archive
 gate utl              25s  project=Utl needs=etcd
-long backups         120s  project=Interop needs='native etcd s3' tests='.Offline. .AwsSettingsTests.' reads=tests/Tenet.Utl.Tests/Archives
+long backups          50s  project=Interop needs='native etcd s3' tests='.Offline. .AwsSettingsTests.' reads=tests/Tenet.Utl.Tests/Archives
 long archive-stories 300s  project=Simulation tests=.ArchiveStoryTests.
 
 area client
-gate client           90s  project=Client needs=etcd
+gate client           80s  project=Client needs=etcd
 gate orleans          25s  project=Orleans needs=etcd
 gate aspire            5s  project=Aspire.Hosting
 gate testing          10s  project=Testing
 gate frozen-leader    55s  project=Failures needs=native
 gate samples          20s  project=Samples
-long client-long     120s  project=Client needs=etcd
-long orleans-long    120s  project=Orleans needs=etcd
-long aspire-long      60s  project=Aspire.Hosting
-long failures-long   300s  project=Failures needs='native etcd' alone=yes
-long trimmed-client  200s  project=Client needs=compilers tests=.PublishedProgramTests. reads=tests/Tenet.ClientProgram alone=yes
+long client-long      40s  project=Client needs=etcd
+long orleans-long     25s  project=Orleans needs=etcd
+long aspire-long      30s  project=Aspire.Hosting
+long failures-long   190s  project=Failures needs='native etcd' alone=yes
+long trimmed-client  120s  project=Client needs=compilers tests=.PublishedProgramTests. reads=tests/Tenet.ClientProgram alone=yes
 long frameworks      300s  project=Client needs=etcd command=eng/test-frameworks.sh reads='apps/tenet src/*.cs eng/test-frameworks.sh eng/get-runtimes.sh' alone=yes
-long submodule       200s  project=Samples reads='src .editorconfig' alone=yes
-long package-users   300s  project=Samples needs=native tests=.PackageTests. reads='src apps README.md docs/recipes.md packaging/tools packaging/packages.proj eng/get-released.sh' alone=yes
+long submodule        60s  project=Samples reads='src .editorconfig' alone=yes
+long package-users   180s  project=Samples needs=native tests=.PackageTests. reads='src apps README.md docs/recipes.md packaging/tools packaging/packages.proj eng/get-released.sh' alone=yes
 
 area console
 gate console          40s  project=Console needs='native etcd clients'
 long console-keys    300s  project=Console needs='etcd clients' tests='KeysTests. .DeletionTests. .EditorTests. .ImportTests. .RollbackTests. .StoppedPlanTests.'
+long console-health  200s  project=Console needs='etcd clients' tests='.HealthTests. .UpkeepTests.'
 long console-long    300s  project=Console needs='etcd clients'
 
 area tools
 gate app              10s  project=App
 gate commandline       5s  project=CommandLine
-gate ctl              60s  project=Ctl needs=etcd
+gate ctl              55s  project=Ctl needs=etcd
 gate proxy            20s  project=Proxy
-long app-long        200s  project=App needs=etcd
-long tool-scenes     300s  project=Interop needs='native etcd' tests=.Tools.
+long app-long         30s  project=App needs=etcd
+long tool-scenes     180s  project=Interop needs='native etcd' tests=.Tools.
 
 # Each of these makes a release, or installs the one in TENET_RELEASE (./dev installs).
 area shipped
@@ -97,16 +98,16 @@ images='native etcd field release-tools image-tools'
 release='packaging LICENSE eng/licenses docs/getting-started.md'
 gate image            80s  project=Interop needs="$images" tests=.Shipped.
 gate dotnet-tools     40s  project=Samples needs=native tests=.ToolTests. alone=yes
-long installations   300s  project=Interop needs="$images" tests='.DockerTests. .LinuxPackageTests. .SystemdTests. .KubernetesTests. .ProfilingTests. .ProductionTests.' \
+long installations   120s  project=Interop needs="$images" tests='.DockerTests. .LinuxPackageTests. .SystemdTests. .KubernetesTests. .ProfilingTests. .ProductionTests.' \
   reads="$release docs/migration.md docs/operations/README.md docs/operations/production.md"
-long pages           300s  project=Interop needs="$images" tests=.The_commands_of_a_page reads="$release docs/operations"
-long chart           300s  project=Interop needs="$images" tests=.ChartTests. reads="$release docs/operations/kubernetes.md"
+long pages           150s  project=Interop needs="$images" tests=.The_commands_of_a_page reads="$release docs/operations"
+long chart           300s  project=Interop needs="$images" tests=.ChartTests. reads="$release docs/operations/kubernetes.md" alone=yes
 
 area field
 gate production       80s  project=Interop needs='native etcd field' tests=.Field.
-long busy-host       300s  project=Interop needs='native etcd field' tests=.FieldTests. alone=yes
-long upgrades        300s  project=Interop needs='native etcd field' tests=.UpgradeTests. reads=eng/get-released.sh
-long kubernetes      120s  project=Interop needs='native etcd field clients' tests='.KubernetesObjectTests. .CertificateUserTests.' reads=tests/Tenet.Console.Tests/Modules
+long busy-host       190s  project=Interop needs='native etcd field' tests=.FieldTests. alone=yes
+long upgrades        150s  project=Interop needs='native etcd field' tests=.UpgradeTests. reads=eng/get-released.sh
+long kubernetes       40s  project=Interop needs='native etcd field clients' tests='.KubernetesObjectTests. .CertificateUserTests.' reads=tests/Tenet.Console.Tests/Modules
 
 area checkout
 # These run the gate's tests. The other pages are left to the gate, because their tests need no program.
@@ -115,6 +116,6 @@ gate lint             15s  command=eng/lint.sh needs='linters release-tools' rea
 gate dev              30s  project=Dev needs=solution reads=.ci
 gate reference         5s  project=Reference
 long reference-long   20s  project=Reference
-long readme-try      200s  project=Interop needs='native image-tools' tests=.The_commands_of_the_README reads='README.md dev' alone=yes
+long readme-try      140s  project=Interop needs='native image-tools' tests=.The_commands_of_the_README reads='README.md dev' alone=yes
 long readme-user     600s  command='eng/test-readme.sh user' reads="$readme" alone=yes
 long readme-root     600s  command='eng/test-readme.sh root' reads="$readme" alone=yes

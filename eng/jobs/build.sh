@@ -37,7 +37,7 @@ build_native() {
   native_programs=$PWD/artifacts/test-programs
   [[ ! -e $native_programs/$native_key ]] || return 0
   rm -rf "$native_programs"
-  build_step native "$native_budget" env NativeLineNumbers=false BuildProjectReferences=false RunAnalyzers=false eng/publish.sh "$native_programs"
+  build_step native "$native_budget" env NativeLineNumbers=false BuildProjectReferences=false RunAnalyzers=false IlcUseServerGc=false eng/publish.sh "$native_programs"
   if [[ $native_key == "$(key_of_programs)" ]] && program_files present_files | none_edited; then touch "$native_programs/$native_key"; fi
 }
 
