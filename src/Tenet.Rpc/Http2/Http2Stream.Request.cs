@@ -181,7 +181,8 @@ internal sealed partial class Http2Stream : IValueTaskSource
 
     private void Append(ReadOnlySpan<byte> data)
     {
-        _data.Write(data);
+        // The first window of each request arrives unasked, also when the budget is full. It must not take more memory than its size.
+        _data.Write(data, followingMax: _window);
         ChargeData();
     }
 

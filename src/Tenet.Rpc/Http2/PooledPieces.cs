@@ -24,11 +24,14 @@ internal sealed class PooledPieces : IRentedArrayWriter
     public long Capacity { get; private set; }
 
     /// <summary>Adds bytes.</summary>
-    public void Write(ReadOnlySpan<byte> bytes)
+    /// <param name="bytes">The bytes.</param>
+    /// <param name="followingMax">The most that can follow them. A new piece has no room for more.</param>
+    public void Write(ReadOnlySpan<byte> bytes, int followingMax = PieceBytesMax)
     {
         while (bytes.Length > 0)
         {
-            Span<byte> free = Reserve(1, bytes.Length).Span;
+            int most = (int)Math.Clamp((long)bytes.Length + followingMax, PieceBytesMin, PieceBytesMax);
+            Span<byte> free = Reserve(1, bytes.Length, most).Span;
             int count = Math.Min(free.Length, bytes.Length);
             bytes[..count].CopyTo(free);
             Advance(count);
@@ -42,7 +45,7 @@ internal sealed class PooledPieces : IRentedArrayWriter
         Length += count;
     }
 
-    public Memory<byte> GetMemory(int sizeHint = 0) => Reserve(Math.Max(sizeHint, 1), 0);
+    public Memory<byte> GetMemory(int sizeHint = 0) => Reserve(Math.Max(sizeHint, 1), 0, PieceBytesMax);
 
     public Span<byte> GetSpan(int sizeHint = 0) => GetMemory(sizeHint).Span;
 
@@ -125,11 +128,12 @@ internal sealed class PooledPieces : IRentedArrayWriter
     /// <summary>Gets free memory after the last byte.</summary>
     /// <param name="least">The minimum number of contiguous bytes.</param>
     /// <param name="expected">The number of bytes that will be written, if that is known.</param>
-    private Memory<byte> Reserve(int least, int expected)
+    /// <param name="most">The size up to which pieces double.</param>
+    private Memory<byte> Reserve(int least, int expected, int most)
     {
         if (_last is null || _last.Array.Length - _end < least)
         {
-            int size = Math.Max(least, Math.Min(PieceBytesMax, Math.Max(expected, _last is null ? PieceBytesMin : 2 * _last.Array.Length)));
+            int size = Math.Max(least, Math.Min(most, Math.Max(expected, _last is null ? PieceBytesMin : 2 * _last.Array.Length)));
             Add(ArrayPool<byte>.Shared.Rent(size));
         }
 

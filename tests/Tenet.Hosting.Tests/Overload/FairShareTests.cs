@@ -77,6 +77,36 @@ public sealed class FairShareTests
         Assert.Equal(90, answers.Sum(static answer => answer.Kvs.Count(static kv => kv.Value.Length == 1_000_000)));
     }
 
+    [Theory]
+    [InlineData(5)]
+    [InlineData(5_000)]
+    [InlineData(16_384)]
+    public async Task A_request_that_is_still_arriving_holds_no_more_than_its_window(int firstFrame)
+    {
+        const int Calls = 40, Sent = 64_000, CallBytes = 8 << 10;
+        await using LimitedMember member = await StartAsync(Limit);
+        byte[] put = GrpcClient.Frame(new PutRequest { Key = Bytes("k"), Value = ByteString.CopyFrom(new byte[Sent]) });
+        using var caller = Http2Caller.Open(member.Uri);
+        long before = await HeldAsync(ping: 1);
+
+        for (int i = 0; i < Calls; i++)
+        {
+            uint stream = caller.FreeStream;
+            caller.Headers(stream, HeaderBlock.Call(HeaderBlock.Put));
+            foreach (byte[] frame in put[firstFrame..Sent].Chunk(16_384).Prepend(put[..firstFrame]))
+                caller.Data(stream, frame, last: false);
+        }
+
+        Assert.InRange((await HeldAsync(ping: 2) - before) / Calls, Sent, Http2Caller.DefaultWindow + CallBytes);
+
+        async Task<long> HeldAsync(ulong ping)
+        {
+            caller.Ping(ping);
+            Assert.True(caller.ReadUntil(() => caller.PingsAnswered.Contains(ping)));
+            return (await member.TopAsync()).MemoryHeldBytes;
+        }
+    }
+
     [Fact]
     public async Task Only_root_sees_callers_and_closes_their_connections_and_their_memory_comes_back()
     {
