@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Runs the first two commands of the README as they are printed, in a fresh clone, with no variable but HOME and PATH. It is a job of ./dev long, and needs root.
+# Runs the first two commands of the README as they are printed, in a fresh clone. It is a job of ./dev long, and needs root.
+# Their only variables are HOME, PATH, and those by which this machine reaches its packages.
 #   usage: eng/test-readme.sh user|root
 #   user   an ordinary user with an empty home, on a machine with only Debian's base system, git and the SDK
 #   root   root, with all that this machine has. Its system directories are read-only
@@ -32,6 +33,8 @@ git init -q
 git add .
 git -c user.name=test -c user.email=test@example.com -c commit.gpgsign=false commit -qm sources
 
+# Behind a firewall, NuGet waits for minutes for revocation lists unless it is told to stay offline.
+mapfile -t network < <(env | grep -iE '^(https?_proxy|no_proxy|NUGET_CERT_REVOCATION_MODE)=')
 if [[ $who == user ]]; then
   mkdir "$work/home" "$work/bin"
   dpkg-query -W -f '${Priority} ${binary:Package}\n' | awk '$1 == "required" { print $2 }' | xargs dpkg-query -L git |
@@ -39,10 +42,10 @@ if [[ $who == user ]]; then
   ln -s mawk "$work/bin/awk"
   mount --bind "$work/bin" /usr/bin
   chown -R 65534:65534 "$work/home" "$work/tenet"
-  as=(setpriv --reuid 65534 --regid 65534 --clear-groups env -i "HOME=$work/home" "PATH=/usr/bin:$sdk")
+  as=(setpriv --reuid 65534 --regid 65534 --clear-groups env -i "${network[@]}" "HOME=$work/home" "PATH=/usr/bin:$sdk")
 else
   for directory in /usr /etc /var; do mount --rbind -o ro $directory $directory; done
-  as=(env -i "HOME=$HOME" "PATH=$PATH")
+  as=(env -i "${network[@]}" "HOME=$HOME" "PATH=$PATH")
 fi
 
 # block NUMBER: a block of commands of the README.

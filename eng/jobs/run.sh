@@ -91,7 +91,7 @@ wait_until_fewer_than() { while (($(jobs -rp | wc -l) >= $1)); do wait -n || tru
 # run_jobs JOBS...: one more at a time than there are cores, because many tests wait for timeouts.
 run_jobs() {
   local job slots
-  trap 'jobs -rp | xargs -r kill 2>/dev/null || true; wait; echo "dev: interrupted" >&2; exit 130' HUP INT TERM
+  trap 'kill $(jobs -rp) 2>/dev/null || true; wait; echo "dev: interrupted" >&2; exit 130' HUP INT TERM
   for job in $(in_order "$@"); do
     slots=$(($(nproc) + 1))
     [[ -z ${field[$job.alone]} ]] || slots=1

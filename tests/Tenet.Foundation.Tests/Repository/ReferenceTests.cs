@@ -86,7 +86,10 @@ public sealed partial class ReferenceTests
 
     internal static IEnumerable<string> Files(string directory) =>
         Directory.EnumerateFiles(directory).Concat(
-            Directory.EnumerateDirectories(directory).Where(static below => !_generated.Contains(Path.GetFileName(below))).SelectMany(Files));
+            Directory.EnumerateDirectories(directory).Where(HoldsSources).SelectMany(Files));
+
+    /// <summary><c>./dev run</c> keeps its data directory in the checkout, and its member locks the files.</summary>
+    private static bool HoldsSources(string directory) => !_generated.Contains(Path.GetFileName(directory)) && Path.GetExtension(directory) != ".etcd";
 
     [GeneratedRegex(@"(?<![\w/.*<>{}[-])(?<path>[\w.-]+(/[\w.-]+)*\.md)\b")]
     private static partial Regex Page();
