@@ -11,8 +11,8 @@
 #   needs=     tools from the list below; `native` for the native programs; `solution` if every project must be built
 #   reads=     further inputs, as git's paths. Pages count only if they are named here
 #   alone=yes  nothing runs beside it, because it compiles or brings its own load
-build_budget=140
-native_budget=170
+build_budget=150
+native_budget=190
 
 # tool NAME FILES...: eng/get-NAME.sh installs it. The files show that it is there, and when it has changed.
 etcd_dir=${TENET_ETCD_DIR:-~/.cache/tenet-etcd}
@@ -30,14 +30,14 @@ gate foundation       10s  project=Foundation reads='*.md docs bench'
 gate protocol          5s  project=Protocol
 gate raft             10s  project=Raft
 gate wal              20s  project=Wal needs=etcd
-gate bolt             20s  project=Bolt needs=etcd
+gate bolt             25s  project=Bolt needs=etcd
 gate state            30s  project=State needs=etcd
 gate server           65s  project=Server needs=etcd
 gate transport        10s  project=Transport
-gate rpc              35s  project=Rpc
-gate peer             15s  project=Peer
-gate hosting          40s  project=Hosting
-gate fuzz             20s  project=Fuzz
+gate rpc              40s  project=Rpc
+gate peer             20s  project=Peer
+gate hosting          30s  project=Hosting
+gate fuzz             25s  project=Fuzz
 long wal-long         15s  project=Wal needs=etcd
 long bolt-long        20s  project=Bolt needs=etcd
 long transport-long   15s  project=Transport
@@ -63,12 +63,13 @@ long backups          50s  project=Interop needs='native etcd s3' tests='.Offlin
 long archive-stories 300s  project=Simulation tests=.ArchiveStoryTests.
 
 area client
-gate client           80s  project=Client needs=etcd
+packages='src apps README.md packaging/tools packaging/packages.proj'
+gate client          100s  project=Client needs=etcd
 gate orleans          25s  project=Orleans needs=etcd
 gate aspire            5s  project=Aspire.Hosting
 gate testing          10s  project=Testing
 gate frozen-leader    55s  project=Failures needs=native
-gate samples          20s  project=Samples
+gate samples          25s  project=Samples
 long client-long      40s  project=Client needs=etcd
 long orleans-long     25s  project=Orleans needs=etcd
 long aspire-long      30s  project=Aspire.Hosting
@@ -76,7 +77,7 @@ long failures-long   190s  project=Failures needs='native etcd' alone=yes
 long trimmed-client  120s  project=Client needs=compilers tests=.PublishedProgramTests. reads=tests/Tenet.ClientProgram alone=yes
 long frameworks      300s  project=Client needs=etcd command=eng/test-frameworks.sh reads='apps/tenet src/*.cs eng/test-frameworks.sh eng/get-runtimes.sh' alone=yes
 long submodule        60s  project=Samples reads='src .editorconfig' alone=yes
-long package-users   180s  project=Samples needs=native tests=.PackageTests. reads='src apps README.md docs/recipes.md packaging/tools packaging/packages.proj eng/get-released.sh' alone=yes
+long package-users   180s  project=Samples needs=native tests=.PackageTests. reads="$packages docs/recipes.md eng/get-released.sh" alone=yes
 
 area console
 gate console          40s  project=Console needs='native etcd clients'
@@ -87,24 +88,24 @@ long console-long    300s  project=Console needs='etcd clients'
 area tools
 gate app              10s  project=App
 gate commandline       5s  project=CommandLine
-gate ctl              55s  project=Ctl needs=etcd
-gate proxy            20s  project=Proxy
+gate ctl              60s  project=Ctl needs=etcd
+gate proxy            25s  project=Proxy
 long app-long         30s  project=App needs=etcd
 long tool-scenes     180s  project=Interop needs='native etcd' tests=.Tools.
 
-# Each of these makes a release, or installs the one in TENET_RELEASE (./dev installs).
+# The long jobs make a release, or install the one in TENET_RELEASE (./dev installs).
 area shipped
 images='native etcd field release-tools image-tools'
 release='packaging LICENSE eng/licenses docs/getting-started.md'
-gate image            80s  project=Interop needs="$images" tests=.Shipped.
-gate dotnet-tools     40s  project=Samples needs=native tests=.ToolTests. alone=yes
-long installations   120s  project=Interop needs="$images" tests='.DockerTests. .LinuxPackageTests. .SystemdTests. .KubernetesTests. .ProfilingTests. .ProductionTests.' \
+gate shipped-files    30s  project=Interop needs="$images" tests=.Shipped.
+long dotnet-tools     50s  project=Samples needs=native tests=.ToolTests. reads="$packages" alone=yes
+long installations   120s  project=Interop needs="$images" tests='.ReleaseTests. .DockerTests. .LinuxPackageTests. .SystemdTests. .KubernetesTests. .ProfilingTests. .ProductionTests.' \
   reads="$release docs/migration.md docs/operations/README.md docs/operations/production.md"
 long pages           150s  project=Interop needs="$images" tests=.The_commands_of_a_page reads="$release docs/operations"
 long chart           300s  project=Interop needs="$images" tests=.ChartTests. reads="$release docs/operations/kubernetes.md" alone=yes
 
 area field
-gate production       80s  project=Interop needs='native etcd field' tests=.Field.
+gate production       65s  project=Interop needs='native etcd field' tests=.Field.
 long busy-host       190s  project=Interop needs='native etcd field' tests=.FieldTests. alone=yes
 long upgrades        150s  project=Interop needs='native etcd field' tests=.UpgradeTests. reads=eng/get-released.sh
 long kubernetes       40s  project=Interop needs='native etcd field clients' tests='.KubernetesObjectTests. .CertificateUserTests.' reads=tests/Tenet.Console.Tests/Modules
@@ -112,9 +113,10 @@ long kubernetes       40s  project=Interop needs='native etcd field clients' tes
 area checkout
 # These run the gate's tests. The other pages are left to the gate, because their tests need no program.
 readme='README.md dev eng Tenet.slnx src apps tests bench packaging :!*/*.md'
-gate lint             15s  command=eng/lint.sh needs='linters release-tools' reads='.github .editorconfig'
-gate dev              30s  project=Dev needs=solution reads=.ci
+gate lint             25s  command=eng/lint.sh needs='linters release-tools' reads='.github .editorconfig'
+gate dev              20s  project=Dev needs=solution reads=.ci
 gate reference         5s  project=Reference
+long dev-long         40s  project=Dev reads=.ci
 long reference-long   20s  project=Reference
 long readme-try      140s  project=Interop needs='native image-tools' tests=.The_commands_of_the_README reads='README.md dev' alone=yes
 long readme-user     600s  command='eng/test-readme.sh user' reads="$readme" alone=yes

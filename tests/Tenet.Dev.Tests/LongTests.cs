@@ -1,6 +1,7 @@
 namespace Tenet.Dev.Tests;
 
 /// <summary>What <c>./dev long</c> remembers.</summary>
+[Trait("Run", "Long")]
 public sealed class LongTests
 {
     [LinuxFact]

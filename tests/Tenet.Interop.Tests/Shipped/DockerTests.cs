@@ -5,6 +5,7 @@ using Tenet.Interop.Tests.Shipped.Runtime;
 namespace Tenet.Interop.Tests.Shipped;
 
 [Collection(Images.Collection)]
+[Trait("Run", "Long")]
 public sealed class DockerTests(Images images) : IDisposable
 {
     private const string Data = "/var/lib/tenet";
@@ -38,7 +39,6 @@ public sealed class DockerTests(Images images) : IDisposable
     }
 
     [ShippedFact]
-    [Trait("Run", "Long")]
     public async Task The_variable_moves_the_data_and_a_member_that_cannot_serve_is_unhealthy()
     {
         Image image = await images.GetAsync("tenet:local");
@@ -59,7 +59,6 @@ public sealed class DockerTests(Images images) : IDisposable
     }
 
     [ShippedFact]
-    [Trait("Run", "Long")]
     public async Task The_services_of_compose_yaml_form_a_cluster()
     {
         JsonNode file = Assert.Single(ShippedFiles.Yaml(ShippedFiles.Text("packaging/docker/compose.yaml")));
@@ -95,7 +94,6 @@ public sealed class DockerTests(Images images) : IDisposable
     }
 
     [ShippedFact]
-    [Trait("Run", "Long")]
     public async Task The_image_in_the_shape_of_etcds_adds_nothing_to_a_command_line()
     {
         Image image = await images.GetAsync("tenet/etcd:3.7.1");

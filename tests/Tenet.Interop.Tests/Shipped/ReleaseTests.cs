@@ -8,6 +8,7 @@ namespace Tenet.Interop.Tests.Shipped;
 public sealed class ReleaseTests(Images images)
 {
     [ShippedFact]
+    [Trait("Run", "Long")]
     public async Task The_checksums_cover_every_file()
     {
         Release release = await images.ReleaseAsync();
@@ -16,6 +17,7 @@ public sealed class ReleaseTests(Images images)
     }
 
     [ShippedFact]
+    [Trait("Run", "Long")]
     public async Task Every_archive_and_image_names_the_libraries_in_it_with_their_licences()
     {
         Release release = await images.ReleaseAsync();
@@ -42,6 +44,7 @@ public sealed class ReleaseTests(Images images)
     }
 
     [ShippedFact]
+    [Trait("Run", "Long")]
     public async Task The_README_of_an_archive_has_no_link_into_a_checkout() =>
         Assert.DoesNotMatch(@"\]\((?!https?://|#)", await File.ReadAllTextAsync(Path.Combine((await images.ReleaseAsync()).Files, "README.md")));
 

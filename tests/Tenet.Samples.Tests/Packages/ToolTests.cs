@@ -4,6 +4,7 @@ using System.Xml.Linq;
 namespace Tenet.Samples.Tests.Packages;
 
 /// <summary>The programs as .NET tools, and what the packages say about themselves. Unlike <see cref="PackageTests"/>, this compiles nothing, so it is short enough for the gate.</summary>
+[Trait("Run", "Long")]
 public sealed class ToolTests(PackageFeed feed) : IClassFixture<PackageFeed>
 {
     [Fact]
