@@ -11,6 +11,7 @@
 #   needs=     tools from the list below; `native` for the native programs; `solution` if every project must be built
 #   reads=     further inputs, as git's paths. Pages count only if they are named here
 #   alone=yes  nothing runs beside it, because it compiles or brings its own load
+#   jit=slow   it starts so many programs that it takes minutes without the native ones. ./dev test then skips it
 build_budget=150
 native_budget=190
 
@@ -50,7 +51,8 @@ long even-seeds      150s  project=Simulation tests=more_even_seeds
 long simulation-long  80s  project=Simulation
 
 area clusters
-gate interop         150s  project=Interop needs='native etcd clients'
+gate interop         100s  project=Interop needs='native etcd clients'
+gate processes        80s  project=Interop needs='native etcd clients' tests='.Clusters. .Client. .DataDirectory. .Faults. .Offline. .Proxy. .Tls. .Tools.' jit=slow
 long membership      130s  project=Interop needs='native etcd' tests='.BootstrapTests. .ClusterLifeTests. .DiscoveryTests. ReplacementTests. .NewerEtcdTests.'
 long healing         130s  project=Interop needs='native etcd' tests='HealingTests. .CorruptionTests. .FullDiskTests. .ProcessFaultTests.'
 long restarts        120s  project=Interop needs='native etcd' tests='.DataDirectory. .Ends.'
@@ -105,7 +107,7 @@ long pages           150s  project=Interop needs="$images" tests=.The_commands_o
 long chart           300s  project=Interop needs="$images" tests=.ChartTests. reads="$release docs/operations/kubernetes.md" alone=yes
 
 area field
-gate production       65s  project=Interop needs='native etcd field' tests=.Field.
+gate production       65s  project=Interop needs='native etcd field' tests=.Field. jit=slow
 long busy-host       190s  project=Interop needs='native etcd field' tests=.FieldTests. alone=yes
 long upgrades        150s  project=Interop needs='native etcd field' tests=.UpgradeTests. reads=eng/get-released.sh
 long kubernetes       40s  project=Interop needs='native etcd field clients' tests='.KubernetesObjectTests. .CertificateUserTests.' reads=tests/Tenet.Console.Tests/Modules

@@ -51,13 +51,17 @@ verb_gate() {
 
 # The gate's tests with what this machine has: no analyzers, no lint and no native programs.
 verb_test() {
-  local job jobs=()
+  local job jobs=() slow=()
   [[ $# -le 1 && ${1:-} != -* ]] || refuse "usage: ./dev test [filter]"
   configuration=Quick allowed_skips='' only=${1:-}
-  for job in $(jobs_with tier gate); do [[ -n ${field[$job.command]} ]] || jobs+=("$job"); done
+  for job in $(jobs_with tier gate); do
+    [[ -z ${field[$job.command]} ]] || continue
+    if [[ ${field[$job.jit]} == slow && -z $only${TENET_PROGRAMS:-} ]]; then slow+=("$job"); else jobs+=("$job"); fi
+  done
   begin_run
   build_projects "${jobs[@]}"
   run_jobs "${jobs[@]}"
+  for job in "${slow[@]}"; do echo "skipped the job $job: it is slow without the native programs. Run ./dev quick $job, or ./dev ci"; done
   report "${jobs[@]}"
 }
 

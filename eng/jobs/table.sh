@@ -19,7 +19,7 @@ gate() { add_job gate "$@"; }
 long() { add_job long "$@"; }
 
 add_job() {
-  local job=$2 name setting need names=(project tests command needs reads alone)
+  local job=$2 name setting need names=(project tests command needs reads alone jit)
   ! has "$job" "${all_jobs[@]}" || refuse "tests/jobs.sh has two jobs named $job"
   [[ $3 =~ ^[1-9][0-9]*s$ ]] || refuse "tests/jobs.sh: $job needs a budget after its name, such as 30s"
   all_jobs+=("$job")

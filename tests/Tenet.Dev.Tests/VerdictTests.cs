@@ -37,6 +37,19 @@ public sealed class VerdictTests
     }
 
     [LinuxTheory]
+    [InlineData("./dev test", "AC")]
+    [InlineData("./dev test Some", "ABC")]
+    [InlineData("TENET_PROGRAMS=~ ./dev test", "ABC")]
+    [InlineData("eng/jobs/main.sh gate", "ABC")]
+    public async Task Only_a_full_run_without_native_programs_skips_a_job_that_is_slow_without_them(string command, string ran)
+    {
+        using Checkout checkout = await Checkout.CreateAsync();
+        Shell run = await checkout.RunAsync($"unset TENET_PROGRAMS; sed -i '/^gate b /s/$/ jit=slow/' tests/jobs.sh; {command}");
+        Assert.Equal(ran == "AC", run.Succeeded().Contains("skipped the job b", StringComparison.Ordinal));
+        Assert.Equal(ran, string.Concat(checkout.Ran.Order()));
+    }
+
+    [LinuxTheory]
     [InlineData("A Some", "Run!=Long&FullyQualifiedName~Some")]
     [InlineData("A --long", "Run=Long")]
     [InlineData("a-long", "Run=Long")]
