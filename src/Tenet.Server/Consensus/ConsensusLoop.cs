@@ -99,7 +99,7 @@ internal sealed class ConsensusLoop : ISharedTurn
         _disk = new StalledDisk(member, node);
         _transfers = new LeaderTransfers(member.Options, member.Clock, peers, node);
         _tickInterval = member.Clock.TimestampsOf(options.HeartbeatInterval);
-        _loss = new LeaderLoss(node, options.PreVote, _tickInterval);
+        _loss = new LeaderLoss(node, options.PreVote && options.FastFailover, _tickInterval);
         _nextTickAt = member.Clock.GetTimestamp();
         _firstElection = new FirstElection(member, peers, node);
         _healing = healing;

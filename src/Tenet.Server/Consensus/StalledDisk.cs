@@ -34,7 +34,7 @@ internal sealed class StalledDisk(LocalMember member, RaftNode node)
     /// <summary>Once for each tick.</summary>
     public void OnTick(long now)
     {
-        bool stalled = _postedAt.TryPeek(out long oldest) && now - oldest > _timeout;
+        bool stalled = member.Options.FastFailover && _postedAt.TryPeek(out long oldest) && now - oldest > _timeout;
         if (stalled != IsStalled)
             Tell(stalled);
         IsStalled = stalled;

@@ -163,6 +163,9 @@ public sealed record MemberOptions
     /// <summary>The cluster version that the operator wants, as major.minor.0; null if none was given (docs/adr/0013).</summary>
     internal Version? ClusterVersion { get; init; }
 
+    /// <summary>Whether a leader is replaced at once if its process ends or its disk stalls. Simulations turn it off to compare the outcomes.</summary>
+    internal bool FastFailover { get; init; } = true;
+
     /// <summary>Whether and how old revisions are compacted automatically.</summary>
     public AutoCompactionMode AutoCompaction { get; init; }
 
