@@ -17,6 +17,7 @@ internal sealed class EngineState
     private volatile bool _leadsAlone;
     private volatile bool _isLogCrowded;
     private volatile bool _stopping;
+    private volatile History _history = History.Unknown;
 
     /// <summary>For the spans of requests.</summary>
     public EntryTimes Times { get; } = new();
@@ -90,6 +91,13 @@ internal sealed class EngineState
     {
         get => _isLogCrowded;
         set => _isLogCrowded = value;
+    }
+
+    /// <summary>This member's history.</summary>
+    public History History
+    {
+        get => _history;
+        set => _history = value;
     }
 
     /// <summary>New requests are refused.</summary>

@@ -38,6 +38,9 @@ internal sealed record PeerStanding
     /// <summary>The index that it has applied; null if it does not say.</summary>
     public ulong? AppliedIndex { get; init; }
 
+    /// <summary>Its history; unknown for etcd and older versions.</summary>
+    public History Markers { get; init; } = Server.History.Unknown;
+
     /// <summary>See <see cref="Lineage.History"/>.</summary>
     public ulong History { get; init; }
 
