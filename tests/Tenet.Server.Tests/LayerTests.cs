@@ -48,6 +48,14 @@ public sealed partial class LayerTests
         Assert.DoesNotContain(files, static path => WithoutText(File.ReadAllText(path)).Contains("ToException()", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public void Other_folders_reach_the_healing_through_its_interfaces()
+    {
+        IEnumerable<string> files = Layers.Except(["Healing", ""])
+            .SelectMany(static layer => Directory.EnumerateFiles(Path.Combine(SourceDirectory(), layer), "*.cs", SearchOption.AllDirectories));
+        Assert.DoesNotContain(files, static path => File.ReadAllText(path).Contains(nameof(Healing.HealingStatus), StringComparison.Ordinal));
+    }
+
     private static string SourceDirectory([CallerFilePath] string here = "") =>
         Path.Combine(Path.GetDirectoryName(here)!, "../../src/Tenet.Server");
 

@@ -16,7 +16,7 @@ namespace Tenet.Server.Apply;
 /// <summary>
 /// What an applied entry causes outside the state: metrics, log lines, wake-ups, alarms. Called on the apply loop; returns at once.
 /// </summary>
-internal sealed class ApplyEvents(LocalMember member, HealingStatus healing, MemberStore members, AlarmStore alarms, AuthStore auth)
+internal sealed class ApplyEvents(LocalMember member, IHealingReports healing, MemberStore members, AlarmStore alarms, AuthStore auth)
 {
     private Alarm[] _alarms = [];
     private string? _clusterVersion;
@@ -196,13 +196,11 @@ internal sealed class ApplyEvents(LocalMember member, HealingStatus healing, Mem
     private void TellHealing(InternalRaftRequest request)
     {
         if (request.Alarm is { } alarm && Leaves.IsRequest(alarm))
-            healing.Leaves.OnRequested(alarm.MemberID);
+            healing.ReportLeaveRequest(alarm.MemberID);
         if (request.ClusterMemberAttrSet is not { } published)
             return;
-        if (members.Current.Find(published.MemberID) is { } listed)
-            healing.Leaves.OnPublished(Leaves.PlaceOf(listed));
-        healing.Peers.Remove(published.MemberAttributes?.Name ?? "");
-        healing.Wake();
+        ulong place = members.Current.Find(published.MemberID) is { } listed ? Leaves.PlaceOf(listed) : 0;
+        healing.ReportPublished(place, published.MemberAttributes?.Name ?? "");
     }
 
     private static string ResponseText(in ApplyOutcome outcome) => outcome.Response is { } response ? $"size:{response.CalculateSize()}" : "size:0";

@@ -42,8 +42,8 @@ internal sealed partial class ApplyLoop
         _diskSnapshotIndex = Math.Max(_diskSnapshotIndex, snapshot.Index);
         _snapshotForced = false;
         _bytesSinceDiskSnapshot = 0;
-        _healing.UnsavedBytes = 0;
-        _healing.SnapshotIndex = _diskSnapshotIndex;
+        _healing.ReportUnsaved(0);
+        _healing.ReportSnapshot(_diskSnapshotIndex);
         _storageVersion.Reload();
         _state.AppliedIndex = snapshot.Index;
         _environment.Peers.Update(_members.Current);
@@ -71,7 +71,7 @@ internal sealed partial class ApplyLoop
             throw new HealingRestartException("the leader has sent a database");
         _members.Correct(V2StoreDocument.Read(snapshot.Data, $"the snapshot of index {snapshot.Index}"));
         _backend.SetLastApplied(new EntryId(snapshot.Term, snapshot.Index));
-        _healing.Offers.TryPost(new OfferedDatabase(_snapshotFiles.DatabasePath(snapshot.Index), _state.Lead));
+        _healing.Offer(new OfferedDatabase(_snapshotFiles.DatabasePath(snapshot.Index), _state.Lead));
         return ApplyEffects.None;
     }
 

@@ -36,7 +36,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
     private readonly MemberOptions _options;
     private readonly MemberEnvironment _environment;
     private readonly EngineState _state;
-    private readonly HealingStatus _healing;
+    private readonly IHealing _healing;
     private readonly Backend _backend;
     private readonly Applier _applier;
     private readonly MemberStore _members;
@@ -78,7 +78,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
         LocalMember member,
         MemberEnvironment environment,
         EngineState state,
-        HealingStatus healing,
+        IHealing healing,
         MemberData data,
         PendingRequests pending,
         AppliedIndexWaits waits,
@@ -114,7 +114,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
         _appliedTerm = snapshot.Term;
         _cutIndex = _diskSnapshotIndex = snapshot.Index;
         _state.AppliedIndex = snapshot.Index;
-        _healing.SnapshotIndex = snapshot.Index;
+        _healing.ReportSnapshot(snapshot.Index);
     }
 
     public string Name => "apply";
@@ -207,7 +207,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
             return installed;
         _times?.Applied(_store.CurrentRevision, _appliedTerm);
         _waits.Reached(_state.AppliedIndex);
-        _healing.UnsavedBytes = _bytesSinceDiskSnapshot;
+        _healing.ReportUnsaved(_bytesSinceDiskSnapshot);
 
         // After a start the store is ahead of the entries that are passed again, so its revision is not theirs.
         if (_state.AppliedIndex >= _backend.ConsistentIndex)
@@ -459,7 +459,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
     {
         _snapshotForced = false;
         _diskSnapshotIndex = _state.AppliedIndex;
-        _healing.SnapshotIndex = _diskSnapshotIndex;
+        _healing.ReportSnapshot(_diskSnapshotIndex);
         _bytesSinceDiskSnapshot = 0;
         CutLog();
         return AppliedState();

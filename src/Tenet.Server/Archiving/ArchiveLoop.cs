@@ -10,7 +10,7 @@ namespace Tenet.Server.Archiving;
 /// When to write entries: in each period, once more after the lead is lost, and when the member stops. <see cref="ArchiveRole"/> and
 /// <see cref="ArchiveClaim"/> say whether it may, and <see cref="EntryCopier"/> does it.
 /// </summary>
-internal sealed class ArchiveLoop(ArchiveContext archive, EngineState state, HealingStatus healing, IFileSystem files, ArchiveRole role) : ITurn
+internal sealed class ArchiveLoop(ArchiveContext archive, EngineState state, IHealingPermits healing, IFileSystem files, ArchiveRole role) : ITurn
 {
     /// <summary>Says that there will be a gap.</summary>
     public const string BeginsAnew = "the log has no longer all entries that the archive lacks; archiving the database anew";

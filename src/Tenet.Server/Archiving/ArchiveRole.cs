@@ -23,7 +23,7 @@ internal enum ArchiveDuty
 /// Who may write, among the members: the leader, or a follower that stands in because the archive does not move. The leader may be etcd, may lack the flag or
 /// a key, or may be lost with the majority. Two writers at once do no harm: all members have the same entries.
 /// </summary>
-internal sealed class ArchiveRole(ArchiveContext archive, EngineState state, HealingStatus healing, PeerQuestions questions, MemberStore members)
+internal sealed class ArchiveRole(ArchiveContext archive, EngineState state, IHealingPermits healing, PeerQuestions questions, MemberStore members)
 {
     public const string StandsIn = "the leader does not write to the archive; this member stands in";
 

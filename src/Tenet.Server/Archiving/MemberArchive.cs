@@ -37,7 +37,7 @@ internal sealed class MemberArchive
         LocalMember member,
         MemberEnvironment environment,
         EngineState state,
-        HealingStatus healing,
+        IHealing healing,
         MemoryPlan plan,
         ArchiveObjects objects,
         MemberData data,

@@ -49,7 +49,7 @@ internal sealed class ConsensusLoop : ISharedTurn
     private readonly AwaitingDisk _awaitingDisk;
     private readonly LogTail _tail;
     private readonly MemoryBudget _budget;
-    private readonly HealingStatus _healing;
+    private readonly IHealing _healing;
     private readonly LossDetection _lossDetection;
     private readonly bool _heals;
     private readonly List<(PendingRequest Waiter, ApplyOutcome Outcome)> _changes = [];
@@ -64,7 +64,7 @@ internal sealed class ConsensusLoop : ISharedTurn
     public ConsensusLoop(
         LocalMember member,
         EngineState state,
-        HealingStatus healing,
+        IHealing healing,
         MemoryBudget budget,
         RecentEvents recentEvents,
         LeaderChanges leaderChanges,

@@ -6,7 +6,7 @@ namespace Tenet.Server.Consensus;
 
 /// <summary>Finds the messages that prove that this ID has run with more of a log than it has now. Raft must not see them.</summary>
 /// <remarks>Belongs to the consensus loop.</remarks>
-internal sealed class LossDetection(MemberOptions options, EngineState state, HealingStatus healing, RaftNode node)
+internal sealed class LossDetection(MemberOptions options, EngineState state, IHealingReports healing, RaftNode node)
 {
     /// <returns>True if the message is such a proof. The healing has been told then.</returns>
     public bool Proves(Message message, ConfState configuration)

@@ -11,7 +11,7 @@ using Tenet.Wal;
 namespace Tenet.Server.Consensus;
 
 /// <summary>Messages from other members, and reports of the transport (docs/spec/consensus.md, 4.5, 4.6 and 4.10). Any thread.</summary>
-internal sealed class PeerInbox(LocalMember member, EngineState state, HealingStatus healing, MemberStore members, ConsensusInbox consensus, SnapshotFiles snapshots)
+internal sealed class PeerInbox(LocalMember member, EngineState state, IHealing healing, MemberStore members, ConsensusInbox consensus, SnapshotFiles snapshots)
 {
     /// <summary>The number of databases that may arrive at once. A leader sends one at a time; others come from former leaders.</summary>
     private const int ReceivingMax = 4;
@@ -94,7 +94,7 @@ internal sealed class PeerInbox(LocalMember member, EngineState state, HealingSt
         // Once Raft has recorded the snapshot, any later start may put this database in place.
         if (!IsRequested(message))
             healing.MarkCopied(message.Snapshot.Index);
-        bool isPosted = IsRequested(message) ? healing.Offers.TryPost(new OfferedDatabase(database.Path, message.From)) : consensus.TryPost(message);
+        bool isPosted = IsRequested(message) ? healing.Offer(new OfferedDatabase(database.Path, message.From)) : consensus.TryPost(message);
         if (!isPosted)
             throw new IOException(PeerErrors.InboxFull.Message);
     }

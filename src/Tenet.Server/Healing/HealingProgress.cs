@@ -46,15 +46,6 @@ internal sealed class HealingProgress
         Show(HealingState.Healthy);
     }
 
-    /// <summary>The lines for the errors in a member's status: its own healing, and that of its peers.</summary>
-    public static IEnumerable<string> Lines(HealingStatus healing)
-    {
-        if (healing.Step is { State: not (HealingState.Healthy or HealingState.ConfirmingId) } own)
-            yield return $"healing: {own.State.Name()}{(own.Next.Length > 0 ? $": {own.Next}" : "")}";
-        foreach (HealingPeer peer in healing.Peers.All)
-            yield return $"member {peer.Name} heals: {peer.State.Name()}";
-    }
-
     /// <summary>Goes to a state. Any thread.</summary>
     /// <param name="state">The state.</param>
     /// <param name="next">What it waits for, or what the operator has to do.</param>

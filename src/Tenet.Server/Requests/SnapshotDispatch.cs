@@ -13,7 +13,7 @@ namespace Tenet.Server.Requests;
 /// Sends the database to followers that are too far behind. It is verified first: a follower that received a damaged one would lose its own data for it. If it
 /// is damaged, another member has to lead, which then sends its database.
 /// </summary>
-internal sealed class SnapshotDispatch(LocalMember member, HealingStatus healing, IPeerTransport peers, MemberRequests requests, ConsensusInbox consensus)
+internal sealed class SnapshotDispatch(LocalMember member, IHealing healing, IPeerTransport peers, MemberRequests requests, ConsensusInbox consensus)
 {
     /// <summary>Takes the image and sends it with the message, or reports to Raft that it was not delivered.</summary>
     public void Send(InstallSnapshot message, BackendImage image) => _ = VerifyAndSendAsync(message, image);
@@ -66,10 +66,8 @@ internal sealed class SnapshotDispatch(LocalMember member, HealingStatus healing
     /// <summary>The member gives up its leadership but keeps running, because the lagging follower may be needed for the quorum.</summary>
     private async Task RefuseAsync(InstallSnapshot message, string damage)
     {
-        if (!healing.OwesDatabase)
+        if (healing.ReportDatabaseOwed())
             member.Log.Error("the database is damaged, so it is not sent to a follower", new LogField("to", new MemberId(message.To)), new LogField("damage", damage));
-        healing.OwesDatabase = true;
-        healing.Wake();
 
         // Raft asks again at the next heartbeat after the report.
         await Task.Delay(member.Options.ElectionTimeout, member.Clock, member.StoppingToken)

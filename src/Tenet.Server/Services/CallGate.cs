@@ -15,7 +15,7 @@ using Tenet.State.Mvcc;
 namespace Tenet.Server.Services;
 
 /// <summary>Runs the checks that every call passes before it reaches its service: checks 2 to 5 of docs/spec/api.md, 2.1, in that order.</summary>
-internal sealed class CallGate(LocalMember member, EngineState state, HealingStatus healing, MemberStore cluster, LeaderWatch leaderWatch, SteppedReads reads)
+internal sealed class CallGate(LocalMember member, EngineState state, IHealingPermits healing, MemberStore cluster, LeaderWatch leaderWatch, SteppedReads reads)
 {
     private const string ApiVersionHeader = "client-api-version";
     private const string LeaderHeader = "hasleader";

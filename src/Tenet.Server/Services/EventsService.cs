@@ -12,7 +12,7 @@ namespace Tenet.Server.Services;
 /// <summary>tenetpb.Usage/Events: elections and healing, in sentences. It needs no leader.</summary>
 internal sealed class EventsService(
     LocalMember member,
-    HealingStatus healing,
+    IHealingPermits healing,
     RecentEvents recentEvents,
     IFileSystem files,
     DamagedCopies copies,

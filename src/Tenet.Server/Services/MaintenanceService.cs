@@ -8,7 +8,6 @@ using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Membershippb;
 using Tenet.Server.Apply;
 using Tenet.Server.Errors;
-using Tenet.Server.Healing;
 using Tenet.Server.Messages;
 using Tenet.Server.Requests;
 using Tenet.Server.Tasks;
@@ -30,13 +29,13 @@ public sealed class MaintenanceService
 
     private readonly LocalMember _member;
     private readonly EngineState _state;
-    private readonly HealingStatus _healing;
+    private readonly IHealingPermits _healing;
     private readonly MemberData _data;
     private readonly MemberRequests _requests;
     private readonly DefragmentationLoop _defragmentation;
 
     internal MaintenanceService(
-        LocalMember member, EngineState state, HealingStatus healing, MemberData data, MemberRequests requests, DefragmentationLoop defragmentation)
+        LocalMember member, EngineState state, IHealingPermits healing, MemberData data, MemberRequests requests, DefragmentationLoop defragmentation)
     {
         _member = member;
         _state = state;
@@ -76,7 +75,7 @@ public sealed class MaintenanceService
             response.Errors.Add(EtcdErrors.NoLeader.Message);
         foreach (Alarm alarm in _data.Alarms.All)
             response.Errors.Add($"memberID:{alarm.MemberId} alarm:{AlarmNames.Of(alarm.Type)} ");
-        response.Errors.AddRange(HealingProgress.Lines(_healing));
+        response.Errors.AddRange(_healing.StatusLines());
         return response;
     }
 

@@ -21,7 +21,7 @@ namespace Tenet.Server.Peers;
 public sealed class PeerService : IPeerService
 {
     private readonly LocalMember _member;
-    private readonly HealingStatus _healing;
+    private readonly IHealing _healing;
     private readonly MemberData _data;
     private readonly MemberRequests _requests;
     private readonly PeerInbox _inbox;
@@ -32,7 +32,7 @@ public sealed class PeerService : IPeerService
 
     internal PeerService(
         LocalMember member,
-        HealingStatus healing,
+        IHealing healing,
         MemberData data,
         MemberRequests requests,
         PeerInbox inbox,

@@ -30,7 +30,7 @@ internal sealed class CorruptionLoop : ITurn
 
     private readonly LocalMember _member;
     private readonly EngineState _state;
-    private readonly HealingStatus _healing;
+    private readonly IHealing _healing;
     private readonly MemberData _data;
     private readonly MemberRequests _requests;
     private readonly PeerHashes _peers;
@@ -43,7 +43,7 @@ internal sealed class CorruptionLoop : ITurn
     private long _checkedRevision;
 
     public CorruptionLoop(
-        LocalMember member, EngineState state, HealingStatus healing, PeerQuestions questions, MemberData data, MemberRequests requests, WakeSignal signal)
+        LocalMember member, EngineState state, IHealing healing, PeerQuestions questions, MemberData data, MemberRequests requests, WakeSignal signal)
     {
         _member = member;
         _state = state;

@@ -18,7 +18,7 @@ internal sealed class MemberTasks
         LocalMember member,
         MemberEnvironment environment,
         EngineState state,
-        HealingStatus healing,
+        IHealing healing,
         MemoryPlan plan,
         MemberData data,
         MemberRequests requests,

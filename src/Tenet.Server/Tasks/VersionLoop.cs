@@ -25,7 +25,7 @@ internal sealed class VersionLoop : ITurn
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
     private readonly LocalMember _member;
-    private readonly HealingStatus _healing;
+    private readonly IHealingPermits _healing;
     private readonly MemberOptions _options;
     private readonly EngineState _state;
     private readonly MemberStore _members;
@@ -49,7 +49,7 @@ internal sealed class VersionLoop : ITurn
     public VersionLoop(
         LocalMember member,
         EngineState state,
-        HealingStatus healing,
+        IHealingPermits healing,
         IFileSystem files,
         PeerQuestions questions,
         MemberStore members,

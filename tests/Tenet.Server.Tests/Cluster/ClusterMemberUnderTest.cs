@@ -4,6 +4,7 @@ using Tenet.Foundation;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Files.Simulation;
 using Tenet.Foundation.Randomness;
+using Tenet.Server.Healing;
 using Tenet.Server.Loops;
 using Tenet.Server.Messages;
 

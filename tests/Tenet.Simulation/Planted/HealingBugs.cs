@@ -1,6 +1,7 @@
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server;
+using Tenet.Server.Healing;
 using Tenet.Server.Loops;
 using Tenet.Server.Messages;
 using Tenet.Simulation.Worlds;

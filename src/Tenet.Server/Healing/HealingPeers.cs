@@ -1,6 +1,6 @@
 using Tenet.Server.Peers;
 
-namespace Tenet.Server.Messages;
+namespace Tenet.Server.Healing;
 
 /// <summary>The peers that have lately said that they heal. Any thread.</summary>
 internal sealed class HealingPeers(TimeProvider clock)

@@ -1,13 +1,12 @@
 using Tenet.Foundation.Logging;
+using Tenet.Server.Messages;
+using Tenet.Server.Peers;
 using Tenet.Server.Threads;
 
-namespace Tenet.Server.Messages;
+namespace Tenet.Server.Healing;
 
-/// <summary>
-/// What the loops share with the healing (<c>Healing/README.md</c>): they report what they find, and read what they may do. Only the healing decides.
-/// Any thread.
-/// </summary>
-internal sealed class HealingStatus
+/// <summary>What the loops have reported to the healing, and what follows for them. Any thread.</summary>
+internal sealed class HealingStatus : IHealing
 {
     /// <summary>A member with a damaged database keeps this many times the catch-up bytes of its log, which it has to read again at its next start.</summary>
     private const int UnsavedFactor = 4;
@@ -40,55 +39,41 @@ internal sealed class HealingStatus
         Peers = new HealingPeers(environment.Clock);
     }
 
-    /// <summary>Wakes the thread of the healing.</summary>
     public WakeSignal Signal { get; } = new();
 
-    /// <summary>The state, and what it waits for.</summary>
     public HealingStep Step { get => _step; set => _step = value; }
 
-    /// <summary>False if the member runs on its log alone, with a stand-in that holds only the membership.</summary>
     public bool HasDatabase { get; private set; } = true;
 
-    /// <summary>The last index of a log that shows no sign that this ID has ever run; otherwise 0.</summary>
     public ulong BlankIndex { get; private set; }
 
-    /// <summary>True while the member takes no part in Raft, because its ID may have promised what it does not remember.</summary>
     public bool IsMute => _isUnconfirmed || _isRemoved || _loss is not null;
 
-    /// <summary>False if the member's state may be wrong. It votes, but answers no client and no question about keys or leases.</summary>
     public bool Serves { get => _serves; set => _serves = value; }
 
     /// <summary>True until the member has compared its data with its peers'. It answers their questions meanwhile, and may still refuse to start.</summary>
     public bool IsStarting { get => _isStarting; set => _isStarting = value; }
 
-    /// <summary>True while a database is on its way. No Raft snapshot is written then, because the database must not be older than the last one.</summary>
     public bool AwaitsDatabase { get => _awaitsDatabase; set => _awaitsDatabase = value; }
 
     /// <summary>True if a follower needs this leader's database, which is damaged. Every failed attempt to send it sets this again.</summary>
     public bool OwesDatabase { get => _owesDatabase; set => _owesDatabase = value; }
 
     /// <summary>The index of the last Raft snapshot on disk. Written by the apply loop.</summary>
-    public ulong SnapshotIndex { get => Volatile.Read(ref _snapshotIndex); set => Volatile.Write(ref _snapshotIndex, value); }
+    public ulong SnapshotIndex => Volatile.Read(ref _snapshotIndex);
 
     /// <summary>The bytes of the entries after that snapshot. Written by the apply loop.</summary>
-    public long UnsavedBytes { get => Volatile.Read(ref _unsavedBytes); set => Volatile.Write(ref _unsavedBytes, value); }
+    public long UnsavedBytes => Volatile.Read(ref _unsavedBytes);
 
-    /// <summary>
-    /// True if the log stays whole, in memory and on disk. A damaged database cannot be sent in its place, and the peer that has the only sound one
-    /// may lag.
-    /// </summary>
     public bool KeepsLog => _damage is not null && !IsLogFull;
 
-    /// <summary>True if no Raft snapshot may be written. With one, a member that has not confirmed its ID would not look empty at its next start.</summary>
     public bool HoldsSnapshots => !HasDatabase || AwaitsDatabase || KeepsLog || _isUnconfirmed;
 
-    /// <summary>True if the log has grown as far as it may without a database. The member still votes.</summary>
     public bool RefusesEntries => !HasDatabase && !AwaitsDatabase && IsLogFull;
 
     /// <summary>True if the entries that no Raft snapshot covers are more than a member with a damaged database keeps.</summary>
     public bool IsLogFull => UnsavedBytes > UnsavedFactor * _options.SnapshotCatchUpBytes;
 
-    /// <summary>What is wrong with the database; null if nothing is known.</summary>
     public string? Damage => _damage;
 
     /// <summary>What shows that the log has lost entries; null if nothing does.</summary>
@@ -119,13 +104,19 @@ internal sealed class HealingStatus
         _lineage = Lineage.Read(_environment.Files, _options.MemberDirectory);
     }
 
-    /// <summary>Something has happened that the healing may want to act on.</summary>
+    public IEnumerable<string> StatusLines()
+    {
+        if (Step is { State: not (HealingState.Healthy or HealingState.ConfirmingId) } own)
+            yield return $"healing: {own.State.Name()}{(own.Next.Length > 0 ? $": {own.Next}" : "")}";
+        foreach (HealingPeer peer in Peers.All)
+            yield return $"member {peer.Name} heals: {peer.State.Name()}";
+    }
+
     public void Wake() => Signal.Set();
 
     /// <summary>Enough peers have said that this ID never ran.</summary>
     public void ConfirmId() => _isUnconfirmed = false;
 
-    /// <summary>The database is damaged. The member goes on, and serves what it can read.</summary>
     public void ReportDamage(string damage)
     {
         if (!_options.SelfHeal || _damage is not null)
@@ -134,7 +125,6 @@ internal sealed class HealingStatus
         Wake();
     }
 
-    /// <summary>A peer knows of entries that this ID has confirmed and its log lacks. The member falls silent at once.</summary>
     public void ReportLoss(LossEvidence loss)
     {
         _serves = false;
@@ -148,14 +138,35 @@ internal sealed class HealingStatus
         Wake();
     }
 
-    /// <summary>A leader's database has taken the place of this member's, and of its damage.</summary>
     public void ReportInstalled()
     {
         _damage = _serves ? null : _damage;
         Wake();
     }
 
-    /// <summary>Records durably that the database is a copy from this index on. Must be called before the copy is put in place.</summary>
+    public bool ReportDatabaseOwed()
+    {
+        bool isNew = !_owesDatabase;
+        _owesDatabase = true;
+        Wake();
+        return isNew;
+    }
+
+    public void ReportSnapshot(ulong index) => Volatile.Write(ref _snapshotIndex, index);
+
+    public void ReportUnsaved(long bytes) => Volatile.Write(ref _unsavedBytes, bytes);
+
+    public void ReportLeaveRequest(ulong place) => Leaves.OnRequested(place);
+
+    public void ReportPublished(ulong place, string name)
+    {
+        Leaves.OnPublished(place);
+        Peers.Remove(name);
+        Wake();
+    }
+
+    public bool Offer(OfferedDatabase database) => Offers.TryPost(database);
+
     public void MarkCopied(ulong index) =>
         ChangeLineage(lineage => lineage with { CopiedAt = Math.Max(Math.Max(lineage.CopiedAt, index), lineage.ComparedAt + 1) });
 
@@ -205,23 +216,3 @@ internal sealed class HealingStatus
         _environment.Files.SyncDirectory(_options.MemberDirectory);
     }
 }
-
-/// <summary>A state of the healing.</summary>
-/// <param name="State">The state.</param>
-/// <param name="Next">What it waits for, or what the operator has to do.</param>
-internal sealed record HealingStep(HealingState State, string Next);
-
-/// <summary>Proof that an ID has run with more of a log than it has now.</summary>
-/// <param name="Text">The proof, for the operator.</param>
-/// <param name="ShortUpTo">A log that ends at or before this index lacks entries.</param>
-/// <param name="IsFoundedAgain">True if the member has founded a cluster of one with the IDs of a cluster that still runs.</param>
-internal sealed record LossEvidence(string Text, ulong ShortUpTo, bool IsFoundedAgain = false)
-{
-    /// <summary>True if the member's own list has at most two voters. The lost entries may have added more.</summary>
-    public bool MayBeOneOfTwo { get; init; }
-}
-
-/// <summary>A peer's database in a file beside this member's.</summary>
-/// <param name="Path">The file.</param>
-/// <param name="From">The peer.</param>
-internal sealed record OfferedDatabase(string Path, ulong From);
