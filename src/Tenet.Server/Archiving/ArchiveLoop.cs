@@ -12,7 +12,7 @@ namespace Tenet.Server.Archiving;
 /// </summary>
 internal sealed class ArchiveLoop(ArchiveContext archive, EngineState state, IHealingPermits healing, IFileSystem files, ArchiveRole role) : ITurn
 {
-    /// <summary>Says that there will be a gap.</summary>
+    /// <summary>Says that there will be a gap, unless a follower fills it.</summary>
     public const string BeginsAnew = "the log has no longer all entries that the archive lacks; archiving the database anew";
 
     private const long Idle = long.MaxValue;
@@ -27,6 +27,7 @@ internal sealed class ArchiveLoop(ArchiveContext archive, EngineState state, IHe
     private readonly Lock _turn = new();
     private long _nextAt = archive.Member.Clock.GetTimestamp() + archive.Member.Clock.TimestampsOf(archive.Period);
     private long _writingSince = Idle;
+    private ulong _gapAfter;
 
     public string Name => "archive";
 
@@ -158,9 +159,14 @@ internal sealed class ArchiveLoop(ArchiveContext archive, EngineState state, IHe
 
     private ArchiveTail Begin(CancellationToken cancellation)
     {
-        ArchiveTail begun = _copier.Begin(cancellation) ?? throw new IOException("the log of this member does not have its latest entry");
-        if (_claim.Tail is { } lost)
+        // Said first, because an upload that fails for its writer may still arrive.
+        if (_claim.Tail is { } lost && lost.Last.Index != _gapAfter)
+        {
+            _gapAfter = lost.Last.Index;
             _member.Log.Warn(BeginsAnew, archive.Field, new LogField("archived-revision", lost.Last.Revision));
+        }
+
+        ArchiveTail begun = _copier.Begin(cancellation) ?? throw new IOException("the log of this member does not have its latest entry");
         _status.Update(facts => facts with { Tail = begun, Oldest = null });
         _status.RequestLook();
         return begun;

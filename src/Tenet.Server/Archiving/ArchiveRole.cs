@@ -9,7 +9,7 @@ namespace Tenet.Server.Archiving;
 /// <summary>What a member does for the archive in one turn.</summary>
 internal enum ArchiveDuty
 {
-    /// <summary>It only looks how far the archive has come.</summary>
+    /// <summary>It looks how far the archive has come, and writes only what the writer has skipped.</summary>
     Observe,
 
     /// <summary>It has been the writer, and writes once more. There may be no next one.</summary>
@@ -37,6 +37,7 @@ internal sealed class ArchiveRole(ArchiveContext archive, EngineState state, IHe
 
     private readonly LocalMember _member = archive.Member;
     private readonly ListingPace _pace = new(archive.Member);
+    private readonly GapFiller _gaps = new(archive);
     private long _leaderSince = long.MinValue;
     private int _finishesLeft;
     private ulong? _standsInTerm;
@@ -104,10 +105,12 @@ internal sealed class ArchiveRole(ArchiveContext archive, EngineState state, IHe
         if (_pace.IsResting)
             return;
         bool isDue = _member.Now >= _standInAt && _member.Now >= _backlogUntil;
-        ulong end = ReadEnd(isDue ? ObjectName.PrefixOfEntries(archive.Cluster, 0, ulong.MaxValue) : ObjectName.PrefixOfEntries(archive.Cluster, _archivedIndex + 1, applied), cancellation);
-        if (end > _archivedIndex)
+        string prefix = isDue ? ObjectName.PrefixOfEntries(archive.Cluster, 0, ulong.MaxValue) : ObjectName.PrefixOfEntries(archive.Cluster, _archivedIndex + 1, applied);
+        ArchiveCatalog found = ListNew(prefix, cancellation);
+        if (!found.IsEmpty)
         {
-            Advance(end);
+            if (!healing.Serves || _gaps.Fill(_archivedIndex, found, cancellation))
+                Advance(found.End.Index);
             (_standInAt, _movedAt) = (null, _member.Clock.GetTimestamp());
         }
         else if (isDue && healing.Serves)
@@ -144,11 +147,11 @@ internal sealed class ArchiveRole(ArchiveContext archive, EngineState state, IHe
         return false;
     }
 
-    private ulong ReadEnd(string prefix, CancellationToken cancellation)
+    private ArchiveCatalog ListNew(string prefix, CancellationToken cancellation)
     {
         try
         {
-            return _pace.Run(() => archive.Objects.List(prefix, cancellation).Select(static name => name.Last.Index).DefaultIfEmpty().Max());
+            return _pace.Run(() => new ArchiveCatalog(archive.Cluster, archive.Objects.List(prefix, cancellation).Where(name => name.Last.Index > _archivedIndex)));
         }
         catch
         {

@@ -22,10 +22,16 @@ internal sealed class EntryCopier(ArchiveContext archive)
 
     /// <summary>Writes the next object. There must be entries after the tail.</summary>
     /// <returns>The new tail; null if the log lacks some of the entries.</returns>
-    public ArchiveTail? Continue(ArchiveTail tail, CancellationToken cancellation)
+    public ArchiveTail? Continue(ArchiveTail tail, CancellationToken cancellation) => Continue(tail, ulong.MaxValue, cancellation);
+
+    /// <summary>Writes objects up to the first mark at or after an applied entry.</summary>
+    /// <returns>False if the log lacks some of the entries.</returns>
+    public bool TryContinueTo(ArchiveTail tail, ulong index, CancellationToken cancellation)
     {
-        ArchiveMark[] marks = [.. archive.Marks.After(tail.Last.Index).TakeWhile((mark, number) => number == 0 || mark.Point.Index - tail.Last.Index <= EntriesMax)];
-        return Write(tail.Last.Index + 1, new ObjectHeader { Chain = tail.Chain, After = tail.Last, Previous = tail.Link }, marks, cancellation);
+        ArchiveTail? reached = tail;
+        while (reached is not null && reached.Last.Index < index)
+            reached = Continue(reached, index, cancellation);
+        return reached is not null;
     }
 
     /// <summary>
@@ -45,6 +51,13 @@ internal sealed class EntryCopier(ArchiveContext archive)
         IReadOnlyList<ArchiveMark> known = archive.Marks.After(before.Last.Index);
         ArchiveMark[] marks = [.. known.TakeWhile(mark => mark.Point.Index < end.Index), known.First(mark => mark.Point.Index >= end.Index) with { Point = end }];
         return Write(before.Last.Index + 1, new ObjectHeader { Chain = start, After = before.Last }, marks, cancellation) is not null;
+    }
+
+    private ArchiveTail? Continue(ArchiveTail tail, ulong upTo, CancellationToken cancellation)
+    {
+        ulong end = Math.Min(upTo, tail.Last.Index + EntriesMax);
+        ArchiveMark[] marks = [.. archive.Marks.After(tail.Last.Index).TakeWhile((mark, number) => number == 0 || mark.Point.Index <= end)];
+        return Write(tail.Last.Index + 1, new ObjectHeader { Chain = tail.Chain, After = tail.Last, Previous = tail.Link }, marks, cancellation);
     }
 
     private ArchiveTail? Write(ulong first, ObjectHeader header, ArchiveMark[] marks, CancellationToken cancellation)

@@ -1,0 +1,92 @@
+using Tenet.Archive;
+using Tenet.Server.Archiving;
+using Tenet.Server.Tests.Cluster;
+using Tenet.Server.Tests.SelfHealing;
+
+namespace Tenet.Server.Tests.Archiving;
+
+/// <summary>A member that got a snapshot leads before the archive has the entries up to it. The simulator found this with seed 3000408.</summary>
+public sealed class GapTests : ArchiveTestBase
+{
+    private const int Writes = 120;
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2)]
+    public void A_follower_archives_the_entries_that_the_leader_never_had(int failedUploads)
+    {
+        FailingStore store = new(Store);
+        (TestCluster cluster, ClusterMemberUnderTest leader) = LedWithShortLog(store);
+        cluster.RunUntil(() => Catalog().Holes.Any(), "the leader begins a new chain");
+        string missing = $"/log/{Catalog().Holes.Single().First:D20}-";
+        store.BeforeChange = name =>
+        {
+            if (name.Contains(missing, StringComparison.Ordinal) && failedUploads-- > 0)
+                throw new IOException("the store is busy");
+        };
+        cluster.FollowerOf(leader).Stalled = [];
+        cluster.RunFor(4 * Interval);
+        cluster.Put(leader, "k", "later");
+        cluster.RunFor(2 * Interval);
+
+        Assert.Empty(Verify().Problems);
+        foreach (int number in (int[])[1, Writes / 2, Writes])
+            Assert.Equal($"k=v{number}", Keys(new ArchiveTarget(number + 1, null)));
+        Assert.Equal("k=later", Keys(default));
+    }
+
+    [Fact]
+    public void The_leader_reports_the_gap_once_even_if_its_upload_seems_to_fail()
+    {
+        UnansweredStore store = new(Store);
+        (TestCluster cluster, ClusterMemberUnderTest leader) = LedWithShortLog(store);
+        store.LosesNextAnswer = true;
+        cluster.RunFor(3 * Interval);
+        Assert.Single(Catalog().Holes);
+        Assert.Single(leader.Log.Lines, static line => line.Contains(ArchiveLoop.BeginsAnew, StringComparison.Ordinal));
+    }
+
+    /// <summary>The earlier leader is gone. The follower has all entries, but its archive loop is stalled.</summary>
+    private static (TestCluster Cluster, ClusterMemberUnderTest Leader) LedWithShortLog(IArchiveStore store)
+    {
+        TestCluster cluster = new(configure: static options => options with { SnapshotCount = 10, SnapshotCatchUpEntries = 5 }) { Archive = store };
+        cluster.Members.ForEach(static member => member.Start());
+        (ClusterMemberUnderTest earlier, ClusterMemberUnderTest next) = (cluster.Leader, cluster.FollowerOf(cluster.Leader));
+        cluster.RunFor(2 * Interval);
+        next.Stop();
+        cluster.Members.ForEach(static member => member.Stalled = ["archive"]);
+        foreach (string value in Values(Writes))
+            cluster.Put(earlier, "k", value);
+        next.Start();
+        cluster.Settle();
+        Assert.Equal(1, cluster.Network.SnapshotsDelivered);
+        Harm.MakeLeader(cluster, next);
+        earlier.CutPower(earlier.Disk.Clone());
+        cluster.Put(next, "k", "next");
+        next.Stalled = [];
+        return (cluster, next);
+    }
+
+    /// <summary>Stores an object, and then tells the writer that the upload has failed.</summary>
+    private sealed class UnansweredStore(IArchiveStore store) : IArchiveStore
+    {
+        public bool LosesNextAnswer { get; set; }
+
+        public string Place => store.Place;
+
+        public IReadOnlyList<string> List(string prefix, CancellationToken cancellation) => store.List(prefix, cancellation);
+
+        public Stream Read(string name, CancellationToken cancellation) => store.Read(name, cancellation);
+
+        public void Delete(string name, CancellationToken cancellation) => store.Delete(name, cancellation);
+
+        public void Write(string name, Action<Stream> content, CancellationToken cancellation)
+        {
+            store.Write(name, content, cancellation);
+            if (!LosesNextAnswer)
+                return;
+            LosesNextAnswer = false;
+            throw new IOException("the upload has timed out");
+        }
+    }
+}
