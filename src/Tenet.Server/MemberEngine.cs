@@ -362,7 +362,8 @@ internal sealed class MemberEngine
     /// <summary>A thread of its own, because its loops read the whole database.</summary>
     private LoopShell HealingShell()
     {
-        List<ITurn> turns = [_healingLoop, .. Tasks.Checks, new HandOverLoop(Local, State, Healing, Environment.Peers, Data.Members, Requests.Leadership)];
+        LogFeed feed = new(Local, new Archiving.OwnLog(Local.Options, State, Environment.Files), Requests, _inboxes.Consensus);
+        List<ITurn> turns = [_healingLoop, .. Tasks.Checks, new HandOverLoop(Local, State, Healing, Environment.Peers, Data.Members, Requests.Leadership, feed)];
         if (Healing.HasDatabase)
         {
             string restoreAdvice = DamageReport.AdviceFor(Environment);

@@ -385,6 +385,9 @@ internal sealed class ConsensusLoop : ISharedTurn
                     _snapshots.End(ended.Id, ended.Delivered, now);
                     _node.ReportSnapshot(ended.Id, ended.Delivered);
                     break;
+                case PeerReport.EntriesRead read when _node.Role == RaftRole.Leader && _node.Term == read.Append.Term:
+                    _outbox.Send([read.Append], now);
+                    break;
                 case PeerReport.SelfRemoved:
                     Leave(now);
                     break;

@@ -25,6 +25,9 @@ internal sealed class DatabaseFetch(LocalMember member, HealingStatus healing, I
         return donors.Length == 0 ? null : donors[_turn % donors.Length];
     }
 
+    /// <summary>Makes another member the next donor.</summary>
+    public void PassOver() => _turn++;
+
     /// <summary>The members with a sound database that this member's log does not continue, because it begins later.</summary>
     public IEnumerable<ClusterMember> Lagging(PeerSurvey survey) => Sound(survey).Where(other => survey.Of(other)!.AppliedIndex < healing.SnapshotIndex);
 
@@ -32,7 +35,7 @@ internal sealed class DatabaseFetch(LocalMember member, HealingStatus healing, I
     /// <returns>Null if it does not come.</returns>
     public async Task<OfferedDatabase?> FetchAsync(ClusterMember donor)
     {
-        _turn++;
+        PassOver();
         (object? accepted, _) = await questions.FirstAsync(donor.PeerUrls, member.Options.RequestTimeout, RequestAsync, "a member does not send its database", member.StoppingToken);
         if (accepted is null)
             return null;

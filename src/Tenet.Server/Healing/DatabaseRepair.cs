@@ -127,8 +127,15 @@ internal sealed class DatabaseRepair(
 
         if (!_transfers.IsDue)
             return null;
-        progress.Enter(HealingState.FetchingDatabase, $"receiving the database of {donor.Name}");
         healing.AwaitsDatabase = true;
+        if (!await LogReachesAsync(survey.Of(donor)!.AppliedIndex ?? 0))
+        {
+            fetch.PassOver();
+            progress.Enter(HealingState.FetchingDatabase, $"waiting for entries from a leader: the database of {donor.Name} is ahead of this member's log");
+            return null;
+        }
+
+        progress.Enter(HealingState.FetchingDatabase, $"receiving the database of {donor.Name}");
         OfferedDatabase? offer = await fetch.FetchAsync(donor);
         if (offer is null)
             _transfers.Wait();

@@ -10,10 +10,10 @@ namespace Tenet.Server.Healing;
 
 /// <summary>
 /// Gives away the leadership of a member with a damaged database, if it does not serve or if a follower needs that database. Such a member may have to
-/// win an election, because it has the longest log.
+/// win an election, because it has the longest log. Without a sound successor, it first brings a follower up to date from its log files.
 /// </summary>
 internal sealed class HandOverLoop(
-    LocalMember member, EngineState state, HealingStatus healing, IPeerTransport peers, MemberStore members, Leadership leadership) : ITurn
+    LocalMember member, EngineState state, HealingStatus healing, IPeerTransport peers, MemberStore members, Leadership leadership, LogFeed feed) : ITurn
 {
     /// <summary>Two damaged members may pass the leadership back and forth in vain, and every change of the leader fails some writes.</summary>
     private readonly Backoff _toDamaged = new(member.Clock, 4 * member.Options.ElectionTimeout, TimeSpan.FromMinutes(5));
@@ -40,11 +40,17 @@ internal sealed class HandOverLoop(
 
     private async Task MoveAsync()
     {
-        ClusterMember[] successors = Successors(await leadership.RaftStatusAsync(member.StoppingToken));
+        RaftStatus raft = await leadership.RaftStatusAsync(member.StoppingToken);
+        ClusterMember[] successors = Successors(raft);
         bool isOwed = healing.OwesDatabase;
         if (successors.Any(IsSound))
         {
             successors = [.. successors.Where(IsSound)];
+        }
+        else if (isOwed && await feed.TryFeedAsync(raft))
+        {
+            healing.OwesDatabase = false;
+            return;
         }
         else if (successors.Length > 0 && isOwed && _toDamaged.IsDue)
         {

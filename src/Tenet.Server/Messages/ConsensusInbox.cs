@@ -128,6 +128,9 @@ internal abstract record PeerReport
     /// <summary>The transfer of a snapshot to a member has ended.</summary>
     public sealed record SnapshotEnded(MemberId Id, bool Delivered) : PeerReport;
 
+    /// <summary>Entries for a follower have been read from the log files, and are to be sent.</summary>
+    public sealed record EntriesRead(AppendEntries Append) : PeerReport;
+
     /// <summary>A peer says that this member was removed from the cluster.</summary>
     public sealed record SelfRemoved : PeerReport;
 }

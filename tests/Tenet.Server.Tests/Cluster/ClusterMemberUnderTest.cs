@@ -28,6 +28,8 @@ internal sealed class ClusterMemberUnderTest(TestCluster cluster, string name, M
     /// <summary>The URL at which its peers reach it.</summary>
     public string ListensAt { get; set; } = options.AdvertisePeerUrls[0];
 
+    public long WalSegmentBytes { get; set; } = new Wal.WalOptions().SegmentBytes;
+
     public RecordingLog Log { get; private set; } = new();
 
     public Member? Member { get; private set; }
@@ -72,6 +74,7 @@ internal sealed class ClusterMemberUnderTest(TestCluster cluster, string name, M
             Random = new SeededRandom(cluster.Seed + _lives * 31 + (ulong)name[^1]),
             CompleteOnPool = false,
             KeepsTimes = true,
+            WalSegmentBytes = WalSegmentBytes,
             BackendLockTimeout = TimeSpan.Zero,
             Peers = cluster.Network.NewPort(ListensAt),
         });

@@ -301,9 +301,17 @@ public sealed class DatabaseHealingTests
     {
         TestCluster cluster = Filled(configure: static options => options with { SnapshotCount = 10, SnapshotCatchUpEntries = 5 });
         (ClusterMemberUnderTest first, ClusterMemberUnderTest second, ClusterMemberUnderTest behind) = (cluster.Leader, cluster.FollowerOf(cluster.Leader), cluster.FollowerOf(cluster.Leader, 1));
-        second.Stop();
         second.Options = second.Options with { SnapshotCount = reaches ? 10_000UL : 10 };
-        second.Start();
+        foreach (ClusterMemberUnderTest member in new[] { first, second })
+        {
+            // The log files before the last snapshot are purged at the next start.
+            member.Stop();
+            (member.Options, member.WalSegmentBytes) = (member.Options with { MaxWalFiles = 1 }, 2048);
+            member.Start();
+            cluster.Settle();
+        }
+
+        MakeLeader(cluster, first);
         cluster.Settle();
         behind.Stop();
         cluster.Put(first, "acknowledged", "yes");
