@@ -81,7 +81,7 @@ internal sealed class MemberRun : IAsyncDisposable
     public IReadOnlyList<string> PeerUrls => _peers.Urls;
 
     /// <summary>Recovers the member's data, waits until it can serve, and accepts connections of clients.</summary>
-    public static async Task<MemberRun> StartAsync(TenetOptions options, ILog log, CancellationToken cancellation)
+    public static async Task<MemberRun> StartAsync(TenetOptions options, ILog log, TimeSpan healingFor, CancellationToken cancellation)
     {
         options = options.Complete();
         IFileSystem files = options.Files ?? OsFileSystem.Instance;
@@ -119,6 +119,7 @@ internal sealed class MemberRun : IAsyncDisposable
                 Services = options.Member.DiscoverySrv.Length > 0 ? new DnsSrvResolver(SrvRecords.OfSystem()) : null,
                 Random = new SeededRandom(unchecked((ulong)Random.Shared.NextInt64())),
                 StartCancellation = cancellation,
+                HealingFor = healingFor,
                 KeepsTimes = true,
             });
             StartLines.ServingPeers(peers.Urls, log);

@@ -109,14 +109,16 @@ internal sealed class MemberSupervisor(TenetOptions options, ILog log) : IAsyncD
 
     private async Task<MemberRun> StartUntilServingAsync(TenetOptions first, CancellationToken cancellation)
     {
+        Stopwatch healing = new();
         for (TenetOptions next = first; ; next = _restart)
         {
             try
             {
-                return await MemberRun.StartAsync(next, log, cancellation);
+                return await MemberRun.StartAsync(next, log, healing.Elapsed, cancellation);
             }
             catch (MemberStartException waits) when (waits.HealsOnNextStart)
             {
+                healing.Start();
                 await PauseAsync(waits.Message, cancellation);
             }
         }

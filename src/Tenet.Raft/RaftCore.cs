@@ -75,6 +75,11 @@ internal sealed class RaftCore
     /// <summary>Drawn anew with every change of role or term, so that members do not campaign at the same time again and again.</summary>
     public int RandomizedElectionTimeout { get; set; }
 
+    public Floor? Floor { get; private set; }
+
+    /// <summary>The floor, while this member's log is below it.</summary>
+    public Floor? UnreachedFloor => Floor is { } floor && !floor.IsReachedBy(Log.Last) ? floor : null;
+
     public HardState HardState => new(Term, Vote, Log.Committed);
 
     public SoftState SoftState => new(Lead, Role.Kind);
@@ -135,6 +140,11 @@ internal sealed class RaftCore
         {
             Warn($"{Id:x} is unpromotable and can not campaign");
         }
+        else if (UnreachedFloor is { } floor)
+        {
+            Warn($"{LogEnd()} cannot campaign, since it may lack committed entries up to [logterm: {floor.Last.Term}, index: {floor.Last.Index}]");
+            Lead = 0;
+        }
         else if (Log.HasUnappliedConfChange())
         {
             Warn($"{Id:x} cannot campaign at term {Term} since there are still pending configuration changes to apply");
@@ -168,6 +178,18 @@ internal sealed class RaftCore
             Info($"{Id:x} [logterm: {last.Term}, index: {last.Index}] sent {request.Type} request to {voter:x} at term {Term}");
             Send(request);
         }
+    }
+
+    public void TakeFloor(Floor? floor)
+    {
+        Floor = floor;
+        if (floor is not { Term: > 0 })
+            return;
+        BecomeFollower(Math.Max(Term, floor.Term), 0);
+
+        // It does not campaign in this term, so the vote for itself elects nobody.
+        if (Vote == 0)
+            Vote = Id;
     }
 
     public Follower BecomeFollower(ulong term, ulong lead)
@@ -306,7 +328,8 @@ internal sealed class RaftCore
     private void OnVoteRequest(VoteRequest request)
     {
         bool canVote = Vote == request.From || (Vote == 0 && Lead == 0) || (request.PreVote && request.Term > Term);
-        if (!canVote || !Log.IsUpToDate(request.Last))
+        bool isBelowFloor = UnreachedFloor is { } floor && !floor.IsReachedBy(request.Last) && request.From != floor.Trusted;
+        if (!canVote || isBelowFloor || !Log.IsUpToDate(request.Last))
         {
             Reject(request);
             return;

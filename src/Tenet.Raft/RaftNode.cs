@@ -166,6 +166,14 @@ public sealed class RaftNode
 
     internal RaftCore Core => _core;
 
+    /// <summary>True while the member is known to lack entries that it may have confirmed.</summary>
+    internal bool HasForgotten => _core.UnreachedFloor is { Term: > 0 };
+
+    /// <summary>Replaces the floor; null ends it.</summary>
+    internal void TakeFloor(Floor? floor) => _core.TakeFloor(floor);
+
+    internal EntryId IdOf(ulong index) => new(_core.Log.TermOrZero(index), index);
+
     private static RaftStatus StatusOf(RaftCore core)
     {
         List<PeerStatus> peers = [];

@@ -49,7 +49,7 @@ internal sealed class MemberEngine
         Usage = new UsageLedger(Memory.BudgetBeside(0), options.WarningUnaryRequestDuration, environment.Log, scheduler: environment.Scheduler);
         Copies = new DamagedCopies(options, environment);
         Healing = new HealingStatus(options, environment);
-        Healing.Begin(recovered.IsBlank ? recovered.LastIndex : 0, recovered.NeedsConfirmation, recovered.Damage);
+        Healing.Begin(recovered);
         _stopping = stopping;
         _log = recovered.Log;
         _inboxes.Consensus.MessageBytesMax = Memory.InboxBytes;

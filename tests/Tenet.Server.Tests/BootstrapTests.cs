@@ -10,12 +10,14 @@ namespace Tenet.Server.Tests;
 /// <summary>Members that found a cluster together, and members that join one (docs/spec/consensus.md, 6.3 and 7.5).</summary>
 public sealed class BootstrapTests
 {
+    private const string WaitsForDisk = ", but its data directory has no log; if its disk is not mounted within 60 seconds, this member gets its data from the others";
     private const string Own = "http://127.0.0.1:12380";
     private const string Second = "http://127.0.0.1:22380";
     private const string Third = "http://127.0.0.1:32380";
 
     private readonly FakePeers _peers = new();
     private readonly VirtualClock _clock = new();
+    private TimeSpan _healingFor;
     private SimFileSystem _disk = new();
     private Func<string, IPAddress[]> _resolve = static _ => throw new SocketException((int)SocketError.HostNotFound);
 
@@ -35,7 +37,8 @@ public sealed class BootstrapTests
     {
         ulong id = MemberIdentity.MemberId([Own], "etcd-cluster");
         _peers.MembersAt[Third] = new PeerMembership(7, [new ClusterMember(id, [Own], false, "n1", ["http://127.0.0.1:12379"])]);
-        Assert.Equal($"member {id:x} has already been bootstrapped", Refusal(() => Founding()));
+        Assert.Equal($"member {id:x} has already been bootstrapped", Refusal(() => Founding(static options => options with { SelfHeal = false })));
+        Assert.Equal($"member {id:x} has already been bootstrapped{WaitsForDisk}", Refusal(() => Founding()));
         Assert.False(_disk.DirectoryExists("/data/member/wal"));
     }
 
@@ -104,8 +107,8 @@ public sealed class BootstrapTests
         _disk = new SimFileSystem();
         Cluster(old);
         _peers.MembersAt.Remove(Third);
-        Assert.Equal("member a has already been bootstrapped", Refusal(() => Joining()));
-        _clock.Advance(TimeSpan.FromSeconds(70));
+        Assert.Equal($"member a has already been bootstrapped{WaitsForDisk}", Refusal(() => Joining()));
+        _healingFor = TimeSpan.FromSeconds(70);
         Assert.Contains($"Run 'etcdctl member remove a' and 'etcdctl member add n1 --peer-urls={Own}'", Refusal(() => Joining()), StringComparison.Ordinal);
         Cluster(Existing());
         using (TestMember member = Joining())
@@ -208,7 +211,7 @@ public sealed class BootstrapTests
         _disk,
         options => Configured(options with { InitialCluster = [new("n1", [Own]), new("n2", [Second]), new("n3", [Third])] }, configure),
         clock: _clock,
-        replace: environment => environment with { Peers = _peers, ResolveHost = ResolveAsync });
+        replace: environment => environment with { Peers = _peers, ResolveHost = ResolveAsync, HealingFor = _healingFor });
 
     private TestMember Joining(Func<MemberOptions, MemberOptions>? configure = null) =>
         Founding(options => Configured(options with { InitialClusterState = InitialClusterState.Existing }, configure));

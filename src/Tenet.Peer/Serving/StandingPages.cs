@@ -60,6 +60,8 @@ internal static class StandingPages
         ClusterId = root.GetProperty("clusterID").GetUInt64(),
         Members = [.. root.GetProperty("members").EnumerateArray().Select(ReadMember)],
         Awaited = root.TryGetProperty("awaited", out JsonElement awaited) ? ReadMember(awaited) : null,
+        Position = root.TryGetProperty("position", out JsonElement position) ? ReadPosition(position) : null,
+        HasForgotten = root.TryGetProperty("forgotten", out JsonElement forgotten) && forgotten.GetBoolean(),
         Process = root.GetProperty("process").GetUInt64(),
         Heals = root.GetProperty("heals").GetBoolean(),
         IsDamaged = root.GetProperty("damaged").GetBoolean(),
@@ -72,6 +74,24 @@ internal static class StandingPages
     };
 
     public static ClusterMember ReadMember(JsonElement member) => MemberJson.ReadContext(Encoding.UTF8.GetBytes(member.GetRawText()), "an answer").Member;
+
+    private static LogPosition ReadPosition(JsonElement position)
+    {
+        ulong Number(string name) => position.GetProperty(name).GetUInt64();
+        return new LogPosition(Number("term"), new(Number("lastTerm"), Number("lastIndex")), new(Number("commitTerm"), Number("commitIndex")), Number("changeIndex"));
+    }
+
+    private static void WritePosition(Utf8JsonWriter json, LogPosition position)
+    {
+        json.WriteStartObject("position");
+        json.WriteNumber("term", position.Term);
+        json.WriteNumber("lastTerm", position.Last.Term);
+        json.WriteNumber("lastIndex", position.Last.Index);
+        json.WriteNumber("commitTerm", position.Committed.Term);
+        json.WriteNumber("commitIndex", position.Committed.Index);
+        json.WriteNumber("changeIndex", position.ChangeIndex);
+        json.WriteEndObject();
+    }
 
     private static byte[] Write(PeerStanding standing) => ReplacementPage.Write(json =>
     {
@@ -87,6 +107,9 @@ internal static class StandingPages
             json.WriteRawValue(MemberJson.Write(awaited));
         }
 
+        if (standing.Position is { } position)
+            WritePosition(json, position);
+        json.WriteBoolean("forgotten", standing.HasForgotten);
         json.WriteNumber("process", standing.Process);
         json.WriteBoolean("heals", standing.Heals);
         json.WriteBoolean("damaged", standing.IsDamaged);

@@ -99,7 +99,11 @@ internal sealed class Follower(RaftCore core) : Role(core)
     /// <summary>Adopts the heartbeat's commit index and responds.</summary>
     public void Handle(Heartbeat heartbeat)
     {
-        Core.Log.CommitTo(heartbeat.Commit);
+        // The heartbeat's commit index rests on what this member has confirmed, which it may have forgotten.
+        if (Core.UnreachedFloor is { Term: > 0 })
+            Retract(heartbeat.From);
+        else
+            Core.Log.CommitTo(heartbeat.Commit);
         Core.Send(new HeartbeatResponse(heartbeat.From, Core.Id, Core.Term, heartbeat.Context));
     }
 
@@ -155,6 +159,13 @@ internal sealed class Follower(RaftCore core) : Role(core)
     {
         Core.ElectionElapsed = 0;
         Core.Lead = leader;
+    }
+
+    /// <summary>Tells the leader how far the logs are known to agree. No append is rejected at index 0, and leaders that do not know this ignore it.</summary>
+    private void Retract(ulong leader)
+    {
+        ulong agreed = Core.Log.Last.Term == Core.Term ? Core.Log.LastIndex : Core.Log.Committed;
+        Core.SendAfterAppend(new AppendResponse(leader, Core.Id, Core.Term, 0) { Reject = true, RejectHint = agreed });
     }
 
     private void Answer(ulong leader, ulong index) => Core.SendAfterAppend(new AppendResponse(leader, Core.Id, Core.Term, index));

@@ -271,6 +271,14 @@ internal sealed class Leader : Role
     private void OnRejected(AppendResponse response, Progress progress)
     {
         ulong from = response.From;
+        // A follower that has forgotten takes back its acknowledgements (see Follower.Retract).
+        if (response.Index == 0 && response.RejectHint < progress.Match)
+        {
+            progress.Retract(response.RejectHint);
+            _replicator.TrySend(from, progress, sendIfEmpty: true);
+            return;
+        }
+
         Core.Debug(
             $"{Core.Id:x} received MsgAppResp(rejected, hint: (index {response.RejectHint}, term {response.LogTerm})) from {from:x} "
             + $"for index {response.Index}");

@@ -68,6 +68,14 @@ internal sealed class Progress
         _sentCommit = Math.Min(_sentCommit, Next - 1);
     }
 
+    /// <summary>The member has only this much of what it has confirmed. A lower match index commits nothing, so it is always safe.</summary>
+    public void Retract(ulong match)
+    {
+        Match = match;
+        PendingSnapshot = 0;
+        BecomeProbe();
+    }
+
     /// <summary>The logs agree up to Match: send as fast as the window allows.</summary>
     public void BecomeReplicate()
     {

@@ -51,6 +51,7 @@ internal sealed class ConsensusLoop : ISharedTurn
     private readonly MemoryBudget _budget;
     private readonly IHealing _healing;
     private readonly LossDetection _lossDetection;
+    private readonly FloorKeeper _floor;
     private readonly bool _heals;
     private readonly List<(PendingRequest Waiter, ApplyOutcome Outcome)> _changes = [];
 
@@ -109,8 +110,11 @@ internal sealed class ConsensusLoop : ISharedTurn
         _budget = budget;
         _electionTimeout = options.ElectionTimeout;
         _tail = new LogTail(options.SnapshotCatchUpEntries, options.SnapshotCatchUpBytes);
-        if (storage.Count > 0 && storage.Entries(storage.FirstIndex, storage.LastIndex + 1, ulong.MaxValue, out Entry[] recovered) == LogRead.Found)
+        Entry[] recovered = [];
+        if (storage.Count > 0 && storage.Entries(storage.FirstIndex, storage.LastIndex + 1, ulong.MaxValue, out recovered) == LogRead.Found)
             _tail.Appended(recovered);
+        _floor = new FloorKeeper(state, healing, node, storage);
+        _floor.Publish(recovered, null);
         state.Term = node.Term;
         state.CommittedIndex = node.Commit;
         state.LastTickAt = member.Clock.GetTimestamp();
@@ -189,9 +193,10 @@ internal sealed class ConsensusLoop : ISharedTurn
         // Ticks that were missed are not repeated: they would only start elections.
         _nextTickAt = Math.Max(_nextTickAt + _tickInterval, now);
         _log.OnTick();
+        _floor.OnTick();
         _disk.OnTick(now);
         _outbox.IsMute = _disk.IsMute;
-        if (_healing.IsMute)
+        if (!_floor.TakesPart())
             _firstElection.OnMuteTick();
         else
             TickRaft(now);
@@ -296,7 +301,7 @@ internal sealed class ConsensusLoop : ISharedTurn
     /// </summary>
     private void CampaignIfAlone()
     {
-        if (_node.Role == RaftRole.Follower && _node.Lead == 0 && IsOnlyVoter && !_healing.IsMute)
+        if (_node.Role == RaftRole.Follower && _node.Lead == 0 && IsOnlyVoter && _floor.TakesPart())
             _node.Campaign();
     }
 
@@ -408,7 +413,7 @@ internal sealed class ConsensusLoop : ISharedTurn
         List<Message> messages = _inbox.TakeMessages();
         foreach (Message message in messages)
         {
-            if (_healing.IsMute || _lossDetection.Proves(message, _confState))
+            if (!_floor.Admits(message) || _lossDetection.Proves(message, _confState))
                 continue;
             switch (message)
             {
@@ -456,6 +461,7 @@ internal sealed class ConsensusLoop : ISharedTurn
 
     private void Dispatch(Ready ready, long now)
     {
+        _floor.Publish(ready.Append?.Entries ?? [], ready.Append?.Snapshot);
         if (ready.SoftState is { } softState)
             OnSoftState(softState, now);
         for (int i = 0; i < ready.ReadStates.Count; i++)

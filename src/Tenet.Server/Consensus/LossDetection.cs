@@ -25,14 +25,14 @@ internal sealed class LossDetection(MemberOptions options, EngineState state, IH
         // Before its first election, the founder of a cluster of one has only the entry that adds itself. Nobody can know of it yet.
         bool foundsAlone = node is { Term: 1, LastIndex: 1 };
         if ((foundsAlone || (leadsAlone && message is Heartbeat or AppendEntries)) && message.From != node.Id && message.Term != 0)
-            return new LossEvidence($"member {new MemberId(message.From)} is in a cluster with the same ID, of which this member knows nothing", node.LastIndex, IsFoundedAgain: true);
+            return new LossEvidence($"member {new MemberId(message.From)} is in a cluster with the same ID, of which this member knows nothing", IsFoundedAgain: true);
 
         // A heartbeat's commit index is never beyond what its receiver has confirmed.
-        if (message is not Heartbeat heartbeat || heartbeat.Term < node.Term || heartbeat.Commit <= node.LastIndex)
+        if (message is not Heartbeat heartbeat || heartbeat.Term < node.Term || heartbeat.Commit <= node.LastIndex || node.HasForgotten)
             return null;
-        return new LossEvidence($"this member has confirmed entry {heartbeat.Commit} to the leader, but its log ends at entry {node.LastIndex}", heartbeat.Commit - 1)
+        return new LossEvidence($"this member has confirmed entry {heartbeat.Commit} to the leader, but its log ends at entry {node.LastIndex}")
         {
-            MayBeOneOfTwo = configuration.Voters.Count <= 2 && configuration.Voters.Contains(node.Id),
+            Leader = (heartbeat.From, heartbeat.Term),
         };
     }
 }

@@ -1,13 +1,12 @@
 using System.Text.Json;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Text;
-using Tenet.State.Members;
 
 namespace Tenet.Server;
 
 /// <summary>
 /// What a healing member has found, and how far it has come (docs/spec/healing.md). The file is in the data directory until the healing ends; then it
-/// is kept with the damaged data. It condemns nothing: every start examines the data again.
+/// is kept with the damaged data. It is for people and tools: no member decides anything by it.
 /// </summary>
 internal sealed record DamageReport
 {
@@ -32,9 +31,6 @@ internal sealed record DamageReport
     /// <summary>Its cluster; 0 if unknown.</summary>
     public ulong ClusterId { get; init; }
 
-    /// <summary>The members of the cluster, if a peer has listed them. Not stored in the file.</summary>
-    public IReadOnlyList<ClusterMember> Members { get; init; } = [];
-
     /// <summary>The peer URLs of the other members.</summary>
     public IReadOnlyList<string> PeerUrls { get; init; } = [];
 
@@ -43,15 +39,6 @@ internal sealed record DamageReport
 
     /// <summary>True if only the database is affected, so that the member keeps its ID.</summary>
     public bool KeepsLog { get; init; }
-
-    /// <summary>A peer has shown that a log which ends at or before this index lacks entries; null if there is no such evidence.</summary>
-    public ulong? ShortUpTo { get; init; }
-
-    /// <summary>The time when a start last found the report. A long gap means that the machine may have been rebooted.</summary>
-    public DateTimeOffset SeenAt { get; init; }
-
-    /// <summary>The name of the directory in which the data is set aside; empty before that.</summary>
-    public string SetAsideAs { get; init; } = "";
 
     /// <summary>What to do if no other member has the data.</summary>
     public static string AdviceFor(MemberEnvironment environment) => environment.Archive is { } archive
@@ -71,7 +58,6 @@ internal sealed record DamageReport
         }
         catch (Exception malformed) when (malformed is JsonException or InvalidOperationException or FormatException or KeyNotFoundException)
         {
-            // Only a report that can be read may lead to a replacement.
             return new DamageReport { Damage = $"{path} cannot be read: {malformed.Message}", KeepsLog = true };
         }
     }
@@ -90,9 +76,6 @@ internal sealed record DamageReport
         PeerUrls = [.. root.GetProperty("peer-urls").EnumerateArray().Select(static url => url.GetString() ?? "")],
         IsEmpty = root.GetProperty("empty").GetBoolean(),
         KeepsLog = Optional(root, "keeps-log")?.GetBoolean() ?? false,
-        ShortUpTo = HexId.TryParse(Optional(root, "short-up-to")?.GetString(), out ulong index) ? index : null,
-        SeenAt = Optional(root, "seen-at")?.GetDateTimeOffset() ?? default,
-        SetAsideAs = root.GetProperty("set-aside-as").GetString() ?? "",
     };
 
     private static JsonElement? Optional(JsonElement root, string name) => root.TryGetProperty(name, out JsonElement value) ? value : null;
@@ -115,10 +98,9 @@ internal sealed record DamageReport
             json.WriteEndArray();
             json.WriteBoolean("empty", IsEmpty);
             json.WriteBoolean("keeps-log", KeepsLog);
-            if (ShortUpTo is { } index)
-                json.WriteString("short-up-to", HexId.Text(index));
-            json.WriteString("seen-at", SeenAt);
-            json.WriteString("set-aside-as", SetAsideAs);
+
+            // Older versions of doctor need this field.
+            json.WriteString("set-aside-as", "");
             json.WriteEndObject();
         }
 

@@ -24,6 +24,9 @@ internal enum HealingState
     /// <summary>It has lost its log, or a part of it, and asks the others for a new ID.</summary>
     WaitingForReplacement,
 
+    /// <summary>Its log lacks entries that it has confirmed. It keeps its ID, and gets them from a leader.</summary>
+    CatchingUp,
+
     /// <summary>No automatic step is safe. The log says what to run.</summary>
     NeedsOperator,
 }
@@ -40,6 +43,7 @@ internal static class HealingStates
         HealingState.WaitingForLeave => "waiting-for-leave",
         HealingState.WaitingForDisk => "waiting-for-disk",
         HealingState.WaitingForReplacement => "waiting-for-replacement",
+        HealingState.CatchingUp => "catching-up",
         _ => "needs-operator",
     };
 

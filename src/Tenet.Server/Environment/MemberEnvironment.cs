@@ -16,6 +16,8 @@ namespace Tenet.Server;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public record MemberEnvironment
 {
+    private static readonly long FirstCreatedAt = TimeProvider.System.GetTimestamp();
+
     /// <summary>The disk.</summary>
     public required IFileSystem Files { get; init; }
 
@@ -72,6 +74,12 @@ public record MemberEnvironment
 
     /// <summary>The time that a disk gets to be mounted before the empty directory in its place counts as a lost disk. Only simulations lower it.</summary>
     internal TimeSpan MountTimeout { get; init; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>
+    /// The time since the first of the starts that the healing has asked to repeat. A program that repeats them itself cannot say, so the age of its
+    /// first member stands in.
+    /// </summary>
+    internal TimeSpan HealingFor { get; init; } = TimeProvider.System.GetElapsedTime(FirstCreatedAt);
 
     /// <summary>The sizes that decide how answers are read and sent. Only simulations lower them.</summary>
     internal ReadLimits ReadLimits { get; init; } = ReadLimits.Default;

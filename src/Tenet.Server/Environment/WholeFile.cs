@@ -18,6 +18,15 @@ internal static class WholeFile
         return bytes[..file.Read(bytes, 0)];
     }
 
+    /// <summary>Deletes a file durably, if it is there.</summary>
+    public static void Delete(IFileSystem files, string path)
+    {
+        if (!files.FileExists(path))
+            return;
+        files.DeleteFile(path);
+        files.SyncDirectory(Path.GetDirectoryName(path)!);
+    }
+
     /// <summary>Writes a file durably. A crash leaves the old content or the new one.</summary>
     public static void Write(IFileSystem files, string path, byte[] content)
     {

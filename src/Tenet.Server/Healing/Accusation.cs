@@ -1,6 +1,7 @@
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server.Apply;
 using Tenet.Server.Messages;
+using Tenet.Server.Requests;
 using Tenet.Server.Tasks;
 using Tenet.State.Alarms;
 using Tenet.State.Mvcc;
@@ -12,7 +13,8 @@ namespace Tenet.Server.Healing;
 /// wrong database and its copy.
 /// </summary>
 internal sealed class Accusation(
-    LocalMember member, Action<string> reportDamage, MemberData data, Witnesses witnesses, Conclusion conclusion, HealingProgress progress) : IHealingTask
+    LocalMember member, Action<string> reportDamage, MemberData data, Witnesses witnesses, DamagedCopies copies, MemberRequests requests, HealingProgress progress)
+    : IHealingTask
 {
     private readonly Alarm _alarm = new(member.MemberId, AlarmType.Corrupt);
 
@@ -35,9 +37,16 @@ internal sealed class Accusation(
             progress.Enter(HealingState.NeedsOperator, HashVerdict.NoMajorityAdvice);
         else if (!present.IsShared)
             progress.Enter(HealingState.Comparing, "a CORRUPT alarm names this member, and no other member has a hash of the same revisions yet");
-        else if (conclusion.IsRecent)
-            await conclusion.DisarmAsync();
+        else if (copies.RecentCount > 0)
+            await DisarmAsync();
         else
             progress.Enter(HealingState.NeedsOperator, "a CORRUPT alarm names this member, but its history equals that of the others; to end the alarm, run 'tenetctl alarm disarm'");
+    }
+
+    /// <summary>The alarm was about the database that this member has set aside.</summary>
+    private async Task DisarmAsync()
+    {
+        AlarmRequest request = new() { Action = AlarmRequest.Types.AlarmAction.Deactivate, MemberID = member.MemberId, Alarm = AlarmType.Corrupt };
+        await requests.ReplicateAsync("Alarm", new InternalRaftRequest { Alarm = request }, null);
     }
 }

@@ -8,8 +8,8 @@ using Tenet.State.Backends;
 namespace Tenet.Server.Healing;
 
 /// <summary>
-/// Everything that the healing does to a data directory (docs/spec/healing.md). Damaged data is renamed, never deleted or overwritten. The report
-/// names the new place before anything is moved, so the next start can finish the move.
+/// Everything that the healing does to a data directory (docs/spec/healing.md). Damaged data is renamed, never deleted or overwritten. A crash
+/// between any two steps loses nothing.
 /// </summary>
 internal sealed class DamagedCopies(MemberOptions options, MemberEnvironment environment)
 {
@@ -27,22 +27,24 @@ internal sealed class DamagedCopies(MemberOptions options, MemberEnvironment env
         ? []
         : [.. _files.List(options.DataDirectory).Where(static name => name.StartsWith(DamageReport.SetAsidePrefix, StringComparison.Ordinal)).Order(StringComparer.Ordinal)];
 
-    public string ReportPath => InData(DamageReport.FileName);
+    /// <summary>The number of times that data was set aside in the last hour.</summary>
+    public int RecentCount => Names.Count(name => environment.Clock.GetUtcNow() - TimeOf(name) < LimitPeriod);
 
     /// <summary>True if a confirmed database waits to be put in place.</summary>
     public bool HasConfirmedDatabase => _files.FileExists(ConfirmedPath);
 
+    private string ReportPath => InData(DamageReport.FileName);
+
+    /// <summary>Takes the place of the directory <c>member</c> when that is set aside.</summary>
+    private string NextDirectory => InData("member.next");
+
     private string ConfirmedPath => Path.Combine(options.MemberDirectory, "db.confirmed");
 
     /// <summary>What to tell the operator if the member has healed too often; null if it may heal.</summary>
-    public string? LimitAdvice()
-    {
-        DateTimeOffset now = environment.Clock.GetUtcNow();
-        return Names.Count(name => now - TimeOf(name) < LimitPeriod) < CopiesMax
-            ? null
-            : $"the data of this member was damaged {CopiesMax} times within an hour, so it does not heal again: check its disk. "
-                + $"To have it heal all the same, delete the directories {InData(DamageReport.SetAsidePrefix)}*";
-    }
+    public string? LimitAdvice() => RecentCount < CopiesMax
+        ? null
+        : $"the data of this member was damaged {CopiesMax} times within an hour, so it does not heal again: check its disk. "
+            + $"To have it heal all the same, delete the directories {InData(DamageReport.SetAsidePrefix)}*";
 
     /// <summary>What to tell the operator if there is no space for a database beside the damaged data; null if there is, or if nobody knows.</summary>
     /// <param name="databaseBytes">The size of the database that will arrive.</param>
@@ -63,9 +65,8 @@ internal sealed class DamagedCopies(MemberOptions options, MemberEnvironment env
     }
 
     /// <summary>Sets the member's database aside, and puts the confirmed one in its place.</summary>
-    /// <param name="report">The report of the damage, if there is one.</param>
     /// <param name="snapshotIndex">The index of the last Raft snapshot. An older database is deleted instead.</param>
-    public void UseConfirmedDatabase(DamageReport? report, ulong snapshotIndex)
+    public void UseConfirmedDatabase(ulong snapshotIndex)
     {
         if (IsDatabaseInUse())
             return;
@@ -75,61 +76,65 @@ internal sealed class DamagedCopies(MemberOptions options, MemberEnvironment env
             return;
         }
 
-        report ??= new DamageReport { Damage = "the database was replaced", KeepsLog = true, FoundAt = environment.Clock.GetUtcNow() };
+        // An attempt that a crash has interrupted has not moved the report yet.
         bool exists = _files.FileExists(options.BackendPath);
-        if (exists || !IsSetAside(report))
-            report = Name(report);
-        string directory = Path.Combine(InData(report.SetAsideAs), "snap");
+        bool isBegun = Names is [.., var newest] && _files.List(InData(newest)) is [] or ["snap"] && !(exists && _files.FileExists(InData($"{newest}/snap/db")));
+        string name = isBegun ? Names[^1] : NextName();
+        string directory = Path.Combine(InData(name), "snap");
         DurableDirectory.Create(_files, directory);
         if (exists)
-        {
-            _files.Rename(options.BackendPath, Path.Combine(directory, "db"));
-            _files.SyncDirectory(directory);
-            _files.SyncDirectory(options.SnapshotDirectory);
-        }
-
-        _files.Rename(ConfirmedPath, options.BackendPath);
-        _files.SyncDirectory(options.SnapshotDirectory);
-        _files.SyncDirectory(options.MemberDirectory);
-        environment.Log.Warn("this member has a new database, and keeps its ID", new LogField("damage", report.Damage));
-        Tell(report);
+            Move(options.BackendPath, Path.Combine(directory, "db"));
+        Move(ConfirmedPath, options.BackendPath);
+        environment.Log.Warn("this member has a new database, and keeps its ID");
+        Finish(name);
     }
 
-    /// <summary>Sets all data of the member aside. The log comes first: as long as the directory <c>member</c> has its name, the next start does this again.</summary>
-    public DamageReport SetAsideMember(DamageReport report)
+    /// <summary>Sets all data of the member aside, and leaves only the note in its place.</summary>
+    public void SetAsideMember(LossNote note)
     {
         bool hasLog = _files.DirectoryExists(options.EffectiveWalDirectory);
         if (!hasLog && !_files.FileExists(options.BackendPath))
-            return report;
-        report = Name(report);
+        {
+            note.Write(_files, options.MemberDirectory);
+            return;
+        }
+
+        string name = NextName();
+        DurableDirectory.Create(_files, NextDirectory);
+        note.Write(_files, NextDirectory);
         if (hasLog && options.WalDirectory?.TrimEnd('/') is { } log)
         {
-            _files.Rename(log, log + report.SetAsideAs["member".Length..]);
-            _files.SyncDirectory(Path.GetDirectoryName(log) is { Length: > 0 } parent ? parent : ".");
+            note.Write(_files, options.MemberDirectory);
+            Move(log, log + name["member".Length..]);
         }
 
-        _files.Rename(options.MemberDirectory, InData(report.SetAsideAs));
-        _files.SyncDirectory(options.DataDirectory);
-        Tell(report);
-        return report;
+        Move(options.MemberDirectory, InData(name));
+        FinishSettingAside();
+        Finish(name);
     }
 
-    /// <summary>Moves the report to the damaged data, or deletes it if none was set aside.</summary>
-    public void End(DamageReport report)
+    /// <summary>Completes or undoes the exchange of the directory <c>member</c>.</summary>
+    public void FinishSettingAside()
     {
-        if (IsSetAside(report) && _files.FileExists(ReportPath))
-        {
-            _files.Rename(ReportPath, Path.Combine(InData(report.SetAsideAs), DamageReport.FileName));
-            _files.SyncDirectory(InData(report.SetAsideAs));
-        }
-
-        DeleteReport();
+        if (!_files.DirectoryExists(NextDirectory))
+            return;
+        if (_files.DirectoryExists(options.MemberDirectory))
+            _files.DeleteDirectory(NextDirectory);
+        else
+            Move(NextDirectory, options.MemberDirectory);
     }
 
-    public void DeleteReport()
+    public void DeleteReport() => WholeFile.Delete(_files, ReportPath);
+
+    public void DeleteNote() => WholeFile.Delete(_files, Path.Combine(options.MemberDirectory, LossNote.FileName));
+
+    /// <summary>The size of the member's database; 0 if it has none.</summary>
+    public long DatabaseBytes()
     {
-        _files.DeleteFile(ReportPath);
-        _files.SyncDirectory(options.DataDirectory);
+        if (!_files.FileExists(options.BackendPath))
+            return 0;
+        using IFile database = _files.Open(options.BackendPath, FileOpenMode.Existing, FileAccess.Read);
+        return database.Length;
     }
 
     /// <summary>True if another process has the database open. What looks like damage is then what that process is writing.</summary>
@@ -160,30 +165,35 @@ internal sealed class DamagedCopies(MemberOptions options, MemberEnvironment env
         }
     }
 
-    /// <summary>Chooses a name that sorts after all others, and writes it into the report.</summary>
-    private DamageReport Name(DamageReport report)
+    /// <summary>Chooses a name that sorts after all others.</summary>
+    private string NextName()
     {
         DateTimeOffset time = environment.Clock.GetUtcNow();
         if (Names is [.., var newest] && TimeOf(newest).AddSeconds(1) > time)
             time = TimeOf(newest).AddSeconds(1);
-        report = report with { SetAsideAs = DamageReport.SetAsidePrefix + time.ToString(TimeFormat, CultureInfo.InvariantCulture) };
-        report.Write(_files, options.DataDirectory);
-        return report;
+        return DamageReport.SetAsidePrefix + time.ToString(TimeFormat, CultureInfo.InvariantCulture);
     }
 
-    /// <summary>Says where the data is now, and deletes the oldest copies beyond the limit.</summary>
-    private void Tell(DamageReport report)
+    private void Move(string from, string to)
     {
-        environment.Log.Warn("the damaged data was set aside; delete it when nobody needs it", new LogField("path", InData(report.SetAsideAs)));
-        foreach (string old in Names.Where(name => name != report.SetAsideAs).SkipLast(CopiesMax - 1))
+        _files.Rename(from, to);
+        foreach (string? directory in new[] { to, from }.Select(Path.GetDirectoryName).Distinct())
+            _files.SyncDirectory(directory is { Length: > 0 } ? directory : ".");
+    }
+
+    /// <summary>Puts the report beside the damaged data, says where that is, and deletes the oldest copies beyond the limit.</summary>
+    private void Finish(string name)
+    {
+        if (_files.FileExists(ReportPath))
+            Move(ReportPath, Path.Combine(InData(name), DamageReport.FileName));
+        environment.Log.Warn("the damaged data was set aside; delete it when nobody needs it", new LogField("path", InData(name)));
+        foreach (string old in Names.Where(other => other != name).SkipLast(CopiesMax - 1))
         {
             _files.DeleteDirectory(InData(old));
             if (options.WalDirectory is not null)
                 _files.DeleteDirectory(options.WalDirectory.TrimEnd('/') + old["member".Length..]);
         }
     }
-
-    private bool IsSetAside(DamageReport report) => report.SetAsideAs.Length > 0 && _files.DirectoryExists(InData(report.SetAsideAs));
 
     private string InData(string name) => Path.Combine(options.DataDirectory, name);
 

@@ -24,6 +24,11 @@ internal sealed class DatabaseDonor(LocalMember member, EngineState state, Heali
             Kind = PeerKind.Tenet,
             MemberId = member.MemberId,
             ClusterId = member.ClusterId,
+
+            // Read in this order: the position of one that remembers is whole, and the members include what is applied.
+            HasForgotten = healing.IsMute || healing.Note is not null,
+            Position = state.Position,
+            AppliedIndex = state.AppliedIndex,
             Members = state.AppliedIndex >= _committedAtStart ? data.Members.Current.Members : [],
             Awaited = data.Members.Awaited,
             Heals = member.Options.SelfHeal,
@@ -31,7 +36,6 @@ internal sealed class DatabaseDonor(LocalMember member, EngineState state, Heali
             IsStarting = healing.IsStarting,
             IsSending = data.Backend.SendsUnderWay > 0,
             DatabaseBytes = data.Backend.Size,
-            AppliedIndex = state.AppliedIndex,
             History = healing.Lineage.History,
             IsIndependent = healing.Lineage.IsIndependent,
         };

@@ -36,12 +36,12 @@ internal sealed class HealingLoop : ITurn
     {
         _member = member;
         _healing = healing;
-        _progress = new HealingProgress(member, healing, recentEvents, environment.Files, environment.Peers, copies, data.Members);
-        Conclusion conclusion = new(member, healing, environment.Files, copies, data, requests);
+        _progress = new HealingProgress(member, healing, recentEvents, environment.Files, copies, witnesses);
         _tasks = !member.Options.SelfHeal ? [] :
         [
-            new Retirement(member, state, healing, environment.Files, environment.Questions, data, _progress),
-            new IdConfirmation(member, healing, environment.Peers, environment.Questions, data.Members, _progress),
+            new Retirement(member, state, healing, data, witnesses),
+            new LogRepair(member, state, healing, data, witnesses, _progress),
+            new IdConfirmation(member, state, healing, witnesses, data.Members, _progress),
             new DatabaseRepair(
                 member,
                 state,
@@ -54,8 +54,7 @@ internal sealed class HealingLoop : ITurn
                 requests,
                 new DatabaseFetch(member, healing, environment.Files, environment.Questions, witnesses, inbox),
                 _progress),
-            conclusion,
-            new Accusation(member, healing.ReportDamage, data, witnesses, conclusion, _progress),
+            new Accusation(member, healing.ReportDamage, data, witnesses, copies, requests, _progress),
             new Independence(member, state, healing, environment.Random, witnesses),
         ];
         Choose();

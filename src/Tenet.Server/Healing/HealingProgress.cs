@@ -2,8 +2,6 @@ using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
 using Tenet.Server.Messages;
-using Tenet.Server.Peers;
-using Tenet.State.Members;
 
 namespace Tenet.Server.Healing;
 
@@ -14,28 +12,19 @@ internal sealed class HealingProgress
     private readonly HealingStatus _healing;
     private readonly RecentEvents _recentEvents;
     private readonly IFileSystem _files;
-    private readonly IPeerTransport _peers;
     private readonly DamagedCopies _damagedCopies;
-    private readonly MemberStore _members;
+    private readonly Witnesses _witnesses;
     private readonly MetricFamily<Gauge> _metric;
     private DateTimeOffset? _foundAt;
 
-    public HealingProgress(
-        LocalMember member,
-        HealingStatus healing,
-        RecentEvents recentEvents,
-        IFileSystem files,
-        IPeerTransport peers,
-        DamagedCopies damagedCopies,
-        MemberStore members)
+    public HealingProgress(LocalMember member, HealingStatus healing, RecentEvents recentEvents, IFileSystem files, DamagedCopies damagedCopies, Witnesses witnesses)
     {
         _member = member;
         _healing = healing;
         _recentEvents = recentEvents;
         _files = files;
-        _peers = peers;
         _damagedCopies = damagedCopies;
-        _members = members;
+        _witnesses = witnesses;
         MetricRegistry registry = member.Metrics.Registry;
         _metric = registry.Gauges("tenet_healing_state", "1 for what this member does about its own data; 0 for the other states.", "state");
         registry.Gauge("tenet_healing_peers", "Other members that have said in the last 30 seconds that they heal.", () => healing.Peers.All.Count);
@@ -44,7 +33,10 @@ internal sealed class HealingProgress
         int copies = damagedCopies.Names.Count;
         registry.Gauge("tenet_damaged_copies", "Directories with damaged data that this member has set aside.", () => copies);
         Show(HealingState.Healthy);
+        TryStore(healing.Step);
     }
+
+    private string? Trouble => _healing.Loss?.Text ?? _healing.Damage ?? (_healing.Note is null ? null : HealingStatus.LacksEntries);
 
     /// <summary>Goes to a state. Any thread.</summary>
     /// <param name="state">The state.</param>
@@ -58,6 +50,11 @@ internal sealed class HealingProgress
         _healing.Step = step;
         Show(state);
         Log(step, before);
+        TryStore(step);
+    }
+
+    private void TryStore(HealingStep step)
+    {
         try
         {
             _healing.ChangeFiles(() => Store(step));
@@ -67,22 +64,6 @@ internal sealed class HealingProgress
             // The report is only for the operator: a start finds the damage without it.
             _member.Log.Debug("failed to write the report of the damage", new LogField("error", failure.Message));
         }
-    }
-
-    /// <summary>A report with this member's IDs and peers.</summary>
-    public DamageReport Report(string damage)
-    {
-        DateTimeOffset now = _member.Clock.GetUtcNow();
-        IEnumerable<string> urls = _members.Current.Members.Where(other => other.Id != _member.MemberId).SelectMany(static other => other.PeerUrls);
-        return new DamageReport
-        {
-            Damage = damage,
-            FoundAt = _foundAt ?? now,
-            SeenAt = now,
-            MemberId = _member.MemberId,
-            ClusterId = _member.ClusterId,
-            PeerUrls = [.. urls.Union(_peers.RemoteUrls)],
-        };
     }
 
     private void Show(HealingState state)
@@ -96,7 +77,7 @@ internal sealed class HealingProgress
         // Every first start confirms its ID. That is worth a line only if it has to wait.
         if (step is { State: HealingState.ConfirmingId, Next: "" } || (step.State, before) == (HealingState.Healthy, HealingState.ConfirmingId))
             return;
-        _recentEvents.Add(new RecentEvent.Healing(step, _healing.Damage));
+        _recentEvents.Add(new RecentEvent.Healing(step, Trouble));
         LogLevel level = step.State switch
         {
             HealingState.Healthy => LogLevel.Info,
@@ -104,20 +85,29 @@ internal sealed class HealingProgress
             _ => LogLevel.Warn,
         };
         _member.Log.Write(
-            level, null, "healing", [_member.IdField, new("state", step.State.Name()), new("next", step.Next), new("damage", _healing.Damage ?? "")]);
+            level, null, "healing", [_member.IdField, new("state", step.State.Name()), new("next", step.Next), new("damage", Trouble ?? "")]);
     }
 
     private void Store(HealingStep step)
     {
-        if (_healing.Damage is { } damage)
-        {
-            _foundAt ??= _member.Clock.GetUtcNow();
-            (Report(damage) with { KeepsLog = true, State = step.State, Next = step.Next }).Write(_files, _member.Options.DataDirectory);
-        }
-        else if (_foundAt is not null)
+        if (Trouble is not { } damage)
         {
             _foundAt = null;
             _damagedCopies.DeleteReport();
+            return;
         }
+
+        _foundAt ??= _member.Clock.GetUtcNow();
+        new DamageReport
+        {
+            Damage = damage,
+            State = step.State,
+            Next = step.Next,
+            FoundAt = _foundAt.Value,
+            MemberId = _member.MemberId,
+            ClusterId = _member.ClusterId,
+            PeerUrls = _witnesses.NewNote().PeerUrls,
+            KeepsLog = true,
+        }.Write(_files, _member.Options.DataDirectory);
     }
 }

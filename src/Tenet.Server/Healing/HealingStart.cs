@@ -1,35 +1,39 @@
+using System.Runtime.ExceptionServices;
 using Tenet.Foundation;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Server.Peers;
 using Tenet.Server.Startup;
-using Tenet.State.Backends;
-using Tenet.State.Members;
 using Tenet.Wal;
 
 namespace Tenet.Server.Healing;
 
 /// <summary>
-/// Decides how a member starts (README.md): with its data, on its log alone, or under a new ID. It examines the data at every start, so damage that has
-/// passed leaves no trace.
+/// One start of a member. It gathers the facts, and does what <see cref="StartDecision"/> says. A step that fails adds a fact, and the decision is made
+/// again. Nothing is taken from an earlier start, so damage that has passed leaves no trace.
 /// </summary>
 internal sealed class HealingStart(MemberOptions options, MemberEnvironment environment, MemberRecovery recovery)
 {
     private readonly DamagedCopies _copies = new(options, environment);
+    private readonly IFileSystem _files = environment.Files;
+    private StartFacts _facts = new(options, LogState.None, new LossNote(0, 0, []));
+    private RecoveredMember? _recovered;
+    private Exception _damage = new MemberStartException(HealingStatus.LacksEntries);
 
-    private bool HasLog => WriteAheadLog.Exists(environment.Files, options.EffectiveWalDirectory);
+    private bool HasLog => WriteAheadLog.Exists(_files, options.EffectiveWalDirectory);
 
     /// <summary>Recovers the member and has it assembled, which reads the whole database.</summary>
     /// <exception cref="MemberStartException">The member cannot start, or not now.</exception>
     /// <exception cref="CorruptionException">A file is damaged, and the member cannot heal.</exception>
     public async Task<T> OpenAsync<T>(Func<RecoveredMember, T> assemble)
     {
-        DataDirectory.Prepare(options, environment);
         try
         {
+            _copies.FinishSettingAside();
+            DataDirectory.Prepare(options, environment);
             if (OperatingSystem.IsWindows())
-                FileReplacement.Recover(environment.Files, options.BackendPath);
-            return options.SelfHeal && !options.ForceNewCluster ? await ExamineAsync(assemble) : assemble(await recovery.RunAsync());
+                FileReplacement.Recover(_files, options.BackendPath);
+            return await DecideAsync(assemble);
         }
         catch (CorruptionException) when (options.SelfHeal && options.ForceNewCluster)
         {
@@ -40,185 +44,211 @@ internal sealed class HealingStart(MemberOptions options, MemberEnvironment envi
         {
             throw new MemberStartException(failure.Message, failure);
         }
+        finally
+        {
+            TakeRecovered()?.Close();
+        }
     }
 
-    private async Task<T> ExamineAsync<T>(Func<RecoveredMember, T> assemble)
+    private async Task<T> DecideAsync<T>(Func<RecoveredMember, T> assemble)
     {
-        DamageReport? report = DamageReport.Read(environment.Files, options.DataDirectory);
-        if (report is { KeepsLog: false } && !HasLog)
-            return assemble(await ReplaceAsync(report));
-        try
-        {
-            if (_copies.HasConfirmedDatabase && HasLog)
-                _copies.UseConfirmedDatabase(report, recovery.LastSnapshot().Index);
-            RecoveredMember recovered = await recovery.RunAsync();
-            if (!IsShort(recovered, report))
-                return assemble(recovered);
-            recovered.Close();
-        }
-        catch (MemberStartException removed) when (removed.Message == MemberRemovedException.Line)
-        {
-            return assemble(await ReplaceAsync(await RequireSuccessorAsync(removed)));
-        }
-        catch (Exception failure) when (failure is CorruptionException or MemberStartException { Damage: not null })
-        {
-            return assemble(await RecoverDamagedAsync(failure, report));
-        }
-
-        return assemble(await ReplaceAsync(report!));
-    }
-
-    /// <summary>True if a peer's evidence against this ID still holds: nobody has put a longer log in its place.</summary>
-    private static bool IsShort(RecoveredMember recovered, DamageReport? report) => report?.MemberId == recovered.MemberId && recovered.LastIndex <= report.ShortUpTo;
-
-    private async Task<RecoveredMember> RecoverDamagedAsync(Exception failure, DamageReport? earlier)
-    {
-        DamageReport report = Describe(failure);
-        if (report.PeerUrls.Count == 0)
-            throw GiveUp(failure, $"no other member has a copy; {DamageReport.AdviceFor(environment)}");
-        if (_copies.IsDatabaseInUse())
-            throw Rethrown(failure);
-        if (report.KeepsLog && HasLog)
+        bool heals = options.SelfHeal && !options.ForceNewCluster;
+        for (bool isExamined = false; ; isExamined = true)
         {
             try
             {
-                if (await RecoverFromLogAsync(report, earlier) is { } recovered)
-                    return recovered;
+                if (!isExamined)
+                    Examine(heals);
+                if (await TakeAsync(StartDecision.Of(_facts)) is { } recovered)
+                    return assemble(recovered);
             }
-            catch (CorruptionException alsoLog)
+            catch (Exception failure) when (heals && IsNews(failure))
             {
-                report = report with { Damage = $"{report.Damage}; {alsoLog.Message}" };
+                TakeRecovered()?.Close();
+                if (_copies.IsDatabaseInUse())
+                    throw;
+                Learn(failure);
             }
         }
-
-        // The list in this member's database may be outdated.
-        if (!ReplacementRequest.HasMajorityWithout(report.Members, report.MemberId) && !ReplacementRequest.HasMajorityWithout(await SurveyAsync(report), report.MemberId))
-            throw GiveUp(failure, ReplacementRequest.NoMajorityAdvice);
-
-        // A replacement cannot be undone, so it needs the same finding at two starts.
-        if (earlier is { KeepsLog: false } && earlier.MemberId == report.MemberId)
-            return await ReplaceAsync(earlier);
-        (report with { KeepsLog = false }).Write(environment.Files, options.DataDirectory);
-        environment.Log.Error(
-            report.IsEmpty
-                ? "this member has run before, but its data directory is empty; it waits for its disk, and then asks the other members to replace it"
-                : "the data of this member cannot be used; at its next start it asks the other members to replace it",
-            new LogField("local-member-id", new MemberId(report.MemberId)),
-            new LogField("damage", report.Damage),
-            new LogField("report", _copies.ReportPath));
-        throw new MemberStartException(failure.Message, failure) { HealsOnNextStart = true };
     }
 
-    /// <returns>Null if the log alone is not enough to run on.</returns>
-    private async Task<RecoveredMember?> RecoverFromLogAsync(DamageReport report, DamageReport? earlier)
+    /// <summary>With <c>--self-heal=false</c> or <c>--force-new-cluster</c>, a person has decided that the log counts as it is.</summary>
+    private void Examine(bool heals)
     {
-        if (await ReplaceBesideOlderVersionsAsync(report) is { } replaced)
-            return replaced;
-        RecoveredMember? recovered = recovery.RunWithoutDatabase(report.Damage);
-        if (recovered is null || !IsShort(recovered, earlier))
-            return recovered;
-        recovered.Close();
-        return await ReplaceAsync(earlier!);
-    }
-
-    /// <returns>Null if a peer can send its database, or if the replacement is refused. The member then keeps its vote.</returns>
-    private async Task<RecoveredMember?> ReplaceBesideOlderVersionsAsync(DamageReport report)
-    {
-        if (!ReplacementRequest.IsTheOnlyWay(await SurveyAsync(report)))
-            return null;
-        try
+        recovery.RemoveLeftovers();
+        if (HasLog)
         {
-            return await ReplaceAsync(report with { KeepsLog = false });
+            _facts = _facts with { Log = LogState.Sound };
+            if (heals && _copies.HasConfirmedDatabase)
+                _copies.UseConfirmedDatabase(recovery.LastSnapshot().Index);
+            _recovered = recovery.Restart();
         }
-        catch (MemberStartException refused) when (refused.Message != MemberRemovedException.Line)
+        else if (options.ForceNewCluster)
         {
-            environment.Log.Warn("the other members did not replace this one", new LogField("error", refused.Message));
-            return null;
+            environment.Log.Warn("--force-new-cluster is ignored: there is no write-ahead log", new LogField("wal-dir", options.EffectiveWalDirectory));
         }
+
+        LossNote? note = heals ? LossNote.Read(_files, options.MemberDirectory) : null;
+        if (note is null || (_recovered is { } log && (log.IsRestored || (note.MemberId != 0 && note.MemberId != log.MemberId))))
+            _copies.DeleteNote();
+        else if (_recovered is null or { IsBlank: true } or { IsAlone: true })
+            Note(LogState.Lost, note);
+        else if (note.PeerUrls.Count > 0)
+            Note(LogState.Short, note);
     }
 
-    /// <summary>The database says that this ID was removed. That is final unless the healing did it.</summary>
-    private async Task<DamageReport> RequireSuccessorAsync(MemberStartException removed)
+    /// <returns>Null if the facts have changed.</returns>
+    private async Task<RecoveredMember?> TakeAsync(StartStep step)
     {
-        DamageReport report = Describe(removed) with { Damage = Succession.WasReplaced, KeepsLog = false };
-        return Succession.HasReplaced(await SurveyAsync(report), report.MemberId) ? report : throw Rethrown(removed);
-    }
-
-    private async Task<RecoveredMember> ReplaceAsync(DamageReport report)
-    {
-        ClusterStart start = await new ReplacementRequest(options, environment).RunAsync(report);
-        report = _copies.SetAsideMember(report);
-        DataDirectory.Prepare(options, environment);
-        RecoveredMember member = recovery.Begin(start);
-        try
+        switch (step)
         {
-            (Lineage.Unknown with { History = start.History }).Write(environment.Files, options.MemberDirectory);
-            _copies.End(report);
-            return member;
-        }
-        catch
-        {
-            member.Close();
-            throw;
+            case StartStep.Found:
+                return recovery.Begin(await new ClusterFounding(options, environment).FoundAsync());
+            case StartStep.Join:
+                return recovery.Begin(await new ClusterJoin(options, environment).JoinAsync());
+            case StartStep.Ask ask:
+                SurveyQuestion question = new(_facts.Own.PeerUrls.Union(PeerSurvey.ConfiguredUrls(options)), _facts.Own.ClusterId, ask.State, AskingTime);
+                _facts = await _facts.WithPeersAsync(() => PeerSurvey.TakeAsync(options, environment.Questions, question, environment.StartCancellation));
+                return null;
+            case StartStep.Replace or StartStep.Begin:
+                StartStep outcome = Obstacle() ?? await AskForIdAsync(step);
+                _facts = _facts with { Refusal = outcome as StartStep.Halt };
+                return outcome is StartStep.Begin begin ? Begin(begin) : null;
+            case StartStep.Halt halt when _facts is not { Log: LogState.Short, Refusal: null }:
+                throw Halt(halt);
+            case StartStep.GiveUp:
+                environment.Log.Error(
+                    $"the data of this member cannot be used, and no other member has a copy; {DamageReport.AdviceFor(environment)}",
+                    new LogField("damage", _damage.Message),
+                    new LogField("data-dir", options.DataDirectory));
+                ExceptionDispatchInfo.Throw(_damage);
+                return null;
+            default:
+                // A member with a short log waits and takes its floor while it runs, because others may need its answers.
+                return TakeRecovered() ?? RunWithoutDatabase();
         }
     }
 
-    private Task<PeerSurvey> SurveyAsync(DamageReport report) => PeerSurvey.TakeAsync(
-        options,
-        environment.Questions,
-        new SurveyQuestion(report.PeerUrls, report.ClusterId, HealingState.Healthy, options.BootstrapTimeout),
-        environment.StartCancellation);
+    /// <summary>A member that can run does not wait long for a silent peer.</summary>
+    private TimeSpan AskingTime => _facts.Log == LogState.Sound ? options.BootstrapTimeout : 2 * options.ElectionTimeout;
 
-    /// <summary>Makes the report of a failure, with the IDs and URLs that can still be read.</summary>
-    private DamageReport Describe(Exception failure)
+    private RecoveredMember? TakeRecovered() => Interlocked.Exchange(ref _recovered, null);
+
+    private RecoveredMember? RunWithoutDatabase()
     {
-        DateTimeOffset now = environment.Clock.GetUtcNow();
+        RecoveredMember? recovered = recovery.RunWithoutDatabase(_damage.Message);
+        if (recovered is null)
+            Note(LogState.Damaged, _facts.Own);
+        return recovered;
+    }
+
+    /// <summary>True for a failure that tells more about the data. Each one leads to a worse state, so the start ends.</summary>
+    private bool IsNews(Exception failure) => failure != _damage && _facts.Log is LogState.None or LogState.Sound or LogState.Short && failure switch
+    {
+        CorruptionException or MemberStartException { Damage: not null } => true,
+        _ => failure.Message == MemberRemovedException.Line && _facts.Peers is null,
+    };
+
+    private void Learn(Exception failure)
+    {
         if (failure is MemberStartException { Damage: { IsEmpty: true } empty })
-            return empty with { FoundAt = now, SeenAt = now };
-        LoggedNames log = LoggedNames.Read(environment.Files, options);
-        IReadOnlyList<ClusterMember> members = StoredMembers();
-        IEnumerable<string> urls = members.Count > 0
-            ? members.Where(member => member.Id != log.MemberId).SelectMany(static member => member.PeerUrls)
-            : log.PeerUrls.Union(PeerSurvey.ConfiguredUrls(options));
-        return new DamageReport
         {
-            Damage = failure.Message,
-            KeepsLog = failure is not CorruptionException damage || !damage.File.StartsWith(options.EffectiveWalDirectory.TrimEnd('/'), StringComparison.Ordinal),
-            FoundAt = now,
-            SeenAt = now,
-            MemberId = log.MemberId,
-            ClusterId = log.ClusterId,
-            Members = members,
-            PeerUrls = [.. urls.Except(PeerSurvey.OwnUrls(options))],
-        };
-    }
-
-    /// <summary>The members in the database, with one that a replacement is about to add; none if it cannot be read.</summary>
-    private IReadOnlyList<ClusterMember> StoredMembers()
-    {
-        try
-        {
-            DiskReading.All(environment.Files, options.BackendPath);
-            using Backend backend = Backend.Open(environment.Files, options.BackendPath, new BackendOptions { ReadOnly = true, LockTimeout = TimeSpan.Zero });
-            MemberStore store = new(backend);
-            return store.Awaited is { } awaited ? [.. store.Current.Members, awaited] : store.Current.Members;
+            _damage = new MemberStartException(empty.Damage);
+            Note(LogState.Lost, new LossNote(empty.MemberId, empty.ClusterId, empty.PeerUrls));
+            return;
         }
-        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException or TimeoutException)
+
+        LossNote own = LoggedNames.Read(_files, options);
+        bool isOfLog = failure is CorruptionException damage && damage.File.StartsWith(options.EffectiveWalDirectory.TrimEnd('/'), StringComparison.Ordinal);
+        if (failure.Message == MemberRemovedException.Line)
+            Note(LogState.Removed, own);
+        else if (isOfLog || _facts.IsDatabaseDamaged || !HasLog)
+            Note(LogState.Damaged, own);
+        else if (LossNote.Read(_files, options.MemberDirectory) is { } note && note.MemberId == own.MemberId)
+            Note(LogState.Short, note);
+        else
+            Note(LogState.Sound, own);
+        _facts = _facts with { IsDatabaseDamaged = !isOfLog };
+        _damage = failure;
+    }
+
+    /// <summary>Nothing is set aside for a finding of a single start.</summary>
+    private void Note(LogState log, LossNote own) => _facts = _facts with
+    {
+        Log = log,
+        Own = own,
+        Peers = null,
+        History = log == LogState.Lost ? History.Unknown : History.Read(_files, options.MemberDirectory),
+        Grace = (log switch { LogState.Lost => environment.MountTimeout, LogState.Damaged => TimeSpan.FromTicks(1), _ => TimeSpan.Zero }) - environment.HealingFor,
+    };
+
+    /// <summary>What keeps the member from getting new data. It is checked before anything is removed.</summary>
+    private StartStep.Halt? Obstacle()
+    {
+        if (_copies.LimitAdvice() is { } limit)
+            return new StartStep.Halt(HealingState.NeedsOperator, limit, IsFinal: true);
+        long bytes = _facts.Peers!.Standings.Max(static peer => peer.DatabaseBytes);
+        return _copies.SpaceAdvice(bytes > 0 ? bytes : _copies.DatabaseBytes(), logSegments: 2) is { } space ? new StartStep.Halt(HealingState.NeedsOperator, space) : null;
+    }
+
+    private async Task<StartStep> AskForIdAsync(StartStep step)
+    {
+        if (step is not StartStep.Replace replace)
+            return step;
+
+        // Between removal and adding no peer lists this member, and only the note tells an empty directory from a new one.
+        if (!HasLog)
+            _facts.Own.Write(_files, options.MemberDirectory);
+        return await ReplacementRequest.AskAsync(environment, _facts, replace);
+    }
+
+    private RecoveredMember Begin(StartStep.Begin begin)
+    {
+        environment.Log.Warn(
+            begin.Floor is null
+                ? "the other members have replaced this one; it starts empty and gets its data from them"
+                : "this member keeps its ID; it starts empty and gets its data from the others",
+            new LogField("replaced-member-id", new MemberId(_facts.Own.MemberId)),
+            new LogField("local-member-id", begin.Start.MemberId),
+            new LogField("damage", _damage.Message));
+        TakeRecovered()?.Close();
+        _facts = _facts with { Log = LogState.Lost };
+        Report(HealingState.CatchingUp, "");
+
+        // The note comes before the log, so that no log of this ID exists without it.
+        _copies.SetAsideMember(_facts.Own);
+        DataDirectory.Prepare(options, environment);
+        (Lineage.Unknown with { History = begin.Start.History }).Write(_files, options.MemberDirectory);
+        _recovered = recovery.Begin(begin.Start) with { Floor = begin.Floor };
+        if (begin.Floor is null)
+            _copies.DeleteNote();
+        return TakeRecovered()!;
+    }
+
+    private MemberStartException Halt(StartStep.Halt halt)
+    {
+        if (halt != StartStep.Halt.Removed)
         {
-            return [];
+            Report(halt.State, halt.Next);
+            return new MemberStartException($"{_damage.Message}; {halt.Next}", _damage) { HealsOnNextStart = !halt.IsFinal };
         }
+
+        // The next start of an empty directory is like any other.
+        if (!HasLog)
+            _copies.DeleteNote();
+        _copies.DeleteReport();
+        return new MemberStartException(halt.Next);
     }
 
-    private Exception GiveUp(Exception failure, string advice)
+    private void Report(HealingState state, string next) => new DamageReport
     {
-        environment.Log.Error($"the data of this member cannot be used, and {advice}", new LogField("damage", failure.Message), new LogField("data-dir", options.DataDirectory));
-        return Rethrown(failure);
-    }
-
-    /// <summary>Throws with the original stack trace. The result is only for the compiler.</summary>
-    private static Exception Rethrown(Exception failure)
-    {
-        System.Runtime.ExceptionServices.ExceptionDispatchInfo.Throw(failure);
-        return failure;
-    }
+        Damage = _damage.Message,
+        State = state,
+        Next = next,
+        FoundAt = environment.Clock.GetUtcNow() - environment.HealingFor,
+        MemberId = _facts.Own.MemberId,
+        ClusterId = _facts.Own.ClusterId,
+        PeerUrls = _facts.Own.PeerUrls,
+        IsEmpty = !HasLog,
+    }.Write(_files, options.DataDirectory);
 }

@@ -1,6 +1,9 @@
+using Tenet.Foundation;
 using Tenet.Foundation.Logging;
+using Tenet.Raft;
 using Tenet.Server.Messages;
 using Tenet.Server.Peers;
+using Tenet.Server.Startup;
 using Tenet.Server.Threads;
 
 namespace Tenet.Server.Healing;
@@ -8,10 +11,15 @@ namespace Tenet.Server.Healing;
 /// <summary>What the loops have reported to the healing, and what follows for them. Any thread.</summary>
 internal sealed class HealingStatus : IHealing
 {
+    public const string LacksEntries = "this member has run with more of a log than it has now";
+
     /// <summary>A member with a damaged database keeps this many times the catch-up bytes of its log, which it has to read again at its next start.</summary>
     private const int UnsavedFactor = 4;
 
     private const int OffersMax = 8;
+
+    /// <summary>Election timeouts in which the member that has the committed entries can win. After them it may be gone, or restored.</summary>
+    private const int ExpectingElections = 10;
 
     private readonly MemberOptions _options;
     private readonly MemberEnvironment _environment;
@@ -19,6 +27,11 @@ internal sealed class HealingStatus : IHealing
     private volatile Lineage _lineage = Lineage.Unknown;
     private volatile string? _damage;
     private volatile LossEvidence? _loss;
+    private volatile LossNote? _note;
+    private volatile Floor? _floor;
+    private volatile Floor? _expected;
+    private long _expectedAt;
+    private volatile Floor? _reached;
     private volatile HealingStep _step = new(HealingState.Healthy, "");
     private volatile bool _isUnconfirmed;
     private volatile bool _serves = true;
@@ -49,7 +62,7 @@ internal sealed class HealingStatus : IHealing
 
     public bool IsMute => _isUnconfirmed || _isRemoved || _loss is not null;
 
-    public bool Serves { get => _serves; set => _serves = value; }
+    public bool Serves { get => _serves && _loss is null; set => _serves = value; }
 
     /// <summary>True until the member has compared its data with its peers'. It answers their questions meanwhile, and may still refuse to start.</summary>
     public bool IsStarting { get => _isStarting; set => _isStarting = value; }
@@ -79,6 +92,24 @@ internal sealed class HealingStatus : IHealing
     /// <summary>What shows that the log has lost entries; null if nothing does.</summary>
     public LossEvidence? Loss => _loss;
 
+    /// <summary>Null unless the member has forgotten something, and has not caught up yet.</summary>
+    public LossNote? Note => _note;
+
+    public bool HasCaughtUp => _reached is { } reached && ReferenceEquals(reached, _floor);
+
+    /// <summary>True if the member has started on a restored directory that no leader has written to.</summary>
+    public bool IsRestored { get; private set; }
+
+    public Floor? Floor
+    {
+        get
+        {
+            if (_expected is not null && _environment.Clock.GetElapsedTime(_expectedAt) > ExpectingElections * _options.ElectionTimeout)
+                _expected = null;
+            return _floor ?? _expected;
+        }
+    }
+
     /// <summary>True once the cluster has removed this ID.</summary>
     public bool IsRemoved => _isRemoved;
 
@@ -92,15 +123,16 @@ internal sealed class HealingStatus : IHealing
     public HealingPeers Peers { get; }
 
     /// <summary>Sets what the start has found. Called before any loop exists.</summary>
-    /// <param name="blankIndex">See <see cref="BlankIndex"/>.</param>
-    /// <param name="needsConfirmation">True if the ID may have run on another disk.</param>
-    /// <param name="damage">Why the member runs without its database; null if it has one.</param>
-    public void Begin(ulong blankIndex, bool needsConfirmation, string? damage)
+    public void Begin(RecoveredMember recovered)
     {
-        BlankIndex = blankIndex;
-        _isUnconfirmed = needsConfirmation && _options.SelfHeal;
-        _damage = damage;
-        _serves = HasDatabase = damage is null;
+        BlankIndex = recovered.IsBlank || recovered.IsRestored ? recovered.LastIndex : 0;
+        IsRestored = recovered.IsRestored;
+        _isUnconfirmed = recovered.NeedsConfirmation && _options.SelfHeal;
+        _damage = recovered.Damage;
+        _serves = HasDatabase = _damage is null;
+        _note = LossNote.Read(_environment.Files, _options.MemberDirectory);
+        _floor = recovered.Floor;
+        _loss = _note is not null && _floor is null ? new LossEvidence(LacksEntries) { Leader = (_note.Leader, 0) } : null;
         _lineage = Lineage.Read(_environment.Files, _options.MemberDirectory);
     }
 
@@ -127,9 +159,42 @@ internal sealed class HealingStatus : IHealing
 
     public void ReportLoss(LossEvidence loss)
     {
-        _serves = false;
         _loss ??= loss;
         Wake();
+    }
+
+    public void ReportCaughtUp(Floor floor)
+    {
+        _reached = floor;
+        Wake();
+    }
+
+    /// <summary>
+    /// Peers report this entry as committed. Every rightful leader has it, so refusing other logs costs nothing. It keeps members that were rolled back
+    /// unnoticed from electing each other.
+    /// </summary>
+    public void Expect(EntryId committed)
+    {
+        _expectedAt = _environment.Clock.GetTimestamp();
+        _expected = BlankIndex == 0 ? new Floor(0, committed) : null;
+    }
+
+    /// <summary>Makes a note durable, or deletes it. Either ends the floor.</summary>
+    public void Store(LossNote? note) => ChangeFiles(() =>
+    {
+        if (note is null)
+            WholeFile.Delete(_environment.Files, Path.Combine(_options.MemberDirectory, LossNote.FileName));
+        else
+            note.Write(_environment.Files, _options.MemberDirectory);
+        _note = note;
+        _floor = null;
+    });
+
+    /// <summary>The member takes part in Raft again. Its note must be durable.</summary>
+    public void TakeFloor(Floor floor)
+    {
+        _floor = floor;
+        _loss = null;
     }
 
     public void ReportRemoved()
@@ -207,12 +272,5 @@ internal sealed class HealingStatus : IHealing
             _isClosed = true;
     }
 
-    private void DeleteLineage()
-    {
-        string path = Path.Combine(_options.MemberDirectory, Lineage.FileName);
-        if (!_environment.Files.FileExists(path))
-            return;
-        _environment.Files.DeleteFile(path);
-        _environment.Files.SyncDirectory(_options.MemberDirectory);
-    }
+    private void DeleteLineage() => WholeFile.Delete(_environment.Files, Path.Combine(_options.MemberDirectory, Lineage.FileName));
 }

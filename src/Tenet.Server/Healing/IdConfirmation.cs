@@ -5,11 +5,11 @@ using Tenet.State.Members;
 namespace Tenet.Server.Healing;
 
 /// <summary>
-/// Asks the peers of a member that began empty whether its ID has run before (docs/adr/0014). The member is mute until enough have said no. A
+/// Asks the peers of a member that began empty or restored whether its ID has run before (docs/adr/0014). The member is mute until enough have said no. A
 /// member has run if it has published its client URLs.
 /// </summary>
 internal sealed class IdConfirmation(
-    LocalMember member, HealingStatus healing, IPeerTransport peers, PeerQuestions questions, MemberStore members, HealingProgress progress) : IHealingTask
+    LocalMember member, EngineState state, HealingStatus healing, Witnesses witnesses, MemberStore members, HealingProgress progress) : IHealingTask
 {
     /// <summary>A founding usually takes less, so the operator is not told before.</summary>
     private static readonly TimeSpan QuietTime = TimeSpan.FromSeconds(5);
@@ -27,33 +27,52 @@ internal sealed class IdConfirmation(
     public async Task RunAsync()
     {
         // A peer that has just connected is asked at once, so that this check does not slow down a founding.
-        int connected = members.Current.Members.Count(other => peers.ConnectedSince(other.Id) is not null);
+        int connected = witnesses.Others.Count(witnesses.IsConnected);
         if (connected > _connected)
             _rounds.Reset();
         _connected = connected;
         if (!_rounds.IsDue)
             return;
-        PeerSurvey survey = await AskAsync();
-        _rounds.Wait();
-        Decide(survey);
-    }
-
-    private Task<PeerSurvey> AskAsync()
-    {
-        MemberOptions options = member.Options;
-        IEnumerable<string> urls = members.Current.Members.Where(other => other.Id != member.MemberId).SelectMany(static other => other.PeerUrls)
-            .Union(peers.RemoteUrls).Union(PeerSurvey.ConfiguredUrls(options));
 
         // On a slow machine the first timeout may never be enough.
-        TimeSpan timeout = member.Clock.GetElapsedTime(_startedAt) < QuietTime ? options.BootstrapTimeout : options.RequestTimeout;
-        return PeerSurvey.TakeAsync(options, questions, new SurveyQuestion(urls, member.ClusterId, HealingState.ConfirmingId, timeout), member.StoppingToken);
+        TimeSpan timeout = member.Clock.GetElapsedTime(_startedAt) < QuietTime ? member.Options.BootstrapTimeout : member.Options.RequestTimeout;
+        PeerSurvey survey = await witnesses.SearchAsync(timeout);
+        _rounds.Wait();
+        if (healing.IsRestored)
+            DecideRestored(survey);
+        else
+            Decide(survey);
     }
+
+    /// <summary>A restore is meant to go back. The cluster from before it would bring this member up to date again, or be taken for its future.</summary>
+    private void DecideRestored(PeerSurvey survey)
+    {
+        PeerStanding[] related = [.. survey.Standings.Where(peer => peer.Members.Count > 0 && !state.History.IsForkOf(peer.Markers))];
+        ClusterMember[] earlier = [.. witnesses.Others.Where(other => survey.Of(other) is { } peer && related.Contains(peer) && SaysItHasRun(peer))];
+        if (earlier.Length > 0)
+        {
+            progress.Enter(
+                HealingState.NeedsOperator,
+                $"this member was restored, but {PeerSurvey.Names(earlier)} still run the cluster from before. Stop them, and restore them from the same snapshot. "
+                + $"To go on with their data instead, move {member.Options.MemberDirectory} elsewhere and start this member again");
+        }
+        else if (related.Length >= members.Current.Voters.Count / 2)
+        {
+            healing.ConfirmId();
+        }
+        else if (member.Clock.GetElapsedTime(_startedAt) >= QuietTime)
+        {
+            progress.Enter(HealingState.ConfirmingId, "this member was restored, and waits until a majority is restored from the same snapshot and started");
+        }
+    }
+
+    private bool SaysItHasRun(PeerStanding peer) => peer.Members.Any(listed => listed.Id == member.MemberId && HasRun(listed));
 
     private void Decide(PeerSurvey survey)
     {
-        if (survey.Listed.Any(listed => listed.Id == member.MemberId && HasRun(listed)))
+        if (survey.Standings.Any(SaysItHasRun))
         {
-            healing.ReportLoss(new LossEvidence($"member {member.MemberId} has already been bootstrapped, but its log is empty", healing.BlankIndex));
+            healing.ReportLoss(new LossEvidence($"member {member.MemberId} has already been bootstrapped, but its log is empty"));
             return;
         }
 
@@ -84,12 +103,12 @@ internal sealed class IdConfirmation(
         // Whatever this ID helped to commit is also on a quorum less one of the others, so this many include one that knows of it. Where nobody has
         // run yet, a majority founds the cluster, as in etcd.
         int needed = clusterHasRun ? Math.Min(voters - quorum + 1, others.Length) : quorum - 1;
-        return others.Length - silent.Length >= needed ? null : string.Join(", ", silent.Select(static other => other.Name.Length > 0 ? other.Name : other.HexId));
+        return others.Length - silent.Length >= needed ? null : PeerSurvey.Names(silent);
     }
 
     /// <summary>In a cluster that has run, a peer that knows nothing of that may have lost its own memory.</summary>
     private bool Confirms(PeerStanding? peer, PeerSurvey survey, bool clusterHasRun) =>
-        peer is not null && (Lists(peer) || IsFromBeforeAdding(peer, survey)) && (!clusterHasRun || peer.Members.Any(HasRun));
+        peer is not null && (Lists(peer) || IsFromBeforeAdding(peer, survey)) && (!clusterHasRun || (peer.Members.Any(HasRun) && !peer.HasForgotten));
 
     /// <summary>A list without this ID may also be from after its removal. It is not if a peer that has applied more still lists the ID.</summary>
     private bool IsFromBeforeAdding(PeerStanding peer, PeerSurvey survey) =>

@@ -4,19 +4,45 @@ using Tenet.Protocol.Calls;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
 using Tenet.Raft.Wire;
+using Tenet.Server.Peers;
+using Tenet.State.Backends;
 using Tenet.State.Members;
 using Tenet.Wal;
 using Tenet.Wal.Reading;
 
 namespace Tenet.Server.Healing;
 
-/// <summary>The ids and URLs that can still be read from the log and snapshots of a damaged member.</summary>
-/// <param name="MemberId">The member; 0 if it cannot be read.</param>
-/// <param name="ClusterId">Its cluster; 0 if it cannot be read.</param>
-/// <param name="PeerUrls">The peer URLs of everybody who was ever in the cluster, as far as they can be read.</param>
-internal sealed record LoggedNames(ulong MemberId, ulong ClusterId, IReadOnlyCollection<string> PeerUrls)
+/// <summary>The IDs and URLs that can still be read from the files of a damaged member.</summary>
+internal static class LoggedNames
 {
-    public static LoggedNames Read(IFileSystem files, MemberOptions options)
+    public static LossNote Read(IFileSystem files, MemberOptions options)
+    {
+        LossNote log = FromLog(files, options);
+        IReadOnlyList<ClusterMember> members = StoredMembers(files, options);
+        IEnumerable<string> urls = members.Count > 0
+            ? members.Where(member => member.Id != log.MemberId).SelectMany(static member => member.PeerUrls)
+            : log.PeerUrls.Union(PeerSurvey.ConfiguredUrls(options));
+        return log with { PeerUrls = [.. urls.Except(PeerSurvey.OwnUrls(options))] };
+    }
+
+    /// <summary>The members in the database, with one that a replacement is about to add; none if it cannot be read.</summary>
+    private static IReadOnlyList<ClusterMember> StoredMembers(IFileSystem files, MemberOptions options)
+    {
+        try
+        {
+            DiskReading.All(files, options.BackendPath);
+            using Backend backend = Backend.Open(files, options.BackendPath, new BackendOptions { ReadOnly = true, LockTimeout = TimeSpan.Zero });
+            MemberStore store = new(backend);
+            return store.Awaited is { } awaited ? [.. store.Current.Members, awaited] : store.Current.Members;
+        }
+        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException or TimeoutException)
+        {
+            return [];
+        }
+    }
+
+    /// <summary>Has the URLs of everybody who was ever in the cluster.</summary>
+    private static LossNote FromLog(IFileSystem files, MemberOptions options)
     {
         (ulong id, ulong clusterId) = (0, 0);
         SortedSet<string> urls = new(StringComparer.Ordinal);
@@ -33,7 +59,7 @@ internal sealed record LoggedNames(ulong MemberId, ulong ClusterId, IReadOnlyCol
         try
         {
             if (!WriteAheadLog.Exists(files, options.EffectiveWalDirectory))
-                return new LoggedNames(id, clusterId, urls);
+                return new LossNote(id, clusterId, [.. urls]);
             using WalReader reader = WalReader.Open(files, WalSegment.Of(files, options.EffectiveWalDirectory));
             while (reader.Next(out WalRecord record))
             {
@@ -49,6 +75,6 @@ internal sealed record LoggedNames(ulong MemberId, ulong ClusterId, IReadOnlyCol
             // The damage is reached. What was read before it is used.
         }
 
-        return new LoggedNames(id, clusterId, urls);
+        return new LossNote(id, clusterId, [.. urls]);
     }
 }

@@ -43,6 +43,7 @@ internal sealed class StartComparison(LocalMember member, HealingStatus healing,
         Task<PeerSurvey> surveying = witnesses.SurveyAsync(witnesses.Others);
         (HashKvResult own, IReadOnlyList<HashAnswer> answers) = await _check.AskAsync();
         PeerSurvey survey = await surveying;
+        healing.Expect(Raft.Floor.Best(survey.Standings.Select(static peer => peer.Position?.Committed ?? default)));
         Testimony testimony = witnesses.Weigh(own, survey, answers);
         RequireSameHistory(survey, testimony);
         if (testimony.IsOutvoted)

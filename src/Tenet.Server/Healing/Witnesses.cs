@@ -48,6 +48,16 @@ internal sealed class Witnesses(
         return PeerSurvey.TakeAsync(member.Options, questions, question, member.StoppingToken);
     }
 
+    /// <summary>Asks at every URL that this member has heard of, because its own list may be empty or outdated.</summary>
+    public Task<PeerSurvey> SearchAsync(TimeSpan timeout) =>
+        PeerSurvey.TakeAsync(member.Options, questions, new SurveyQuestion(NewNote().PeerUrls, member.ClusterId, healing.Step.State, timeout), member.StoppingToken);
+
+    /// <summary>This member's IDs, and the URLs at which its next start can ask.</summary>
+    public LossNote NewNote() => new(
+        member.MemberId,
+        member.ClusterId,
+        [.. Others.SelectMany(static other => other.PeerUrls).Union(peers.RemoteUrls).Union(PeerSurvey.ConfiguredUrls(member.Options)).Union(healing.Note?.PeerUrls ?? [])]);
+
     /// <summary>Hashes this member's whole history.</summary>
     /// <exception cref="Foundation.CorruptionException">Its database is damaged.</exception>
     public async Task<HashKvResult> OwnHashAsync() => await RunLongAsync(() => data.Store.HashKv(0).OrThrow());

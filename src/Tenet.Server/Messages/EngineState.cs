@@ -1,4 +1,5 @@
 using Tenet.Foundation;
+using Tenet.Server.Peers;
 using Tenet.Server.Telemetry;
 
 namespace Tenet.Server.Messages;
@@ -6,6 +7,8 @@ namespace Tenet.Server.Messages;
 /// <summary>What the loops publish. One loop writes each field. Readers see recent values, but not all of the same moment.</summary>
 internal sealed class EngineState
 {
+    private readonly Lock _positionLock = new();
+    private LogPosition _position;
     private long _lead;
     private long _term;
     private long _committedIndex;
@@ -39,6 +42,21 @@ internal sealed class EngineState
     {
         get => (ulong)Volatile.Read(ref _committedIndex);
         set => Volatile.Write(ref _committedIndex, (long)value);
+    }
+
+    public LogPosition Position
+    {
+        get
+        {
+            lock (_positionLock)
+                return _position;
+        }
+
+        set
+        {
+            lock (_positionLock)
+                _position = value;
+        }
     }
 
     /// <summary>The last applied entry; its effects are visible to whoever reads this. Written by the apply loop.</summary>

@@ -1,3 +1,4 @@
+using Tenet.Raft;
 using Tenet.Server.Threads;
 
 namespace Tenet.Server.Messages;
@@ -17,6 +18,9 @@ internal interface IHealingReports
 
     /// <summary>A peer knows of entries that this ID has confirmed and its log lacks. The member falls silent at once.</summary>
     void ReportLoss(LossEvidence loss);
+
+    /// <summary>The log on disk has reached the floor.</summary>
+    void ReportCaughtUp(Floor floor);
 
     /// <summary>The cluster has removed this ID.</summary>
     void ReportRemoved();
@@ -72,6 +76,9 @@ internal interface IHealingPermits
     /// <summary>True while the member takes no part in Raft, because its ID may have promised what it does not remember.</summary>
     bool IsMute { get; }
 
+    /// <summary>What limits the member's votes; null if nothing does.</summary>
+    Floor? Floor { get; }
+
     /// <summary>The last index of a log that shows no sign that this ID has ever run; otherwise 0.</summary>
     ulong BlankIndex { get; }
 
@@ -98,12 +105,11 @@ internal sealed record HealingStep(HealingState State, string Next);
 
 /// <summary>Proof that an ID has run with more of a log than it has now.</summary>
 /// <param name="Text">The proof, for the operator.</param>
-/// <param name="ShortUpTo">A log that ends at or before this index lacks entries.</param>
 /// <param name="IsFoundedAgain">True if the member has founded a cluster of one with the IDs of a cluster that still runs.</param>
-internal sealed record LossEvidence(string Text, ulong ShortUpTo, bool IsFoundedAgain = false)
+internal sealed record LossEvidence(string Text, bool IsFoundedAgain = false)
 {
-    /// <summary>True if the member's own list has at most two voters. The lost entries may have added more.</summary>
-    public bool MayBeOneOfTwo { get; init; }
+    /// <summary>The leader whose heartbeat is the proof, and its term; zeros for another proof.</summary>
+    public (ulong Id, ulong Term) Leader { get; init; }
 }
 
 /// <summary>A peer's database in a file beside this member's.</summary>

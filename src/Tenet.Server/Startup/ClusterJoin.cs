@@ -48,7 +48,6 @@ internal sealed class ClusterJoin(MemberOptions options, MemberEnvironment envir
                 Damage = $"{problem}, but its data directory has no log",
                 MemberId = self.Id,
                 ClusterId = cluster.ClusterId,
-                Members = cluster.Members,
                 PeerUrls = [.. otherUrls.Union(cluster.Members.Where(member => member.Id != self.Id).SelectMany(static member => member.PeerUrls))],
                 IsEmpty = true,
                 State = HealingState.WaitingForDisk,

@@ -29,14 +29,8 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
     };
     private readonly SnapshotFiles _snapshots = new(environment.Files, options.SnapshotDirectory, environment.Log);
 
-    /// <summary>Asks other members first if this member's id is not known yet. The disk work then runs on the thread of the last answer.</summary>
-    /// <exception cref="MemberStartException">The member cannot start; nothing on disk was damaged by trying.</exception>
-    /// <exception cref="CorruptionException">A file is damaged beyond what may be repaired.</exception>
-    public async Task<RecoveredMember> RunAsync()
-    {
-        _snapshots.RemoveLeftovers();
-        return WriteAheadLog.Exists(environment.Files, options.EffectiveWalDirectory) ? Restart() : Begin(await StartAsync());
-    }
+    /// <summary>Deletes what a crash has left of files that were being written.</summary>
+    public void RemoveLeftovers() => _snapshots.RemoveLeftovers();
 
     /// <summary>Recovers a member from its log alone. The database's file is not touched.</summary>
     /// <param name="damage">Why the database cannot be used.</param>
@@ -68,15 +62,6 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
             store.SetClusterVersion(version, persist: true);
         standIn.SetLastApplied(new EntryId(from.Term, from.Index));
         return standIn;
-    }
-
-    private Task<ClusterStart> StartAsync()
-    {
-        if (options.ForceNewCluster)
-            environment.Log.Warn("--force-new-cluster is ignored: there is no write-ahead log", new LogField("wal-dir", options.EffectiveWalDirectory));
-        return options.InitialClusterState == InitialClusterState.Existing
-            ? new ClusterJoin(options, environment).JoinAsync()
-            : new ClusterFounding(options, environment).FoundAsync();
     }
 
     /// <summary>Creates the log and the database of a member that has none.</summary>
@@ -117,7 +102,10 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
         NeedsConfirmation = start.Founders.Count != 1 && !start.IsConfirmed,
     };
 
-    private RecoveredMember Restart()
+    /// <summary>Recovers a member that has a log.</summary>
+    /// <exception cref="MemberStartException">The member cannot start; nothing on disk was damaged by trying.</exception>
+    /// <exception cref="CorruptionException">A file is damaged beyond what may be repaired.</exception>
+    public RecoveredMember Restart()
     {
         WalSnapshot from = LastSnapshot();
         bool existed = environment.Files.FileExists(options.BackendPath);
@@ -183,8 +171,8 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
         Metadata metadata = Metadata.Parser.ParseChecked(recovery.Metadata.Span);
 
         // The founding entries have term 1, and the first election has term 2.
-        bool isBlank = from.Index == 0 && hardState.Term <= 1 && !options.ForceNewCluster;
-        return new RecoveredMember
+        bool isUnused = hardState.Term <= 1 && !options.ForceNewCluster;
+        RecoveredMember member = new()
         {
             MemberId = new MemberId(metadata.NodeID),
             ClusterId = metadata.ClusterID,
@@ -196,9 +184,10 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
             Entries = recovery.Entries,
             Founders = [],
             Remotes = [],
-            IsBlank = isBlank,
-            NeedsConfirmation = isBlank && recovery.Entries.Count != 1,
+            IsBlank = isUnused && from.Index == 0,
+            IsRestored = isUnused && from.Index > 0,
         };
+        return member with { NeedsConfirmation = isUnused && !member.IsAlone };
     }
 
     /// <summary>

@@ -35,7 +35,17 @@ internal sealed record RecoveredMember
     /// <summary>True if nothing in the log shows that this ID has ever voted or confirmed an entry. It may have, on a disk that is gone.</summary>
     public bool IsBlank { get; init; }
 
-    /// <summary>True if a blank member has to ask the others whether its ID has run.</summary>
+    /// <summary>True if the directory is as a restore has left it: there is a snapshot, but no election.</summary>
+    public bool IsRestored { get; init; }
+
+    /// <summary>Set if the member begins empty under an ID that has run.</summary>
+    public Floor? Floor { get; init; }
+
+    /// <summary>True if the log names no other member.</summary>
+    public bool IsAlone =>
+        Snapshot.ConfState.Voters.Count + Snapshot.ConfState.Learners.Count + Entries.Count(static entry => entry.Type != EntryType.Normal) == 1;
+
+    /// <summary>True if a blank or restored member has to ask the others whether its ID has run.</summary>
     public bool NeedsConfirmation { get; init; }
 
     /// <summary>Why <see cref="Backend"/> is a stand-in in memory that holds only the membership; null if it is the member's database.</summary>
@@ -60,7 +70,10 @@ internal sealed record RecoveredMember
 internal sealed record ClusterStart(
     MemberId MemberId, ulong ClusterId, IReadOnlyList<ClusterMember> Founders, IReadOnlyList<ClusterMember> Remotes)
 {
-    /// <summary>True if a linearizable answer has said that this ID never ran.</summary>
+    public static ClusterStart Joining(ulong id, ulong clusterId, IEnumerable<ClusterMember> members) =>
+        new(new MemberId(id), clusterId, [], [.. members.Where(member => member.Id != id)]);
+
+    /// <summary>True if a linearizable answer has said that this ID never ran, or if it has a floor.</summary>
     public bool IsConfirmed { get; init; }
 
     /// <summary>The <see cref="Lineage.History"/> of the member that gave it its ID; 0 if unknown.</summary>

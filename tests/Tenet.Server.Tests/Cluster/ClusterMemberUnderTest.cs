@@ -15,6 +15,7 @@ internal sealed class ClusterMemberUnderTest(TestCluster cluster, string name, M
 {
     private IReadOnlyList<ITurn> _turns = [];
     private ulong _lives;
+    private long? _healingSince;
 
     public string Name => name;
 
@@ -75,11 +76,13 @@ internal sealed class ClusterMemberUnderTest(TestCluster cluster, string name, M
             CompleteOnPool = false,
             KeepsTimes = true,
             WalSegmentBytes = WalSegmentBytes,
+            HealingFor = _healingSince is { } since ? cluster.Clock.GetElapsedTime(since) + TimeSpan.FromTicks(1) : TimeSpan.Zero,
             BackendLockTimeout = TimeSpan.Zero,
             Peers = cluster.Network.NewPort(ListensAt),
         });
         cluster.RunUntil(() => opening.IsCompleted, "its start");
         cluster.Network.Withdraw(ListensAt);
+        _healingSince = opening.IsFaulted ? _healingSince ?? cluster.Clock.GetTimestamp() : null;
         Member member = opening.GetAwaiter().GetResult();
         Member = member;
         Id = member.Peers.MemberId;

@@ -118,28 +118,6 @@ public sealed class EmptyStartTests
         Assert.Equal("v", cluster.Get(cluster[2], "k"));
     }
 
-    [Fact]
-    public void A_volume_that_was_put_back_is_replaced_unless_the_right_one_returns_first()
-    {
-        TestCluster cluster = Filled();
-        ClusterMemberUnderTest member = cluster.FollowerOf(cluster.Leader);
-        SimFileSystem earlier = member.Disk.Clone();
-        cluster.PutMany(cluster.Leader, 20);
-        cluster.Settle();
-        SimFileSystem right = member.Disk.Clone();
-        member.CutPower(earlier);
-        member.Start();
-        cluster.RunUntil(() => !member.IsRunning, "it finds out");
-        Assert.Contains("has confirmed entry", member.Failure!.Message, StringComparison.Ordinal);
-
-        Write(right, Report, Read(earlier, Report));
-        member.Disk = right;
-        RequireHeals(cluster, member, keepsId: true);
-
-        member.CutPower(earlier);
-        RequireHeals(cluster, member, keepsId: false);
-    }
-
     [Theory]
     [InlineData(0)]
     [InlineData(1)]

@@ -120,19 +120,6 @@ public sealed class RefusedReplacementTests
         RequireHeals(cluster, damaged, keepsId: false);
     }
 
-    [Fact]
-    public void Two_voters_cannot_replace_each_other_so_a_person_is_told_what_helps()
-    {
-        TestCluster cluster = Filled(2);
-        ClusterMemberUnderTest damaged = cluster.FollowerOf(cluster.Leader);
-        DamageLog(damaged);
-        Assert.Throws<CorruptionException>(damaged.Start);
-        Assert.Contains(damaged.Log.Lines, static line => line.Contains("start one of them with --force-new-cluster", StringComparison.Ordinal));
-        LoseDisk(damaged);
-        Assert.False(Assert.Throws<MemberStartException>(damaged.Start).HealsOnNextStart);
-        Assert.False(damaged.Disk.FileExists(Report));
-    }
-
     [Theory]
     [InlineData(LogFile, 1000)]
     [InlineData(Database, null)]

@@ -89,7 +89,7 @@ public sealed class ReplacementTests
     }
 
     [Fact]
-    public void A_disk_from_the_time_of_two_voters_is_replaced_in_a_cluster_of_three()
+    public void A_disk_from_the_time_of_two_voters_catches_up_in_a_cluster_of_three()
     {
         TestCluster cluster = Filled(2);
         ClusterMemberUnderTest forgetful = cluster.FollowerOf(cluster.Leader);
@@ -102,7 +102,7 @@ public sealed class ReplacementTests
         forgetful.CutPower(earlier);
         cluster.RunFor(TimeSpan.FromSeconds(6));
 
-        RequireHeals(cluster, forgetful, keepsId: false);
+        RequireHeals(cluster, forgetful, keepsId: true);
     }
 
     [Fact]

@@ -34,14 +34,14 @@ public sealed class StoredFormatTests
     }
 
     [Theory]
-    [InlineData("", "waiting-for-replacement", false, null)]
-    [InlineData(""", "state": "fetching-database", "next": "waiting", "keeps-log": true, "short-up-to": "1f" """, "fetching-database", true, 31UL)]
-    public void A_report_is_read_with_and_without_its_optional_fields(string optional, string state, bool keepsLog, ulong? shortUpTo)
+    [InlineData("", "waiting-for-replacement", false)]
+    [InlineData(""", "state": "fetching-database", "next": "waiting", "keeps-log": true, "short-up-to": "1f" """, "fetching-database", true)]
+    public void A_report_is_read_with_and_without_its_optional_fields(string optional, string state, bool keepsLog)
     {
         Harm.Write(_disk, Harm.Report, Encoding.UTF8.GetBytes($$"""
             {"damage": "a page", "found-at": "2026-12-21T12:59:58+00:00", "member-id": "ab", "peer-urls": ["http://n2:2380"], "empty": false, "set-aside-as": ""{{optional}}}
             """));
         DamageReport report = DamageReport.Read(_disk, "/data")!;
-        Assert.Equal(("a page", 0xabUL, state, keepsLog, shortUpTo), (report.Damage, report.MemberId, report.State.Name(), report.KeepsLog, report.ShortUpTo));
+        Assert.Equal(("a page", 0xabUL, state, keepsLog), (report.Damage, report.MemberId, report.State.Name(), report.KeepsLog));
     }
 }

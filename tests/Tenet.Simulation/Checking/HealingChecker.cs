@@ -56,6 +56,15 @@ internal sealed class HealingChecker(World world)
     /// <summary>A member has written a warning to its log.</summary>
     public void Said(SimProcess process, string message)
     {
+        if (message.StartsWith("this member keeps its ID", StringComparison.Ordinal))
+        {
+            AmongFaults += world.FaultMix.IsOver ? 0 : 1;
+            if (process.Member is null)
+                world.Checker?.Forget(process.Machine.MemberId);
+            if (!process.Machine.Injury.ToLog)
+                Fail($"{process.Machine.Name} gave up its vote although its log is intact");
+        }
+
         bool hasDatabase = message.StartsWith("this member has a new database", StringComparison.Ordinal);
         if (!hasDatabase && !message.StartsWith("the other members have replaced this one", StringComparison.Ordinal))
             return;
@@ -118,7 +127,7 @@ internal sealed class HealingChecker(World world)
         {
             using BackendImage image = machine.Member!.Engine.Data.Backend.OpenImage();
             image.Verify();
-            return machine.Member.Engine.Healing.Damage is null && !machine.Disk.FileExists($"{machine.Options.DataDirectory}/damaged.json");
+            return machine.Member.Engine.Healing is { Damage: null, Note: null, Step.State: Server.HealingState.Healthy };
         }
         catch (CorruptionException)
         {

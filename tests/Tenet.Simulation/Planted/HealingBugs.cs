@@ -39,7 +39,7 @@ internal sealed class DamagedMemberStops : PlantedBug
     public override void AfterTurn(Member member, ITurn turn)
     {
         if (member.Engine.Healing is { Damage: { } damage } healing)
-            healing.ReportLoss(new LossEvidence(damage, ulong.MaxValue));
+            healing.ReportLoss(new LossEvidence(damage));
     }
 }
 

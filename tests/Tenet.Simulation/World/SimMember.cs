@@ -61,6 +61,9 @@ internal sealed class SimMember
     /// <summary>Why its last process has ended by itself.</summary>
     public string LastFailure { get; set; } = "";
 
+    /// <summary>When the first of the starts has failed that its supervisor repeats; null if the last process has ended otherwise.</summary>
+    public long? HealingSince { get; set; }
+
     /// <summary>True if an operator has added it, so that it is no founder.</summary>
     public bool HasJoined { get; private set; }
 
@@ -218,6 +221,7 @@ internal sealed class SimMember
             _world.Network.ProcessGone(this, MemberId);
 
         IsPaused = false;
+        HealingSince = null;
         _held.Clear();
         SimProcess? ended = Process;
         Process = null;

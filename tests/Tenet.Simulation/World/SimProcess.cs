@@ -234,6 +234,8 @@ internal sealed class SimProcess
         End();
         if (!excused)
             World.Fail(new Checking.Violation(Checking.CheckerNames.Running, $"{Machine.Name} stopped itself: {failure}"));
+        long? healingSince = failure is MemberStartException { HealsOnNextStart: true } ? Machine.HealingSince ?? World.Now : null;
         Machine.StoppedItself(SyncFailed);
+        Machine.HealingSince = healingSince;
     }
 }

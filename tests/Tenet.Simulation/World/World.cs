@@ -173,6 +173,7 @@ internal sealed partial class World
         ResolveHost = static (host, _) => throw new SimulationFailedException($"somebody looks up {host}"),
         BackendLockTimeout = TimeSpan.Zero,
         MountTimeout = Plan.MountTimeout,
+        HealingFor = TimeSpan.FromTicks(Now - process.Machine.HealingSince ?? 0),
         WalSegmentBytes = Plan.Settings.WalSegmentBytes,
         DefragmentStepRecords = Plan.Settings.DefragmentStepRecords,
         ApplyStepEntries = Plan.Settings.ApplyStepEntries,

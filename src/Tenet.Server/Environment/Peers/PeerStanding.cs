@@ -15,6 +15,15 @@ internal sealed record PeerStanding
     /// <summary>The members, as far as the peer has applied its log; none while it applies its log again after a start.</summary>
     public IReadOnlyList<ClusterMember> Members { get; init; } = [];
 
+    /// <summary>Null if it does not say.</summary>
+    public LogPosition? Position { get; init; }
+
+    /// <summary>True if its log may lack something that its ID has promised.</summary>
+    public bool HasForgotten { get; init; }
+
+    /// <summary>True if it votes, and knows who the members are.</summary>
+    public bool Remembers => Members.Count > 0 && !HasForgotten;
+
     /// <summary>The member that an unfinished replacement may add; null if there is none.</summary>
     public ClusterMember? Awaited { get; init; }
 

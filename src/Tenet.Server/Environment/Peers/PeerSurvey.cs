@@ -55,6 +55,10 @@ internal sealed class PeerSurvey(IReadOnlyList<(string Url, PeerStanding Standin
     public static IEnumerable<string> ConfiguredUrls(MemberOptions options) =>
         options.InitialCluster.Where(member => member.Name != options.Name).SelectMany(static member => member.PeerUrls);
 
+    /// <summary>The members, for a message.</summary>
+    public static string Names(IEnumerable<ClusterMember> members) =>
+        string.Join(", ", members.Select(static member => member.Name.Length > 0 ? member.Name : member.HexId));
+
     /// <summary>The answer at one of a member's URLs; null if there was none.</summary>
     public PeerStanding? Of(ClusterMember member) => answers.Where(answer => member.PeerUrls.Contains(answer.Url)).Select(static answer => answer.Standing).FirstOrDefault();
 }

@@ -1,0 +1,99 @@
+using Tenet.Raft;
+using Tenet.Server.Peers;
+using Tenet.Server.Startup;
+using Tenet.State.Members;
+
+namespace Tenet.Server.Healing;
+
+/// <summary>What a member knows about its log.</summary>
+internal enum LogState
+{
+    /// <summary>There is none, and no sign that this member has run.</summary>
+    None,
+
+    /// <summary>It can be used as it is.</summary>
+    Sound,
+
+    /// <summary>It can be read, but lacks something that its ID has promised.</summary>
+    Short,
+
+    /// <summary>The directory has nothing of the cluster, although the ID has run.</summary>
+    Lost,
+
+    /// <summary>It cannot be used.</summary>
+    Damaged,
+
+    /// <summary>It says that its ID was removed.</summary>
+    Removed,
+}
+
+/// <summary>All that <see cref="StartDecision"/> knows: the flags, the data, and what the peers say now.</summary>
+/// <param name="Options">The flags.</param>
+/// <param name="Log">The state of the log.</param>
+/// <param name="Own">Whose data it is, and whom to ask.</param>
+internal sealed record StartFacts(MemberOptions Options, LogState Log, LossNote Own)
+{
+    public bool IsDatabaseDamaged { get; init; }
+
+    public History History { get; init; } = History.Unknown;
+
+    /// <summary>The time that is left for the trouble to pass: a disk may be mounted late, and a read may fail only once.</summary>
+    public TimeSpan Grace { get; init; }
+
+    /// <summary>Null until the peers were asked.</summary>
+    public PeerSurvey? Peers { get; init; }
+
+    /// <summary>The names of peers that have said since this member's start that they have no log. They answer no questions.</summary>
+    public IReadOnlyList<string> LostPeers { get; init; } = [];
+
+    /// <summary>The peers that had said before <see cref="Peers"/> was taken that they have forgotten something too.</summary>
+    public IReadOnlyList<ulong> ForgetfulPeers { get; init; } = [];
+
+    /// <summary>The term of the heartbeat that has shown the loss since this member's start; otherwise 0.</summary>
+    public ulong LeaderTerm { get; init; }
+
+    /// <summary>Why the others have not replaced this member in this start; null if they were not asked.</summary>
+    public StartStep.Halt? Refusal { get; init; }
+
+    /// <summary>Adds what the peers say. An entry may pass from one that forgets to one that has answered already, so after such news all are asked again.</summary>
+    public async Task<StartFacts> WithPeersAsync(Func<Task<PeerSurvey>> ask)
+    {
+        PeerSurvey first = await ask();
+        ulong[] forgetful = [.. first.Standings.Where(static peer => peer.HasForgotten).Select(static peer => peer.MemberId)];
+        return this with { ForgetfulPeers = forgetful, Peers = forgetful.Length == 0 ? first : await ask() };
+    }
+}
+
+/// <summary>What a member does next.</summary>
+internal abstract record StartStep
+{
+    /// <summary>It founds a cluster, as etcd does.</summary>
+    public sealed record Found : StartStep;
+
+    /// <summary>It joins the cluster that has added it, as etcd does.</summary>
+    public sealed record Join : StartStep;
+
+    /// <summary>It runs on its log.</summary>
+    public sealed record Run : StartStep;
+
+    /// <summary>It asks its peers, tells them this state, and decides again.</summary>
+    public sealed record Ask(HealingState State) : StartStep;
+
+    /// <summary>It keeps its ID and its log, and gets what it lacks from a leader.</summary>
+    public sealed record CatchUp(Floor Floor) : StartStep;
+
+    /// <summary>It sets its data aside, and starts empty: under an ID that never ran, or under its own with a floor.</summary>
+    public sealed record Begin(ClusterStart Start, Floor? Floor = null) : StartStep;
+
+    /// <summary>It asks these peers for a new ID in the place of this member.</summary>
+    public sealed record Replace(PeerSurvey Peers, ClusterMember? Place) : StartStep;
+
+    /// <summary>It has no peer that could help.</summary>
+    public sealed record GiveUp : StartStep;
+
+    /// <summary>It waits, and says for what. If that is final, it ends.</summary>
+    public sealed record Halt(HealingState State, string Next, bool IsFinal = false) : StartStep
+    {
+        public static Halt Removed { get; } = new(HealingState.NeedsOperator, MemberRemovedException.Line, IsFinal: true);
+    }
+}
