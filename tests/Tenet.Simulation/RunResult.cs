@@ -1,4 +1,5 @@
 using Tenet.Simulation.Archives;
+using Tenet.Simulation.BadDays;
 using Tenet.Simulation.Calls;
 
 namespace Tenet.Simulation;
@@ -12,7 +13,11 @@ namespace Tenet.Simulation;
 /// <param name="Healings">The damage in it, and what came of it.</param>
 /// <param name="Archive">The faults of its archive, and the restores from it.</param>
 /// <param name="Calls">What its calls have met; null if they were plain.</param>
-internal sealed record RunResult(ulong Seed, ulong Hash, Exception? Failure, string Report, string Line, HealingCounts Healings, ArchiveCounts Archive, CallCounts? Calls = null);
+internal sealed record RunResult(ulong Seed, ulong Hash, Exception? Failure, string Report, string Line, HealingCounts Healings, ArchiveCounts Archive, CallCounts? Calls = null)
+{
+    /// <summary>Null unless the seed was run as a bad day.</summary>
+    public Comparison? Comparison { get; init; }
+}
 
 /// <summary>Damage and healings in some runs.</summary>
 /// <param name="Runs">The runs with damage.</param>

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Tenet.Simulation.Archives;
+using Tenet.Simulation.BadDays;
 using Tenet.Simulation.Calls;
 using Tenet.Simulation.Checking;
 using Tenet.Simulation.Planted;
@@ -20,6 +21,7 @@ internal static class Runner
                … --archive                          with an archive in every run
                … --plain                            without users, locks, large values or a small budget
                … --stories                          stories of an archive instead: rivals, restored clusters, last writes
+               … --compare                          bad days instead, each with and without healing and fast failover
         The same seed gives the same hash on every run. Exit code 1 if a seed fails, if too few healings ended among the faults,
         if sound archives refuse too many times, or if the calls of 70 seeds or more never met one of the counted situations.
         """;
@@ -33,6 +35,7 @@ internal static class Runner
         bool trace = false;
         bool verbose = false;
         bool stories = false;
+        bool compares = false;
         bool isPlain = false;
         Func<PlantedBug>? planted = null;
         Func<WorldPlan, WorldPlan>? change = null;
@@ -64,6 +67,9 @@ internal static class Runner
                 case "--stories":
                     stories = true;
                     break;
+                case "--compare":
+                    compares = true;
+                    break;
                 case "--trace":
                     trace = true;
                     break;
@@ -86,7 +92,8 @@ internal static class Runner
 
         Action<string>? echo = trace ? Console.WriteLine : null;
         WorldPlan Changed(WorldPlan plan) => (change?.Invoke(plan) ?? plan) with { Calls = isPlain ? CallPlan.Plain : plan.Calls };
-        return RunMany(first, last, trace ? 1 : parallel, verbose, stories, seed => stories ? RunStory(seed, echo, planted) : Run(seed, echo, planted, Changed)) ? 0 : 1;
+        RunResult RunOne(ulong seed) => compares ? Compare(seed, echo, planted) : stories ? RunStory(seed, echo, planted) : Run(seed, echo, planted, Changed);
+        return RunMany(first, last, trace ? 1 : parallel, verbose, stories, RunOne) ? 0 : 1;
     }
 
     /// <summary>Runs one seed to its end, whatever that is.</summary>
@@ -118,6 +125,24 @@ internal static class Runner
             + $"in {watch.ElapsedMilliseconds} ms");
         string report = failure is null ? $"{story.Plan}" : $"{(echo is null ? story.Trace.Last() : "")}{story.Plan}\n{failure}\n{line}\n";
         return new RunResult(seed, story.Trace.Hash, failure, report, line, default, CountsOf(story.Archive));
+    }
+
+    /// <summary>Runs the bad day of one seed twice, and compares. Only the shipped run gets the planted bug.</summary>
+    public static RunResult Compare(ulong seed, Action<string>? echo = null, Func<PlantedBug>? planted = null)
+    {
+        var watch = Stopwatch.StartNew();
+        DayPlan plan = new(seed);
+        BadDay shipped = new(plan, isShipped: true, echo is null ? null : text => echo($"shipped {text}"), planted);
+        BadDay plain = new(plan, isShipped: false, echo is null ? null : text => echo($"plain   {text}"), null);
+        Exception? failure = FailureOf(shipped.Run) ?? FailureOf(plain.Run);
+        Comparison comparison = new(shipped.Endings, plain.Endings);
+        if ((comparison.Verdict() ?? shipped.Crash) is { } violation)
+            failure ??= new CheckFailedException(violation);
+        ulong hash = shipped.World.Trace.Hash * 31 + plain.World.Trace.Hash;
+        static string Summary(BadDay day) => $"{string.Join(", ", day.Endings.Select(static ending => ending.Recovery))} after {(int)day.World.Time.TotalSeconds} s";
+        string line = $"day {seed} hash {hash:x16} {(failure is null ? "ok" : "FAILED")}: shipped {Summary(shipped)}; plain {Summary(plain)}; in {watch.ElapsedMilliseconds} ms";
+        string report = failure is null ? $"{plan}" : $"{string.Join('\n', shipped.Steps)}\n{plan}\n{failure}";
+        return new RunResult(seed, hash, failure, report, line, default, new ArchiveCounts()) { Comparison = comparison };
     }
 
     /// <summary>The caller's context is set aside, so that nothing of a world continues on it.</summary>
@@ -158,6 +183,7 @@ internal static class Runner
         HealingCounts healings = default;
         ArchiveCounts archives = new();
         CallCounts calls = new();
+        List<Comparison> days = [];
 
         void Work()
         {
@@ -178,6 +204,8 @@ internal static class Runner
                     healings = healings.Plus(result.Healings);
                     archives.Add(result.Archive);
                     calls.AddRun(result.Calls);
+                    if (result.Comparison is { } day)
+                        days.Add(day);
                     if (verbose || result.Failure is not null)
                         Console.WriteLine($"{result.Report}\n{result.Line}");
                     if (result.Failure is not null)
@@ -196,7 +224,10 @@ internal static class Runner
         foreach (Thread thread in threads)
             thread.Join();
         Console.WriteLine($"seeds {first} to {last}: {failed.Count} failed in {watch.Elapsed.TotalSeconds:F0} s{(failed.Count > 0 ? $": {string.Join(' ', failed)}" : "")}");
-        Console.WriteLine($"{healings}{(healings.AreTooFew ? ": too few" : "")}");
+        if (days.Count == 0)
+            Console.WriteLine($"{healings}{(healings.AreTooFew ? ": too few" : "")}");
+        if (days.Count > 1)
+            Console.Write(Comparison.Table(days));
         if (archives[ArchiveEvent.Runs] > 0)
             Console.WriteLine($"{archives}{(archives.RefuseTooMuch(areStories) ? ": too many times are refused" : "")}");
         if (calls.Runs > 0)

@@ -50,6 +50,18 @@ internal sealed class ClusterRestore
     /// <summary>The history with which the new cluster begins.</summary>
     public ArchiveModel Model { get; }
 
+    /// <summary>The flags of a restore that match those of the machine's member.</summary>
+    public static RestoreOptions OptionsOf(SimMember machine, string snapshot, long segmentBytes) => new()
+    {
+        Snapshot = snapshot,
+        Name = machine.Name,
+        DataDirectory = machine.Options.DataDirectory,
+        InitialCluster = string.Join(',', machine.Options.InitialCluster.Select(static each => $"{each.Name}={each.PeerUrls[0]}")),
+        InitialClusterToken = machine.Options.InitialClusterToken,
+        AdvertisePeerUrls = machine.PeerUrl,
+        SegmentBytes = segmentBytes,
+    };
+
     public void Prepare(SimMember machine, long now)
     {
         MemberOptions member = machine.Options;
@@ -61,16 +73,9 @@ internal sealed class ClusterRestore
         {
             RestorePlan plan = new(reader, _target, HexId.Text(cluster), member.InitialCluster.Count, (ulong)_bump);
             ArchivePoint state = new Restorer(now).Build(reader.Objects, plan.Source.Catalog, _target, machine.Disk, database);
-            RestoreOptions options = new()
+            RestoreOptions options = OptionsOf(machine, database, _segmentBytes) with
             {
-                Snapshot = database,
-                Name = member.Name,
-                DataDirectory = member.DataDirectory,
-                InitialCluster = string.Join(',', member.InitialCluster.Select(static (each, index) => $"{each.Name}={SimMember.UrlOf(index)}")),
-                InitialClusterToken = member.InitialClusterToken,
-                AdvertisePeerUrls = machine.PeerUrl,
                 SkipHashCheck = true,
-                SegmentBytes = _segmentBytes,
                 RevisionBump = (ulong)_bump,
                 Origin = plan.Confirm(state, SimClock.DateOf(now), NoLog.Instance),
             };

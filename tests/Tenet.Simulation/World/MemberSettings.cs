@@ -13,15 +13,15 @@ internal sealed class MemberSettings
     private readonly SeededRandom _random;
     private readonly List<string> _changed = [];
 
-    public MemberSettings(SeededRandom random)
+    public MemberSettings(SeededRandom random, TimeSpan? electionTimeout = null)
     {
         _random = random;
-        TimeSpan heartbeat = Draw("heartbeat-interval", Milliseconds(100), 20, 400, 0.8);
+        TimeSpan heartbeat = electionTimeout is { } given ? Note("election-timeout", given, false) / 10 : Draw("heartbeat-interval", Milliseconds(100), 20, 400, 0.8);
         MemberOptions defaults = new() { Name = "", DataDirectory = "/data" };
         Options = defaults with
         {
             HeartbeatInterval = heartbeat,
-            ElectionTimeout = heartbeat * Draw("election-ticks", 10, 5, Math.Min(50, 4_000 / (int)heartbeat.TotalMilliseconds), 0.8),
+            ElectionTimeout = electionTimeout ?? heartbeat * Draw("election-ticks", 10, 5, Math.Min(50, 4_000 / (int)heartbeat.TotalMilliseconds), 0.8),
             SnapshotCount = (ulong)Draw("snapshot-count", (int)defaults.SnapshotCount, 1, 20_000, 0.4),
             SnapshotCatchUpEntries = (ulong)Draw("snapshot-catchup-entries", (int)defaults.SnapshotCatchUpEntries, 1, 10_000, 0.4),
             SnapshotCatchUpBytes = Draw("snapshot-catchup-bytes", (int)defaults.SnapshotCatchUpBytes, 1_000, 1_000_000, 0.8),

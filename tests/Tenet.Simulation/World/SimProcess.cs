@@ -229,10 +229,12 @@ internal sealed class SimProcess
             }
         }
 
-        if (isRemoved)
+        if (isRemoved && World.Supervisor is null)
             Machine.IsWanted = false;
         End();
-        if (!excused)
+        if (World.Supervisor is { } supervisor)
+            supervisor(Machine, failure);
+        else if (!excused)
             World.Fail(new Checking.Violation(Checking.CheckerNames.Running, $"{Machine.Name} stopped itself: {failure}"));
         long? healingSince = failure is MemberStartException { HealsOnNextStart: true } ? Machine.HealingSince ?? World.Now : null;
         Machine.StoppedItself(SyncFailed);

@@ -105,6 +105,9 @@ internal sealed partial class World
     /// <summary>No member reaches the archive before this time.</summary>
     public long ArchiveAwayUntil { get; set; }
 
+    /// <summary>If set, it judges why members end by themselves, and each is restarted whatever the reason, as systemd would.</summary>
+    public Action<SimMember, Exception>? Supervisor { get; init; }
+
     /// <summary>Turns that did something.</summary>
     public long Turns { get; private set; }
 
