@@ -40,7 +40,7 @@ internal sealed partial class World
         _planted = planted;
         if (plan.WithChecks)
             Checker = new ClusterChecker(() => Time, new CheckerOptions { ElectionTimeout = plan.Settings.Options.ElectionTimeout, ClockRateMax = 1 + DriftMaxPerMillion / 1e6 });
-        History = Checker?.History ?? new History();
+        History = Checker?.History ?? new Checking.History();
         Healings = new HealingChecker(this);
         Trace = trace;
         Archive = archive;
@@ -94,7 +94,7 @@ internal sealed partial class World
     public HealingChecker Healings { get; }
 
     /// <summary>What clients do and are told.</summary>
-    public History History { get; }
+    public Checking.History History { get; }
 
     /// <summary>The archive of the cluster; null if it has none.</summary>
     public SimArchive? Archive { get; }
