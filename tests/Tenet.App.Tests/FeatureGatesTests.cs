@@ -6,6 +6,14 @@ namespace Tenet.App.Tests;
 public sealed class FeatureGatesTests
 {
     [Fact]
+    public void Repeated_flags_are_merged_and_the_last_value_of_a_gate_counts()
+    {
+        IReadOnlyDictionary<string, FeatureGate> gates = Read("--feature-gates=InitialCorruptCheck=false,LeaseCheckpoint=false", "--feature-gates=", "--feature-gates=LeaseCheckpoint=true");
+        Assert.False(gates["InitialCorruptCheck"].Enabled);
+        Assert.True(gates["LeaseCheckpoint"].Enabled);
+    }
+
+    [Fact]
     public void A_stage_switches_what_is_not_named_itself()
     {
         IReadOnlyDictionary<string, FeatureGate> gates = Read("--feature-gates", "AllAlpha=true,CompactHashCheck=false,AllBeta=false");

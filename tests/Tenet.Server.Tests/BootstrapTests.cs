@@ -164,8 +164,9 @@ public sealed class BootstrapTests
     [InlineData("3.0", false, true)]
     [InlineData("3.8", false, false)]
     [InlineData("2.3", false, false)]
-    [InlineData("3.8", true, true)]
-    [InlineData("3.7", true, false)]
+    [InlineData("3.8", true, false)]
+    [InlineData("3.7", true, true)]
+    [InlineData("3.6", true, true)]
     public void A_member_joins_only_what_speaks_a_version_that_it_speaks(string cluster, bool downgrading, bool joins)
     {
         Cluster(Existing());

@@ -36,6 +36,9 @@ internal sealed record Flag(string Name, FlagKind Kind, string Default, string H
     /// <summary>True if the error for a wrong value lists the choices. The errors of etcd's flags keep etcd's words.</summary>
     public bool ListsChoices { get; init; }
 
+    /// <summary>True if a repeated flag adds to a comma-separated list, instead of replacing it.</summary>
+    public bool Accumulates { get; init; }
+
     /// <summary>The maximum of an <see cref="FlagKind.Unsigned"/> flag.</summary>
     public ulong Maximum { get; init; } = ulong.MaxValue;
 

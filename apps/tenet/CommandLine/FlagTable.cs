@@ -205,7 +205,7 @@ internal static class FlagTable
         new("downgrade-check-time", Duration, "5s", "Time between two checks whether a downgrade of the cluster is complete; 0 disables them."),
         new("memory-mlock", Switch, "false", "Lock the database's pages in memory (mlock). Needs a sufficient limit for locked memory (ulimit -l)."),
         new("bootstrap-defrag-threshold-megabytes", Unsigned, "0", "Defragment the database at start if that frees at least this many megabytes; 0 disables it."),
-        new("feature-gates", Text, "", "Comma-separated feature gates to switch: <name>=true or <name>=false. See the list below."),
+        new("feature-gates", Text, "", "Comma-separated feature gates to switch: <name>=true or <name>=false. See the list below.") { Accumulates = true },
     ];
 
     private static Flag[] Unsafe() =>

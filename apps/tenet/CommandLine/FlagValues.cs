@@ -57,6 +57,8 @@ internal sealed class FlagValues
         {
             if ((flag.AliasOf ?? flag.Gate) is not null && !OldNames.Contains(flag))
                 OldNames.Add(flag);
+            if (flag.Accumulates && _given.TryGetValue(flag.Name, out string? earlier))
+                value = $"{earlier},{value}";
             _given[flag.AliasOf ?? flag.Name] = flag.Kind == FlagKind.Urls && value.Length == 0 ? flag.Default : value;
         }
 

@@ -1,7 +1,6 @@
 using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Text;
-using Tenet.Protocol.Errors;
 using Tenet.Server.Peers;
 using Tenet.State.Members;
 
@@ -62,11 +61,15 @@ internal sealed class ClusterJoin(MemberOptions options, MemberEnvironment envir
     /// </summary>
     private async Task<(PeerMembership Cluster, MemberId Self)> FindSelfAsync(InitialMap map)
     {
-        (PeerMembership? Cluster, Exception? _)[] answers = await Task.WhenAll(map.OtherUrls.Select(url =>
-            _questions.FirstAsync([url], MembersTimeout, static (client, address, token) => client.GetMembersAsync(address, token), "failed to get cluster response", default)));
+        List<(string Url, PeerMembership Answer)> answers = await GatherAsync(
+            map.OtherUrls,
+            MembersTimeout,
+            static (client, url, token) => client.GetMembersAsync(url, token),
+            "failed to get cluster response",
+            given => given.Exists(each => EnoughVotersAgree(map, each.Answer, given)));
         MemberStartException? mismatch = null;
         List<(ClusterMember Self, PeerMembership Cluster)> found = [];
-        foreach (PeerMembership cluster in answers.Select(static answer => answer.Cluster).OfType<PeerMembership>())
+        foreach (PeerMembership cluster in answers.Select(static each => each.Answer))
         {
             try
             {
@@ -148,25 +151,19 @@ internal sealed class ClusterJoin(MemberOptions options, MemberEnvironment envir
     private async Task<bool> SpeaksSameVersionAsync(PeerMembership cluster, MemberId self)
     {
         List<ClusterMember> others = [.. cluster.Members.Where(member => member.Id != self)];
-        List<(ClusterMember Member, Version Cluster)> versions = new();
-        foreach (ClusterMember member in others)
-        {
-            (PeerVersions? answer, _) = await _questions.FirstAsync(
-                member.PeerUrls,
-                options.RequestTimeout,
-                static (client, url, token) => client.GetVersionsAsync(url, token),
-                "failed to reach the peer URL",
-                default);
-            if (answer?.Cluster is { } version)
-                versions.Add((member, version));
-        }
-
+        List<(string Url, PeerVersions Answer)> answers = await GatherAsync(
+            others.SelectMany(static member => member.PeerUrls),
+            options.RequestTimeout,
+            static (client, url, token) => client.GetVersionsAsync(url, token),
+            "failed to reach the peer URL",
+            HasClusterVersion);
         Version own = Version.Parse(MemberOptions.ServerVersion);
-        bool downgrading = await IsDowngradingAsync(others);
-        Version lowest = downgrading ? new Version(own.Major, own.Minor + 1) : new Version(3, 0);
-        Version highest = downgrading ? lowest : new Version(own.Major, own.Minor);
-        foreach ((ClusterMember member, Version version) in versions)
+        Version lowest = new(3, 0);
+        Version highest = new(own.Major, own.Minor);
+        foreach ((string url, PeerVersions answer) in answers)
         {
+            if (answer.Cluster is not { } version)
+                continue;
             Version compared = new(version.Major, version.Minor);
             if (compared >= lowest && compared <= highest)
                 continue;
@@ -174,31 +171,71 @@ internal sealed class ClusterJoin(MemberOptions options, MemberEnvironment envir
                 compared < lowest
                     ? "cluster version of remote member is not compatible; too low"
                     : "cluster version of remote member is not compatible; too high",
-                new LogField("remote-member-id", member.HexId),
+                new LogField("remote-member-id", others.First(member => member.PeerUrls.Contains(url)).HexId),
                 new LogField("remote-member-cluster-version", version.ToString()),
                 new LogField("minimum-cluster-version-supported", lowest.ToString()),
                 new LogField("maximum-cluster-version-supported", highest.ToString()));
             return false;
         }
 
-        return versions.Count > 0;
+        return HasClusterVersion(answers);
     }
 
-    private async Task<bool> IsDowngradingAsync(IEnumerable<ClusterMember> others)
+    private static bool HasClusterVersion(List<(string Url, PeerVersions Answer)> answers) => answers.Exists(static each => each.Answer.Cluster is not null);
+
+    /// <summary>
+    /// True if so many voters list these members that every quorum has one of them. The start of a member is committed, so one of them has it.
+    /// </summary>
+    private static bool EnoughVotersAgree(InitialMap map, PeerMembership cluster, List<(string Url, PeerMembership Answer)> answers)
     {
-        foreach (string url in others.SelectMany(static member => member.PeerUrls))
+        if (cluster.Members.Count != map.Members.Count)
+            return false;
+        HashSet<ulong> ids = [.. cluster.Members.Select(static member => member.Id)];
+        string[] agreeing = [.. answers.Where(each => ids.SetEquals(each.Answer.Members.Select(static member => member.Id))).Select(static each => each.Url)];
+        int voters = cluster.Members.Count(static member => !member.IsLearner);
+        int quorum = voters / 2 + 1;
+
+        // The flags may have other names for the same addresses. Then any answer may be that of a learner that has started.
+        int known = cluster.Members.Count(member => !member.IsLearner && Agrees(member));
+        int atLeast = map.Members.Count(Agrees) - cluster.Members.Count(static member => member.IsLearner && member.Name.Length > 0);
+        return Math.Max(known, atLeast) > voters - quorum;
+
+        bool Agrees(ClusterMember member) => member.PeerUrls.Intersect(agreeing).Any();
+    }
+
+    /// <summary>Asks at all URLs at once. When the answers are enough, the other peers get a few more round trips: they may know more, or be frozen.</summary>
+    /// <returns>The answers, in the order of the URLs.</returns>
+    private async Task<List<(string Url, T Answer)>> GatherAsync<T>(
+        IEnumerable<string> urls, TimeSpan timeout, Func<IPeerClient, string, CancellationToken, Task<T>> ask, string failed, Predicate<List<(string Url, T Answer)>> areEnough)
+        where T : class
+    {
+        using CancellationTokenSource rest = new(Timeout.InfiniteTimeSpan, environment.Clock);
+        Task<(string Url, T? Answer)>[] questions = [.. urls.Select(AskAsync)];
+        List<Task<(string Url, T? Answer)>> open = [.. questions];
+        List<(string Url, T? Answer)> ended = [];
+        while (open.Count > 0 && !areEnough(Answered(ended)))
+        {
+            Task<(string Url, T? Answer)> next = await Task.WhenAny(open);
+            open.Remove(next);
+            ended.Add(await next);
+        }
+
+        rest.CancelAfter(3 * options.HeartbeatInterval);
+        return Answered(await Task.WhenAll(questions));
+
+        static List<(string Url, T Answer)> Answered(IEnumerable<(string Url, T? Answer)> all) =>
+            [.. all.Where(static each => each.Answer is not null).Select(static each => (each.Url, each.Answer!))];
+
+        async Task<(string Url, T? Answer)> AskAsync(string url)
         {
             try
             {
-                return await _questions.AskAsync(
-                    url, options.RequestTimeout, static (client, address, token) => client.IsDowngradeEnabledAsync(address, token), default);
+                return (url, (await _questions.FirstAsync([url], timeout, ask, failed, rest.Token)).Answer);
             }
-            catch (Exception failure) when (failure is PeerRequestException or RefusalException)
+            catch (OperationCanceledException)
             {
-                environment.Log.Warn("failed to get downgrade enabled status", new LogField("address", url), new LogField("error", failure.Message));
+                return (url, null);
             }
         }
-
-        return false;
     }
 }

@@ -39,22 +39,23 @@ internal sealed class NewClusterForcing(MemberId memberId, WalSnapshot from, ILo
         return hardState with { Commit = last };
     }
 
-    private SortedSet<ulong> Members(List<Entry> entries)
+    /// <summary>The IDs of all members, each with whether it is a learner.</summary>
+    private SortedDictionary<ulong, bool> Members(List<Entry> entries)
     {
-        SortedSet<ulong> ids = new();
-        if (from.ConfState is { } confState)
-        {
-            ids.UnionWith(confState.Voters);
-            ids.UnionWith(confState.Learners);
-        }
+        SortedDictionary<ulong, bool> ids = new();
+        ConfState confState = from.ConfState ?? ConfState.Empty;
+        foreach (ulong id in confState.Voters.Concat(confState.Learners))
+            ids[id] = confState.Learners.Contains(id);
 
         foreach (Entry entry in entries)
         {
             if (entry.Type != EntryType.ConfChange)
                 continue;
             ConfChange change = RaftCodec.ReadConfChange(entry.Data);
-            if (change.Type is ConfChangeType.AddNode or ConfChangeType.AddLearnerNode)
-                ids.Add(change.NodeId);
+            if (change.Type == ConfChangeType.AddNode)
+                ids[change.NodeId] = false;
+            else if (change.Type == ConfChangeType.AddLearnerNode)
+                ids.TryAdd(change.NodeId, true);
             else if (change.Type == ConfChangeType.RemoveNode)
                 ids.Remove(change.NodeId);
         }
@@ -62,15 +63,18 @@ internal sealed class NewClusterForcing(MemberId memberId, WalSnapshot from, ILo
         return ids;
     }
 
-    private IEnumerable<ConfChange> Changes(SortedSet<ulong> ids)
+    private IEnumerable<ConfChange> Changes(SortedDictionary<ulong, bool> ids)
     {
-        if (!ids.Contains(memberId))
+        if (!ids.TryGetValue(memberId, out bool isLearner))
         {
             byte[] context = MemberJson.Write(new ClusterMember(memberId, [DefaultPeerUrl], false, "", []));
             yield return new ConfChange(null, ConfChangeType.AddNode, memberId, context);
         }
 
-        foreach (ulong id in ids)
+        // Raft must have a voter after every change.
+        if (isLearner)
+            yield return new ConfChange(null, ConfChangeType.AddNode, memberId, MemberJson.WritePromotion(memberId));
+        foreach (ulong id in ids.Keys)
         {
             if (id != memberId)
                 yield return new ConfChange(null, ConfChangeType.RemoveNode, id, default);
