@@ -3,6 +3,7 @@ using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
+using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Text;
 using Tenet.Protocol.Etcdserverpb;
@@ -67,10 +68,14 @@ internal sealed class SnapshotDownload(Session session, string path)
     private async Task<long> FetchAsync(FileStream file, CallOptions options)
     {
         using SnapshotProgress? progress = _console.ErrorIsTerminal ? new(_console.Error) : null;
+        CopySpace space = CopySpace.Beside(OsFileSystem.Instance, _partPath);
         await foreach (SnapshotResponse response in session.Calls.ServerStreamAsync(MaintenanceMethods.Snapshot, new SnapshotRequest(), options, session.Cancellation))
         {
             if (_version.Length == 0)
                 _version = response.Version;
+            if (file.Position == 0)
+                space.Require(response.Blob.Length + (long)response.RemainingBytes);
+            space.Take(response.Blob.Length);
             await file.WriteAsync(response.Blob.Memory, session.Cancellation);
             progress?.Show(file.Position, (long)response.RemainingBytes);
         }

@@ -15,13 +15,14 @@ internal sealed class BoltCompactionCommand(IFileSystem files, OutputWriter outp
             throw new OfflineException("output file required");
         using BoltDatabase from = BoltFileSource.Open(files, source, lockTimeout);
         using BoltReadTransaction view = from.BeginRead();
+        CopySpace space = CopySpace.Beside(files, target);
+        if (space.Shortage(view.Size) is not null)
+            space.Require(CopySizes.OfRecords(view.Root));
         using (BoltDatabase to = BoltDatabase.Open(files, target, new BoltOptions { NoSync = noSync, LockTimeout = lockTimeout, PageSize = from.PageSize, NoFreelistSync = false }))
         {
             BoltCopy copy = new(view, to);
             while (copy.Step(int.MaxValue, bytesPerTransaction > 0 ? bytesPerTransaction : long.MaxValue))
-            {
-                // Repeats until everything is copied.
-            }
+                space.Take(Math.Clamp(bytesPerTransaction, 0, CopySpace.LeastReserve));
         }
 
         long before = Length(source);

@@ -78,6 +78,9 @@ public sealed class DirectoryStore(IFileSystem files, string directory) : IArchi
             files.SyncDirectory(Path.GetDirectoryName(path)!);
     }
 
+    /// <summary>The space for a copy of the database. The reserve is for entries, and for a member on the same volume.</summary>
+    internal CopySpace SpaceForCopy() => new(files, directory) { Reserve = CopySpace.WriteReserve };
+
     private void RequireDirectory()
     {
         if (!files.DirectoryExists(directory))

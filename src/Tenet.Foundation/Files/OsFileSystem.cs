@@ -49,7 +49,9 @@ public sealed class OsFileSystem : IFileSystem
     {
         try
         {
-            return new DriveInfo(Path.GetFullPath(directory)).AvailableFreeSpace;
+            // Some FUSE and network file systems report zero for all sizes.
+            DriveInfo volume = new(Path.GetFullPath(directory));
+            return volume.TotalSize > 0 ? volume.AvailableFreeSpace : null;
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
         {

@@ -135,6 +135,8 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
         if (!hasChecksum && !options.SkipHashCheck)
             throw new OfflineException("snapshot missing hash but --skip-hash-check=false");
         long length = hasChecksum ? source.Length - ChecksumBytes : source.Length;
+        CopySpace space = CopySpace.Beside(files, target);
+        space.Require(length);
         using IFile copy = files.Open(target, FileOpenMode.CreateNew, FileAccess.ReadWrite);
         using FileDigest sha256 = new();
         byte[] piece = new byte[1 << 20];
@@ -144,6 +146,7 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
             if (count == 0)
                 throw new OfflineException($"{options.Snapshot} ended while it was being read");
             sha256.Append(piece.AsSpan(0, count));
+            space.Take(count);
             copy.Write(piece.AsSpan(0, count), at);
             at += count;
             progress.Report("copying", at, length);

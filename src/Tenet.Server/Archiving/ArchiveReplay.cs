@@ -65,10 +65,14 @@ internal sealed class ArchiveReplay(ArchiveObjects archive, RestoreWay way, IFil
         using IFile file = files.Open(path, FileOpenMode.CreateNew, FileAccess.ReadWrite);
         using BackgroundStep syncs = new();
         byte[] piece = new byte[isGentle ? 64 * 1024 : 1 << 20];
+        CopySpace space = CopySpace.Beside(files, path);
         long written = 0;
         while (content.Read(piece) is var read and > 0)
         {
             cancellation.ThrowIfCancellationRequested();
+            if (written == 0)
+                space.Require(ReceivedImage.LengthOf(piece.AsSpan(0, read)));
+            space.Take(read);
             if (isGentle)
                 file.WriteGently(piece.AsSpan(0, read), written);
             else

@@ -1,5 +1,6 @@
 using Tenet.Archive;
 using Tenet.Foundation;
+using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Server.Messages;
 using Tenet.Server.Requests;
@@ -73,12 +74,15 @@ internal sealed class DatabaseCopier(ArchiveContext archive, Action<string> repo
 
     private void Copy(BackendImage image, Stream body, CancellationToken cancellation)
     {
+        // The size after compression is not known before.
+        CopySpace? space = (archive.Objects.Store as DirectoryStore)?.SpaceForCopy();
         Pace pace = new(_member, RestsMax);
         long sizeMax = Size + GrowthMax;
         byte[] piece = new byte[64 * 1024];
         while (image.Read(piece) is var read and > 0)
         {
             cancellation.ThrowIfCancellationRequested();
+            space?.Take(read);
             body.Write(piece, 0, read);
             if (Size < sizeMax)
                 pace.Rest();

@@ -62,9 +62,9 @@ internal sealed class ProofResources(
 
     private void Require(long diskBytes, long memoryBytes)
     {
-        long neededDisk = diskBytes + ReservedSegments * walSegmentBytes;
-        if (files.FreeBytes(options.MemberDirectory) is { } free && free < neededDisk)
-            throw new ProofPostponedException($"it needs {ByteCounts.Format(neededDisk)} free in {options.MemberDirectory}, and there are {ByteCounts.Format(free)}");
+        CopySpace space = new(files, options.MemberDirectory) { Reserve = ReservedSegments * walSegmentBytes };
+        if (space.Shortage(diskBytes) is { } shortage)
+            throw new ProofPostponedException($"it {shortage}");
         long preferred = Preferred is null ? 0 : Volatile.Read(ref Preferred._memoryBytes);
         long spareMemory = Math.Max(0, plan.ProofBytesBeside(live.Memory.Bytes) - preferred);
         if (memoryBytes > spareMemory)

@@ -1,4 +1,5 @@
 using Tenet.Foundation;
+using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Errors;
 using Tenet.Raft;
@@ -55,7 +56,8 @@ internal sealed class PeerInbox(LocalMember member, EngineState state, IHealing 
         try
         {
             ulong index = message.Snapshot.Index;
-            return new Arrival(this, message, IsRequested(message) ? snapshots.ReceiveRequestedDatabase(index) : snapshots.ReceiveDatabase(index));
+            ReceivedDatabase database = IsRequested(message) ? snapshots.ReceiveRequestedDatabase(index) : snapshots.ReceiveDatabase(index);
+            return new Arrival(this, message, database, CopySpace.Beside(database.Files, database.Path));
         }
         catch
         {
@@ -130,12 +132,18 @@ internal sealed class PeerInbox(LocalMember member, EngineState state, IHealing 
         return state.Stopping ? EtcdErrors.Stopped : null;
     }
 
-    private sealed class Arrival(PeerInbox inbox, InstallSnapshot message, ReceivedDatabase database) : IncomingSnapshot
+    private sealed class Arrival(PeerInbox inbox, InstallSnapshot message, ReceivedDatabase database, CopySpace space) : IncomingSnapshot
     {
         private readonly long _startedAt = inbox.Now;
         private bool _disposed;
 
-        public override void Write(ReadOnlySpan<byte> bytes) => database.Write(bytes);
+        public override void Write(ReadOnlySpan<byte> bytes)
+        {
+            if (database.Length == 0)
+                space.Require(State.Backends.ReceivedImage.LengthOf(bytes));
+            space.Take(bytes.Length);
+            database.Write(bytes);
+        }
 
         public override void Complete()
         {

@@ -2,7 +2,6 @@ using System.Globalization;
 using Tenet.Foundation;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
-using Tenet.Foundation.Text;
 using Tenet.State.Backends;
 
 namespace Tenet.Server.Healing;
@@ -146,8 +145,8 @@ internal sealed class DamagedCopies(MemberOptions options, MemberEnvironment env
         return !database.TryLock(FileLockKind.Flock, exclusive: false);
     }
 
-    private string? Shortage(string directory, long needed) => _files.FreeBytes(directory) is { } free && free < needed
-        ? $"healing needs {ByteCounts.Format(needed)} free in {directory}, beside the damaged data. Enlarge the volume, or delete "
+    private string? Shortage(string directory, long needed) => new CopySpace(_files, directory).Shortage(needed) is { } shortage
+        ? $"healing {shortage} beside the damaged data. Enlarge the volume, or delete "
             + (Names.Count > 0 ? $"the directories {InData(DamageReport.SetAsidePrefix)}*" : $"{options.MemberDirectory} while this member is stopped: the others then replace it")
         : null;
 

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Tenet.Foundation;
+using Tenet.Foundation.Files;
 using Tenet.Foundation.Files.Simulation;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Text;
@@ -308,7 +309,15 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
         if (size - inUse >= threshold)
         {
             environment.Log.Info("Defragmenting backend at start", new LogField("freeable-megabytes", (size - inUse) / (1024 * 1024)));
-            backend.Defragment();
+            try
+            {
+                backend.Defragment();
+            }
+            catch (NoSpaceForCopyException shortage)
+            {
+                environment.Log.Warn("failed to defragment", new LogField("error", shortage.Message));
+            }
+
             return;
         }
 

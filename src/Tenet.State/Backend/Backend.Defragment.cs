@@ -27,8 +27,8 @@ public sealed partial class Backend
     /// </exception>
     public void Defragment()
     {
-        using BackendDefragmentation defragmentation = BeginDefragmentation();
-        while (defragmentation.Step(StepOperations, StepBytes))
+        using BackendDefragmentation defragmentation = BeginDefragmentation(takesWrites: false);
+        while (defragmentation.Step(StepOperations, defragmentation.StepThatFits(StepBytes)))
         {
             // Repeats until little is left.
         }
@@ -40,8 +40,9 @@ public sealed partial class Backend
     /// Starts a defragmentation. Only one can run at a time. The caller disposes it; if the backend is closed before, the backend does.
     /// </summary>
     /// <exception cref="IOException">The copy cannot be created, or the backend has failed before.</exception>
-    internal BackendDefragmentation BeginDefragmentation()
+    internal BackendDefragmentation BeginDefragmentation(bool takesWrites = true)
     {
+        DefragmentationSpace space = new(this, CopySpace.Beside(_files, _path), takesWrites);
         string path = FreeName();
         BoltDatabase? copy = null;
         try
@@ -54,7 +55,7 @@ public sealed partial class Backend
                 ThrowIfFailed();
                 Invariant.That(_defragmentation == null, $"{_path} is defragmented twice at once");
                 _committed.Acquire();
-                return _defragmentation = new BackendDefragmentation(this, _committed, copy);
+                return _defragmentation = new BackendDefragmentation(this, _committed, copy, space);
             }
         }
         catch

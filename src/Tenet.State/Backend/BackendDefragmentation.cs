@@ -34,6 +34,7 @@ public sealed class BackendDefragmentation : IDisposable
     private readonly Backend _backend;
     private readonly BoltDatabase _copy;
     private readonly BoltCopy _first;
+    private readonly DefragmentationSpace _space;
     private readonly string _path;
     private CommittedState _view;
     private MissedChanges _missed = new();
@@ -46,8 +47,9 @@ public sealed class BackendDefragmentation : IDisposable
     private int _rounds;
     private volatile bool _isObsolete;
 
-    internal BackendDefragmentation(Backend backend, CommittedState view, BoltDatabase copy)
+    internal BackendDefragmentation(Backend backend, CommittedState view, BoltDatabase copy, DefragmentationSpace space)
     {
+        _space = space;
         _backend = backend;
         _view = view;
         _copy = copy;
@@ -65,11 +67,12 @@ public sealed class BackendDefragmentation : IDisposable
     /// <param name="operations">The maximum number of records.</param>
     /// <param name="bytes">The number of bytes after which the step ends.</param>
     /// <returns>False if so little is left that the switch can begin.</returns>
-    /// <exception cref="IOException">The copy cannot be written. The file has not changed.</exception>
+    /// <exception cref="IOException">The copy cannot be written, or would fill the disk. The file has not changed.</exception>
     public bool Step(int operations, long bytes)
     {
         if (!_firstIsDone)
         {
+            _space.Take(_view.Transaction, bytes);
             _firstIsDone = !_first.Step(operations, bytes);
             if (_firstIsDone)
                 _lastRecord = LastRecord(_view);
@@ -78,6 +81,7 @@ public sealed class BackendDefragmentation : IDisposable
 
         if (_round is null && !TryBeginRound())
             return false;
+        _space.Take(_view.Transaction, bytes);
         if (!CopyRound(operations, bytes))
             _round = null;
         return true;
@@ -107,6 +111,9 @@ public sealed class BackendDefragmentation : IDisposable
     /// <summary>The copy's database.</summary>
     internal BoltDatabase Copy => _copy;
 
+    /// <inheritdoc cref="DefragmentationSpace.StepThatFits"/>
+    internal long StepThatFits(long bytes) => _space.StepThatFits(bytes);
+
     /// <summary>Records a committed batch. Called under the backend's commit lock.</summary>
     internal void OnCommitted(SealedBatch batch) => _missed.Add(batch);
 
@@ -124,6 +131,10 @@ public sealed class BackendDefragmentation : IDisposable
         _missed = new MissedChanges();
         if (_round.IsEmpty)
             return;
+
+        // A small rest may use the reserve: commits wait meanwhile, and the switch frees the old file.
+        if (_round.Bytes > RestBytesMax)
+            _space.Take(_view.Transaction, _round.Bytes);
         bool more = CopyRound(int.MaxValue, long.MaxValue);
         Invariant.That(!more, $"the rest of a copy did not end");
     }

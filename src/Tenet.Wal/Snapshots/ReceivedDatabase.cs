@@ -38,6 +38,8 @@ public sealed class ReceivedDatabase : IDisposable
     /// <summary>The file under its temporary name, until <see cref="Complete"/>.</summary>
     internal IFile File => _file;
 
+    internal IFileSystem Files => _files;
+
     /// <summary>Writes the next bytes.</summary>
     /// <exception cref="IOException">The disk failed.</exception>
     public void Write(ReadOnlySpan<byte> bytes)

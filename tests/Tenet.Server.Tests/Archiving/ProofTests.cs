@@ -134,6 +134,18 @@ public sealed class ProofTests : ArchiveTestBase
     }
 
     [Fact]
+    public void A_copy_leaves_the_last_space_of_a_directory_to_the_entries()
+    {
+        using TestMember member = Started();
+        PutSpaced(member, "a");
+        Disk.CapacityBytes = Disk.OccupiedBytes + (10 << 20);
+        PutSpaced(member, "b");
+        Assert.Contains("free in /archive", member.Refused(() => member.Member.Backup.Copy(new BackupCopyRequest(), member.Call)).Message, StringComparison.Ordinal);
+        PutSpaced(member, "c");
+        Assert.Contains(Catalog().Entries, static each => each.Last.Revision == 4);
+    }
+
+    [Fact]
     public void A_proof_does_not_begin_without_the_memory_for_it()
     {
         using TestMember member = Started(Store, static options => options with { MemoryLimit = 64 << 20 });
