@@ -11,6 +11,7 @@ internal static class PeerHeaders
     public const string ClusterId = "X-Etcd-Cluster-Id";
     public const string From = "X-Server-From";
     public const string ServerVersion = "X-Server-Version";
+    public const string ConfirmsRenewals = "X-Tenet-Confirms-Renewals";
     public const string MinClusterVersion = "X-Min-Cluster-Version";
     public const string To = "X-Raft-To";
     public const string PeerUrls = "X-Peerurls";

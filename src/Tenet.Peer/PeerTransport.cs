@@ -171,6 +171,8 @@ public sealed class PeerTransport : IPeerTransport
 
     Version? IPeerTransport.VersionOf(ulong memberId) => Find(memberId)?.ServerVersion;
 
+    bool IPeerTransport.ConfirmsRenewals(ulong memberId) => Find(memberId) is { ConfirmsRenewals: true };
+
     /// <inheritdoc/>
     public void Stop()
     {

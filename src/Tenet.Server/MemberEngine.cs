@@ -150,6 +150,8 @@ internal sealed class MemberEngine
     /// <summary>Receives the peers' messages for Raft.</summary>
     public PeerInbox PeerInbox { get; }
 
+    public Inboxes Inboxes => _inboxes;
+
     /// <summary>The thread of the consensus loop. While the member is alone, it also runs the log and apply loops.</summary>
     public LoopShell EngineShell { get; }
 

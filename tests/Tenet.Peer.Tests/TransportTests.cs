@@ -38,6 +38,20 @@ public sealed class TransportTests
     }
 
     [Fact]
+    public async Task A_peer_is_known_to_confirm_renewals_even_after_its_end()
+    {
+        await using PeerNode one = await PeerNode.StartAsync(1);
+        await using (PeerNode two = await PeerNode.StartAsync(2))
+        {
+            PeerNode.Join(one, two);
+            await Eventually.TrueAsync("it says so", () => one.Transport.Find(2)!.ConfirmsRenewals);
+        }
+
+        await Eventually.TrueAsync("the end is noticed", () => one.Transport.ConnectedSince(2) is null);
+        Assert.True(one.Transport.Find(2)!.ConfirmsRenewals);
+    }
+
+    [Fact]
     public async Task A_peer_that_ends_is_noticed_and_found_again()
     {
         await using PeerNode one = await PeerNode.StartAsync(1);

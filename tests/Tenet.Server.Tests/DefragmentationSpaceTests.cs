@@ -35,7 +35,9 @@ public sealed class DefragmentationSpaceTests
     public void A_copy_that_only_just_fits_frees_a_nearly_full_disk()
     {
         using TestMember member = Filled(keys: 180, valueBytes: 100_000, keepEvery: 18);
-        Leave(1_700_000);
+
+        // The copy of these 1 MB takes 1.5 MB, because each step writes the last leaf again.
+        Leave(2_100_000);
         member.Run(member.Member.Maintenance.Defragment(new(), member.Call));
         Assert.InRange(member.Member.Engine.Data.Backend.Size, 1_000_000, 1_700_000);
     }

@@ -26,6 +26,7 @@ internal sealed class PeerLink : IAsyncDisposable
     private bool _stopped;
     private int _openIncoming;
     private Version? _version;
+    private volatile bool _confirmsRenewals;
 
     public PeerLink(PeerContext context, ulong memberId, IReadOnlyList<string> urls)
     {
@@ -59,6 +60,13 @@ internal sealed class PeerLink : IAsyncDisposable
 
     /// <summary>The version that the peer sent last; null if it has not been connected.</summary>
     public Version? ServerVersion => Volatile.Read(ref _version);
+
+    /// <summary>True if the peer said on its last stream that it renews leases only while a majority confirms it as leader.</summary>
+    public bool ConfirmsRenewals
+    {
+        get => _confirmsRenewals;
+        set => _confirmsRenewals = value;
+    }
 
     /// <summary>Records the peer's version, which it sends on each stream.</summary>
     public void OnVersion(Version version)

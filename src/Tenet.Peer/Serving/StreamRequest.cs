@@ -68,6 +68,7 @@ internal sealed class StreamRequest(PeerTransport transport, PeerContext peers)
     private async Task StreamAsync(HttpContext http, PeerLink link, StreamKind kind)
     {
         using OutgoingStream stream = new(peers, link, kind);
+        http.Response.Headers[PeerHeaders.ConfirmsRenewals] = "true";
         await http.Response.StartAsync();
         await http.Response.BodyWriter.FlushAsync();
         if (!link.Attach(stream))

@@ -30,8 +30,7 @@ internal sealed class LeaseRenewals(Upstream upstream, TimeProvider clock, Cance
     public async Task<LeaseKeepAliveResponse> RenewAsync(long lease, Caller caller)
     {
         Renewal renewal;
-        // A client that started or joined the renewal gets its full time; a client that finds a completed one gets the remaining time.
-        bool earlier = false;
+        TimeSpan age = TimeSpan.Zero;
         lock (_lock)
         {
             if (!_renewals.TryGetValue((lease, caller), out Renewal? latest) || !IsFresh(latest))
@@ -42,17 +41,20 @@ internal sealed class LeaseRenewals(Upstream upstream, TimeProvider clock, Cance
             }
             else
             {
-                earlier = latest.Answer.IsCompleted;
+                age = clock.GetElapsedTime(latest.Since);
             }
 
             renewal = latest;
         }
 
         LeaseKeepAliveResponse response = await renewal.Answer;
-        if (!earlier || response.TTL <= 0)
+        if (age == TimeSpan.Zero || response.TTL <= 0)
             return response;
+        // Too little may be left for a client that joined. A time to live of 0 would say that the lease is gone.
+        if (age >= TimeSpan.FromSeconds(response.TTL) / Parts || response.TTL == 1)
+            return await AskAsync(lease, caller);
         // The time to live started when the servers renewed the lease, which was after the request.
-        long left = response.TTL - (long)Math.Ceiling(clock.GetElapsedTime(renewal.Since).TotalSeconds);
+        long left = response.TTL - (long)Math.Ceiling(age.TotalSeconds);
         return new LeaseKeepAliveResponse { Header = response.Header, ID = response.ID, TTL = left };
     }
 

@@ -45,6 +45,7 @@ internal sealed class ConsensusLoop : ISharedTurn
     private readonly StalledDisk _disk;
     private readonly LeaderTransfers _transfers;
     private readonly LeaderLoss _loss;
+    private readonly FormerLeaders _formerLeaders;
     private readonly FirstElection _firstElection;
     private readonly AwaitingDisk _awaitingDisk;
     private readonly LogTail _tail;
@@ -101,6 +102,7 @@ internal sealed class ConsensusLoop : ISharedTurn
         _transfers = new LeaderTransfers(member.Options, member.Clock, peers, node);
         _tickInterval = member.Clock.TimestampsOf(options.HeartbeatInterval);
         _loss = new LeaderLoss(node, options.PreVote && options.FastFailover, _tickInterval);
+        _formerLeaders = new FormerLeaders(state, peers, node);
         _nextTickAt = member.Clock.GetTimestamp();
         _firstElection = new FirstElection(member, peers, node);
         _healing = healing;
@@ -214,7 +216,7 @@ internal sealed class ConsensusLoop : ISharedTurn
 
     private void TickRaft(long now)
     {
-        if (_node.Role == RaftRole.Leader || !_disk.IsStalled)
+        if (!_disk.HoldsElectionTimer(now))
             _node.Tick();
         _firstElection.OnTick(now, _confState, IsOnlyVoter);
         CampaignIfAlone();
@@ -225,7 +227,7 @@ internal sealed class ConsensusLoop : ISharedTurn
         List<StorageAppend> appends = _inbox.Persisted.TakeAll();
         foreach (StorageAppend append in appends)
         {
-            _disk.Stored();
+            _disk.Stored(now);
             if (append.Snapshot is { } snapshot)
                 Install(snapshot);
             if (append.HardState is { } hardState)
@@ -431,6 +433,10 @@ internal sealed class ConsensusLoop : ISharedTurn
                 case Proposal proposal:
                     _proposals.Step(proposal, now);
                     break;
+                case VoteResponse vote:
+                    _formerLeaders.OnVote(vote, _confState);
+                    _node.Step(vote);
+                    break;
                 case TimeoutNow when _disk.IsStalled:
                     // The leader has to choose another member.
                     break;
@@ -474,7 +480,7 @@ internal sealed class ConsensusLoop : ISharedTurn
 
         if (ready.Append is { } append)
         {
-            _disk.Posted(now);
+            _disk.Posted(append, now);
             _log.Post(append);
         }
 
@@ -483,6 +489,7 @@ internal sealed class ConsensusLoop : ISharedTurn
 
     private void OnSoftState(SoftState softState, long now)
     {
+        _formerLeaders.OnSoftState(softState, _confState);
         MemberId previous = _state.Lead;
         MemberId lead = new(softState.Lead);
         bool isLeader = softState.Role == RaftRole.Leader;

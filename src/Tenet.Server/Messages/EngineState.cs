@@ -16,6 +16,9 @@ internal sealed class EngineState
     private long _lastTickAt;
     private long _leaderSince = long.MinValue;
     private long _leaderKnownSince;
+    private long _leaderConfirmedAt = long.MinValue;
+    private volatile bool _formerLeaderMayRenew;
+    private volatile bool _isProposingCheckpoints;
     private volatile bool _isLeader;
     private volatile bool _leadsAlone;
     private volatile bool _isLogCrowded;
@@ -85,6 +88,27 @@ internal sealed class EngineState
     {
         get => Volatile.Read(ref _leaderKnownSince);
         set => Volatile.Write(ref _leaderKnownSince, value);
+    }
+
+    /// <summary>Timestamp of the start of the last read index round that was answered. No later leader had been elected then.</summary>
+    public long LeaderConfirmedAt
+    {
+        get => Volatile.Read(ref _leaderConfirmedAt);
+        set => Volatile.Write(ref _leaderConfirmedAt, value);
+    }
+
+    /// <summary>True if this member was elected without an answer from a member that would renew leases without asking a majority.</summary>
+    public bool FormerLeaderMayRenew
+    {
+        get => _formerLeaderMayRenew;
+        set => _formerLeaderMayRenew = value;
+    }
+
+    /// <summary>True from when checkpoints of leases are computed until they are queued as a proposal. Written by the loop that expires leases.</summary>
+    public bool IsProposingCheckpoints
+    {
+        get => _isProposingCheckpoints;
+        set => _isProposingCheckpoints = value;
     }
 
     public bool IsLeader

@@ -76,9 +76,6 @@ internal sealed class Leadership(LocalMember member, EngineState state, IPeerTra
             member.Log.Warn("leadership transfer failed", member.IdField, new LogField("error", refusal.Message));
     }
 
-    /// <summary>A leader that has not ticked for three heartbeats may have been replaced without knowing (docs/spec/consensus.md, 3.3).</summary>
-    public bool IsDoubtful => member.Clock.GetElapsedTime(state.LastTickAt) > 3 * member.Options.HeartbeatInterval;
-
     /// <summary>The leader, as soon as there is one that the membership knows.</summary>
     /// <exception cref="RefusalException">There is none until <paramref name="timeout"/> fires.</exception>
     public async ValueTask<ClusterMember> WaitLeaderAsync(CancellationToken timeout)

@@ -11,7 +11,7 @@ namespace Tenet.Server.Requests;
 /// Linearizable reads (docs/spec/consensus.md, 3.6). All reads that arrive during a read index round share the next round. After its index is applied,
 /// each read runs on its own thread. A member that leads alone needs no round (<see cref="EngineState.LeadsAlone"/>).
 /// </summary>
-/// <remarks><see cref="WaitAsync"/> is for any thread; all other members belong to the consensus loop.</remarks>
+/// <remarks><see cref="WaitAsync"/> and <see cref="ConfirmLeaderAsync"/> are for any thread; all other members belong to the consensus loop.</remarks>
 internal sealed class LinearizableReads(LocalMember member, EngineState state, Completions completions, RequestIdGenerator ids, ConsensusInbox consensus)
 {
     /// <summary>While this many rounds wait for the apply loop, new reads share one round that starts later.</summary>
@@ -25,6 +25,7 @@ internal sealed class LinearizableReads(LocalMember member, EngineState state, C
     private readonly List<ReadRound> _waitingForApply = [];
     private ReadRound _next = new(completions.Options);
     private ReadRound? _current;
+    private TaskCompletionSource<EtcdError?>? _nextConfirmation;
     private long _askedAt;
 
     /// <summary>Completes when a read from the local store is linearizable.</summary>
@@ -32,13 +33,29 @@ internal sealed class LinearizableReads(LocalMember member, EngineState state, C
     /// <exception cref="OperationCanceledException">The caller gave up.</exception>
     public ValueTask WaitAsync(CancellationToken cancellation) => state.LeadsAlone && !state.Stopping ? default : JoinAsync(cancellation);
 
+    /// <summary>
+    /// Completes when a majority has confirmed the leader in a round that starts after this call. It does not wait for the apply loop. If the leader
+    /// is another member, <see cref="EngineState.IsLeader"/> is false by then.
+    /// </summary>
+    /// <returns>Null, or why there is no confirmation.</returns>
+    public Task<EtcdError?> ConfirmLeaderAsync()
+    {
+        TaskCompletionSource<EtcdError?> confirmation;
+        lock (_lock)
+            confirmation = _nextConfirmation ??= completions.New<EtcdError?>();
+        if (state.Stopping)
+            confirmation.TrySetResult(EtcdErrors.Stopped);
+        consensus.Wake();
+        return confirmation.Task;
+    }
+
     /// <summary>Starts a round if somebody waits and none is under way; asks again if one has had no answer for too long.</summary>
     /// <param name="now">A timestamp.</param>
     /// <param name="ask">Asks Raft for a read index under this context.</param>
     public bool Run(long now, Action<ReadOnlyMemory<byte>> ask)
     {
         if (_current is null)
-            return _waitingForApply.Count < WaitingRoundsMax && Start(now, ask);
+            return Start(now, ask);
         if (member.Clock.GetElapsedTime(_current.StartedAt, now) > member.Options.RequestTimeout)
         {
             member.Metrics.FailedReadIndexes.Increment();
@@ -74,7 +91,9 @@ internal sealed class LinearizableReads(LocalMember member, EngineState state, C
             return;
         round.Index = index;
         _current = null;
-        if (index <= state.AppliedIndex)
+        state.LeaderConfirmedAt = round.StartedAt;
+        round.Confirmation?.TrySetResult(null);
+        if (index <= state.AppliedIndex || !round.Wanted)
             round.SetResult(null);
         else
             _waitingForApply.Add(round);
@@ -106,8 +125,10 @@ internal sealed class LinearizableReads(LocalMember member, EngineState state, C
     public void Stop()
     {
         ReadRound next;
+        TaskCompletionSource<EtcdError?>? confirmation;
         lock (_lock)
-            next = _next;
+            (next, confirmation) = (_next, _nextConfirmation);
+        confirmation?.TrySetResult(EtcdErrors.Stopped);
         next.TrySetResult(EtcdErrors.Stopped);
         EndCurrent(EtcdErrors.Stopped);
         foreach (ReadRound round in _waitingForApply)
@@ -136,10 +157,14 @@ internal sealed class LinearizableReads(LocalMember member, EngineState state, C
     {
         lock (_lock)
         {
-            if (!_next.Wanted)
+            bool takesReads = _next.Wanted && _waitingForApply.Count < WaitingRoundsMax;
+            if (!takesReads && _nextConfirmation is null)
                 return false;
-            _current = _next;
-            _next = new ReadRound(completions.Options);
+            _current = new ReadRound(completions.Options);
+            if (takesReads)
+                (_current, _next) = (_next, _current);
+            _current.Confirmation = _nextConfirmation;
+            _nextConfirmation = null;
         }
 
         _current.StartedAt = now;
@@ -160,6 +185,7 @@ internal sealed class LinearizableReads(LocalMember member, EngineState state, C
 
     private void EndCurrent(EtcdError error)
     {
+        _current?.Confirmation?.TrySetResult(error);
         _current?.SetResult(error);
         _current = null;
     }
@@ -171,6 +197,9 @@ internal sealed class ReadRound(TaskCreationOptions continuations)
 {
     /// <summary>Somebody waits for it. Set under the lock of <see cref="LinearizableReads"/>.</summary>
     public bool Wanted { get; set; }
+
+    /// <summary>For those who wait only for the agreement; null if nobody does.</summary>
+    public TaskCompletionSource<EtcdError?>? Confirmation { get; set; }
 
     /// <summary>When the round was asked for, as a timestamp.</summary>
     public long StartedAt { get; set; }

@@ -25,6 +25,7 @@ public sealed class LeaseService
     private readonly IPeerTransport _peers;
     private readonly Lessor _lessor;
     private readonly MemberRequests _requests;
+    private readonly LeaderConfirmation _confirmation;
 
     internal LeaseService(LocalMember member, EngineState state, LeaderChanges leaderChanges, IPeerTransport peers, Lessor lessor, MemberRequests requests)
     {
@@ -34,6 +35,7 @@ public sealed class LeaseService
         _peers = peers;
         _lessor = lessor;
         _requests = requests;
+        _confirmation = new LeaderConfirmation(member, state, requests.Reads);
     }
 
     /// <summary>Makes a lease.</summary>
@@ -122,10 +124,13 @@ public sealed class LeaseService
     }
 
     /// <summary>Renews a lease in the local lessor.</summary>
-    /// <returns>The granted time to live in seconds, 0 if there is no such lease; null if this member's lessor is not primary.</returns>
+    /// <returns>The granted time to live in seconds, 0 if there is no such lease; null if the leader has to be asked again.</returns>
     internal async ValueTask<long?> RenewHereAsync(LeaseId id, CancellationToken cancellation)
     {
-        if (!await LeadsAsync(cancellation))
+        // Only the answer needs a majority. The lease must not expire while that is asked.
+        if (!_confirmation.LeadsNow())
+            _lessor.Renew(id, _member.Now);
+        if (!await _confirmation.LeadsAsync(cancellation))
             return null;
         bool waited = !_member.Options.FastLeaseKeepAlive;
         if (waited)
@@ -135,10 +140,17 @@ public sealed class LeaseService
             RenewOutcome outcome = _lessor.Renew(id, _member.Now);
             switch (outcome.Status)
             {
+                case RenewStatus.Renewed when outcome.CheckpointMustBeCleared && !_member.Options.ReadOnly:
+                    // The entry that clears a checkpoint must follow it in the log.
+                    if (_state.IsProposingCheckpoints)
+                        return null;
+
+                    // The lease is renewed again afterwards: a successor may have committed the entry, and counts from the checkpoint.
+                    await _requests.ReplicateAsync("LeaseCheckpoint", ClearedCheckpoint(id), null);
+                    cancellation.ThrowIfCancellationRequested();
+                    break;
                 case RenewStatus.Renewed:
                     _member.Metrics.LeaseRenewed.Increment();
-                    if (outcome.CheckpointMustBeCleared)
-                        await _requests.ReplicateAsync("LeaseCheckpoint", ClearedCheckpoint(id), null);
                     return outcome.TtlSeconds;
                 case RenewStatus.NotPrimary:
                     return null;
@@ -189,7 +201,7 @@ public sealed class LeaseService
     /// <returns>The granted time to live in seconds; null if that is not possible, or there is no such lease.</returns>
     private long? RenewAtOnce(LeaseId id)
     {
-        bool ready = _state.IsLeader && !_requests.Leadership.IsDoubtful && !_requests.Access.IsOn && !_state.Stopping
+        bool ready = _confirmation.LeadsNow() && !_requests.Access.IsOn && !_state.Stopping
             && (_member.Options.FastLeaseKeepAlive || _state.AppliedIndex >= _state.CommittedIndex);
         if (!ready || _lessor.Renew(id, _member.Now) is not { Status: RenewStatus.Renewed, CheckpointMustBeCleared: false } renewed)
             return null;
@@ -211,18 +223,10 @@ public sealed class LeaseService
         return (await call.RunAsync(cancellation)).TTL;
     }
 
-    /// <summary>Whether this member leads. A leader that has not ticked for a while may have been replaced without knowing, so it asks a majority.</summary>
-    private async ValueTask<bool> LeadsAsync(CancellationToken cancellation)
-    {
-        if (_state.IsLeader && _requests.Leadership.IsDoubtful)
-            await _requests.Reads.WaitAsync(cancellation);
-        return _state.IsLeader;
-    }
-
     /// <returns>Null if this member's lessor is not primary.</returns>
     private async ValueTask<LeaseTimeToLiveResponse?> TryLookUpHereAsync(LeaseTimeToLiveRequest request, CancellationToken cancellation)
     {
-        if (!await LeadsAsync(cancellation))
+        if (!await _confirmation.LeadsAsync(cancellation))
             return null;
         (await _requests.Applied.WaitCommittedAsync(cancellation)).ThrowIfRefused();
 

@@ -37,6 +37,14 @@ internal sealed class LeaseClock(LocalMember member, EngineState state, Lessor l
     private bool HasWork => _moreAreDue || _waiting.Count > 0;
 
     /// <summary>
+    /// How long a former leader may go on renewing (docs/adr/0003). One that asks no majority does so until its second check of the quorum, and
+    /// that tick may be late.
+    /// </summary>
+    private TimeSpan Extension => state.FormerLeaderMayRenew
+        ? 2 * member.Options.ElectionTimeout + member.Options.HeartbeatInterval
+        : member.Options.ElectionTimeout;
+
+    /// <summary>
     /// The entry that opens a term has been applied, so all leases that the former leader granted are known. If this member leads, it promotes the
     /// lessor. Called on the apply loop.
     /// </summary>
@@ -44,7 +52,7 @@ internal sealed class LeaseClock(LocalMember member, EngineState state, Lessor l
     {
         if (!Leads(term))
             return;
-        lessor.Promote(member.Now, member.Options.ElectionTimeout);
+        lessor.Promote(member.Now, Extension);
 
         // Leadership may have been lost meanwhile, and its Demote may have come before this Promote. If this member already leads again in a later
         // term, the entry that opens that term promotes the lessor again.
@@ -74,9 +82,17 @@ internal sealed class LeaseClock(LocalMember member, EngineState state, Lessor l
 
         TimeSpan time = member.Clock.GetElapsedTime(0, now);
         Collect(time);
-        if (isTime && lessor.DueCheckpoints(time) is { Count: > 0 } checkpoints)
-            proposals.Submit(new InternalRaftRequest { LeaseCheckpoint = new LeaseCheckpointRequest { Checkpoints = { checkpoints } } }, null, leaderTerm: term);
+        if (isTime)
+            ProposeCheckpoints(term, time);
         return _revocations.Propose(_waiting, term, time);
+    }
+
+    private void ProposeCheckpoints(ulong term, TimeSpan now)
+    {
+        state.IsProposingCheckpoints = true;
+        if (lessor.DueCheckpoints(now) is { Count: > 0 } checkpoints)
+            proposals.Submit(new InternalRaftRequest { LeaseCheckpoint = new LeaseCheckpointRequest { Checkpoints = { checkpoints } } }, null, leaderTerm: term);
+        state.IsProposingCheckpoints = false;
     }
 
     private bool Leads(ulong term) => state.IsLeader && state.Term == term;

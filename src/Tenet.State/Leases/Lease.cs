@@ -13,6 +13,9 @@ internal sealed class Lease(LeaseId id, long ttlSeconds)
     /// <summary>The remaining time of the last checkpoint in seconds; 0 if there was none since the last renewal.</summary>
     public long CheckpointSeconds { get; set; }
 
+    /// <summary>True if a checkpoint was handed out to be proposed, and none has been applied since.</summary>
+    public bool HasCheckpointUnderWay { get; set; }
+
     /// <summary>The time at which the lease expires. <see cref="Never"/> unless this member measures time.</summary>
     public TimeSpan Expiry { get; set; } = Never;
 

@@ -185,6 +185,11 @@ public sealed class Lessor : ILeaseAttachments
             if (!_leases.TryGetValue(id, out lease))
                 return;
             lease.CheckpointSeconds = remainingSeconds;
+            lease.HasCheckpointUnderWay = false;
+
+            // Only a renewal clears a checkpoint. A former leader that has forwarded this entry may promise the full time to live.
+            if (_primary && remainingSeconds == 0 && lease.Expiry > now)
+                RenewNeedsLock(lease, now);
             if (_primary)
                 ScheduleCheckpointNeedsLock(lease, now);
         }
@@ -216,11 +221,9 @@ public sealed class Lessor : ILeaseAttachments
             }
 
             // Only the entry that clears a checkpoint removes it, on all members: if proposing the entry fails, the next renewal requests
-            // it again.
-            if (!_options.Checkpoints)
-                lease.CheckpointSeconds = 0;
-            CountFromNeedsLock(lease, now + TimeSpan.FromSeconds(lease.TtlSeconds), now);
-            return new RenewOutcome(RenewStatus.Renewed, lease.TtlSeconds, lease.CheckpointSeconds > 0);
+            // it again. That holds with checkpoints turned off too, because the next leader counts from one that is left.
+            RenewNeedsLock(lease, now);
+            return new RenewOutcome(RenewStatus.Renewed, lease.TtlSeconds, lease.CheckpointSeconds > 0 || lease.HasCheckpointUnderWay);
         }
     }
 
@@ -327,8 +330,10 @@ public sealed class Lessor : ILeaseAttachments
                     continue;
 
                 long remaining = ((lease.Expiry - now).Ticks + TimeSpan.TicksPerSecond - 1) / TimeSpan.TicksPerSecond;
-                if (remaining < lease.TtlSeconds)
-                    due.Add(new LeaseCheckpoint { ID = lease.Id, RemainingTTL = remaining });
+                if (remaining >= lease.TtlSeconds)
+                    continue;
+                lease.HasCheckpointUnderWay = true;
+                due.Add(new LeaseCheckpoint { ID = lease.Id, RemainingTTL = remaining });
             }
         }
 
@@ -337,7 +342,7 @@ public sealed class Lessor : ILeaseAttachments
 
     /// <summary>
     /// Starts to measure time on this member, which has become the leader; apply thread. Each lease gets its time to live (or the remaining
-    /// time of its checkpoint) plus <paramref name="extend"/>, one election timeout, for the time without a leader. If this member measures
+    /// time of its checkpoint) plus <paramref name="extend"/>, for renewals that a former leader still grants. If this member measures
     /// time already, no lease expires earlier than before.
     /// </summary>
     public void Promote(TimeSpan now, TimeSpan extend)
@@ -508,6 +513,13 @@ public sealed class Lessor : ILeaseAttachments
         }
 
         return waiting;
+    }
+
+    // A renewal keeps what Promote has added: a former leader may still grant a later one.
+    private void RenewNeedsLock(Lease lease, TimeSpan now)
+    {
+        TimeSpan expiry = now + TimeSpan.FromSeconds(lease.TtlSeconds);
+        CountFromNeedsLock(lease, expiry > lease.Expiry ? expiry : lease.Expiry, now);
     }
 
     private void CountFromNeedsLock(Lease lease, TimeSpan expiry, TimeSpan now)

@@ -1,6 +1,7 @@
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Proxy.Leases;
 using Tenet.Proxy.Tests.Support;
 using static Tenet.Proxy.Tests.Support.ProxyBed;
 
@@ -24,6 +25,27 @@ public sealed class LeaseProxyTests
         Assert.Equal(1, bed.Probe.Count(LeaseMethods.LeaseKeepAlive.Path));
         clock.Advance(TimeSpan.FromSeconds(5));
         Assert.Equal(60, await RenewAsync(bed, lease.ID));
+        Assert.Equal(2, bed.Probe.Count(LeaseMethods.LeaseKeepAlive.Path));
+    }
+
+    [Fact]
+    public async Task Who_joins_a_renewal_whose_answer_is_late_is_told_what_is_left_of_it()
+    {
+        VirtualClock clock = new();
+        await using ProxyBed bed = await StartAsync();
+        LeaseGrantResponse lease = await GrantAsync(bed, ttl: 60);
+        LeaseRenewals renewals = new(new(bed.Probe), clock, CancellationToken.None);
+        TaskCompletionSource answer = new();
+        bed.Probe.StreamsWaitFor = answer.Task;
+        List<Task<LeaseKeepAliveResponse>> calls = [];
+        for (int i = 0; i < 3; i++)
+        {
+            calls.Add(renewals.RenewAsync(lease.ID, default));
+            clock.Advance(TimeSpan.FromSeconds(5));
+        }
+
+        answer.SetResult();
+        Assert.Equal([60, 55, 60], (await Task.WhenAll(calls)).Select(static response => response.TTL));
         Assert.Equal(2, bed.Probe.Count(LeaseMethods.LeaseKeepAlive.Path));
     }
 

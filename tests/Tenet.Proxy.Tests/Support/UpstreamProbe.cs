@@ -22,6 +22,9 @@ internal sealed class UpstreamProbe(ICallInvoker server) : ICallInvoker, IPiecew
     /// <summary>False makes it an invoker like those of other programs.</summary>
     public bool ReadsInPieces { get; set; } = server is IPiecewiseInvoker;
 
+    /// <summary>New streams deliver their answers only after this.</summary>
+    public Task StreamsWaitFor { get; set; } = Task.CompletedTask;
+
     public ConcurrentQueue<(string Path, CallOptions Options)> Calls { get; } = new();
 
     public int Count(string path) => Calls.Count(call => call.Path == path);
@@ -74,10 +77,10 @@ internal sealed class UpstreamProbe(ICallInvoker server) : ICallInvoker, IPiecew
         where TResponse : class
     {
         Calls.Enqueue((method.Path, options));
-        return new Breakable<TRequest, TResponse>(server.Duplex(method, options, cancellation), IsCutOff ? new CancellationToken(canceled: true) : _break.Token);
+        return new Breakable<TRequest, TResponse>(server.Duplex(method, options, cancellation), IsCutOff ? new CancellationToken(canceled: true) : _break.Token, StreamsWaitFor);
     }
 
-    private sealed class Breakable<TRequest, TResponse>(IDuplexCall<TRequest, TResponse> call, CancellationToken broken) : IDuplexCall<TRequest, TResponse>
+    private sealed class Breakable<TRequest, TResponse>(IDuplexCall<TRequest, TResponse> call, CancellationToken broken, Task released) : IDuplexCall<TRequest, TResponse>
         where TRequest : class
         where TResponse : class
     {
@@ -90,6 +93,7 @@ internal sealed class UpstreamProbe(ICallInvoker server) : ICallInvoker, IPiecew
             using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, broken);
             try
             {
+                await released.WaitAsync(either.Token);
                 return await call.ReadAsync(either.Token);
             }
             catch (Exception) when (broken.IsCancellationRequested && !cancellation.IsCancellationRequested)

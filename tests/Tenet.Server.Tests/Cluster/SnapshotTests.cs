@@ -30,6 +30,24 @@ public sealed class SnapshotTests
     }
 
     [Fact]
+    public void A_database_that_does_not_fit_is_refused_and_one_that_only_just_fits_is_taken()
+    {
+        TestCluster cluster = TestCluster.Started(configure: ShortLog);
+        (ClusterMemberUnderTest leader, ClusterMemberUnderTest follower) = LeaveBehind(cluster);
+        cluster.Put(leader, "large", new string('.', 1_000_000));
+        cluster.Network.HoldsSnapshots = true;
+        follower.Start();
+        cluster.RunFor(TimeSpan.FromSeconds(1));
+        follower.Disk.CapacityBytes = follower.Disk.OccupiedBytes + 900_000;
+        cluster.Network.HoldsSnapshots = false;
+        cluster.RunUntil(() => cluster.Network.SnapshotRefusal is not null);
+        Assert.Matches("database needs .* MB free in /data/member/snap, and there are 900 kB", cluster.Network.SnapshotRefusal);
+
+        follower.Disk.CapacityBytes = follower.Disk.OccupiedBytes + leader.Running.Engine.Data.Backend.Size + 300_000;
+        cluster.RunUntil(() => follower.Log.Has("applied snapshot"));
+    }
+
+    [Fact]
     public void A_snapshot_without_a_version_2_store_is_taken_and_started_from()
     {
         TestCluster cluster = TestCluster.Started(configure: ShortLog);

@@ -41,6 +41,9 @@ internal sealed class TestNetwork(TimeProvider clock)
     /// <summary>Calls to a frozen member are carried out, and only their answers are lost.</summary>
     public bool FrozenMemberWorks { get; set; }
 
+    /// <summary>Why a receiver last refused a snapshot.</summary>
+    public string? SnapshotRefusal { get; private set; }
+
     /// <summary>Snapshots that have arrived.</summary>
     public int SnapshotsDelivered { get; private set; }
 
@@ -108,9 +111,9 @@ internal sealed class TestNetwork(TimeProvider clock)
             {
                 delivered = Reach(from, snapshot.Message.To) is { } receiver && Copy(snapshot, receiver);
             }
-            catch (RefusalException)
+            catch (Exception refusal) when (refusal is RefusalException or Foundation.Files.NoSpaceForCopyException)
             {
-                // The receiver does not want it.
+                SnapshotRefusal = refusal.Message;
             }
             finally
             {
@@ -204,19 +207,18 @@ internal sealed class TestNetwork(TimeProvider clock)
                 ? since
                 : null;
 
+        bool IPeerTransport.ConfirmsRenewals(ulong memberId) => network.Kind == PeerKind.Tenet;
+
         public void Stop() => network._ports.Remove(Local.MemberId);
     }
 
     private sealed class Questions(TestNetwork network) : IPeerClient
     {
-        public Task<PeerMembership> GetMembersAsync(string url, CancellationToken cancellation)
-        {
-            IPeerService member = At(url);
-            return Task.FromResult(new PeerMembership(member.ClusterId, member.Members.Members));
-        }
+        public Task<PeerMembership> GetMembersAsync(string url, CancellationToken cancellation) =>
+            CallAsync(url, static member => ValueTask.FromResult(new PeerMembership(member.ClusterId, member.Members.Members)), cancellation);
 
         public Task<PeerVersions> GetVersionsAsync(string url, CancellationToken cancellation) =>
-            Task.FromResult(new PeerVersions(Version.Parse(At(url).AnnouncedVersion), At(url).Members.ClusterVersion));
+            CallAsync(url, static member => ValueTask.FromResult(new PeerVersions(Version.Parse(member.AnnouncedVersion), member.Members.ClusterVersion)), cancellation);
 
         public Task<bool> IsDowngradeEnabledAsync(string url, CancellationToken cancellation) => Task.FromResult(At(url).Members.Downgrade.Enabled);
 

@@ -45,7 +45,7 @@ public sealed class LeaseCheckerTests
     public void A_renewal_that_was_acknowledged_counts()
     {
         Renew(105, 106, ttl: 10);
-        Revoke(at: 111);
+        Revoke(at: 114.99);
         Assert.Contains("renewed", Check(at: 200)?.Message, StringComparison.Ordinal);
     }
 

@@ -6,11 +6,6 @@ namespace Tenet.Simulation.Checking;
 /// Leases live as long as they were promised to, counted in the world's time from the last acknowledged grant or renewal, and end after that
 /// (docs/spec/api.md, 2.4).
 /// </summary>
-/// <remarks>
-/// A leader that has lost its office without knowing may renew for one election timeout longer than its successor knows of; the successor
-/// gives every lease one election timeout on top for that. Clocks that drift and an election that a leader itself asked for make the two
-/// unequal, hence the leeway of another election timeout.
-/// </remarks>
 internal sealed class LeaseChecker(ReferenceState reference, IReadOnlyList<Operation> operations, CheckerOptions options)
 {
     /// <summary>How much later than invoked a call without an answer may still renew a lease.</summary>
@@ -47,7 +42,7 @@ internal sealed class LeaseChecker(ReferenceState reference, IReadOnlyList<Opera
         foreach (Operation renewal in renewals)
         {
             if (renewal.Response is LeaseKeepAliveResponse { TTL: > 0 } && renewal.InvokedAt >= life.GrantedAt && renewal.InvokedAt < life.EndedAt
-                && life.EndedAt < renewal.InvokedAt + least - options.ElectionTimeout)
+                && life.EndedAt < renewal.InvokedAt + least)
             {
                 return $"renewed at {renewal.InvokedAt} or later, ended at {life.EndedAt}: {renewal}";
             }

@@ -75,6 +75,8 @@ internal sealed class SimTransport(SimProcess process) : IPeerTransport
         return process.Machine.Clock.GetTimestamp() - (process.World.Now - since);
     }
 
+    bool IPeerTransport.ConfirmsRenewals(ulong memberId) => true;
+
     public void Stop() => _stopped = true;
 
     private SimMember? Find(ulong id)

@@ -42,6 +42,9 @@ public interface IPeerTransport
     /// <summary>The server version that a member had when it was last connected; null if it has not been since this member started.</summary>
     internal Version? VersionOf(ulong memberId) => null;
 
+    /// <summary>True if a member said, when it was last connected, that as leader it renews leases only while a majority confirms it.</summary>
+    internal bool ConfirmsRenewals(ulong memberId) => false;
+
     /// <summary>The URLs of peers that have sent messages although they are not in the membership.</summary>
     internal IReadOnlyList<string> RemoteUrls => [];
 
