@@ -53,8 +53,8 @@ internal sealed class IdConfirmation(
         {
             progress.Enter(
                 HealingState.NeedsOperator,
-                $"this member was restored, but {PeerSurvey.Names(earlier)} still run the cluster from before. Stop them, and restore them from the same snapshot. "
-                + $"To go on with their data instead, move {member.Options.MemberDirectory} elsewhere and start this member again");
+                $"this member was restored, but the cluster from before still runs on {PeerSurvey.Names(earlier)}. Stop it there, and restore the same snapshot. "
+                + $"To go on with that cluster instead, move {member.Options.MemberDirectory} elsewhere and start this member again");
         }
         else if (related.Length >= members.Current.Voters.Count / 2)
         {

@@ -1,5 +1,6 @@
 using System.Text;
 using Tenet.Foundation.Files.Simulation;
+using Tenet.Server.Healing;
 
 namespace Tenet.Server.Tests.SelfHealing;
 
@@ -30,6 +31,24 @@ public sealed class StoredFormatTests
             Harm.Write(_disk, "/data/lineage", LineageSample);
             _disk.FlipBit("/data/lineage", bit / 8, bit % 8);
             Assert.Equal(Lineage.Unknown, Lineage.Read(_disk, "/data"));
+        }
+    }
+
+    [Fact]
+    public void Version_1_of_the_note_of_a_loss_is_read_and_written_and_outlasts_any_flipped_bit()
+    {
+        byte[] sample = "tenet-loss 1 ab cd ef http://n2:2380 http://n3:2380 250d9a00\n"u8.ToArray();
+        Harm.Write(_disk, "/data/loss", sample);
+        LossNote note = LossNote.Read(_disk, "/data")!;
+        Assert.Equal((0xabUL, 0xcdUL, 0xefUL), (note.MemberId, note.ClusterId, note.Leader));
+        Assert.Equal(["http://n2:2380", "http://n3:2380"], note.PeerUrls);
+        note.Write(_disk, "/data");
+        Assert.Equal(sample, Harm.Read(_disk, "/data/loss"));
+        for (int bit = 0; bit < 8 * sample.Length; bit++)
+        {
+            Harm.Write(_disk, "/data/loss", sample);
+            _disk.FlipBit("/data/loss", bit / 8, bit % 8);
+            Assert.True(LossNote.Read(_disk, "/data") is { MemberId: 0, Leader: 0, PeerUrls: [] });
         }
     }
 
