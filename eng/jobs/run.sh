@@ -72,6 +72,8 @@ run_job() {
   mv "$folder/verdict" "$folder/$outcome"
   $after_job "$job"
   [[ $outcome == passed ]] || { tail -n 200 "$folder/log"; sed '$d' "$folder/failed"; }
+  # A job may leave figures for people in $JOB_RESULTS/summary.
+  [[ ! -e $folder/summary ]] || cat "$folder/summary"
   print_row "$job" $((SECONDS - start)) "${field[$job.budget]}" "$cpu" "$(tail -1 "$folder/$outcome")"
 }
 

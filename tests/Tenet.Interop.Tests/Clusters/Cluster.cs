@@ -134,6 +134,9 @@ internal sealed partial class Cluster : IAsyncDisposable
         return await member.Program.EndsAsync();
     }
 
+    /// <summary>Takes a member into <see cref="Members"/> that the test has added itself.</summary>
+    public void Admit(ClusterMember member) => _members.Add(member);
+
     /// <summary>Drops a member from <see cref="Members"/>, so that the test no longer calls it.</summary>
     public void Forget(ClusterMember member) => _members.Remove(member);
 

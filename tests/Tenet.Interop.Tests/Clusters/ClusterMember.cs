@@ -48,7 +48,7 @@ internal sealed class ClusterMember : IAsyncDisposable
     public string ClientUrl => $"http://127.0.0.1:{Text(ClientPort)}";
 
     /// <summary>Where the others find it: the relay in front of it if there is one.</summary>
-    public string PeerUrl => $"http://127.0.0.1:{Text(Relay?.Port ?? PeerPort)}";
+    public string PeerUrl => $"{_settings.PeerScheme}://127.0.0.1:{Text(Relay?.Port ?? PeerPort)}";
 
     /// <summary>Calls end after 5 s.</summary>
     public EtcdClient Client { get; }
@@ -77,7 +77,7 @@ internal sealed class ClusterMember : IAsyncDisposable
             "--data-dir", DataDirectory,
             "--listen-client-urls", ClientUrl,
             "--advertise-client-urls", ClientUrl,
-            "--listen-peer-urls", $"http://127.0.0.1:{Text(PeerPort)}",
+            "--listen-peer-urls", $"{_settings.PeerScheme}://127.0.0.1:{Text(PeerPort)}",
             "--initial-advertise-peer-urls", PeerUrl,
             "--bcrypt-cost", "4",
             .. _settings.Discovery is { } discovery

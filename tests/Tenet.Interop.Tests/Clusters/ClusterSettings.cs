@@ -41,6 +41,11 @@ internal sealed record ClusterSettings
     /// <summary>The address of the archive, which is written five times a second; null: none.</summary>
     public string? BackupUrl { get; init; }
 
+    /// <summary>The certificate of all members and its CA, for mutual TLS between them; null: none.</summary>
+    public (TestPair Pair, string CaFile)? PeerTls { get; init; }
+
+    public string PeerScheme => PeerTls is null ? "http" : "https";
+
     /// <summary>Flags that only members of Tenet get. They come last, so they win.</summary>
     public IReadOnlyList<string> TenetFlags { get; init; } = [];
 
@@ -73,6 +78,14 @@ internal sealed record ClusterSettings
         {
             yield return $"--backup-url={BackupUrl}";
             yield return "--backup-interval=200ms";
+        }
+
+        if (PeerTls is { } tls)
+        {
+            yield return $"--peer-cert-file={tls.Pair.CertFile}";
+            yield return $"--peer-key-file={tls.Pair.KeyFile}";
+            yield return $"--peer-trusted-ca-file={tls.CaFile}";
+            yield return "--peer-client-cert-auth";
         }
 
         if (InitialCorruptCheck)

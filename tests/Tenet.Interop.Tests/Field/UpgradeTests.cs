@@ -13,14 +13,14 @@ public sealed class UpgradeTests(ITestOutputHelper output)
     [InteropFact]
     public async Task The_history_stays_linearizable_up_and_back_while_members_catch_up_by_snapshots()
     {
-        ServerBinary released = await ReleasedAsync();
+        ServerBinary released = await Host.ReleasedMemberAsync(SourceTree.LastRelease);
         await Cluster.RunAsync(ClusterSettings.SmallSnapshots, [released, released, released], RollingReplacementTests.ReplaceAndReturnAsync);
     }
 
     [FieldFact]
     public async Task With_TLS_users_and_an_archive_nothing_is_lost_and_the_archive_restores_the_writes_of_both()
     {
-        ServerBinary released = await ReleasedAsync();
+        ServerBinary released = await Host.ReleasedMemberAsync(SourceTree.LastRelease);
         await using Site site = new();
         try
         {
@@ -50,11 +50,5 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         {
             throw new ClusterTestException($"{failure.Message}\n{site.SaveLogs()}", failure);
         }
-    }
-
-    private static async Task<ServerBinary> ReleasedAsync()
-    {
-        string said = await Host.RunLongAsync("env", "MSBUILDDISABLENODEREUSE=1", ShippedFiles.PathOf("eng/get-released.sh"), SourceTree.LastRelease);
-        return ServerBinary.Dotnet($"Tenet {SourceTree.LastRelease}", Path.Combine(said.Split('\n')[^1], "tenet/tenet.dll"));
     }
 }

@@ -25,6 +25,13 @@ internal static class Host
         return Succeeded(new ToolResult(await program.EndsAsync(), program.Log, ""), command);
     }
 
+    /// <summary>The member of an earlier release. It is built from the history the first time.</summary>
+    public static async Task<ServerBinary> ReleasedMemberAsync(string commit)
+    {
+        string said = await RunLongAsync("env", "MSBUILDDISABLENODEREUSE=1", ShippedFiles.PathOf("eng/get-released.sh"), commit);
+        return ServerBinary.Dotnet($"Tenet {commit}", Path.Combine(said.Split('\n')[^1], "tenet/tenet.dll"));
+    }
+
     public static string Succeeded(ToolResult result, IEnumerable<string> command)
     {
         Assert.True(result.ExitCode == 0, $"{string.Join(' ', command)} ended with {result.ExitCode}:\n{result.Output}{result.Errors}");
