@@ -14,13 +14,13 @@ wait $replacing
 ETCDCTL_ENDPOINTS=10.0.0.4:2379 says kept tenetctl get key
 
 # A cluster changes its membership only after its members have been connected for five seconds.
-eventually page 'Replace a member' 2
+eventually page 'Add a member'
 added=$(grep ^ETCD_INITIAL_CLUSTER= out)
 export "${added//\"/}"
 rm -r /var/lib/tenet
-page 'Replace a member' 3 &>n5.log &
+page 'Add a member' 2 &>n5.log &
 unset ETCD_INITIAL_CLUSTER
-eventually page 'Replace a member' 4
-eventually page 'Replace a member' 5
+eventually page 'Add a member' 3
+eventually page 'Remove a member'
 test "$(tenetctl member list | cut -d, -f3,6 | sort | xargs)" = 'n3, false n4, false n5, false'
 ETCDCTL_ENDPOINTS=10.0.0.5:2379 says kept tenetctl get key
