@@ -55,7 +55,7 @@ gate interop         100s  project=Interop needs='native etcd clients'
 gate processes        80s  project=Interop needs='native etcd clients' tests='.Clusters. .Client. .DataDirectory. .Faults. .Offline. .Proxy. .Tls. .Tools.' jit=slow
 long membership      130s  project=Interop needs='native etcd' tests='.BootstrapTests. .ClusterLifeTests. .DiscoveryTests. ReplacementTests. .NewerEtcdTests.'
 long healing         130s  project=Interop needs='native etcd' tests='HealingTests. .CorruptionTests. .FullDiskTests. .ProcessFaultTests.'
-long runbooks        150s  project=Interop needs='native etcd' tests=.RunbookTests. reads=eng/get-released.sh alone=yes
+long runbooks        240s  project=Interop needs='native etcd' tests=.RunbookTests. reads=eng/get-released.sh alone=yes
 long restarts        120s  project=Interop needs='native etcd' tests='.DataDirectory. .Ends.'
 long overload        240s  project=Interop needs='native etcd' tests='.Limits. .HeavyReadTests.'
 long interop-long    240s  project=Interop needs='native etcd clients'

@@ -163,7 +163,7 @@ internal sealed class Drill(Cluster cluster, Lineup lineup, Action<string, TimeS
         if (run.ExitCode == 0)
             return run.Output;
         complaint.Text = run.Errors;
-        await Task.Delay(RestartPause / 2);
+        await Task.Delay(RestartPause / 5);
         return null;
     }, Limit);
 

@@ -149,7 +149,7 @@ public sealed class RunbookTests(RunbookTable table, ITestOutputHelper output) :
     });
 
     [InteropFact]
-    public Task The_leader_is_killed_and_comes_back() => CompareAsync(new("kill -9", RunsAlone: true), static async drill =>
+    public Task The_leader_is_killed_and_comes_back() => CompareAsync(new("kill -9"), static async drill =>
     {
         ClusterMember leader = await drill.Cluster.LeaderAsync();
         long began = Stopwatch.GetTimestamp();
@@ -165,7 +165,9 @@ public sealed class RunbookTests(RunbookTable table, ITestOutputHelper output) :
         Lineup[] lineups = [Lineup.Etcd, Lineup.Plain, Lineup.Secured(authority), await Lineup.MixedAsync()];
         table.Columns = [.. lineups.Select(static lineup => lineup.Name)];
         List<string?> failures = [];
-        foreach (Lineup[] together in lineups.Chunk(book.RunsAlone ? 1 : lineups.Length))
+
+        // The two whose times are compared each have the machine to themselves.
+        foreach (Lineup[] together in new[] { lineups[..1], lineups[1..2], lineups[2..] })
             failures.AddRange(await Task.WhenAll(together.Select(lineup => Task.Run(() => FailureOfAsync(book, lineup, steps)))));
 
         // A failure of etcd shows in the table, and excuses nothing.
@@ -199,9 +201,6 @@ public sealed class RunbookTests(RunbookTable table, ITestOutputHelper output) :
         }
     }
 
-    /// <param name="Name">The beginning of its rows in the table.</param>
-    /// <param name="Members">The size of the cluster at first.</param>
-    /// <param name="ElectionSeconds">The election timeout.</param>
-    /// <param name="RunsAlone">True if its times are so short that the other lineups would disturb them.</param>
-    private sealed record Runbook(string Name, int Members = 3, int ElectionSeconds = 1, bool RunsAlone = false);
+    /// <summary>A runbook's name in the table, and the cluster with which it begins.</summary>
+    private sealed record Runbook(string Name, int Members = 3, int ElectionSeconds = 1);
 }
