@@ -23,10 +23,11 @@ public sealed class SupervisionTests : IDisposable
             ulong id = damaged.Member.Peers.MemberId;
             await using TenetClient client = damaged.CreateClient();
             await client.Kv.PutAsync("kept", Value);
+            Member before = members[0].Member;
             string directory = Path.Combine(_scratch, "n0");
             await Eventually.TrueAsync("the value is in the file", () => Rot(Path.Combine(directory, "member", "snap", "db")));
 
-            await Eventually.TrueAsync("it has healed", () => Directory.GetDirectories(directory, "member.damaged-*") is [var copy] && File.Exists(Path.Combine(copy, "damaged.json")));
+            await Eventually.TrueAsync("it has healed", () => damaged.Member != before && HasCopy(directory));
             Assert.Equal(Value, await client.GetAsync("kept"));
             Assert.Equal(id, damaged.Member.Peers.MemberId);
             Assert.False(damaged.Failure.IsCompleted);
@@ -54,9 +55,10 @@ public sealed class SupervisionTests : IDisposable
             }
 
             await client.Kv.PutAsync("kept", Value);
+            Member before = members[0].Member;
             string directory = Path.Combine(_scratch, "n0");
             await Eventually.TrueAsync("the value is in the file", () => Rot(Path.Combine(directory, "member", "snap", "db")));
-            await Eventually.TrueAsync("it has healed", () => Directory.GetDirectories(directory, "member.damaged-*") is [var copy] && File.Exists(Path.Combine(copy, "damaged.json")));
+            await Eventually.TrueAsync("it has healed", () => members[0].Member != before && HasCopy(directory));
             Assert.Equal(Value, await client.GetAsync("kept"));
             Assert.Equal(3, members[0].Member.Peers.Members.Voters.Count);
         }
@@ -65,6 +67,9 @@ public sealed class SupervisionTests : IDisposable
             await Task.WhenAll(members.Select(static member => member.StopAsync()));
         }
     }
+
+    private static bool HasCopy(string directory) =>
+        Directory.GetDirectories(directory, "member.damaged-*") is [var copy] && File.Exists(Path.Combine(copy, "damaged.json"));
 
     /// <summary>Changes every copy of the value. Another program does it, because .NET respects the member's lock on the file.</summary>
     private static bool Rot(string path)

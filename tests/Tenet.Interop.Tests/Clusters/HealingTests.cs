@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Tenet.Foundation.Randomness;
 using Tenet.Interop.Tests.Processes;
 using Tenet.Protocol.Etcdserverpb;
@@ -84,15 +83,8 @@ public sealed class HealingTests
         await load.GoesOnAsync();
         lost.Launch(cluster.InitialCluster, clusterState);
 
-        // A disk gets a minute to be mounted, counted from the time in the report. All but the last seconds of it are skipped.
-        string path = Path.Combine(lost.DataDirectory, "damaged.json");
-        await Eventually.TrueAsync("the member has found its directory empty", () => File.Exists(path));
-        await lost.Program.KillAsync();
-        JsonNode report = JsonNode.Parse(await File.ReadAllTextAsync(path))!;
-        report["found-at"] = DateTimeOffset.UtcNow - TimeSpan.FromSeconds(57);
-        await File.WriteAllTextAsync(path, report.ToJsonString());
-        lost.Launch(cluster.InitialCluster, clusterState);
-        await lost.Program.ServesAsync();
+        // A disk gets a minute to be mounted.
+        await lost.Program.ServesAsync(more: TimeSpan.FromMinutes(1));
         await cluster.LeaderAsync();
         await load.StopAndCheckAsync();
         await RequireThreeVotersAsync(cluster);
