@@ -16,6 +16,9 @@ internal static class PeerHeaders
     public const string To = "X-Raft-To";
     public const string PeerUrls = "X-Peerurls";
 
+    /// <summary>Only Tenet sends it (docs/spec/histories.md).</summary>
+    public const string History = "X-Tenet-History";
+
     /// <summary>The oldest cluster version that this version supports. Members of 3.5 refuse any other value.</summary>
     public const string OldestCluster = "3.0.0";
 
@@ -27,7 +30,12 @@ internal static class PeerHeaders
         headers.TryAddWithoutValidation(PeerUrls, string.Join(',', local.AdvertisedUrls));
         headers.TryAddWithoutValidation(From, HexId.Text(local.MemberId));
         headers.TryAddWithoutValidation(ServerVersion, MemberOptions.ServerVersion);
+        if (HistoryOf(local) is { } history)
+            headers.TryAddWithoutValidation(History, history);
     }
+
+    /// <summary>The value of <see cref="History"/>; null if the member has none.</summary>
+    public static string? HistoryOf(IPeerService local) => local.History is { Last.Term: > 0 } history ? history.ToString() : null;
 
     /// <summary>Gets the value of a response header; null if it is missing.</summary>
     public static string? Find(HttpResponseMessage response, string name) =>

@@ -52,7 +52,7 @@ public sealed class Member : IAsyncDisposable
             data,
             requests,
             (type, id, change) => Cluster.ChangeAsync(type, id, change, null).AsTask());
-        Peers = new PeerService(local, engine.Healing, data, requests, engine.PeerInbox, Lease, Cluster, donor, sponsor);
+        Peers = new PeerService(local, engine.State, engine.Histories, engine.Healing, data, requests, engine.PeerInbox, Lease, Cluster, donor, sponsor);
         Times = new TimesService(local.Clock, data, requests);
         Events = new EventsService(local, engine.Healing, engine.Events, engine.Environment.Files, engine.Copies, data.Members, requests);
         Gate = new CallGate(local, engine.State, engine.Healing, data.Members, tasks.LeaderWatch, requests.Stepped);
@@ -202,6 +202,8 @@ public sealed class Member : IAsyncDisposable
     {
         if (_engine.State.Stopping)
             return EtcdErrors.Stopped.Message;
+        if (_engine.State.Forks.IsOutnumbered)
+            return MemberErrors.Forked.Message;
         if (serializable)
             return null;
         if (!_engine.Healing.Serves)
@@ -284,7 +286,7 @@ public sealed class Member : IAsyncDisposable
         try
         {
             if (_engine.IsRestart)
-                await new StartComparison(_engine.Local, _engine.Healing, _engine.Environment.Questions, _engine.Witnesses, _engine.Data).RunAsync();
+                await new StartComparison(_engine.Local, _engine.State, _engine.Healing, _engine.Environment.Questions, _engine.Witnesses, _engine.Histories, _engine.Data).RunAsync();
             _engine.Healing.IsStarting = false;
         }
         catch

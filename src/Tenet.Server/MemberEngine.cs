@@ -59,6 +59,9 @@ internal sealed class MemberEngine
         Data = MemberData.Open(member, Environment, State, Healing.HasDatabase, Usage.Budget, Memory, recovered.Backend, tokens.Simple, _inboxes.WatchSignal.Set);
         Requests = new MemberRequests(member, Environment, State, Healing.ReportDamage, Usage.ShedReason, Data, tokens, _inboxes);
         Tasks = new MemberTasks(member, Environment, State, Healing, Memory, Data, Requests, recovered.Log, _inboxes, archive);
+        Histories = new PeerHistories(member, State, Data.Members);
+        HistoryRecorder history = new(member, State, Environment.Files, Data, Histories, _inboxes.CommitSignal);
+        history.Recover(recovered.Snapshot, recovered.Entries, recovered.HardState.Commit, Healing.HasDatabase);
         PeerInbox = new PeerInbox(member, State, Healing, Data.Members, _inboxes.Consensus, recovered.SnapshotFiles);
 
         MemoryStorage storage = Storage(recovered);
@@ -66,7 +69,7 @@ internal sealed class MemberEngine
         _consensusLoop = NewConsensusLoop(storage);
         _logLoop = new LogLoop(recovered.Log, recovered.SnapshotFiles, _inboxes.Log, _inboxes.Consensus, Tasks.PurgeSignal, member.Clock, State.Times);
         ApplyLoop applyLoop = new(
-            member, Environment, State, Healing, Data, Requests.Pending, Requests.Applied, _inboxes, NewApplyEvents(), recovered.SnapshotFiles, recovered.Snapshot);
+            member, Environment, State, Healing, Data, Requests.Pending, Requests.Applied, _inboxes, NewApplyEvents(), history, recovered.SnapshotFiles, recovered.Snapshot);
         SnapshotDispatch dispatch = new(member, Healing, Environment.Peers, Requests, _inboxes.Consensus);
         CommitLoop commitLoop = new(member, recovered.Snapshot.Index, Data.Backend, recovered.SnapshotFiles, dispatch.Send, _inboxes);
         StateGauges.Register(member, State, Data, Requests.Pending);
@@ -81,7 +84,7 @@ internal sealed class MemberEngine
             Errands = ErrandKinds.Consensus | ErrandKinds.Answers,
             HasBacklog = () => _inboxes.Apply.Work.Count > BacklogMin,
         };
-        LoopShell commit = new("tenet commit", _inboxes.CommitSignal, [commitLoop]);
+        LoopShell commit = new("tenet commit", _inboxes.CommitSignal, [history, commitLoop]);
         bool alone = IsAlone(recovered);
         EngineShell = alone
             ? new LoopShell("tenet engine", _inboxes.ConsensusSignal, [_consensusLoop, _logLoop, applyLoop])
@@ -126,6 +129,8 @@ internal sealed class MemberEngine
     public DamagedCopies Copies { get; }
 
     public Witnesses Witnesses { get; }
+
+    public PeerHistories Histories { get; }
 
     /// <summary>The members of a cluster that is being joined for the first time.</summary>
     public IReadOnlyList<ClusterMember> Remotes { get; }

@@ -33,6 +33,32 @@ public sealed class RaftNodeTests
     }
 
     [Fact]
+    public void A_member_that_acknowledges_beyond_the_log_counts_for_no_write_no_read_and_no_quorum()
+    {
+        RaftNode node = LeaderOfThree();
+        ulong committed = node.Commit;
+        AppendResponse beyond = new(1, 3, node.Term, committed + 1);
+        node.Step(beyond);
+        node.Propose(new byte[] { 1 });
+        Drive(node);
+        node.Step(beyond);
+        Assert.Equal((committed, beyond.Index), (node.Commit, node.LastIndex));
+
+        node.ReadIndex(new byte[] { 7 });
+        Heartbeat asked = node.TakeReady().Messages.OfType<Heartbeat>().First();
+        node.Step(new HeartbeatResponse(1, 3, node.Term, asked.Context));
+        Assert.Empty(node.TakeReady().ReadStates);
+        for (int tick = 0; tick < 20; tick++)
+        {
+            node.Tick();
+            node.Step(new HeartbeatResponse(1, 3, node.Term, default));
+            node.Step(beyond);
+        }
+
+        Assert.Equal(RaftRole.Follower, node.Role);
+    }
+
+    [Fact]
     public void A_batch_is_one_append_and_one_answer()
     {
         RaftNode node = Leader();

@@ -7,6 +7,8 @@ using Tenet.Foundation.Threads;
 using Tenet.Peer.Framing;
 using Tenet.Raft;
 using Tenet.Raft.Wire;
+using Tenet.Server;
+using Tenet.Server.Errors;
 
 namespace Tenet.Peer.Sending;
 
@@ -159,6 +161,8 @@ internal sealed class IncomingStream : IAsyncDisposable
     {
         if (!PeerVersion.TryParse(PeerHeaders.Find(response, PeerHeaders.ServerVersion), out Version version) || !PeerVersion.HasStreams(version))
             return "unsupported stream type";
+        if (IsFork(response))
+            return PeerErrors.SenderForked.Message;
         switch (response.StatusCode)
         {
             case HttpStatusCode.OK:
@@ -175,6 +179,14 @@ internal sealed class IncomingStream : IAsyncDisposable
             default:
                 return $"unhandled http status {(int)response.StatusCode}";
         }
+    }
+
+    /// <summary>A refusal without a history may come from a process that is not the peer. Other refusals than 412 keep their meaning.</summary>
+    private bool IsFork(HttpResponseMessage response)
+    {
+        string? history = PeerHeaders.Find(response, PeerHeaders.History);
+        bool isTold = response.StatusCode == HttpStatusCode.OK || (response.StatusCode == HttpStatusCode.PreconditionFailed && history is not null);
+        return isTold && !_context.Local.Admit(_link.MemberId, History.Parse(history));
     }
 
     /// <summary>
@@ -200,6 +212,8 @@ internal sealed class IncomingStream : IAsyncDisposable
             long counted = 0;
             while (await source.HasMoreAsync(attempt.Token))
             {
+                if (_context.Local.IsFork(_link.MemberId))
+                    return PeerErrors.SenderForked.Message;
                 if (await frames.ReadAsync(attempt.Token) is { } message)
                     Deliver(message);
                 _receivedBytes.Add(source.Taken - counted);

@@ -1,5 +1,6 @@
 using System.Net;
 using Tenet.Foundation.Logging;
+using Tenet.Server.Errors;
 
 namespace Tenet.Peer.Sending;
 
@@ -24,6 +25,10 @@ internal static class PeerAnswer
                 return "the member has been permanently removed from the cluster";
             case HttpStatusCode.PreconditionFailed:
                 string text = (await TextAsync(response, cancellation)).TrimEnd('\n');
+
+                // The member logs a fork once, and not for each heartbeat.
+                if (text == PeerErrors.SenderForked.Message)
+                    return text;
                 context.Log.Warn(
                     "request sent was ignored by remote peer",
                     new("local-member-id", context.LocalHexId),

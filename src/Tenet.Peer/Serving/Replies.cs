@@ -2,6 +2,8 @@ using System.Text;
 using Microsoft.AspNetCore.Http;
 using Tenet.Foundation.Text;
 using Tenet.Peer.Sending;
+using Tenet.Server;
+using Tenet.Server.Errors;
 
 namespace Tenet.Peer.Serving;
 
@@ -40,7 +42,7 @@ internal static class Replies
     public static void NameCluster(HttpContext http, PeerContext peers) => http.Response.Headers[PeerHeaders.ClusterId] = HexId.Text(peers.Local.ClusterId);
 
     /// <summary>
-    /// Checks that the caller has a compatible version and belongs to this cluster. Otherwise it sends the error and returns false
+    /// Checks that the caller has a compatible version and belongs to this cluster and its history. Otherwise it sends the error and returns false
     /// (docs/spec/consensus.md, 4.2).
     /// </summary>
     public static async ValueTask<bool> IsOfThisClusterAsync(HttpContext http, PeerContext peers)
@@ -56,6 +58,7 @@ internal static class Replies
 
         string? problem = !PeerVersion.IsCompatible(server, minCluster) ? "incompatible version"
             : headers[PeerHeaders.ClusterId] != HexId.Text(peers.Local.ClusterId) ? "cluster ID mismatch"
+            : !Admit(http, peers) ? PeerErrors.SenderForked.Message
             : null;
         if (problem is null)
             return true;
@@ -69,5 +72,14 @@ internal static class Replies
         string? urls = http.Request.Headers[PeerHeaders.PeerUrls];
         if (HexId.TryParse(http.Request.Headers[PeerHeaders.From], out ulong from) && !string.IsNullOrEmpty(urls))
             transport.AddRemote(from, urls.Split(','));
+    }
+
+    /// <summary>Exchanges histories. A caller that has sent none gets the same answer as from etcd.</summary>
+    private static bool Admit(HttpContext http, PeerContext peers)
+    {
+        string? history = http.Request.Headers[PeerHeaders.History];
+        if (history is not null)
+            http.Response.Headers[PeerHeaders.History] = PeerHeaders.HistoryOf(peers.Local);
+        return !HexId.TryParse(http.Request.Headers[PeerHeaders.From], out ulong from) || peers.Local.Admit(from, History.Parse(history));
     }
 }

@@ -69,6 +69,7 @@ internal static class StandingPages
         IsSending = root.GetProperty("sending").GetBoolean(),
         DatabaseBytes = root.GetProperty("databaseBytes").GetInt64(),
         AppliedIndex = root.TryGetProperty("applied", out JsonElement applied) ? applied.GetUInt64() : null,
+        Markers = History.Parse(root.TryGetProperty("markers", out JsonElement markers) ? markers.GetString() : null),
         History = root.GetProperty("history").GetUInt64(),
         IsIndependent = root.GetProperty("independent").GetBoolean(),
     };
@@ -118,6 +119,8 @@ internal static class StandingPages
         json.WriteNumber("databaseBytes", standing.DatabaseBytes);
         if (standing.AppliedIndex is { } applied)
             json.WriteNumber("applied", applied);
+        if (standing.Markers.Last.Term > 0)
+            json.WriteString("markers", standing.Markers.ToString());
         json.WriteNumber("history", standing.History);
         json.WriteBoolean("independent", standing.IsIndependent);
     });

@@ -121,7 +121,7 @@ internal sealed class Leader : Role
     /// <inheritdoc/>
     public override void OnReadIndex(ReadIndexRequest request)
     {
-        if (request.Entries.Count == 0)
+        if (request.Entries.Count == 0 || (Core.Members.TryGet(request.From, out Progress? asker) && asker.IsForeign))
             return;
         // Before its first commit a leader does not know how much was committed before its term. That is also true of a sole voter, because the
         // commit index it restarted with may be stale.
@@ -204,7 +204,7 @@ internal sealed class Leader : Role
 
     protected override void OnAppendResponse(AppendResponse response)
     {
-        if (!TryGetMember(response.From, out Progress? progress))
+        if (!TryGetMember(response.From, out Progress? progress) || !Counts(response, progress))
             return;
         progress.RecentActive = true;
         if (response.Reject)
@@ -217,6 +217,13 @@ internal sealed class Leader : Role
     {
         if (!TryGetMember(response.From, out Progress? progress))
             return;
+        if (progress.IsForeign)
+        {
+            // An append after index 0 is answered with the commit index, which shows when the member has got other data.
+            Core.Send(new AppendEntries(response.From, Core.Id, Core.Term, 0, 0, [], 0));
+            return;
+        }
+
         progress.RecentActive = true;
         progress.IsFlowPaused = false;
         // A follower that lacks entries gets an append even if all were sent: they may be lost, and the response will show that. A follower that is
@@ -266,6 +273,27 @@ internal sealed class Leader : Role
         }
 
         return true;
+    }
+
+    /// <summary>A leader has every committed entry of its cluster, so an acknowledgement beyond its log comes from another history.</summary>
+    private bool Counts(AppendResponse response, Progress progress)
+    {
+        bool acknowledges = response is { Reject: false, OnlyTerm: false };
+        if (progress.IsForeign)
+        {
+            if (acknowledges && response.Index <= progress.ExceededIndex)
+                progress.ExceededIndex = 0;
+            return false;
+        }
+
+        if (!acknowledges || response.Index <= Log.LastIndex)
+            return true;
+        Core.Error(
+            $"{Core.Id:x} does not count {response.From:x}, which has another history: it acknowledged index {response.Index}, but the log ends at "
+            + $"{Log.LastIndex}. Restore that member from the same snapshot as the others, or replace it");
+        progress.ExceededIndex = Log.LastIndex;
+        progress.RecentActive = false;
+        return false;
     }
 
     private void OnRejected(AppendResponse response, Progress progress)

@@ -45,11 +45,17 @@ internal sealed class Progress
     /// <summary>The newest read request that it has confirmed, counted within this leadership.</summary>
     public ulong ReadPosition { get; set; }
 
+    /// <summary>Where the leader's log ended when the member acknowledged more than that; 0 if it has not.</summary>
+    public ulong ExceededIndex { get; set; }
+
+    /// <summary>True if it has committed entries that the leader never had. Its log is another cluster's, so none of its answers counts.</summary>
+    public bool IsForeign => ExceededIndex != 0;
+
     /// <summary>Whether the window is full.</summary>
     public bool IsWindowFull => _inflights.IsFull;
 
     /// <summary>True if no append may be sent now.</summary>
-    public bool IsPaused => State == ProgressState.Snapshot || IsFlowPaused;
+    public bool IsPaused => State == ProgressState.Snapshot || IsFlowPaused || IsForeign;
 
     /// <summary>Returns a copy as a learner or a voter; this object is unchanged.</summary>
     public Progress As(bool learner)

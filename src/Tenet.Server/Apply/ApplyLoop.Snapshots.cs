@@ -45,6 +45,7 @@ internal sealed partial class ApplyLoop
         _healing.ReportUnsaved(0);
         _healing.ReportSnapshot(_diskSnapshotIndex);
         _storageVersion.Reload();
+        _history.OnInstalled(snapshot);
         _state.AppliedIndex = snapshot.Index;
         _environment.Peers.Update(_members.Current);
         _waits.Reached(snapshot.Index);

@@ -51,6 +51,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
     private readonly ConsensusInbox _consensus;
     private readonly Mailbox<CommitJob> _commits;
     private readonly ApplyEvents _events;
+    private readonly HistoryRecorder _history;
     private readonly StorageVersions _storageVersion;
     private readonly SnapshotFiles _snapshotFiles;
     private readonly MemberMetrics _metrics;
@@ -84,6 +85,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
         AppliedIndexWaits waits,
         Inboxes inboxes,
         ApplyEvents events,
+        HistoryRecorder history,
         SnapshotFiles snapshotFiles,
         Snapshot snapshot)
     {
@@ -105,6 +107,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
         _consensus = inboxes.Consensus;
         _commits = inboxes.Commits;
         _events = events;
+        _history = history;
         _storageVersion = data.StorageVersion;
         _snapshotFiles = snapshotFiles;
         _metrics = member.Metrics;
@@ -249,6 +252,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
             return;
         Invariant.That(entry.Index == applied + 1, $"unexpected committed entry index {entry.Index} after {applied}");
         _environment.Observer?.Applying(entry);
+        _history.OnCommitted(entry);
         _bytesSinceCut += entry.Data.Length;
         _bytesSinceDiskSnapshot += entry.Data.Length;
         switch (entry.Type)
@@ -357,6 +361,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
             _confState = _confState.After(type, nodeId);
             _applier.RecordConfiguration(_confState.Voters, _confState.Learners, [], [], autoLeave: false);
             _events.Reconfigured(type, nodeId, before);
+            _history.OnMembersChanged();
 
             // Before Raft is told, so that its first messages to a new member can be sent.
             _environment.Peers.Update(_members.Current);
@@ -461,6 +466,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
         _diskSnapshotIndex = _state.AppliedIndex;
         _healing.ReportSnapshot(_diskSnapshotIndex);
         _bytesSinceDiskSnapshot = 0;
+        _history.Save();
         CutLog();
         return AppliedState();
     }

@@ -93,6 +93,10 @@ internal sealed class PeerInbox(LocalMember member, EngineState state, IHealing 
             new LogField("snapshot-index", message.Snapshot.Index),
             new LogField("bytes", database.Length));
 
+        // The transfer may have taken long.
+        if (state.Forks.Contains(message.From))
+            throw PeerErrors.SenderForked.ToException();
+
         // Once Raft has recorded the snapshot, any later start may put this database in place.
         if (!IsRequested(message))
             healing.MarkCopied(message.Snapshot.Index);
@@ -111,6 +115,8 @@ internal sealed class PeerInbox(LocalMember member, EngineState state, IHealing 
 
     private EtcdError? Refusal(Message message)
     {
+        if (state.Forks.Contains(message.From))
+            return PeerErrors.SenderForked;
         if (members.Current.WasRemoved(message.From))
         {
             member.Log.Warn(

@@ -6,8 +6,8 @@ using Tenet.Foundation.Text;
 
 namespace Tenet.Server;
 
-/// <summary>Where a member's data comes from (docs/spec/healing.md). It is local, and a member without the file knows none of it.</summary>
-/// <param name="History">A random number that the members of one cluster share; 0 if unknown. A cluster that is founded again has the same IDs, but another number.</param>
+/// <summary>Where a member's data comes from (docs/spec/histories.md). It is local, and a member without the file knows none of it.</summary>
+/// <param name="History">A number that the members of one cluster share; 0 if unknown. Released versions have no markers, and tell clusters apart by it.</param>
 /// <param name="CopiedAt">The index of the last database that this member took from another one.</param>
 /// <param name="ComparedAt">The applied index at which all members last had this member's hash; 0 if never.</param>
 internal sealed record Lineage(ulong History, ulong CopiedAt, ulong ComparedAt)
@@ -27,7 +27,7 @@ internal sealed record Lineage(ulong History, ulong CopiedAt, ulong ComparedAt)
     /// <summary>Reads the file in a member's directory. A damaged one counts as missing: a changed digit must not look like another history.</summary>
     public static Lineage Read(IFileSystem files, string directory)
     {
-        byte[] bytes = ReadOrEmpty(files, Path.Combine(directory, FileName));
+        byte[] bytes = WholeFile.ReadOrEmpty(files, Path.Combine(directory, FileName));
         if (Encoding.ASCII.GetString(bytes).Split(' ') is not [_, _, var history, var copied, var compared, _])
             return Unknown;
         if (!HexId.TryParse(history, out ulong id) || !ulong.TryParse(copied, CultureInfo.InvariantCulture, out ulong copiedAt)
@@ -41,18 +41,6 @@ internal sealed record Lineage(ulong History, ulong CopiedAt, ulong ComparedAt)
     }
 
     public void Write(IFileSystem files, string directory) => WholeFile.Write(files, Path.Combine(directory, FileName), ToBytes());
-
-    private static byte[] ReadOrEmpty(IFileSystem files, string path)
-    {
-        try
-        {
-            return WholeFile.Read(files, path) ?? [];
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            return [];
-        }
-    }
 
     private byte[] ToBytes()
     {

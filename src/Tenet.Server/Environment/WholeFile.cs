@@ -27,6 +27,19 @@ internal static class WholeFile
         files.SyncDirectory(Path.GetDirectoryName(path)!);
     }
 
+    /// <summary>For files that claim nothing if they cannot be read.</summary>
+    public static byte[] ReadOrEmpty(IFileSystem files, string path)
+    {
+        try
+        {
+            return Read(files, path) ?? [];
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return [];
+        }
+    }
+
     /// <summary>Writes a file durably. A crash leaves the old content or the new one.</summary>
     public static void Write(IFileSystem files, string path, byte[] content)
     {

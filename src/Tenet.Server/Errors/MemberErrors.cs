@@ -23,6 +23,13 @@ internal static class MemberErrors
     /// </summary>
     public static EtcdError Damaged { get; } = new(StatusCode.Unavailable, "etcdserver: the database of this member is damaged; use another member");
 
+    /// <summary>
+    /// The cluster was founded, restored or rolled back without this member's data. Clients try another member after this code. Restore this member from
+    /// the same snapshot as the others, or start it with an empty data directory.
+    /// </summary>
+    public static EtcdError Forked { get; } =
+        new(StatusCode.Unavailable, "etcdserver: this member has another history than its peers; use another member, and see this one's log for what to run");
+
     /// <summary>This member's <c>--auth-token</c> has only a public key, so it cannot issue tokens. Log in at another member, or add <c>priv-key</c>.</summary>
     public static EtcdError VerifyOnlyKey { get; } = new(StatusCode.Unknown, "auth: token signing attempted with verify-only key");
 

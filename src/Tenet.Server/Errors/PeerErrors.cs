@@ -11,6 +11,9 @@ internal static class PeerErrors
     /// <summary>The member at this peer URL has another ID. That passes after a replacement. If it lasts, check the URLs in <c>tenetctl member list</c>.</summary>
     public static EtcdError WrongReceiver { get; } = new(StatusCode.Unknown, "cannot process message to mismatch member");
 
+    /// <summary>The two members have the same cluster ID, but different data. <c>tenetctl endpoint status</c> at the majority names the odd one.</summary>
+    public static EtcdError SenderForked { get; } = new(StatusCode.FailedPrecondition, "the members have different histories");
+
     /// <summary>A Raft snapshot arrived as an ordinary message. No member sends that: find out what calls the peer port.</summary>
     public static EtcdError SnapshotWithoutDatabase { get; } = new(StatusCode.Unknown, "a snapshot comes with its database");
 

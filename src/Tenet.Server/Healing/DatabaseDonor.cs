@@ -36,6 +36,7 @@ internal sealed class DatabaseDonor(LocalMember member, EngineState state, Heali
             IsStarting = healing.IsStarting,
             IsSending = data.Backend.SendsUnderWay > 0,
             DatabaseBytes = data.Backend.Size,
+            Markers = state.History,
             History = healing.Lineage.History,
             IsIndependent = healing.Lineage.IsIndependent,
         };

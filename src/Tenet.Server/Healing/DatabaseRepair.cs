@@ -98,7 +98,7 @@ internal sealed class DatabaseRepair(
         healing.AwaitsDatabase = true;
         try
         {
-            await ConfirmAsync(offer, survey);
+            await ConfirmAsync(offer);
         }
         catch (IOException failure)
         {
@@ -182,11 +182,11 @@ internal sealed class DatabaseRepair(
             : $"no member that has a sound database can send it on request. {ReplacementRequest.ByHand(member.Options, member.MemberId)}");
     }
 
-    private async Task ConfirmAsync(OfferedDatabase offer, PeerSurvey survey)
+    private async Task ConfirmAsync(OfferedDatabase offer)
     {
         ReceivedFacts facts = await _witnesses.RunLongAsync(() => ReceivedFacts.Read(member, files, healing.HasDatabase, data, offer.Path));
         Testimony testimony = await _witnesses.HearAsync(facts.Hash);
-        if (Objection(facts, testimony, offer.From, survey) is { } objection)
+        if (Objection(facts, testimony, offer.From) is { } objection)
         {
             progress.Enter(objection.State, objection.Next);
             return;
@@ -200,10 +200,8 @@ internal sealed class DatabaseRepair(
         member.Log.Info("the received database is confirmed", member.IdField, new LogField("index", facts.Index), new LogField("revision", facts.Hash.Revision));
     }
 
-    private HealingStep? Objection(ReceivedFacts facts, Testimony testimony, ulong source, PeerSurvey survey)
+    private static HealingStep? Objection(ReceivedFacts facts, Testimony testimony, ulong source)
     {
-        if (OtherHistory.IsIn(survey, healing.Lineage))
-            return new HealingStep(HealingState.NeedsOperator, OtherHistory.Advice(member.Options));
         Confirmation confirmation = testimony.Confirms(source);
         if (confirmation == Confirmation.Unknown)
             return new HealingStep(HealingState.FetchingDatabase, "no third member could compare the received database; trying again");

@@ -55,7 +55,7 @@ internal sealed class HealingLoop : ITurn
                 new DatabaseFetch(member, healing, environment.Files, environment.Questions, witnesses, inbox),
                 _progress),
             new Accusation(member, healing.ReportDamage, data, witnesses, copies, requests, _progress),
-            new Independence(member, state, healing, environment.Random, witnesses),
+            new Independence(member, state, healing, witnesses),
         ];
         Choose();
     }

@@ -28,6 +28,9 @@ internal sealed record Testimony(uint Hash, IReadOnlyList<Witness> Others, ulong
 
     private int Quorum => (Others.Count + 1) / 2 + 1;
 
+    /// <summary>The damage of a member that is outvoted.</summary>
+    public static string Outvoted(long revision) => $"the history up to revision {revision} differs from that of the majority";
+
     /// <summary>True if a majority has this hash, counting only databases that are no unconfirmed copies and belong to this history.</summary>
     public bool HasIndependentMajority(uint hash) =>
         Others.Count(other => other.Hash == hash && other.Standing is { IsIndependent: true } standing && (History == 0 || standing.History == History)) >= Quorum;

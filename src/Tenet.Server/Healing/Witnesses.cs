@@ -27,11 +27,21 @@ internal sealed class Witnesses(
     /// <summary>How often a peer is asked that has not reached the revision yet.</summary>
     private const int AttemptsMax = 5;
 
-    private readonly PeerHashes _hashes = new(member, questions, data.Members);
+    private readonly PeerHashes _hashes = new(member, state, questions, data.Members);
 
     public IReadOnlyList<ClusterMember> Others => [.. data.Members.Current.Members.Where(other => other.Id != member.MemberId)];
 
     public bool HasOthers => data.Members.Current.Members.Count > 1;
+
+    /// <summary>True if the start has not waited for the hash of every peer.</summary>
+    public bool OwesComparison { get; set; }
+
+    /// <summary>The member's data is proven wrong. It votes, and gets a new database.</summary>
+    public void StopServing(string damage)
+    {
+        healing.Serves = false;
+        healing.ReportDamage(damage);
+    }
 
     public bool IsConnected(ClusterMember other) => peers.ConnectedSince(other.Id) is not null;
 

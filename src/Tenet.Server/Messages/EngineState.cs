@@ -24,6 +24,7 @@ internal sealed class EngineState
     private volatile bool _isLogCrowded;
     private volatile bool _stopping;
     private volatile History _history = History.Unknown;
+    private volatile Forks _forks = Forks.None;
 
     /// <summary>For the spans of requests.</summary>
     public EntryTimes Times { get; } = new();
@@ -135,11 +136,25 @@ internal sealed class EngineState
         set => _isLogCrowded = value;
     }
 
-    /// <summary>This member's history.</summary>
+    /// <summary>This member's history, up to the applied index at least. Written by <see cref="PeerHistories"/>.</summary>
     public History History
     {
-        get => _history;
+        get
+        {
+            // Read first: a new term is recorded before the applied index enters it, so this index is of no later term than the history's last.
+            ulong applied = AppliedIndex;
+            History history = _history;
+            return history.Last.Term == 0 || applied <= history.Last.Index ? history : history with { Last = history.Last with { Index = applied } };
+        }
+
         set => _history = value;
+    }
+
+    /// <summary>Written by <see cref="PeerHistories"/>.</summary>
+    public Forks Forks
+    {
+        get => _forks;
+        set => _forks = value;
     }
 
     /// <summary>New requests are refused.</summary>

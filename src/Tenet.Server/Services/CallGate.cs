@@ -107,6 +107,8 @@ internal sealed class CallGate(LocalMember member, EngineState state, IHealingPe
     {
         if (state.Stopping)
             throw EtcdErrors.Stopped.ToException();
+        if (state.Forks.IsOutnumbered)
+            throw MemberErrors.Forked.ToException();
         if (!healing.Serves)
             throw MemberErrors.Damaged.ToException();
         ClusterView members = cluster.Current;

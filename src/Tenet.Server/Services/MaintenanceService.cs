@@ -75,6 +75,7 @@ public sealed class MaintenanceService
             response.Errors.Add(EtcdErrors.NoLeader.Message);
         foreach (Alarm alarm in _data.Alarms.All)
             response.Errors.Add($"memberID:{alarm.MemberId} alarm:{AlarmNames.Of(alarm.Type)} ");
+        response.Errors.AddRange(_state.Forks.Lines);
         response.Errors.AddRange(_healing.StatusLines());
         return response;
     }

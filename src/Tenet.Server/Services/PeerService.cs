@@ -21,6 +21,8 @@ namespace Tenet.Server.Peers;
 public sealed class PeerService : IPeerService
 {
     private readonly LocalMember _member;
+    private readonly EngineState _state;
+    private readonly PeerHistories _histories;
     private readonly IHealing _healing;
     private readonly MemberData _data;
     private readonly MemberRequests _requests;
@@ -32,6 +34,8 @@ public sealed class PeerService : IPeerService
 
     internal PeerService(
         LocalMember member,
+        EngineState state,
+        PeerHistories histories,
         IHealing healing,
         MemberData data,
         MemberRequests requests,
@@ -42,6 +46,8 @@ public sealed class PeerService : IPeerService
         ReplacementSponsor sponsor)
     {
         _member = member;
+        _state = state;
+        _histories = histories;
         _healing = healing;
         _data = data;
         _requests = requests;
@@ -142,6 +148,12 @@ public sealed class PeerService : IPeerService
         RequireServing();
         return await _sponsor.ReplaceAsync(lost, cancellation);
     }
+
+    History IPeerService.History => _state.History;
+
+    bool IPeerService.Admit(ulong memberId, History history) => _histories.Admit(memberId, history);
+
+    bool IPeerService.IsFork(ulong memberId) => _state.Forks.Contains(memberId);
 
     PeerStanding IPeerService.Standing(HealingPeer? asker) => _donor.Standing(asker);
 

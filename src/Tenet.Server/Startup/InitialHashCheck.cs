@@ -2,7 +2,6 @@ using Tenet.Foundation.Logging;
 using Tenet.Protocol.Errors;
 using Tenet.Server.Apply;
 using Tenet.Server.Messages;
-using Tenet.Server.Peers;
 using Tenet.Server.Tasks;
 using Tenet.State.Mvcc;
 
@@ -13,27 +12,29 @@ namespace Tenet.Server.Startup;
 /// not start, because its data may be wrong. If a majority agrees with it, it starts; etcd would not, so that one wrong member could keep
 /// the others from starting.
 /// </summary>
-internal sealed class InitialHashCheck(LocalMember member, PeerQuestions questions, MemberData data)
+internal sealed class InitialHashCheck(LocalMember member, MemberData data)
 {
     /// <summary>False if the options turn it off, or if there is nobody to compare with.</summary>
     public bool IsDue =>
         member.Options.InitialCorruptCheck && !member.Options.ForceNewCluster && data.Members.Current.Members.Any(other => other.Id != member.MemberId);
 
-    /// <summary>Gets this member's hash and those of the others.</summary>
+    /// <summary>Gets this member's hash.</summary>
     /// <exception cref="MemberStartException">This member has no hash; the text is etcd's.</exception>
     /// <exception cref="Foundation.CorruptionException">Its database is damaged.</exception>
-    public async Task<(HashKvResult Own, IReadOnlyList<HashAnswer> Answers)> AskAsync()
+    public HashKvResult Begin()
     {
         member.Log.Info("starting initial corruption check", member.IdField, new LogField("timeout", member.Options.RequestTimeout));
         Outcome<HashKvResult> outcome = data.Store.HashKv(0);
         if (outcome.IsRefused)
             throw new MemberStartException($"{member.MemberId} failed to fetch hash ({outcome.Error.Message})");
 
-        HashKvResult own = outcome.Response;
-        IReadOnlyList<HashAnswer> answers = await new PeerHashes(member, questions, data.Members).AskAsync(own, member.StoppingToken);
+        return outcome.Response;
+    }
+
+    public void Log(HashKvResult own, IReadOnlyList<HashAnswer> answers)
+    {
         foreach (HashAnswer answer in answers)
             Log(answer, own);
-        return (own, answers);
     }
 
     /// <exception cref="MemberStartException">The hashes differ, and this member's has no majority; the text is etcd's.</exception>

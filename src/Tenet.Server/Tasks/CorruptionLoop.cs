@@ -51,7 +51,7 @@ internal sealed class CorruptionLoop : ITurn
         _data = data;
         _requests = requests;
         _signal = signal;
-        _peers = new PeerHashes(member, questions, data.Members);
+        _peers = new PeerHashes(member, state, questions, data.Members);
         _fullInterval = member.Clock.TimestampsOf(member.Options.CorruptCheckTime);
         _compactionInterval = member.Options.CompactHashCheck ? member.Clock.TimestampsOf(member.Options.CompactHashCheckTime) : 0;
         long now = member.Clock.GetTimestamp();

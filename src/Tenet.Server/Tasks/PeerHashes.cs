@@ -6,7 +6,7 @@ using Tenet.State.Mvcc;
 namespace Tenet.Server.Tasks;
 
 /// <summary>Asks all other members, learners too, for the hash over their history.</summary>
-internal sealed class PeerHashes(LocalMember member, PeerQuestions questions, MemberStore members)
+internal sealed class PeerHashes(LocalMember member, EngineState state, PeerQuestions questions, MemberStore members)
 {
     /// <param name="own">The hash that theirs are to be compared with.</param>
     /// <param name="cancellation">Ends the wait.</param>
@@ -17,6 +17,10 @@ internal sealed class PeerHashes(LocalMember member, PeerQuestions questions, Me
     public async Task<HashAnswer> AskAsync(ClusterMember other, HashKvResult own, TimeSpan timeout, CancellationToken cancellation)
     {
         HashAnswer answer = await AskForSameRevisionsAsync(other, own, timeout, cancellation);
+
+        // A fork is not damaged, and a CORRUPT alarm for it would stop the majority.
+        if (state.Forks.Contains(other.Id))
+            return new HashAnswer(other, null, null);
         return answer.Hash is { } hash && hash.Hash == own.Equivalent ? answer with { Hash = hash with { Hash = own.Hash } } : answer;
     }
 

@@ -35,6 +35,9 @@ internal sealed class TestNetwork(TimeProvider clock)
     /// <summary>Peer URLs at which questions find nobody.</summary>
     public HashSet<string> Silent { get; } = [];
 
+    /// <summary>Peer URLs at which questions for standings and hashes are never answered.</summary>
+    public HashSet<string> Hanging { get; } = [];
+
     /// <summary>Whether a member that asks to be replaced answers at its URL.</summary>
     public Predicate<string> Answers { get; set; } = static _ => true;
 
@@ -149,7 +152,18 @@ internal sealed class TestNetwork(TimeProvider clock)
     }
 
     private IPeerService? Reach(ulong from, ulong to) =>
-        _ports.TryGetValue(from, out Port? sender) && sender.Knows(to) && _ports.TryGetValue(to, out Port? receiver) && Connects(from, to) ? receiver.Local : null;
+        _ports.TryGetValue(from, out Port? sender) && sender.Knows(to) && _ports.TryGetValue(to, out Port? receiver) && Connects(from, to) && Greet(sender.Local, receiver.Local)
+            ? receiver.Local
+            : null;
+
+    /// <summary>Exchanges histories, as the headers of a request and its response do.</summary>
+    private bool Greet(IPeerService caller, IPeerService called)
+    {
+        if (Kind != PeerKind.Tenet)
+            return true;
+        caller.Admit(called.MemberId, called.History);
+        return called.Admit(caller.MemberId, caller.History);
+    }
 
     private sealed class Port(TestNetwork network, TimeProvider clock, string url) : IPeerTransport
     {
@@ -184,6 +198,9 @@ internal sealed class TestNetwork(TimeProvider clock)
             {
                 if (member.Id != Local.MemberId)
                     _since.TryAdd(member.Id, clock.GetTimestamp());
+
+                // Its streams open.
+                network.Reach(Local.MemberId, member.Id);
             }
         }
 
@@ -202,7 +219,7 @@ internal sealed class TestNetwork(TimeProvider clock)
         public void Send(OutgoingSnapshot snapshot) => network._snapshots.Enqueue((Local.MemberId, snapshot));
 
         public long? ConnectedSince(ulong memberId) =>
-            _since.TryGetValue(memberId, out long since) && network._ports.ContainsKey(memberId)
+            _since.TryGetValue(memberId, out long since) && network._ports.ContainsKey(memberId) && !Local.IsFork(memberId)
                 && network.Connects(Local.MemberId, memberId) && network.Connects(memberId, Local.MemberId)
                 ? since
                 : null;
@@ -224,6 +241,7 @@ internal sealed class TestNetwork(TimeProvider clock)
 
         public async Task<PeerHash> GetHashKvAsync(string url, ulong clusterId, long revision, CancellationToken cancellation)
         {
+            await HangAsync(url, cancellation);
             await network.WaitForHashAsync(cancellation);
             try
             {
@@ -247,15 +265,21 @@ internal sealed class TestNetwork(TimeProvider clock)
         public Task<PeerReplacement> ReplaceAsync(string url, LostMember lost, CancellationToken cancellation) =>
             network.Kind == PeerKind.Etcd ? Task.FromException<PeerReplacement>(new NotSupportedException()) : At(url).ReplaceAsync(lost, cancellation).AsTask();
 
-        public Task<PeerStanding> GetStandingAsync(string url, HealingPeer? asker, CancellationToken cancellation) => Task.FromResult(
-            (network.Answers(url) ? network._announced.GetValueOrDefault(url) : null)
-            ?? (network.Kind == PeerKind.Tenet ? At(url).Standing(asker) : PeerStanding.Of(new PeerMembership(At(url).ClusterId, At(url).Members.Members), network.Kind)));
+        public async Task<PeerStanding> GetStandingAsync(string url, HealingPeer? asker, CancellationToken cancellation)
+        {
+            await HangAsync(url, cancellation);
+            return (network.Answers(url) ? network._announced.GetValueOrDefault(url) : null)
+                ?? (network.Kind == PeerKind.Tenet ? At(url).Standing(asker) : PeerStanding.Of(new PeerMembership(At(url).ClusterId, At(url).Members.Members), network.Kind));
+        }
 
         public Task RequestDatabaseAsync(string url, ulong memberId, ulong index, CancellationToken cancellation)
         {
             At(url).SendDatabase(memberId, index);
             return Task.CompletedTask;
         }
+
+        private Task HangAsync(string url, CancellationToken cancellation) =>
+            network.Hanging.Contains(url) ? new TaskCompletionSource().Task.WaitAsync(cancellation) : Task.CompletedTask;
 
         private Task<T> CallAsync<T>(string url, Func<IPeerService, ValueTask<T>> call, CancellationToken cancellation)
         {

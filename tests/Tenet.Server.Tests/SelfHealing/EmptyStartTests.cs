@@ -158,11 +158,16 @@ public sealed class EmptyStartTests
         cluster.RunFor(TimeSpan.FromSeconds(6));
         for (int i = 0; i < 2; i++)
         {
-            cluster[i].CutPower(disks[i]);
-            Assert.Contains("another history with the same cluster ID", Assert.Throws<MemberStartException>(cluster[i].Start).Message, StringComparison.Ordinal);
+            SimFileSystem founded = cluster[i].Disk;
+            cluster[i].Stop();
+            cluster[i].Disk = disks[i];
+            RequireStaysOut(cluster, cluster[i]);
+            cluster[i].Disk = founded;
+            cluster[i].Heal();
         }
 
-        cluster[2].CutPower(disks[2]);
+        for (int i = 0; i < 3; i++)
+            cluster[i].CutPower(disks[i]);
         cluster.Members.ForEach(static member => member.Start());
         RequireHeals(cluster, cluster[0], keepsId: true);
         Assert.All(cluster.Members, static member => Assert.Empty(member.Copies));
@@ -182,7 +187,7 @@ public sealed class EmptyStartTests
         // A supervisor starts it again and again, and during each start the founders can ask it for its standing.
         cluster.Network.HashTime = TimeSpan.FromSeconds(6);
         for (int round = 0; round < 3; round++)
-            cluster.Members[founders..].ForEach(RequireStaysOut);
+            cluster.Members[founders..].ForEach(old => RequireStaysOut(cluster, old));
         cluster.Network.HashTime = TimeSpan.Zero;
         cluster.Put(cluster[0], "after", "v");
         Assert.Equal("v", cluster.Get(cluster[1], "after"));
@@ -205,7 +210,7 @@ public sealed class EmptyStartTests
         cluster.Network.Silent.UnionWith(cluster.Members[..3].Select(static member => member.ListensAt));
         cluster[3].Start();
         cluster.Network.Silent.Clear();
-        RequireStaysOut(cluster[4]);
+        RequireStaysOut(cluster, cluster[4]);
     }
 
     [Fact]
@@ -233,10 +238,11 @@ public sealed class EmptyStartTests
         return cluster;
     }
 
-    private static void RequireStaysOut(ClusterMemberUnderTest old)
+    private static void RequireStaysOut(TestCluster cluster, ClusterMemberUnderTest old)
     {
-        Assert.Contains("another history with the same cluster ID", Assert.Throws<MemberStartException>(old.Start).Message, StringComparison.Ordinal);
-        Assert.Empty(old.Copies);
+        old.Start();
+        ForkTests.RequireRefuses(cluster, old);
+        old.Stop();
     }
 
     /// <summary>Three members, of which each was told only of those before it.</summary>

@@ -49,7 +49,20 @@ internal sealed class SimNetwork
             return;
         link.IsCut = false;
         link.UpSince = _world.Now;
+        if (from.Process is { IsOver: false } process)
+            OpenStreams(process, to);
     }
+
+    /// <summary>Two members exchange their histories, as the headers of a stream's request and response do.</summary>
+    public void OpenStreams(SimProcess from, SimMember to) => _world.After(0, () =>
+    {
+        if (from.IsOver || to == from.Machine || IsCut(from.Machine, to) || IsCut(to, from.Machine) || to.Process is not { IsOver: false } other)
+            return;
+        if (from.Transport.Local is not { } caller || other.Transport.Local is not { } called || caller.ClusterId != called.ClusterId)
+            return;
+        other.Run(() => called.Admit(caller.MemberId, caller.History));
+        from.Run(() => caller.Admit(called.MemberId, called.History));
+    });
 
     public void HealAll()
     {
@@ -146,6 +159,8 @@ internal sealed class SimNetwork
         {
             // As the real transport does: other clusters are refused here. The member itself checks whom a message is for.
             if (local.ClusterId != cluster)
+                return;
+            if (!process.Transport.Admit(from))
                 return;
             Message message = RaftCodec.ReadMessage(bytes);
 

@@ -9,6 +9,7 @@ internal sealed class SimTransport(SimProcess process) : IPeerTransport
 {
     private readonly SortedDictionary<ulong, string> _urls = [];
     private readonly SortedDictionary<ulong, string> _remotes = [];
+    private readonly Dictionary<int, IReadOnlyList<Server.TermMarker>> _markers = [];
     private bool _stopped;
 
     public IPeerClient Client { get; } = new SimPeerClient(process);
@@ -34,6 +35,8 @@ internal sealed class SimTransport(SimProcess process) : IPeerTransport
             _urls[member.Id] = member.PeerUrls[0];
         foreach (ulong removed in members.Removed)
             _remotes.Remove(removed);
+        foreach (SimMember target in _urls.Values.Select(process.World.FindByUrl).OfType<SimMember>())
+            Network.OpenStreams(process, target);
     }
 
     public void AddRemotes(IReadOnlyList<ClusterMember> members)
@@ -47,6 +50,19 @@ internal sealed class SimTransport(SimProcess process) : IPeerTransport
     {
         if (!_urls.ContainsKey(id))
             _remotes[id] = url;
+    }
+
+    /// <summary>Compares histories before a message if the sender has new markers. A fork is refused, and dialled again.</summary>
+    public bool Admit(SimProcess from)
+    {
+        IPeerService sender = from.Transport.Local!;
+        Server.History history = sender.History;
+        bool isKnown = history.Markers.Count > 0 && _markers.GetValueOrDefault(from.Machine.Index) == history.Markers && !Local!.IsFork(sender.MemberId);
+        _markers[from.Machine.Index] = history.Markers;
+        if (isKnown || Local!.Admit(sender.MemberId, history))
+            return true;
+        Network.OpenStreams(process, from.Machine);
+        return false;
     }
 
     public void Send(IReadOnlyList<Message> messages)
@@ -70,7 +86,7 @@ internal sealed class SimTransport(SimProcess process) : IPeerTransport
 
     public long? ConnectedSince(ulong memberId)
     {
-        if (Find(memberId) is not { } target || Network.UpSince(process.Machine, target) is not { } since)
+        if (Find(memberId) is not { } target || Network.UpSince(process.Machine, target) is not { } since || Local?.IsFork(memberId) == true)
             return null;
         return process.Machine.Clock.GetTimestamp() - (process.World.Now - since);
     }

@@ -34,6 +34,7 @@ internal sealed class SnapshotTransfer(SimProcess from, SimMember to, OutgoingSn
 
         _target = target;
         target.OnEnd(BreakOff);
+        target.Run(() => target.Transport.Admit(from));
         target.Run(() => Try(() => _incoming = local.Receive((InstallSnapshot)RaftCodec.ReadMessage(RaftCodec.ToBytes(snapshot.Message)))));
         PlanNext();
     }

@@ -30,6 +30,16 @@ public interface IPeerService
     /// <summary>The storage version, as <c>/version</c> reports it; null if it cannot be determined.</summary>
     string? StorageVersion { get; }
 
+    /// <summary>This member's history. A transport sends it whenever a stream opens, and with each post.</summary>
+    internal History History => History.Unknown;
+
+    /// <summary>Takes the history that a peer has sent, before any of its messages.</summary>
+    /// <returns>False if the peer is a fork. The transport refuses it then.</returns>
+    internal bool Admit(ulong memberId, History history) => true;
+
+    /// <summary>True if a peer has another history. The transport ends its streams, so that both sides compare again.</summary>
+    internal bool IsFork(ulong memberId) => false;
+
     /// <summary>Receives a peer's message. It is dropped if too many wait, if its sender was removed, or if it is addressed to another member.</summary>
     /// <returns>Null if it was accepted; otherwise the reason.</returns>
     string? Receive(Message message);
