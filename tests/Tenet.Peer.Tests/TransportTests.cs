@@ -4,6 +4,7 @@ using Tenet.Foundation.Files.Simulation;
 using Tenet.Peer.Framing;
 using Tenet.Peer.Tests.Support;
 using Tenet.Raft;
+using Tenet.Server;
 using Tenet.Server.Peers;
 using Tenet.State.Backends;
 using Tenet.State.Members;
@@ -49,6 +50,32 @@ public sealed class TransportTests
 
         await Eventually.TrueAsync("the end is noticed", () => one.Transport.ConnectedSince(2) is null);
         Assert.True(one.Transport.Find(2)!.ConfirmsRenewals);
+    }
+
+    [Fact]
+    public async Task A_fork_that_one_side_finds_on_open_streams_is_refused_by_both_until_the_histories_agree()
+    {
+        await using PeerNode one = await PeerNode.StartAsync(1);
+        await using PeerNode two = await PeerNode.StartAsync(2);
+        (one.Member.Own, two.Member.Own) = (History.Parse("1 0 1.2"), History.Parse("1 aa 1.2"));
+        PeerNode.Join(one, two);
+        await ConnectedAsync(one, two);
+
+        one.Member.Own = History.Parse("1 bb 1.2");
+        await Eventually.TrueAsync("all streams end", () =>
+        {
+            one.Transport.Send([Append(1, 2, 1, 1), new AppendResponse(2, 1, 7, 1)]);
+            two.Transport.Send([Append(2, 1, 1, 1), new AppendResponse(1, 2, 7, 1)]);
+            return !one.Transport.Find(2)!.MayReceive && !two.Transport.Find(1)!.MayReceive && two.Transport.ConnectedSince(1) is null;
+        });
+        Assert.Empty(one.Member.Received);
+
+        two.Member.Own = one.Member.Own;
+        await Eventually.TrueAsync("a message arrives", () =>
+        {
+            two.Transport.Send([new AppendResponse(1, 2, 7, 1)]);
+            return !one.Member.Received.IsEmpty && one.Transport.Find(2)!.MayReceive;
+        });
     }
 
     [Fact]

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
+using Tenet.Server;
 using Tenet.Server.Peers;
 using Tenet.State.Members;
 using DowngradeInfo = Tenet.State.Members.DowngradeInfo;
@@ -49,6 +50,17 @@ internal sealed class FakeMember(ulong memberId) : IPeerService
     public Func<ulong, IReadOnlyList<ClusterMember>> Promote { get; set; } = static _ => throw EtcdErrors.MemberNotFound.ToException();
 
     public Func<bool> Downgrade { get; set; } = static () => false;
+
+    public History Own { get; set; } = History.Unknown;
+
+    /// <summary>The histories that peers have sent.</summary>
+    public ConcurrentDictionary<ulong, History> Heard { get; } = new();
+
+    History IPeerService.History => Own;
+
+    bool IPeerService.Admit(ulong peer, History history) => !Own.IsForkOf(Heard[peer] = history);
+
+    bool IPeerService.IsFork(ulong peer) => Own.IsForkOf(Heard.GetValueOrDefault(peer, History.Unknown));
 
     public string? Receive(Message message)
     {
