@@ -21,6 +21,7 @@ tool compilers     /usr/bin/gcc
 tool linters       /usr/bin/shellcheck /usr/bin/pyflakes3
 tool etcd          "$etcd_dir" "$etcd_dir"/{sid,trixie,bookworm}/etcdctl
 tool clients       /usr/bin/{chromium,curl,nghttp,node,python3} "${TENET_OTHER_CLIENTS:-$HOME/.cache/tenet-clients}/package-lock.json"
+tool spin          /usr/bin/{spin,gcc}
 tool s3            ~/.cache/tenet-s3/bin/weed
 tool field         /usr/bin/{patroni,prometheus} /usr/lib/postgresql ~/.cache/tenet-field/kubernetes/bin/kube-apiserver
 tool release-tools /usr/bin/rpmbuild ~/.cache/tenet-release/bin/{helm,actionlint}
@@ -49,6 +50,7 @@ gate simulation       40s  project=Simulation
 long odd-seeds       150s  project=Simulation tests=more_odd_seeds
 long even-seeds      150s  project=Simulation tests=more_even_seeds
 long simulation-long  80s  project=Simulation
+long model           120s  command=tests/models/check.sh needs=spin reads='tests/models :!*.md'
 
 area clusters
 gate interop         100s  project=Interop needs='native etcd clients'

@@ -1,0 +1,69 @@
+#!/usr/bin/env bash
+# Checks floor.pml with Spin for each line of cases.txt.
+#   check.sh [--trace] [PATTERN]   only the cases whose names match; --trace prints the steps that lead to each finding
+set -euo pipefail
+here=$(cd "$(dirname "$0")" && pwd)
+trace=
+[[ ${1:-} != --trace ]] || { trace=yes; shift; }
+pattern=${1:-.}
+command -v spin >/dev/null || { echo "Spin is missing. Run ./dev tools spin." >&2; exit 1; }
+
+# README.md explains each of them.
+defaults=(MEMBERS=3 TERMS=3 CAMPAIGNS=2 CANDIDATES=ALL WRITES=1 FIRST=ALL SECOND=ALL
+  {EMPTY,IN_ORDER,ADD,REMOVE,LATE,RETAKE,WITNESS,OLD_WITNESS,ASK_PENDING,EXCUSE_NO_COPY,EXCUSE_REMOVED}"=0"
+  {ONLY_WITHHOLD_VOTE,ASK_FEW,ANY_ORDER,IGNORE_PENDING,COUNT_IN_UNION,HEAR_REMOVED,TRUST_HEARTBEATS}"=0"
+  {IMMORTAL_VOTES,STALE_HEARTBEAT,HIDDEN_CHANGE}"=0")
+
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+cd "$work"
+cp "$here/floor.pml" .
+
+# write_case EXPECTED SETTING...
+write_case() {
+  local setting
+  echo "#define EXPECT $1"
+  for setting in "${defaults[@]}" "${@:2}"; do
+    [[ $setting == *=* ]] || setting+="=1"
+    [[ " ${defaults[*]}" == *" ${setting%=*}="* ]] || { echo "cases.txt: unknown parameter ${setting%=*}" >&2; return 1; }
+    printf '#undef %s\n#define %s (%s)\n' "${setting%=*}" "${setting%=*}" "${setting#*=}"
+  done
+  echo '#include "floor.pml"'
+}
+
+# search EXPECTED: a search that stops at a finding is too short to repay the optimizer.
+search() {
+  local optimize=-O0
+  [[ $1 != SAFE ]] || optimize=-O1
+  # -o2 keeps variables that a case only writes, and -b makes the depth limit an error.
+  spin -o2 -a case.pml && gcc "$optimize" -w -DSAFETY -DNOREDUCE -DNOFAIR -DNOCOMP -DMEMLIM=2000 -o pan pan.c && ./pan -b -n -w23 -m10000
+}
+
+# as_expected EXPECTED: the verifier exits with 0 and counts no error when it runs out of memory, so only its words can tell.
+as_expected() {
+  if [[ $1 == SAFE ]]; then
+    grep -q 'errors: 0$' output && ! grep -qE 'Search not completed|too small|out of memory|MEMLIM|Interrupted' output
+  else
+    grep -qE '^pan:1: assertion violated +!\(sought\)' output
+  fi
+}
+
+ran=0 failed=0
+while read -r -a fields; do
+  name=${fields[0]:-#}
+  [[ $name != \#* && $name =~ $pattern ]] || continue
+  expected=${fields[1]} began=$SECONDS verdict=ok
+  rm -f case.pml.trail
+  write_case "${fields[@]:1}" >case.pml
+  { search "$expected" >output 2>&1 </dev/null && as_expected "$expected"; } || verdict=FAILED
+  printf '%-6s %-36s %-11s %9s states %3d s\n' "$verdict" "$name" "$expected" "$(awk '/states, stored/ { print $1 }' output)" $((SECONDS - began))
+  ran=$((ran + 1))
+  [[ $verdict == ok ]] || { failed=$((failed + 1)); cat output; }
+  if [[ -f case.pml.trail && ( -n $trace || $verdict != ok ) ]]; then
+    ./pan -S | grep '^> ' || true
+  fi
+done <"$here/cases.txt"
+
+((ran > 0)) || { echo "No case matches $pattern. The names are in cases.txt." >&2; exit 1; }
+echo "$ran cases, $failed failed"
+((failed == 0))
