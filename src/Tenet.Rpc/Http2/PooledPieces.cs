@@ -25,7 +25,7 @@ internal sealed class PooledPieces : IRentedArrayWriter
 
     /// <summary>Adds bytes.</summary>
     /// <param name="bytes">The bytes.</param>
-    /// <param name="followingMax">The most that can follow them. A new piece has no room for more.</param>
+    /// <param name="followingMax">The most that can follow them. A new piece is no larger than that needs.</param>
     public void Write(ReadOnlySpan<byte> bytes, int followingMax = PieceBytesMax)
     {
         while (bytes.Length > 0)

@@ -25,11 +25,11 @@ internal sealed class DatabaseDonor(LocalMember member, EngineState state, Heali
             MemberId = member.MemberId,
             ClusterId = member.ClusterId,
 
-            // Read in this order: the position of one that remembers is whole, and the members include what is applied.
+            // Read in this order: the members include what is applied, and the position includes every change in them.
             HasForgotten = healing.IsMute || healing.Note is not null,
-            Position = state.Position,
             AppliedIndex = state.AppliedIndex,
             Members = state.AppliedIndex >= _committedAtStart ? data.Members.Current.Members : [],
+            Position = state.Position,
             Awaited = data.Members.Awaited,
             Heals = member.Options.SelfHeal,
             IsDamaged = healing.Damage is not null || !healing.Serves,
