@@ -92,11 +92,15 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
     public static void RequireEmpty(IFileSystem files, DataDirectory target, string walDirectory)
     {
         bool isThere = files.DirectoryExists(target.Root) || files.FileExists(target.Root);
-        if (isThere && (!files.DirectoryExists(target.Root) || files.List(target.Root).Any(static name => name is not ("member" + Building or SourceDatabase))))
+        if (isThere && (!files.DirectoryExists(target.Root) || !files.List(target.Root).All(IsLeftover)))
             throw new OfflineException($"data-dir \"{target.Root}\" not empty or could not be read");
         if (walDirectory.Length > 0 && (files.DirectoryExists(walDirectory) || files.FileExists(walDirectory)))
             throw new OfflineException($"wal-dir \"{walDirectory}\" exists");
     }
+
+    /// <summary>What an interrupted restore or a healing leaves. Scripts that were written for etcd delete only <c>member</c>.</summary>
+    private static bool IsLeftover(string name) => name is "member" + Building or SourceDatabase
+        || name.StartsWith(DamageReport.FileName, StringComparison.Ordinal) || name.StartsWith(DamageReport.SetAsidePrefix, StringComparison.Ordinal);
 
     private void Build(RestoreOptions options, InitialMap map, string member, string wal)
     {

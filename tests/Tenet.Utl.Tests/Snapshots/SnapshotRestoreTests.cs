@@ -92,6 +92,17 @@ public sealed class SnapshotRestoreTests
     }
 
     [Fact]
+    public async Task What_healing_has_left_is_no_obstacle_and_stays()
+    {
+        SimFileSystem files = WithSnapshot();
+        files.CreateDirectory(Target);
+        files.CreateDirectory($"{Target}/member.damaged-20261122T130011Z");
+        files.WriteFile($"{Target}/damaged.json", "{}"u8.ToArray());
+        await RestoreAsync(files, Options);
+        Assert.Equal(["damaged.json", "member", "member.damaged-20261122T130011Z"], files.List(Target));
+    }
+
+    [Fact]
     public async Task An_existing_directory_is_never_overwritten()
     {
         SimFileSystem files = WithSnapshot();
