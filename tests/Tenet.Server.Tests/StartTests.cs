@@ -194,6 +194,18 @@ public sealed class StartTests
     }
 
     [Fact]
+    public void The_only_voter_keeps_its_last_write_when_it_is_forced_after_a_power_cut()
+    {
+        using TestMember first = TestMember.Started();
+        first.Put("a", "1");
+        for (ulong seed = 1; seed <= 8; seed++)
+        {
+            using TestMember second = TestMember.Started(first.Disk.Crash(new(seed)), options => options with { ForceNewCluster = true });
+            Assert.Equal("1", second.Get("a"));
+        }
+    }
+
+    [Fact]
     public void Snapshots_cut_the_log_and_old_files_go()
     {
         using TestMember member = TestMember.Started(configure: options => options with

@@ -20,7 +20,7 @@ internal sealed class NewClusterForcing(MemberId memberId, WalSnapshot from, ILo
     public HardState Force(WriteAheadLog wal, HardState hardState, List<Entry> entries, ulong consistentIndex)
     {
         // The commit index on disk may lie behind what the backend holds already.
-        ulong commit = Math.Max(hardState.Commit, consistentIndex);
+        ulong commit = LastCommitted(entries, Math.Max(hardState.Commit, consistentIndex));
         entries.RemoveAll(entry => entry.Index > commit);
         ulong last = entries.Count > 0 ? entries[^1].Index : from.Index;
         List<Entry> changes = new();
@@ -37,6 +37,18 @@ internal sealed class NewClusterForcing(MemberId memberId, WalSnapshot from, ILo
             new LogField("local-member-id", memberId),
             new LogField("commit-index", last));
         return hardState with { Commit = last };
+    }
+
+    /// <summary>
+    /// The commit index is not synced. The only voter has committed all that it has stored, though, and may have acknowledged it: a forced member that
+    /// crashes is often restarted with the flag still set.
+    /// </summary>
+    private ulong LastCommitted(List<Entry> entries, ulong known)
+    {
+        ulong[] voters = [.. Members(entries.FindAll(entry => entry.Index <= known)).Where(static member => !member.Value).Select(static member => member.Key)];
+        if (voters is not [var only] || only != memberId)
+            return known;
+        return entries.SkipWhile(entry => entry.Index <= known).TakeWhile(static entry => entry.Type == EntryType.Normal).Select(static entry => entry.Index).LastOrDefault(known);
     }
 
     /// <summary>The IDs of all members, each with whether it is a learner.</summary>
