@@ -21,6 +21,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A member of {{ $labels.job }} has been healing for 10 minutes. tenetctl endpoint status --cluster names it."
+      - alert: TenetForkedMember
+        expr: max by (job) (tenet_forked_peers) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "A member of {{ $labels.job }} has another history, and does not count. tenetctl endpoint status names it."
       - alert: TenetDataWasDamaged
         expr: tenet_damaged_copies > 0
         labels: {severity: warning}

@@ -77,10 +77,10 @@ internal sealed class UpstreamProbe(ICallInvoker server) : ICallInvoker, IPiecew
         where TResponse : class
     {
         Calls.Enqueue((method.Path, options));
-        return new Breakable<TRequest, TResponse>(server.Duplex(method, options, cancellation), IsCutOff ? new CancellationToken(canceled: true) : _break.Token, StreamsWaitFor);
+        return new Breakable<TRequest, TResponse>(server.Duplex(method, options, cancellation), StreamsWaitFor, IsCutOff ? new CancellationToken(canceled: true) : _break.Token);
     }
 
-    private sealed class Breakable<TRequest, TResponse>(IDuplexCall<TRequest, TResponse> call, CancellationToken broken, Task released) : IDuplexCall<TRequest, TResponse>
+    private sealed class Breakable<TRequest, TResponse>(IDuplexCall<TRequest, TResponse> call, Task released, CancellationToken broken) : IDuplexCall<TRequest, TResponse>
         where TRequest : class
         where TResponse : class
     {
