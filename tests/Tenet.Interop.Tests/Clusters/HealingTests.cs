@@ -62,6 +62,30 @@ public sealed class HealingTests
             await Eventually.TrueAsync("it reports the damage", () => member.Program.Log.Contains("expected a page with the checksum", StringComparison.Ordinal));
         });
 
+    [InteropTheory]
+    [InlineData(Composition.TTT)]
+    [InlineData(Composition.TTN)]
+    [Trait("Run", "Long")]
+    public Task A_follower_far_behind_catches_up_from_the_log_files_of_a_damaged_leader(string composition) =>
+        Cluster.RunAsync(ClusterSettings.SmallSnapshots, Composition.Programs(composition), async cluster =>
+        {
+            (ClusterMember damaged, ClusterMember gone, ClusterMember behind) = (cluster.Members[0], cluster.Members[1], cluster.Members[2]);
+            await cluster.MoveLeaderAsync(damaged);
+            await Cluster.StopAsync(behind);
+            Assert.Equal(0, (await damaged.Client.PutAsync("marked", $"MARK{new string('.', 1 << 20)}")).Status);
+            await Services.FillAsync(damaged, "later", 400);
+            RangeResponse expected = await damaged.Client.EverythingAsync();
+            await Cluster.StopAsync(gone);
+            await Cluster.StopAsync(damaged);
+
+            Rot(damaged.DataDirectory);
+            damaged.Launch(cluster.InitialCluster, "existing");
+            await behind.RestartAsync();
+            await Eventually.TrueAsync("the sound member leads", async _ => (await behind.StatusAsync()).Leader == behind.Id);
+            Assert.Equal(expected.Kvs, (await behind.Client.EverythingAsync()).Kvs);
+            Assert.Contains("sending entries from the log files", damaged.Log, StringComparison.Ordinal);
+        });
+
     /// <summary>Flips a bit in each value of a stopped member's database that begins with MARK.</summary>
     internal static void Rot(string dataDirectory)
     {
