@@ -26,6 +26,14 @@ tests:
     promql_expr_test:
       - {expr: 'count by (job) (ALERTS{alertname="TenetPeerHealingTakesLong",alertstate="firing"})', eval_time: 9m}
       - {expr: 'count by (job) (ALERTS{alertname="TenetPeerHealingTakesLong",alertstate="firing"})', eval_time: 10m, exp_samples: [{labels: '{job="bad"}', value: 1}]}
+  - name: TenetForkedMember
+    interval: 1m
+    input_series:
+      - {series: 'tenet_forked_peers{job="bad",instance="m1"}', values: '1x10'}
+      - {series: 'tenet_forked_peers{job="good",instance="m2"}', values: '1x2 0x8'}
+    promql_expr_test:
+      - {expr: 'count by (job) (ALERTS{alertname="TenetForkedMember",alertstate="firing"})', eval_time: 4m}
+      - {expr: 'count by (job) (ALERTS{alertname="TenetForkedMember",alertstate="firing"})', eval_time: 5m, exp_samples: [{labels: '{job="bad"}', value: 1}]}
   - name: TenetDataWasDamaged
     interval: 1m
     input_series:
