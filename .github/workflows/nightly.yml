@@ -17,6 +17,11 @@ jobs:
     with:
       name: simulator
       command: ./dev sim --seeds ${{ github.run_number }}0000..${{ github.run_number }}0999
+  comparisons:
+    uses: ./.github/workflows/test.yml
+    with:
+      name: comparisons
+      command: ./dev sim --compare --seeds ${{ github.run_number }}0000..${{ github.run_number }}0999
   fuzz:
     uses: ./.github/workflows/test.yml
     with:

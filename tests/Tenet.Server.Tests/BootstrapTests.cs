@@ -109,6 +109,8 @@ public sealed class BootstrapTests
         _peers.MembersAt.Remove(Third);
         Assert.Equal($"member a has already been bootstrapped{WaitsForDisk}", Refusal(() => Joining()));
         _healingFor = TimeSpan.FromSeconds(70);
+        Assert.Contains("the others have no quorum without this member. It waits for n3.", Refusal(() => Joining()), StringComparison.Ordinal);
+        _peers.MembersAt[Third] = new PeerMembership(77, old);
         Assert.Contains($"Run 'etcdctl member remove a' and 'etcdctl member add n1 --peer-urls={Own}'", Refusal(() => Joining()), StringComparison.Ordinal);
         Cluster(Existing());
         using (TestMember member = Joining())
