@@ -60,8 +60,7 @@ internal sealed record History(ulong Origin, EntryId Last, IReadOnlyList<TermMar
     public static string ForkAdvice(MemberOptions options) =>
         "the other members have another history with the same cluster ID: the cluster was founded, restored or rolled back without this member's data. "
         + "To go back to this data, stop the others, and start them with their earlier disks or this member with --force-new-cluster. "
-        + $"To go on with theirs, stop this member, move {options.MemberDirectory} elsewhere and start it again; "
-        + "if they were restored, first run the same 'tenetutl snapshot restore' here, with the same file";
+        + $"To go on with theirs, stop this member, move {options.MemberDirectory} elsewhere, and start it with --initial-cluster-state existing";
 
     public void Write(IFileSystem files, string memberDirectory) => WholeFile.Write(files, Path.Combine(memberDirectory, FileName), ToBytes());
 

@@ -53,8 +53,9 @@ internal sealed class IdConfirmation(
         {
             progress.Enter(
                 HealingState.NeedsOperator,
-                $"this member was restored, but the cluster from before still runs on {PeerSurvey.Names(earlier)}. Stop it there, and restore the same snapshot. "
-                + $"To go on with that cluster instead, move {member.Options.MemberDirectory} elsewhere and start this member again");
+                $"this member was restored, but its ID has run in the cluster on {PeerSurvey.Names(earlier)}. "
+                + $"To keep that cluster's data, stop this member, move {member.Options.MemberDirectory} elsewhere, and start it with --initial-cluster-state existing. "
+                + "To go back to the snapshot, which discards every later write, restore it there too");
         }
         else if (related.Length >= members.Current.Voters.Count / 2)
         {

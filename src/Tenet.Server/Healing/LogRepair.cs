@@ -34,7 +34,7 @@ internal sealed class LogRepair(LocalMember member, EngineState state, HealingSt
         {
             throw new MemberStartException(
                 $"{loss.Text}, and both have taken writes. To go on with the other cluster, move {member.Options.MemberDirectory} elsewhere and start this member again. "
-                + "To go on with this member's data, stop the other members");
+                + "To go on with this member's data, stop the other members. Until you have chosen, keep this member stopped: each start may serve clients for a moment");
         }
 
         LossNote note = witnesses.NewNote() with { Leader = loss.Leader.Id };

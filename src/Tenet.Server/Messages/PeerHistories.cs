@@ -96,7 +96,7 @@ internal sealed class PeerHistories
 
     private string Line(ClusterMember fork) =>
         $"member {fork.Name} ({fork.HexId}) has another history than this member, and does not count: {Difference(fork.Id)}. "
-        + "Restore it from the same snapshot, or start it with an empty data directory";
+        + "It may have writes that no other member has. Its log says how to choose one history";
 
     private void Log(Forks before, Forks now)
     {
