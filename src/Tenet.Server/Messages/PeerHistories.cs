@@ -105,7 +105,7 @@ internal sealed class PeerHistories
             LogField peer = new("remote-peer-id", new MemberId(id));
             if (!now.Contains(id))
             {
-                _member.Log.Info("a peer is no longer refused for its history", _member.IdField, peer);
+                _member.Log.Info("the history of a peer agrees again", _member.IdField, peer);
                 continue;
             }
 

@@ -4,7 +4,7 @@ using static Tenet.Server.Tests.SelfHealing.Harm;
 
 namespace Tenet.Server.Tests.SelfHealing;
 
-/// <summary>The only member that can lead has a damaged database, and the sound ones need entries that it no longer has in memory.</summary>
+/// <summary>The only member that can lead has a damaged database, and the sound ones need entries that it does not have in memory.</summary>
 public sealed class LaggingDonorTests
 {
     /// <summary>The simulator found this with seed 3000558.</summary>

@@ -33,7 +33,7 @@ internal sealed class Site(World world, DayLoad load, Promises promises)
 
     public TimeSpan Election => world.Plan.Settings.Options.ElectionTimeout;
 
-    private TimeSpan Patience => TimeSpan.FromSeconds(30) + 15 * Election;
+    private TimeSpan StepTimeout => TimeSpan.FromSeconds(30) + 15 * Election;
 
     /// <summary>The revision that a machine has applied; 0 if its member does not run.</summary>
     public static long RevisionOf(SimMember machine) => machine.Member?.Engine.Data.Store.CurrentRevision ?? 0;
@@ -180,7 +180,7 @@ internal sealed class Site(World world, DayLoad load, Promises promises)
 
     private bool Try(Func<bool> step)
     {
-        for (long end = world.Now + Patience.Ticks; world.Now < end; world.RunUntil(world.Now + Election.Ticks / 2))
+        for (long end = world.Now + StepTimeout.Ticks; world.Now < end; world.RunUntil(world.Now + Election.Ticks / 2))
         {
             if (step())
                 return true;
