@@ -5,7 +5,7 @@ using Tenet.Simulation.Worlds;
 
 namespace Tenet.Simulation.BadDays;
 
-/// <summary>The machines as an operator has them: services to start and stop, directories to delete, and limited patience. Its methods run the world.</summary>
+/// <summary>The machines as an operator has them: services to start and stop, directories to delete, and a timeout for each step. Its methods run the world.</summary>
 internal sealed class Site(World world, DayLoad load, Promises promises)
 {
     private static readonly TimeSpan StopMax = TimeSpan.FromSeconds(10);
