@@ -327,12 +327,18 @@ inline hearOldWitness() {
 #define ENOUGH_REMEMBER (COUNT_IN_UNION -> ENOUGH_IN(LISTED) : \
     (!mine.oldList || ENOUGH_IN(OLD_VOTERS)) && (!mine.newList || ENOUGH_IN(NEW_VOTERS)))
 
+/* Two quorums of an even number of voters share two members, so one voter may be silent, unless it can still use an earlier list.
+   A new term ends its use of old acknowledgements. */
+#define SILENT     (LISTED & ~mine.remembering & ~BIT(self))
+#define SPARES_ONE (!ALL_ANSWERED && (COUNT(LISTED) % 2 == 0 || SPARE_IN_ODD) && (mine.oldList != mine.newList || SPARE_IN_TWO_LISTS) && \
+    COUNT(SILENT) == 1 && (SILENT == ADD || !ADD && !REMOVE || SPARE_ANY) && HAS(LISTED, self) && !mine.oldWitnessTerm)
+
 inline takeFloor() {
     d_step {
-        mine.remembering && (ALL_ANSWERED || ASK_FEW) && (ENOUGH_REMEMBER || mine.witness) &&
+        mine.remembering && (ALL_ANSWERED || SPARES_ONE || ASK_FEW) && (ENOUGH_REMEMBER || mine.witness) &&
         (!mine.oldWitnessTerm || MAX(me.term, mine.term) == mine.oldWitnessTerm) ->
         printf("> %c takes the floor: term %d, log %d\n", NAME(self), mine.term, mine.best);
-        k = MAX(me.term, mine.term) + (mine.oldWitnessTerm > 0); become(Follower, k);
+        k = MAX(me.term, mine.term) + (mine.oldWitnessTerm > 0 || SPARES_ONE && !SPARE_IN_SAME_TERM); become(Follower, k);
         me.floorLog = (mine.best > me.entries -> mine.best : 0);
         me.trustsOldWitness = mine.oldWitnessTerm > 0;
         if
