@@ -120,6 +120,7 @@ internal sealed class MemberRun : IAsyncDisposable
                 Random = new SeededRandom(unchecked((ulong)Random.Shared.NextInt64())),
                 StartCancellation = cancellation,
                 HealingFor = healingFor,
+                ListensForPeers = options.ListenPeerUrls.Count > 0,
                 KeepsTimes = true,
             });
             StartLines.ServingPeers(peers.Urls, log);

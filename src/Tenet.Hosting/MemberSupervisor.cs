@@ -101,7 +101,7 @@ internal sealed class MemberSupervisor(TenetOptions options, ILog log) : IAsyncD
             await Current.StopAsync(cutOff: false);
             if (Stopwatch.GetElapsedTime(servedAt) > Settled)
                 _pause = TimeSpan.Zero;
-            await PauseAsync(why, _stopping.Token);
+            await PauseAsync(why, TimeSpan.Zero, _stopping.Token);
             _current = await StartUntilServingAsync(_restart, _stopping.Token);
             _isRestarting = false;
         }
@@ -112,6 +112,7 @@ internal sealed class MemberSupervisor(TenetOptions options, ILog log) : IAsyncD
         Stopwatch healing = new();
         for (TenetOptions next = first; ; next = _restart)
         {
+            long startedAt = Stopwatch.GetTimestamp();
             try
             {
                 return await MemberRun.StartAsync(next, log, healing.Elapsed, cancellation);
@@ -119,16 +120,18 @@ internal sealed class MemberSupervisor(TenetOptions options, ILog log) : IAsyncD
             catch (MemberStartException waits) when (waits.HealsOnNextStart)
             {
                 healing.Start();
-                await PauseAsync(waits.Message, cancellation);
+                await PauseAsync(waits.Message, Stopwatch.GetElapsedTime(startedAt), cancellation);
             }
         }
     }
 
     /// <summary>The first restart follows at once, because the cluster misses a vote meanwhile. Then the pauses double.</summary>
-    private async Task PauseAsync(string why, CancellationToken cancellation)
+    /// <remarks>The time that a failed start has taken counts as its pause: a start that waits answers its peers meanwhile.</remarks>
+    private async Task PauseAsync(string why, TimeSpan spent, CancellationToken cancellation)
     {
-        log.Warn("the member starts again, to go on with its healing", new("in", _pause), new("reason", why));
-        await Task.Delay(_pause, cancellation);
+        TimeSpan left = spent < _pause ? _pause - spent : TimeSpan.Zero;
+        log.Warn("the member starts again, to go on with its healing", new("in", left), new("reason", why));
+        await Task.Delay(left, cancellation);
         _pause = TimeSpan.FromTicks(Math.Clamp(2 * _pause.Ticks, FirstPause.Ticks, PauseMax.Ticks));
     }
 }

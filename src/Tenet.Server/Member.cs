@@ -207,7 +207,7 @@ public sealed class Member : IAsyncDisposable
         if (serializable)
             return null;
         if (!_engine.Healing.Serves)
-            return MemberErrors.Damaged.Message;
+            return _engine.Healing.Refusal.Message;
 
         // A read by itself waits without a limit until its index is applied, as in etcd.
         using Deadline deadline = new(_engine.Local.Clock, _engine.Local.Options.RequestTimeout, cancellation, _engine.Local.StoppingToken);
@@ -285,6 +285,7 @@ public sealed class Member : IAsyncDisposable
             peers.Update(members);
         try
         {
+            await new OnlyVoterCheck(_engine.Local, _engine.Environment, _engine.State, _engine.Healing, _engine.Witnesses, _engine.Data).RunAsync();
             if (_engine.IsRestart)
                 await new StartComparison(_engine.Local, _engine.State, _engine.Healing, _engine.Environment.Questions, _engine.Witnesses, _engine.Histories, _engine.Data).RunAsync();
             _engine.Healing.IsStarting = false;

@@ -60,7 +60,7 @@ internal sealed class MemberEngine
         Requests = new MemberRequests(member, Environment, State, Healing.ReportDamage, Usage.ShedReason, Data, tokens, _inboxes);
         Tasks = new MemberTasks(member, Environment, State, Healing, Memory, Data, Requests, recovered.Log, _inboxes, archive);
         Histories = new PeerHistories(member, State, Data.Members);
-        HistoryRecorder history = new(member, State, Environment.Files, Data, Histories, _inboxes.CommitSignal);
+        HistoryRecorder history = new(member, State, Environment.Files, Data, Histories, _inboxes.CommitSignal) { CanHavePeers = OnlyVoterCheck.CanHavePeers(options, environment) };
         history.Recover(recovered.Snapshot, recovered.Entries, recovered.HardState.Commit, Healing.HasDatabase);
         PeerInbox = new PeerInbox(member, State, Healing, Data.Members, _inboxes.Consensus, recovered.SnapshotFiles);
 

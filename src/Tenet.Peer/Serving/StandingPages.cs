@@ -17,7 +17,7 @@ internal static class StandingPages
     public const string StandingPath = "/members/standing";
     public const string DatabasePath = "/members/database";
 
-    /// <summary>Answers also before a member runs, for a process that asks to be replaced.</summary>
+    /// <summary>Answers also before a member runs, for a start that waits for its peers.</summary>
     public static Task StandingAsync(HttpContext http, PeerTransport transport)
     {
         if (!HttpMethods.IsGet(http.Request.Method))

@@ -25,6 +25,9 @@ internal sealed class HistoryRecorder(LocalMember member, EngineState state, IFi
     private bool _hasFile;
     private volatile bool _isUnsaved;
 
+    /// <summary>False if a member without peers can never get any, and so needs no file.</summary>
+    public required bool CanHavePeers { get; init; }
+
     public string Name => "history";
 
     public long WakeAt => long.MaxValue;
@@ -109,7 +112,7 @@ internal sealed class HistoryRecorder(LocalMember member, EngineState state, IFi
         return lastTerm == stored.Last.Term && stored.Markers.All(marker => marker.Id.Index <= start.Index || marker == TermMarker.Of(At(marker.Id.Index)));
     }
 
-    private bool NeedsFile() => _hasFile || (data.Members.Current.Members.Count > 1 && state.History is not { Origin: 0, Markers.Count: 0 });
+    private bool NeedsFile() => _hasFile || ((CanHavePeers || data.Members.Current.Members.Count > 1) && state.History is not { Origin: 0, Markers.Count: 0 });
 
     private void Record(Entry entry)
     {

@@ -81,6 +81,9 @@ public record MemberEnvironment
     /// </summary>
     internal TimeSpan HealingFor { get; init; } = TimeProvider.System.GetElapsedTime(FirstCreatedAt);
 
+    /// <summary>True if other members can connect to this one.</summary>
+    internal bool ListensForPeers { get; init; }
+
     /// <summary>The sizes that decide how answers are read and sent. Only simulations lower them.</summary>
     internal ReadLimits ReadLimits { get; init; } = ReadLimits.Default;
 

@@ -23,6 +23,9 @@ internal static class MemberErrors
     /// </summary>
     public static EtcdError Damaged { get; } = new(StatusCode.Unavailable, "etcdserver: the database of this member is damaged; use another member");
 
+    /// <summary>This member's disk was rolled back, and it does not know yet what it has lost. Clients try another member after this code. Its log says what it waits for.</summary>
+    public static EtcdError RolledBack { get; } = new(StatusCode.Unavailable, "etcdserver: this member has lost entries of its log, and waits for its peers; use another member");
+
     /// <summary>
     /// The cluster was founded, restored or rolled back without this member's data. Clients try another member after this code. Restore this member from
     /// the same snapshot as the others, or start it with an empty data directory.

@@ -17,37 +17,46 @@ internal static class FloorRule
         PeerStanding[] knowing = [.. peers.Standings.Where(static peer => peer.Remembers)];
         if (knowing.Any(static peer => peer.Position?.ChangeIndex > peer.AppliedIndex))
             return null;
-        ClusterMember[] voters = [.. knowing.SelectMany(static peer => peer.Members).Where(static listed => !listed.IsLearner).DistinctBy(static listed => listed.Id)];
-        List<LogPosition> positions = [];
-        List<ulong> remembering = [];
-        bool trustsLeader = false;
-
-        // Every voter must answer, because only the candidate may know of a forgotten vote.
-        foreach (ClusterMember voter in voters.Where(voter => voter.Id != facts.Own.MemberId))
-        {
-            PeerStanding? peer = peers.Of(voter);
-            if (peer is { Position: { } position } && peer.MemberId == voter.Id && (peer.Remembers || (peer.HasForgotten && facts.ForgetfulPeers.Contains(voter.Id))))
-                positions.Add(position);
-            else if (peer is { Position: null, Remembers: true } && voter.Id == facts.Own.Leader && facts.LeaderTerm != 0)
-                trustsLeader = true;
-            else if (peer is not null || !facts.LostPeers.Contains(voter.Name))
-                return null;
-            if (peer is { Remembers: true })
-                remembering.Add(voter.Id);
-        }
+        ClusterMember[] voters = [.. knowing.SelectMany(Voters).DistinctBy(static listed => listed.Id)];
+        ClusterMember[] others = [.. voters.Where(voter => voter.Id != facts.Own.MemberId)];
+        ulong[] remembering = [.. others.Where(other => peers.Of(other) is { Remembers: true }).Select(static other => other.Id)];
 
         // With too few, a member that still led after the loss has every write of which a copy is left.
-        if (remembering.Count == 0 || !(knowing.All(peer => MeetsEveryQuorum(remembering, peer.Members)) || remembering.Contains(facts.Own.Leader)))
+        if (remembering.Length == 0 || !(knowing.All(peer => MeetsEveryQuorum(remembering, peer)) || remembering.Contains(facts.Own.Leader)))
             return null;
+        LogPosition[] positions = [.. others.Select(other => PositionOf(other, facts, peers)).OfType<LogPosition>()];
         ulong term = positions.Select(static position => position.Term).Append(facts.LeaderTerm).Max();
         ulong[] members = [.. knowing.SelectMany(static peer => peer.Members).Select(static listed => listed.Id).Distinct().Order()];
-        if (!trustsLeader)
-            return new Floor(term, Floor.Best(positions.Select(static position => position.Last))) { Members = members };
+        Floor floor = new(term, Floor.Best(positions.Select(static position => position.Last))) { Members = members };
+        return others.Where(other => PositionOf(other, facts, peers) is null).ToArray() switch
+        {
+            // Every voter must answer, because only the candidate may know of a forgotten vote.
+            [] => floor,
 
-        // etcd and older versions do not say where their log ends, and send confirmed entries again only in a new term.
-        return term == facts.LeaderTerm ? new Floor(term + 1, new EntryId(term + 1, 0), facts.Own.Leader) { Members = members } : null;
+            // etcd and older versions do not say where their log ends, and send confirmed entries again only in a new term.
+            [var leader] when leader.Id == facts.Own.Leader && peers.Of(leader) is { Position: null, Remembers: true } && term != 0 && term == facts.LeaderTerm =>
+                floor with { Term = term + 1, Last = new EntryId(term + 1, 0), Trusted = leader.Id },
+
+            // Two quorums of an even number of voters share two members, so a voter that was added and has not started may be silent. If it has just
+            // begun to lead, the new term ends that.
+            [{ Name: "" } added] when IsEvenAndAgreed(voters, knowing) && remembering.Count(id => id != added.Id) == voters.Length - 2 => floor with { Term = term + 1 },
+            _ => null,
+        };
     }
 
-    private static bool MeetsEveryQuorum(List<ulong> ids, IReadOnlyList<ClusterMember> members) =>
-        2 * members.Count(listed => !listed.IsLearner && ids.Contains(listed.Id)) >= members.Count(static listed => !listed.IsLearner);
+    /// <returns>Null if the voter has given no answer that counts.</returns>
+    private static LogPosition? PositionOf(ClusterMember voter, StartFacts facts, PeerSurvey peers) => peers.Of(voter) switch
+    {
+        // A start that waits has no log, and may not know its ID.
+        { Process: 0 } peer when peer.MemberId != voter.Id => null,
+        { Remembers: true } peer => peer.Position,
+        { HasForgotten: true } peer when facts.EarlierPeers?.Of(voter) is { HasForgotten: true } => peer.Position,
+        _ => null,
+    };
+
+    private static IEnumerable<ClusterMember> Voters(PeerStanding peer) => peer.Members.Where(static listed => !listed.IsLearner);
+
+    private static bool MeetsEveryQuorum(ulong[] ids, PeerStanding peer) => 2 * Voters(peer).Count(voter => ids.Contains(voter.Id)) >= Voters(peer).Count();
+
+    private static bool IsEvenAndAgreed(ClusterMember[] voters, PeerStanding[] knowing) => voters.Length % 2 == 0 && knowing.All(peer => Voters(peer).Count() == voters.Length);
 }

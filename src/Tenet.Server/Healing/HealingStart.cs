@@ -14,10 +14,14 @@ namespace Tenet.Server.Healing;
 /// </summary>
 internal sealed class HealingStart(MemberOptions options, MemberEnvironment environment, MemberRecovery recovery)
 {
+    /// <summary>The peers forget a member that heals if it does not ask them for half a minute.</summary>
+    private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(8);
+
     private readonly DamagedCopies _copies = new(options, environment);
     private readonly IFileSystem _files = environment.Files;
     private StartFacts _facts = new(options, LogState.None, new LossNote(0, 0, []));
     private RecoveredMember? _recovered;
+    private ulong _process;
     private Exception _damage = new MemberStartException(HealingStatus.LacksEntries);
 
     private bool HasLog => WriteAheadLog.Exists(_files, options.EffectiveWalDirectory);
@@ -91,7 +95,7 @@ internal sealed class HealingStart(MemberOptions options, MemberEnvironment envi
         LossNote? note = heals ? LossNote.Read(_files, options.MemberDirectory) : null;
         if (note is null || (_recovered is { } log && (log.IsRestored || (note.MemberId != 0 && note.MemberId != log.MemberId))))
             _copies.DeleteNote();
-        else if (_recovered is null or { IsBlank: true } or { IsAlone: true })
+        else if (_recovered is null or { IsBlank: true } or { IsAlone: true, HasKeys: false })
             Note(LogState.Lost, note);
         else if (note.PeerUrls.Count > 0)
             Note(LogState.Short, note);
@@ -107,6 +111,7 @@ internal sealed class HealingStart(MemberOptions options, MemberEnvironment envi
             case StartStep.Join:
                 return recovery.Begin(await new ClusterJoin(options, environment).JoinAsync());
             case StartStep.Ask ask:
+                Announce();
                 SurveyQuestion question = new(_facts.Own.PeerUrls.Union(PeerSurvey.ConfiguredUrls(options)), _facts.Own.ClusterId, ask.State, AskingTime);
                 _facts = await _facts.WithPeersAsync(() => PeerSurvey.TakeAsync(options, environment.Questions, question, environment.StartCancellation));
                 return null;
@@ -115,7 +120,7 @@ internal sealed class HealingStart(MemberOptions options, MemberEnvironment envi
                 _facts = _facts with { Refusal = outcome as StartStep.Halt };
                 return outcome is StartStep.Begin begin ? Begin(begin) : null;
             case StartStep.Halt halt when _facts is not { Log: LogState.Short, Refusal: null }:
-                throw Halt(halt);
+                throw await PauseAfterAsync(Halt(halt));
             case StartStep.GiveUp:
                 environment.Log.Error(
                     $"the data of this member cannot be used, and no other member has a copy; {DamageReport.AdviceFor(environment)}",
@@ -131,6 +136,24 @@ internal sealed class HealingStart(MemberOptions options, MemberEnvironment envi
 
     /// <summary>A member that can run does not wait long for a silent peer.</summary>
     private TimeSpan AskingTime => _facts.Log == LogState.Sound ? options.BootstrapTimeout : 2 * options.ElectionTimeout;
+
+    /// <summary>A start that is repeated spends its pause here, where it answers its peers. The first one fails at once, and then the pauses double.</summary>
+    private async Task<MemberStartException> PauseAfterAsync(MemberStartException halt)
+    {
+        TakeRecovered()?.Close();
+        if (halt.HealsOnNextStart)
+            await Task.Delay(environment.HealingFor < PauseMax ? environment.HealingFor : PauseMax, environment.Clock, environment.StartCancellation);
+        return halt;
+    }
+
+    /// <summary>Other members that have forgotten need to hear that this one has no log. A sponsor calls back to see that this process has the peer URLs.</summary>
+    private void Announce()
+    {
+        _process = Math.Max(1, environment.Random.NextUInt64());
+        PeerStanding standing = new() { Kind = PeerKind.Tenet, Process = _process, IsDamaged = true };
+        bool hasNoLog = _facts.Log is LogState.Lost or LogState.Damaged;
+        environment.Peers.Announce(hasNoLog ? standing with { ClusterId = _facts.Own.ClusterId, HasForgotten = true, Position = default(LogPosition) } : standing);
+    }
 
     private RecoveredMember? TakeRecovered() => Interlocked.Exchange(ref _recovered, null);
 
@@ -199,7 +222,7 @@ internal sealed class HealingStart(MemberOptions options, MemberEnvironment envi
         // Between removal and adding no peer lists this member, and only the note tells an empty directory from a new one.
         if (!HasLog)
             _facts.Own.Write(_files, options.MemberDirectory);
-        return await ReplacementRequest.AskAsync(environment, _facts, replace);
+        return await ReplacementRequest.AskAsync(environment, _facts, replace, _process);
     }
 
     private RecoveredMember Begin(StartStep.Begin begin)

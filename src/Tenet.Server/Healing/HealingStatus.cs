@@ -1,6 +1,8 @@
 using Tenet.Foundation;
 using Tenet.Foundation.Logging;
+using Tenet.Protocol.Errors;
 using Tenet.Raft;
+using Tenet.Server.Errors;
 using Tenet.Server.Messages;
 using Tenet.Server.Peers;
 using Tenet.Server.Startup;
@@ -63,6 +65,8 @@ internal sealed class HealingStatus : IHealing
     public bool IsMute => _isUnconfirmed || _isRemoved || _loss is not null;
 
     public bool Serves { get => _serves && _loss is null; set => _serves = value; }
+
+    public EtcdError Refusal => _serves ? MemberErrors.RolledBack : MemberErrors.Damaged;
 
     /// <summary>True until the member has compared its data with its peers'. It answers their questions meanwhile, and may still refuse to start.</summary>
     public bool IsStarting { get => _isStarting; set => _isStarting = value; }

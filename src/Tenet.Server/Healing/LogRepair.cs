@@ -33,8 +33,8 @@ internal sealed class LogRepair(LocalMember member, EngineState state, HealingSt
         if (loss.IsFoundedAgain && data.Store.CurrentRevision > 1)
         {
             throw new MemberStartException(
-                $"{loss.Text}, and both have taken writes. To go on with the other cluster, move {member.Options.MemberDirectory} elsewhere and start this member again. "
-                + "To go on with this member's data, stop the other members. Until you have chosen, keep this member stopped: each start may serve clients for a moment");
+                $"{loss.Text}, and this one may have writes that the others lack. To go on with the other cluster, move {member.Options.MemberDirectory} elsewhere, "
+                + "and start this member again. To go on with this member's data, stop the other members");
         }
 
         LossNote note = witnesses.NewNote() with { Leader = loss.Leader.Id };
@@ -84,8 +84,8 @@ internal sealed class LogRepair(LocalMember member, EngineState state, HealingSt
         StartFacts facts = new(member.Options, LogState.Short, note)
         {
             History = state.History,
+            IsAlone = data.Members.Current.Voters.Count == 1,
             LeaderTerm = healing.Loss?.Leader.Term ?? 0,
-            LostPeers = [.. healing.Peers.All.Where(static peer => peer.State.IsLost()).Select(static peer => peer.Name)],
         };
         return StartDecision.Of(await facts.WithPeersAsync(() => witnesses.SearchAsync(2 * member.Options.ElectionTimeout)));
     }

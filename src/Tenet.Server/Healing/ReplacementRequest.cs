@@ -11,7 +11,7 @@ internal static class ReplacementRequest
 {
     /// <summary>True if no peer could send its database on request, but one can replace this member.</summary>
     public static bool IsTheOnlyWay(PeerSurvey survey) =>
-        survey.Standings.Any(static peer => peer.Kind == PeerKind.OlderTenet) && survey.Standings.All(static peer => peer.Kind != PeerKind.Tenet);
+        survey.Standings.Any(static peer => peer.Kind == PeerKind.OlderTenet) && survey.Standings.All(static peer => peer.Kind != PeerKind.Tenet || peer.Process != 0);
 
     /// <summary>The commands that replace a member by hand.</summary>
     public static string ByHand(MemberOptions options, ulong id) =>
@@ -19,18 +19,15 @@ internal static class ReplacementRequest
         + (id != 0 ? "then start this member again" : $"then delete {options.DataDirectory} and start it with --initial-cluster-state existing");
 
     /// <returns>The beginning under the new ID, or the halt that a refusal calls for.</returns>
-    public static async Task<StartStep> AskAsync(MemberEnvironment environment, StartFacts facts, StartStep.Replace replace)
+    public static async Task<StartStep> AskAsync(MemberEnvironment environment, StartFacts facts, StartStep.Replace replace, ulong process)
     {
         // The ID of an empty member is not sent: it came from the peers' member lists, which may be outdated.
         bool isEmpty = facts.Log == LogState.Lost;
         LostMember lost = new(isEmpty ? 0 : facts.Own.MemberId, facts.Own.ClusterId, replace.Place?.PeerUrls ?? facts.Options.AdvertisePeerUrls, WasAsked: false)
         {
             IsEmpty = isEmpty,
-            Process = Math.Max(1, environment.Random.NextUInt64()),
+            Process = process,
         };
-
-        // The peer that is asked calls back, to see that this process has the member's peer URLs.
-        environment.Peers.Announce(new PeerStanding { Kind = PeerKind.Tenet, Process = lost.Process, IsDamaged = true });
 
         // An older version replaces without a record and without comparing databases, so it is asked only if there is no other.
         (string Url, PeerStanding Standing)[] sponsors = [.. replace.Peers.Answers.Where(static answer => answer.Standing.Remembers)];

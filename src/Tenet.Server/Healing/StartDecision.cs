@@ -36,7 +36,7 @@ internal static class StartDecision
         if (newest is null && peers.Answers.Count < all.Answers.Count)
             return new StartStep.Halt(HealingState.NeedsOperator, History.ForkAdvice(facts.Options));
         if (newest is null)
-            return new StartStep.Halt(StateOf(facts), $"no other member answers. If the whole cluster is to begin anew, delete {facts.Options.DataDirectory}");
+            return new StartStep.Halt(StateOf(facts), $"no other member with data answers. If all are gone for good, {WithoutPeers(facts)}");
         ClusterMember? place = newest.Members.Append(newest.Awaited).OfType<ClusterMember>().FirstOrDefault(listed => IsThis(listed, facts));
         bool isExpected = place is not null && place.Id != facts.Own.MemberId && peers.Listed.All(listed => listed.Id != place.Id || listed.Name.Length == 0);
         if (facts.Grace > TimeSpan.Zero && !(isExpected && facts.Log == LogState.Lost))
@@ -49,7 +49,7 @@ internal static class StartDecision
         ClusterMember[] others = [.. newest.Members.Where(listed => !listed.IsLearner && listed != place)];
         ClusterMember[] missing = [.. others.Where(other => peers.Of(other) is not { Remembers: true })];
         bool hasQuorum = others.Length - missing.Length > newest.Members.Count(static listed => !listed.IsLearner) / 2;
-        if (hasQuorum && peers.Standings.Any(static peer => peer.Kind != PeerKind.Etcd))
+        if (hasQuorum && peers.Standings.Any(static peer => peer is { Remembers: true, Kind: not PeerKind.Etcd }))
             return new StartStep.Replace(peers, place);
         if (isExpected && place != newest.Awaited && CannotHaveRunAs(place!, facts))
             return new StartStep.Begin(ClusterStart.Joining(place!.Id, newest.ClusterId, newest.Members));
@@ -70,6 +70,10 @@ internal static class StartDecision
     private static bool CannotHaveRunAs(ClusterMember place, StartFacts facts) =>
         facts.Log == LogState.Lost || (facts.Own.MemberId != 0 && !Succession.After(facts.Own.MemberId).Contains(place.Id));
 
+    private static string WithoutPeers(StartFacts facts) => facts.Log == LogState.Short
+        ? "start this member once with --self-heal=false"
+        : $"restore the cluster from a backup, or move {facts.Options.MemberDirectory} elsewhere to begin anew";
+
     private static string GraceText(StartFacts facts) => facts.Log == LogState.Lost
         ? $"if its disk is not mounted within {Math.Ceiling(facts.Grace.TotalSeconds):F0} seconds, this member gets its data from the others"
         : "if its next start finds the same, this member gets its data from the others";
@@ -86,9 +90,7 @@ internal static class StartDecision
     private static StartStep.Halt WithoutQuorum(StartFacts facts, ClusterMember[] missing, ClusterMember? best)
     {
         string waits = missing.Length > 0 ? $"It waits for {PeerSurvey.Names(missing)}. If their data is gone for good" : "If that lasts";
-        string command = facts.Log == LogState.Short
-            ? "start this member once with --self-heal=false"
-            : $"start {best?.Name ?? "a sound member"} once with --force-new-cluster";
+        string command = facts is { Log: LogState.Short, IsAlone: false } ? WithoutPeers(facts) : $"start {best?.Name ?? "a sound member"} once with --force-new-cluster";
         return new StartStep.Halt(StateOf(facts), $"the others have no quorum without this member. {waits}, {command}. That may lose the last writes");
     }
 }

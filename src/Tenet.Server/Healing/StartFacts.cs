@@ -35,6 +35,9 @@ internal sealed record StartFacts(MemberOptions Options, LogState Log, LossNote 
 {
     public bool IsDatabaseDamaged { get; init; }
 
+    /// <summary>True if a short log has only one voter. With it, this member would elect itself.</summary>
+    public bool IsAlone { get; init; }
+
     public History History { get; init; } = History.Unknown;
 
     /// <summary>The time that is left for the trouble to pass: a disk may be mounted late, and a read may fail only once.</summary>
@@ -43,11 +46,8 @@ internal sealed record StartFacts(MemberOptions Options, LogState Log, LossNote 
     /// <summary>Null until the peers were asked.</summary>
     public PeerSurvey? Peers { get; init; }
 
-    /// <summary>The names of peers that have said since this member's start that they have no log. They answer no questions.</summary>
-    public IReadOnlyList<string> LostPeers { get; init; } = [];
-
-    /// <summary>The peers that had said before <see cref="Peers"/> was taken that they have forgotten something too.</summary>
-    public IReadOnlyList<ulong> ForgetfulPeers { get; init; } = [];
+    /// <summary>The answers of the round before <see cref="Peers"/>, which show who had forgotten something by then.</summary>
+    public PeerSurvey? EarlierPeers { get; init; }
 
     /// <summary>The term of the heartbeat that has shown the loss since this member's start; otherwise 0.</summary>
     public ulong LeaderTerm { get; init; }
@@ -59,8 +59,7 @@ internal sealed record StartFacts(MemberOptions Options, LogState Log, LossNote 
     public async Task<StartFacts> WithPeersAsync(Func<Task<PeerSurvey>> ask)
     {
         PeerSurvey first = await ask();
-        ulong[] forgetful = [.. first.Standings.Where(static peer => peer.HasForgotten).Select(static peer => peer.MemberId)];
-        return this with { ForgetfulPeers = forgetful, Peers = forgetful.Length == 0 ? first : await ask() };
+        return this with { EarlierPeers = first, Peers = first.Standings.Any(static peer => peer.HasForgotten) ? await ask() : first };
     }
 }
 

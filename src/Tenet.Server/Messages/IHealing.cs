@@ -1,3 +1,4 @@
+using Tenet.Protocol.Errors;
 using Tenet.Raft;
 using Tenet.Server.Threads;
 
@@ -72,6 +73,9 @@ internal interface IHealingPermits
 
     /// <summary>False if the member's state may be wrong. It votes, but answers no client and no question about keys or leases.</summary>
     bool Serves { get; }
+
+    /// <summary>What callers are told while it does not serve.</summary>
+    EtcdError Refusal { get; }
 
     /// <summary>True while the member takes no part in Raft, because its ID may have promised what it does not remember.</summary>
     bool IsMute { get; }

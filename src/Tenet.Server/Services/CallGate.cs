@@ -110,7 +110,7 @@ internal sealed class CallGate(LocalMember member, EngineState state, IHealingPe
         if (state.Forks.IsOutnumbered)
             throw MemberErrors.Forked.ToException();
         if (!healing.Serves)
-            throw MemberErrors.Damaged.ToException();
+            throw healing.Refusal.ToException();
         ClusterView members = cluster.Current;
         if (members.ClusterVersion is null)
             throw EtcdErrors.NotCapable.ToException();

@@ -163,6 +163,6 @@ public sealed class PeerService : IPeerService
     private void RequireServing()
     {
         if (!_healing.Serves)
-            throw MemberErrors.Damaged.ToException();
+            throw _healing.Refusal.ToException();
     }
 }

@@ -13,7 +13,7 @@ namespace Tenet.Server.Startup;
 /// </summary>
 internal sealed class NewClusterForcing(MemberId memberId, WalSnapshot from, ILog log)
 {
-    private const string DefaultPeerUrl = "http://localhost:2380";
+    public const string DefaultPeerUrl = "http://localhost:2380";
 
     /// <summary>Appends the changes to the log and to the entries.</summary>
     /// <returns>The hard state to begin with: everything in the log is committed.</returns>

@@ -41,9 +41,19 @@ internal sealed record RecoveredMember
     /// <summary>Set if the member begins empty under an ID that has run.</summary>
     public Floor? Floor { get; init; }
 
-    /// <summary>True if the log names no other member.</summary>
-    public bool IsAlone =>
-        Snapshot.ConfState.Voters.Count + Snapshot.ConfState.Learners.Count + Entries.Count(static entry => entry.Type != EntryType.Normal) == 1;
+    /// <summary>True if the log names no other member. The snapshot's configuration has the changes that the database has applied.</summary>
+    public bool IsAlone => Snapshot.ConfState.Voters.Count + Snapshot.ConfState.Learners.Count
+        + Entries.Count(entry => entry.Type != EntryType.Normal && entry.Index > Backend.ConsistentIndex) == 1;
+
+    /// <summary>True if the database has the record of any key.</summary>
+    public bool HasKeys
+    {
+        get
+        {
+            using BackendRead read = Backend.OpenRead();
+            return read.Scan(Bucket.Key, []).MoveNext();
+        }
+    }
 
     /// <summary>True if a blank or restored member has to ask the others whether its ID has run.</summary>
     public bool NeedsConfirmation { get; init; }

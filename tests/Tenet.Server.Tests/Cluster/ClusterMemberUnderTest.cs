@@ -16,6 +16,7 @@ internal sealed class ClusterMemberUnderTest(TestCluster cluster, string name, M
     private IReadOnlyList<ITurn> _turns = [];
     private ulong _lives;
     private long? _healingSince;
+    private Task<Member>? _opening;
 
     public string Name => name;
 
@@ -63,10 +64,31 @@ internal sealed class ClusterMemberUnderTest(TestCluster cluster, string name, M
     /// <summary>Starts the member. While it asks the others, they run.</summary>
     public void Start()
     {
+        Task<Member> opening = BeginStart();
+
+        // A start that is repeated adds its pause to the timeouts of its questions.
+        long startedAt = cluster.Clock.GetTimestamp();
+        cluster.RunUntil(() => opening.IsCompleted || cluster.Clock.GetElapsedTime(startedAt) > TimeSpan.FromSeconds(8));
+        cluster.RunUntil(() => opening.IsCompleted, "its start");
+        EndStart(opening);
+    }
+
+    /// <summary>Does what a supervisor does at this moment, and lets no time pass. So several members can be starting at once.</summary>
+    public void Nudge()
+    {
+        if (IsRunning || !(_opening ??= BeginStart()).IsCompleted)
+            return;
+        Exception? failure = Record.Exception(() => EndStart(_opening));
+        _opening = null;
+        Assert.True(failure is null or MemberStartException { HealsOnNextStart: true }, failure?.Message);
+    }
+
+    private Task<Member> BeginStart()
+    {
         _lives++;
         Failure = null;
         Log = new RecordingLog();
-        Task<Member> opening = Member.OpenAsync(Options, new MemberEnvironment
+        return Member.OpenAsync(Options, new MemberEnvironment
         {
             Archive = cluster.Archive,
             Files = Files(Disk),
@@ -79,8 +101,12 @@ internal sealed class ClusterMemberUnderTest(TestCluster cluster, string name, M
             HealingFor = _healingSince is { } since ? cluster.Clock.GetElapsedTime(since) + TimeSpan.FromTicks(1) : TimeSpan.Zero,
             BackendLockTimeout = TimeSpan.Zero,
             Peers = cluster.Network.NewPort(ListensAt),
+            ListensForPeers = true,
         });
-        cluster.RunUntil(() => opening.IsCompleted, "its start");
+    }
+
+    private void EndStart(Task<Member> opening)
+    {
         cluster.Network.Withdraw(ListensAt);
         _healingSince = opening.IsFaulted ? _healingSince ?? cluster.Clock.GetTimestamp() : null;
         Member member = opening.GetAwaiter().GetResult();

@@ -105,6 +105,18 @@ internal sealed class TestCluster
         }
     }
 
+    /// <summary>Supervises these members side by side, until all of them serve with sound data.</summary>
+    public void HealTogether(List<ClusterMemberUnderTest> members)
+    {
+        long startedAt = Clock.GetTimestamp();
+        while (!members.TrueForAll(static member => member.IsSound))
+        {
+            Assert.True(Clock.GetElapsedTime(startedAt) < TimeSpan.FromMinutes(3), $"they do not heal: {string.Join('\n', members.SelectMany(static member => member.Log.Lines.TakeLast(3)))}");
+            members.ForEach(static member => member.Nudge());
+            RunFor(TimeSpan.FromMilliseconds(100));
+        }
+    }
+
     public T Run<T>(ValueTask<T> request) => Run(request.AsTask());
 
     public T Run<T>(Task<T> request)

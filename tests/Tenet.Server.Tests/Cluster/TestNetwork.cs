@@ -38,7 +38,7 @@ internal sealed class TestNetwork(TimeProvider clock)
     /// <summary>Peer URLs at which questions for standings and hashes are never answered.</summary>
     public HashSet<string> Hanging { get; } = [];
 
-    /// <summary>Whether a member that asks to be replaced answers at its URL.</summary>
+    /// <summary>Whether a start that waits answers at its URL.</summary>
     public Predicate<string> Answers { get; set; } = static _ => true;
 
     /// <summary>Calls to a frozen member are carried out, and only their answers are lost.</summary>
@@ -55,7 +55,7 @@ internal sealed class TestNetwork(TimeProvider clock)
 
     public IPeerTransport NewPort(string url) => new Port(this, clock, url);
 
-    /// <summary>The process that asked to be replaced at this URL has ended.</summary>
+    /// <summary>The start that waited at this URL has ended.</summary>
     public void Withdraw(string url) => _announced.Remove(url);
 
     private Task WaitForHashAsync(CancellationToken cancellation) => HashTime == TimeSpan.Zero ? Task.CompletedTask : Task.Delay(HashTime, clock, cancellation);
@@ -188,6 +188,13 @@ internal sealed class TestNetwork(TimeProvider clock)
         {
             _local = local;
             network._ports[local.MemberId] = this;
+
+            // The members that list this one dial it.
+            foreach ((ulong id, Port caller) in network._ports.Where(port => port.Value != this && port.Value.Local.Members.Find(local.MemberId) is not null))
+            {
+                if (caller.Local.ClusterId == local.ClusterId && network.Connects(id, local.MemberId))
+                    network.Introduce(id, local);
+            }
         }
 
         public void Update(ClusterView members)

@@ -124,27 +124,13 @@ public sealed class EmptyStartTests
     [InlineData(2)]
     public void Any_member_of_a_cluster_that_grew_one_by_one_heals_with_its_first_flags(int index)
     {
-        TestCluster cluster = Grown();
+        TestCluster cluster = Filled(1);
+        Grow(cluster, 3);
         LoseDisk(cluster[index], cluster[index].Options.InitialClusterState);
         cluster.RunFor(TimeSpan.FromSeconds(6));
         cluster[index].Supervise();
         cluster.RunFor(TimeSpan.FromSeconds(1));
         RequireHeals(cluster, cluster[index], keepsId: false);
-    }
-
-    [Fact]
-    public void A_first_member_that_has_founded_again_and_taken_writes_keeps_them_for_a_person()
-    {
-        TestCluster cluster = Grown();
-        ClusterMemberUnderTest first = cluster[0];
-        LoseDisk(first, InitialClusterState.New);
-        cluster.Network.Connects = (from, to) => from != first.Id && to != first.Id;
-        first.Heal();
-        cluster.Put(first, "elsewhere", "v");
-        cluster.Network.Connects = static (_, _) => true;
-        cluster.RunUntil(() => !first.IsRunning, "it finds out");
-        Assert.Contains("both have taken writes", Assert.IsType<MemberStartException>(first.Failure).Message, StringComparison.Ordinal);
-        Assert.Empty(first.Copies);
     }
 
     [Fact]
@@ -243,20 +229,5 @@ public sealed class EmptyStartTests
         old.Start();
         ForkTests.RequireRefuses(cluster, old);
         old.Stop();
-    }
-
-    /// <summary>Three members, of which each was told only of those before it.</summary>
-    private static TestCluster Grown()
-    {
-        TestCluster cluster = Filled(1);
-        for (int i = 0; i < 2; i++)
-        {
-            ClusterMemberUnderTest added = cluster.Newcomer(isLearner: false).Member;
-            cluster.Run(cluster[0].Running.Cluster.MemberAdd(new() { PeerURLs = { added.Options.AdvertisePeerUrls } }, cluster.Call));
-            added.Heal();
-            cluster.RunFor(TimeSpan.FromSeconds(6));
-        }
-
-        return cluster;
     }
 }

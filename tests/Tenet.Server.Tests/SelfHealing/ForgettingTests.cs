@@ -119,6 +119,52 @@ public sealed class ForgettingTests
         RequireAllWrites(cluster);
     }
 
+    [Theory]
+    [InlineData(4)]
+    [InlineData(6)]
+    public void Half_of_the_voters_lose_their_disks_and_do_not_wait_for_each_other(int count)
+    {
+        TestCluster cluster = Filled(count);
+        cluster.Put(cluster.Leader, "acknowledged", "yes");
+        List<ClusterMemberUnderTest> lost = cluster.Members[..(count / 2)];
+        lost.ForEach(static member => LoseDisk(member));
+        cluster.HealTogether(lost);
+        Assert.All(cluster.Members, member => Assert.Equal("yes", cluster.Get(member, "acknowledged")));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_fourth_voter_that_has_not_started_is_not_waited_for(bool losesDisk)
+    {
+        TestCluster cluster = Filled();
+        ClusterMemberUnderTest added = cluster.Newcomer(isLearner: false).Member;
+        Add(cluster, added);
+        ClusterMemberUnderTest back = RollBack(cluster, 1)[0];
+        if (losesDisk)
+            LoseDisk(back);
+        back.Heal();
+        Assert.Equal("yes", cluster.Get(back, "acknowledged"));
+        RequireAllWrites(cluster);
+    }
+
+    [Fact]
+    public void A_third_voter_that_has_not_started_is_waited_for_and_named()
+    {
+        TestCluster cluster = Filled(2);
+        ulong added = Add(cluster, cluster.Newcomer(isLearner: false).Member);
+        ClusterMemberUnderTest back = RollBack(cluster, 1)[0];
+        back.Start();
+        cluster.RunFor(TimeSpan.FromSeconds(10));
+        Assert.Contains($"It waits for {added:x} (added, but not started). If", back.Healing.Step.Next, StringComparison.Ordinal);
+        Assert.Contains("has lost entries of its log", cluster.Run(back.Running.ProbeReadAsync(serializable: false, default)), StringComparison.Ordinal);
+
+        back.Stop();
+        back.Options = back.Options with { SelfHeal = false };
+        back.Heal();
+        Assert.Equal("yes", cluster.Get(back, "acknowledged"));
+    }
+
     [Fact]
     public void One_of_two_voters_catches_up_beside_a_leader_that_gives_no_floor()
     {

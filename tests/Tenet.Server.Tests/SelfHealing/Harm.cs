@@ -31,6 +31,18 @@ internal static class Harm
         return cluster;
     }
 
+    /// <summary>Adds voters one by one. Each is told only of those before it.</summary>
+    public static void Grow(TestCluster cluster, int count)
+    {
+        while (cluster.Members.Count < count)
+        {
+            ClusterMemberUnderTest added = cluster.Newcomer(isLearner: false).Member;
+            cluster.Run(cluster[0].Running.Cluster.MemberAdd(new() { PeerURLs = { added.Options.AdvertisePeerUrls } }, cluster.Call));
+            added.Heal();
+            cluster.RunFor(TimeSpan.FromSeconds(6));
+        }
+    }
+
     /// <summary>Flips a bit in a value of the database.</summary>
     public static void Rot(ClusterMemberUnderTest member, string key = "a") => Places(member, key).ForEach(at => member.Disk.FlipBit(Database, at, 5));
 

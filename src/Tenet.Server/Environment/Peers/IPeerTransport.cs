@@ -48,7 +48,7 @@ public interface IPeerTransport
     /// <summary>The URLs of peers that have sent messages although they are not in the membership.</summary>
     internal IReadOnlyList<string> RemoteUrls => [];
 
-    /// <summary>Sets what the peer URLs answer before <see cref="Start"/>, while this process asks to be replaced.</summary>
+    /// <summary>Sets what the peer URLs answer before <see cref="Start"/>, while the start waits for its peers.</summary>
     internal void Announce(PeerStanding standing)
     {
         // A transport that cannot be asked has nothing to show.

@@ -27,7 +27,7 @@ internal sealed record PeerStanding
     /// <summary>The member that an unfinished replacement may add; null if there is none.</summary>
     public ClusterMember? Awaited { get; init; }
 
-    /// <summary>A random number of a process that asks to be replaced; 0 for a running member.</summary>
+    /// <summary>A random number of a start that waits for its peers; 0 for a running member.</summary>
     public ulong Process { get; init; }
 
     /// <summary>True if it runs with self-healing.</summary>

@@ -57,7 +57,7 @@ internal sealed class PeerSurvey(IReadOnlyList<(string Url, PeerStanding Standin
 
     /// <summary>The members, for a message.</summary>
     public static string Names(IEnumerable<ClusterMember> members) =>
-        string.Join(", ", members.Select(static member => member.Name.Length > 0 ? member.Name : member.HexId));
+        string.Join(", ", members.Select(static member => member.Name.Length > 0 ? member.Name : $"{member.HexId} (added, but not started)"));
 
     /// <summary>The answer at one of a member's URLs; null if there was none.</summary>
     public PeerStanding? Of(ClusterMember member) => answers.Where(answer => member.PeerUrls.Contains(answer.Url)).Select(static answer => answer.Standing).FirstOrDefault();
