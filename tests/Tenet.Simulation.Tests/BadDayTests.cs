@@ -12,11 +12,13 @@ namespace Tenet.Simulation.Tests;
 public sealed class BadDayTests(ITestOutputHelper output)
 {
     [Theory]
-    [InlineData(91UL, nameof(Incident.RestoreOneByOne))]
-    [InlineData(23UL, nameof(Incident.ForceCluster))]
+    [InlineData(81UL, nameof(Incident.RestoreOneByOne))]
+    [InlineData(25UL, nameof(Incident.ForceCluster))]
     [InlineData(13UL, nameof(Incident.LeaderCutOff))]
-    [InlineData(32UL, nameof(Incident.FollowersRolledBack))]
-    [InlineData(57UL, nameof(Incident.RestoreWithOlderFile))]
+    [InlineData(34UL, nameof(Incident.FollowersRolledBack))]
+    [InlineData(63UL, nameof(Incident.RestoreWithOlderFile))]
+    [InlineData(238UL, nameof(Incident.RolledBackAcrossChange))]
+    [InlineData(79UL, nameof(Incident.StruckWhileGrowing))]
     public void The_cluster_recovers_with_all_writes_and_leases(ulong seed, string incident) =>
         Assert.Contains(new Ending(Enum.Parse<Incident>(incident), Recovery.Recovered, null), RequireToPass(seed).Shipped);
 
@@ -24,7 +26,7 @@ public sealed class BadDayTests(ITestOutputHelper output)
     [Trait("Run", "Long")]
     public void No_day_is_worse_than_without_healing()
     {
-        Comparison[] days = [.. Enumerable.Sequence(1UL, 270UL, 1UL).Select(RequireToPass)];
+        Comparison[] days = [.. Enumerable.Sequence(1UL, 280UL, 1UL).Select(RequireToPass)];
 
         output.WriteLine(Comparison.Table(days));
         Assert.All(Enum.GetValues<Incident>(), incident => Assert.Contains(days, day => day.Shipped.Contains(new Ending(incident, Recovery.Recovered, null))));

@@ -40,6 +40,32 @@ public sealed class FullDiskTests
             }
         });
 
+    [SmallDiskFact]
+    [Trait("Run", "Long")]
+    public Task The_tools_refuse_a_copy_that_does_not_fit_and_leave_the_disk_empty() => Cluster.RunAsync(new(), [Binaries.Subject], async cluster =>
+    {
+        (ServerBinary ctl, ServerBinary utl) = (Binaries.Built("tenetctl"), Binaries.Built("tenetutl"));
+        (string small, string snapshot) = (cluster.Directory("small"), cluster.Directory("snapshot.db"));
+        string[] save = [.. ctl.Prefix, "--endpoints", cluster.Members[0].ClientUrl, "snapshot", "save"];
+        for (int i = 0; i < 12; i++)
+            await cluster.Members[0].Client.PutAsync($"large/{i}", new string('x', 256 << 10));
+        await Tool.OutputAsync(ctl.FileName, [.. save, snapshot]);
+
+        await using SmallDisk disk = await SmallDisk.MountAsync(small, 2);
+        foreach ((string program, string[] words) in new (string, string[])[]
+        {
+            (ctl.FileName, [.. save, Path.Combine(small, "saved.db")]),
+            (utl.FileName, [.. utl.Prefix, "snapshot", "restore", snapshot, "--data-dir", Path.Combine(small, "restored")]),
+            (utl.FileName, [.. utl.Prefix, "bbolt", "compact", "-o", Path.Combine(small, "compacted.db"), snapshot]),
+        })
+        {
+            ToolResult refused = await Tool.RunAsync(program, words);
+            Assert.NotEqual(0, refused.ExitCode);
+            Assert.Matches(@"needs [\d.]+ MB free in .*, and there are 2\.1 MB; delete other files, or enlarge the volume", refused.Errors);
+            Assert.Empty(Directory.GetFiles(small, "*", SearchOption.AllDirectories));
+        }
+    });
+
     private static async Task GrowUntilItEndsAsync(Cluster cluster, ClusterMember poor)
     {
         string value = new('x', 256 << 10);

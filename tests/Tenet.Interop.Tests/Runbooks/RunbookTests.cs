@@ -7,7 +7,7 @@ using Xunit.Abstractions;
 namespace Tenet.Interop.Tests.Runbooks;
 
 /// <summary>
-/// The procedures of etcd's manual ("Disaster recovery" and "Runtime reconfiguration") and two accidents, with real processes and each product's own tools.
+/// The procedures of etcd's manual ("Disaster recovery" and "Runtime reconfiguration") and some accidents, with real processes and each product's own tools.
 /// Tenet must recover from all of them. A time runs from the start, removal or kill that the step names.
 /// </summary>
 [Trait("Run", "Long")]
@@ -148,6 +148,22 @@ public sealed class RunbookTests(RunbookTable table, ITestOutputHelper output) :
         drill.Start(followers[1]);
     });
 
+    /// <summary>Its flags still name only itself, as kubeadm leaves them. The first answer that it gives must have every write.</summary>
+    [InteropFact]
+    public Task The_first_member_is_rolled_back_to_when_it_was_alone() => CompareAsync(new("rolled back to one member", Members: 1, HasOlder: false), static async drill =>
+    {
+        ClusterMember first = drill.Cluster.Members[0];
+        string alone = drill.Cluster.InitialCluster;
+        await Drill.CopyVolumeAsync(first);
+        for (int added = 0; added < 2; added++)
+            await drill.AddAsync(drill.Cluster.NewMember(drill.Lineup.Server));
+        await drill.WriteAsync("forgotten");
+        await drill.SwapAsync(first);
+        await drill.TimeAsync("the other two", [.. drill.Cluster.Running]);
+        first.Launch(alone, "new");
+        await drill.TimeAsync("the first member", first);
+    });
+
     [InteropFact]
     public Task The_leader_is_killed_and_comes_back() => CompareAsync(new("kill -9"), static async drill =>
     {
@@ -164,6 +180,7 @@ public sealed class RunbookTests(RunbookTable table, ITestOutputHelper output) :
         using TestAuthority authority = new(scratch.Path);
         Lineup[] lineups = [Lineup.Etcd, Lineup.Plain, Lineup.Secured(authority), await Lineup.MixedAsync()];
         table.Columns = [.. lineups.Select(static lineup => lineup.Name)];
+        lineups = book.HasOlder ? lineups : lineups[..^1];
         List<string?> failures = [];
 
         // The two whose times are compared each have the machine to themselves.
@@ -201,6 +218,6 @@ public sealed class RunbookTests(RunbookTable table, ITestOutputHelper output) :
         }
     }
 
-    /// <summary>A runbook's name in the table, and the cluster with which it begins.</summary>
-    private sealed record Runbook(string Name, int Members = 3, int ElectionSeconds = 1);
+    /// <summary>A runbook's name in the table, and the cluster with which it begins. It has no older member if that would be the one to heal.</summary>
+    private sealed record Runbook(string Name, int Members = 3, int ElectionSeconds = 1, bool HasOlder = true);
 }

@@ -127,6 +127,8 @@ internal sealed class BadDay
         Incident.FollowersRolledBack => () => _faults.RollBack(sparesLeader: true),
         Incident.VolumesRolledBack => () => _faults.RollBack(sparesLeader: false),
         Incident.VolumesWiped or Incident.OneOfTwoWiped => _faults.Wipe,
+        Incident.RolledBackAcrossChange => _faults.RollBackAcrossChange,
+        Incident.StruckWhileGrowing => _faults.StrikeWhileGrowing,
         _ => throw new ArgumentOutOfRangeException(nameof(incident)),
     };
 

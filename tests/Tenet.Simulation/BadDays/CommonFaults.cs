@@ -63,7 +63,7 @@ internal sealed class CommonFaults(Site site, MemberRunbooks runbooks)
     /// <summary>Volumes are put back to snapshots that were taken at one moment.</summary>
     public void RollBack(bool sparesLeader)
     {
-        Dictionary<SimMember, SimFileSystem> images = site.Roster.ToDictionary(static machine => machine, machine => machine.Disk.Crash(site.Script.Fork()));
+        Dictionary<SimMember, SimFileSystem> images = TakeImages();
         long imaged = site.Roster.Max(Site.RevisionOf);
         site.Pass(1, 4);
         int most = site.Roster.Count - (sparesLeader ? 1 : 0);
@@ -72,6 +72,39 @@ internal sealed class CommonFaults(Site site, MemberRunbooks runbooks)
         site.Promises.GiveUpAfter(Math.Max(imaged, AppliedWithout(victims)));
         victims.ForEach(machine => site.Exchange(machine, images[machine], "its volume is rolled back"));
         BringBack(victims);
+    }
+
+    /// <summary>The cluster grows or shrinks after the snapshots. The volumes that go back were no majority then, unless their member was alone.</summary>
+    public void RollBackAcrossChange()
+    {
+        Dictionary<SimMember, SimFileSystem> images = TakeImages();
+        site.Pass(0, 2);
+        int[] sizes = [.. Enumerable.Range(2, Math.Min(5, site.World.Members.Count) - 1).Where(size => size != images.Count)];
+        runbooks.Resize(sizes[site.Script.Next(sizes.Length)]);
+        site.Pass(1, 4);
+        int most = Math.Max(1, Math.Min(images.Count, site.Roster.Count) / 2);
+        List<SimMember> victims = [.. site.Shuffled().Where(images.ContainsKey).Take(site.Script.Next(1, most + 1))];
+        site.Promises.GiveUpAfter(AppliedWithout(victims));
+        victims.ForEach(machine => site.Exchange(machine, images[machine], "its volume is rolled back"));
+        BringBack(victims);
+    }
+
+    /// <summary>A fourth voter is added. Before it starts, one of the three is rolled back, and the cluster must recover without the fourth.</summary>
+    public void StrikeWhileGrowing()
+    {
+        Dictionary<SimMember, SimFileSystem> images = TakeImages();
+        site.Pass(0, 2);
+        runbooks.AddVoter(beforeItsStart: () =>
+        {
+            site.AwaitWhole();
+            if (site.Script.Chance(0.5))
+                images = TakeImages();
+            site.Pass(1, 4);
+            List<SimMember> victims = site.Shuffled()[..1];
+            site.Promises.GiveUpAfter(AppliedWithout(victims));
+            site.Exchange(victims[0], images[victims[0]], "its volume is rolled back");
+            BringBack(victims);
+        });
     }
 
     /// <summary>Volumes are empty, and their services start again. One member at least keeps its data.</summary>
@@ -112,6 +145,8 @@ internal sealed class CommonFaults(Site site, MemberRunbooks runbooks)
             runbooks.ForceFrom(survivor);
         }
     }
+
+    private Dictionary<SimMember, SimFileSystem> TakeImages() => site.Roster.ToDictionary(static machine => machine, machine => machine.Disk.Crash(site.Script.Fork()));
 
     private long AppliedWithout(List<SimMember> victims) => site.Roster.Except(victims).Select(Site.RevisionOf).DefaultIfEmpty().Max();
 

@@ -26,6 +26,8 @@ internal enum Incident
     VolumesRolledBack,
     VolumesWiped,
     OneOfTwoWiped,
+    RolledBackAcrossChange,
+    StruckWhileGrowing,
 }
 
 /// <summary>What a seed decides about a <see cref="BadDay"/>. Both runs of a comparison follow it.</summary>
@@ -46,9 +48,12 @@ internal sealed class DayPlan
         while (incidents.Count < 3 && random.Chance(0.3))
             incidents.Add(all[random.Next(all.Length)]);
         Incidents = incidents;
+
+        // A world has two spare machines, and a fourth voter needs one.
+        int size = Math.Max(Sizes[random.Next(Sizes.Length)], incidents.Contains(Incident.StruckWhileGrowing) ? 2 : 1);
         _world = WorldPlan.Draw(seed) with
         {
-            Members = VotersFor(incidents[0], Sizes[random.Next(Sizes.Length)]),
+            Members = VotersFor(incidents[0], size),
             Settings = new MemberSettings(random.Fork(), TimeSpan.FromSeconds(ElectionSeconds[random.Next(ElectionSeconds.Length)])),
             MountTimeout = TimeSpan.FromSeconds(random.Next(1, 6)),
 
@@ -69,6 +74,7 @@ internal sealed class DayPlan
         Incident.OneOfTwoWiped => 2,
         Incident.RestoreWithOlderFile or Incident.RestoreBesideOldDisk or Incident.LeaderCutOff or Incident.VolumesWiped => Math.Max(voters, 3),
         Incident.RestoreOneByOne or Incident.ForceCluster or Incident.Shrink or Incident.Replace or Incident.FollowersRolledBack => Math.Max(voters, 2),
+        Incident.StruckWhileGrowing => 3,
         Incident.Grow => Math.Min(voters, 4),
         _ => voters,
     };

@@ -31,6 +31,12 @@ internal sealed class MemberRunbooks(Site site)
         Resize(Math.Min(site.Roster.Count + site.Script.Next(1, 3), Math.Min(5, site.World.Members.Count)));
     }
 
+    public void AddVoter(Action beforeItsStart)
+    {
+        Join(Spare, asLearner: false, beforeItsStart);
+        site.AwaitWhole();
+    }
+
     public void Shrink() => Resize(site.Script.Next(1, site.Roster.Count));
 
     /// <summary>Removes a member that runs, is dead or has lost its disk, and adds its machine or another.</summary>
@@ -112,12 +118,13 @@ internal sealed class MemberRunbooks(Site site)
         site.AwaitWhole();
     }
 
-    private void Join(SimMember machine, bool asLearner)
+    private void Join(SimMember machine, bool asLearner, Action? beforeItsStart = null)
     {
         site.Stop(machine);
         site.Tell(machine, asLearner ? "is added as a learner" : "is added");
         MemberAddRequest add = new() { PeerURLs = { machine.PeerUrl }, IsLearner = asLearner };
         site.Insist($"the addition of {machine.Name}", () => Change(machine, (asked, listed) => listed is not null || Ask<MemberAddResponse>(asked, add) is not null));
+        beforeItsStart?.Invoke();
         site.Roster.Add(machine);
         site.Pass(0, 2);
         site.MayInterrupt();

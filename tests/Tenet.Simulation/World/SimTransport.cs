@@ -7,6 +7,8 @@ namespace Tenet.Simulation.Worlds;
 /// <summary>One process's end of the network.</summary>
 internal sealed class SimTransport(SimProcess process) : IPeerTransport
 {
+    private static readonly TimeSpan DialInterval = TimeSpan.FromMilliseconds(100);
+
     private readonly SortedDictionary<ulong, string> _urls = [];
     private readonly SortedDictionary<ulong, string> _remotes = [];
     private readonly Dictionary<int, IReadOnlyList<Server.TermMarker>> _markers = [];
@@ -19,14 +21,18 @@ internal sealed class SimTransport(SimProcess process) : IPeerTransport
 
     private SimNetwork Network => process.World.Network;
 
-    /// <summary>What the process answers while it asks to be replaced.</summary>
+    /// <summary>What the process answers while its start waits for its peers.</summary>
     public PeerStanding? Announced { get; private set; }
 
     public IReadOnlyList<string> RemoteUrls => [.. _remotes.Values];
 
     public void Announce(PeerStanding standing) => Announced = standing;
 
-    public void Start(IPeerService local) => Local = local;
+    public void Start(IPeerService local)
+    {
+        Local = local;
+        process.World.After(DialInterval.Ticks, MeetCallers);
+    }
 
     public void Update(ClusterView members)
     {
@@ -94,6 +100,17 @@ internal sealed class SimTransport(SimProcess process) : IPeerTransport
     bool IPeerTransport.ConfirmsRenewals(ulong memberId) => true;
 
     public void Stop() => _stopped = true;
+
+    /// <summary>Members that list this machine dial it, whether or not they have anything to send.</summary>
+    private void MeetCallers()
+    {
+        foreach (SimMember other in process.World.Members.Where(other => other != process.Machine && other.IsRunning && !Network.IsCut(other, process.Machine)))
+        {
+            SimTransport caller = other.Process!.Transport;
+            if (caller._urls.ContainsValue(process.Machine.PeerUrl) && caller.Local!.ClusterId == Local!.ClusterId && !Local.Members.WasRemoved(caller.Local.MemberId))
+                Meet(caller.Local.MemberId, other.PeerUrl);
+        }
+    }
 
     private SimMember? Find(ulong id)
     {

@@ -172,6 +172,7 @@ internal sealed partial class World
         Log = new SimLog(process),
         Random = _seeds.Fork(),
         Peers = process.Transport,
+        ListensForPeers = true,
         CompleteOnPool = false,
         ResolveHost = static (host, _) => throw new SimulationFailedException($"somebody looks up {host}"),
         BackendLockTimeout = TimeSpan.Zero,
