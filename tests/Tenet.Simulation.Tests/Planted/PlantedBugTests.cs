@@ -1,5 +1,6 @@
 using Tenet.Simulation.Calls;
 using Tenet.Simulation.Checking;
+using Tenet.Simulation.Faults;
 using Tenet.Simulation.Planted;
 using Xunit.Abstractions;
 
@@ -26,11 +27,26 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     [InlineData(nameof(ReadWithoutRound), 16UL)]
     [InlineData(nameof(CutBeforeRaftKnows), 30UL)]
     [InlineData(nameof(RemovedLeaderAnswersAlone), 49UL)]
-    [InlineData(nameof(ReadBeforeApplied), 376UL)]
     [InlineData(nameof(DoubledProposal), 2UL)]
     [Trait("Run", "Long")]
     public void A_planted_bug_is_found_by_the_checker_whose_business_it_is(string name, ulong first) =>
         RequireFound(name, first, static (seed, plant) => Runner.Run(seed, planted: plant, change: static plan => plan with { Calls = CallPlan.Plain }));
+
+    /// <summary>It shows only in the moment when a cluster shrinks to one member. So these worlds skip the faults, and go straight to the resizing.</summary>
+    [Fact]
+    [Trait("Run", "Long")]
+    public void A_read_before_the_last_shared_entries_are_applied_is_found() => RequireFound(nameof(ReadBeforeApplied), 1, static (seed, plant) =>
+        Runner.Run(seed, planted: plant, change: static plan => plan with
+        {
+            Members = 2,
+            Clients = 5,
+            Keys = 2,
+            Faults = [FaultKind.MembershipChange],
+            FaultPhase = TimeSpan.FromSeconds(1),
+            Imports = [],
+            Calls = CallPlan.Plain,
+            Archive = null,
+        }));
 
     /// <param name="name">The bug.</param>
     /// <param name="first">A seed that was seen to find it; the following ones are tried too.</param>
