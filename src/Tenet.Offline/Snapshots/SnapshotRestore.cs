@@ -53,6 +53,8 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
         try
         {
             Build(options, map, member, wal);
+            if (IsUnused(files, target))
+                files.DeleteDirectory(target.Member);
             if (!walIsWithin)
                 PutInPlace(wal, target.Wal);
             PutInPlace(member, target.Member);
@@ -92,7 +94,7 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
     public static void RequireEmpty(IFileSystem files, DataDirectory target, string walDirectory)
     {
         bool isThere = files.DirectoryExists(target.Root) || files.FileExists(target.Root);
-        if (isThere && (!files.DirectoryExists(target.Root) || !files.List(target.Root).All(IsLeftover)))
+        if (isThere && (!files.DirectoryExists(target.Root) || !files.List(target.Root).All(name => IsLeftover(name) || (name == "member" && IsUnused(files, target)))))
             throw new OfflineException($"data-dir \"{target.Root}\" not empty or could not be read");
         if (walDirectory.Length > 0 && (files.DirectoryExists(walDirectory) || files.FileExists(walDirectory)))
             throw new OfflineException($"wal-dir \"{walDirectory}\" exists");
@@ -101,6 +103,10 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
     /// <summary>What an interrupted restore or a healing leaves. Scripts that were written for etcd delete only <c>member</c>.</summary>
     private static bool IsLeftover(string name) => name is "member" + Building or SourceDatabase
         || name.StartsWith(DamageReport.FileName, StringComparison.Ordinal) || name.StartsWith(DamageReport.SetAsidePrefix, StringComparison.Ordinal);
+
+    /// <summary>True if <c>member</c> has only the empty directory that a start makes before it waits for its disk.</summary>
+    private static bool IsUnused(IFileSystem files, DataDirectory target) =>
+        files.DirectoryExists(target.Snapshots) && files.List(target.Member) is [_] && files.List(target.Snapshots) is [];
 
     private void Build(RestoreOptions options, InitialMap map, string member, string wal)
     {

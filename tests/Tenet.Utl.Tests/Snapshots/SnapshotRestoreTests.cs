@@ -97,6 +97,8 @@ public sealed class SnapshotRestoreTests
         SimFileSystem files = WithSnapshot();
         files.CreateDirectory(Target);
         files.CreateDirectory($"{Target}/member.damaged-20261122T130011Z");
+        files.CreateDirectory($"{Target}/member");
+        files.CreateDirectory($"{Target}/member/snap");
         files.WriteFile($"{Target}/damaged.json", "{}"u8.ToArray());
         await RestoreAsync(files, Options);
         Assert.Equal(["damaged.json", "member", "member.damaged-20261122T130011Z"], files.List(Target));
