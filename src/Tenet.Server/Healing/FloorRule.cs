@@ -17,7 +17,7 @@ internal static class FloorRule
         PeerStanding[] knowing = [.. peers.Standings.Where(static peer => peer.Remembers)];
         if (knowing.Any(static peer => peer.Position?.ChangeIndex > peer.AppliedIndex))
             return null;
-        ClusterMember[] voters = [.. knowing.SelectMany(Voters).DistinctBy(static listed => listed.Id)];
+        ClusterMember[] voters = [.. knowing.SelectMany(static peer => peer.Voters).DistinctBy(static listed => listed.Id)];
         ClusterMember[] others = [.. voters.Where(voter => voter.Id != facts.Own.MemberId)];
         ulong[] remembering = [.. others.Where(other => peers.Of(other) is { Remembers: true }).Select(static other => other.Id)];
 
@@ -54,9 +54,7 @@ internal static class FloorRule
         _ => null,
     };
 
-    private static IEnumerable<ClusterMember> Voters(PeerStanding peer) => peer.Members.Where(static listed => !listed.IsLearner);
+    private static bool MeetsEveryQuorum(ulong[] ids, PeerStanding peer) => 2 * peer.Voters.Count(voter => ids.Contains(voter.Id)) >= peer.Voters.Count();
 
-    private static bool MeetsEveryQuorum(ulong[] ids, PeerStanding peer) => 2 * Voters(peer).Count(voter => ids.Contains(voter.Id)) >= Voters(peer).Count();
-
-    private static bool IsEvenAndAgreed(ClusterMember[] voters, PeerStanding[] knowing) => voters.Length % 2 == 0 && knowing.All(peer => Voters(peer).Count() == voters.Length);
+    private static bool IsEvenAndAgreed(ClusterMember[] voters, PeerStanding[] knowing) => voters.Length % 2 == 0 && knowing.All(peer => peer.Voters.Count() == voters.Length);
 }

@@ -55,6 +55,7 @@ internal sealed class HealingLoop : ITurn
                 new DatabaseFetch(member, healing, environment.Files, environment.Questions, witnesses, inbox),
                 _progress),
             new Accusation(member, healing.ReportDamage, data, witnesses, copies, requests, _progress),
+            new OnlyVoterCheck(member, environment, state, healing, witnesses, data),
             new Independence(member, state, healing, witnesses),
         ];
         Choose();

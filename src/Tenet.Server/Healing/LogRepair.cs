@@ -32,9 +32,10 @@ internal sealed class LogRepair(LocalMember member, EngineState state, HealingSt
         // A store without writes is at revision 1.
         if (loss.IsFoundedAgain && data.Store.CurrentRevision > 1)
         {
-            throw new MemberStartException(
-                $"{loss.Text}, and this one may have writes that the others lack. To go on with the other cluster, move {member.Options.MemberDirectory} elsewhere, "
-                + "and start this member again. To go on with this member's data, stop the other members");
+            string advice = $"To go on with the other cluster, move {member.Options.MemberDirectory} elsewhere, and start this member with --initial-cluster-state existing "
+                + "and all members in --initial-cluster. To go on with this member's data, stop the other members, and start it again";
+            progress.Enter(HealingState.NeedsOperator, advice);
+            throw new MemberStartException($"{loss.Text}, and this one may have writes that the others lack. {advice}");
         }
 
         LossNote note = witnesses.NewNote() with { Leader = loss.Leader.Id };

@@ -7,42 +7,53 @@ using Tenet.State.Members;
 namespace Tenet.Server.Healing;
 
 /// <summary>
-/// The only voter elects itself at once. But its disk may be empty, or from a time before the cluster grew. So it first lets the other members connect,
-/// if there are any, and asks them.
+/// The only voter needs nobody to lead. But its disk may be empty, or from a time before the cluster grew. So it lets other members connect before it
+/// elects itself, and asks every one that it does not expect, then and later.
 /// </summary>
 internal sealed class OnlyVoterCheck(LocalMember member, MemberEnvironment environment, EngineState state, HealingStatus healing, Witnesses witnesses, MemberData data)
+    : IHealingTask
 {
     /// <summary>etcd and Tenet dial a peer that is down at this interval.</summary>
     private static readonly TimeSpan DialInterval = TimeSpan.FromMilliseconds(100);
+
+    public bool IsNeeded => IsOnlyVoter && (IsDialled || state.Forks.Lines.Count > 0);
+
+    public HealingState? FirstState => HealingState.Healthy;
+
+    public Backoff Pace { get; } = new(member.Clock, member.Options.HeartbeatInterval, member.Options.ElectionTimeout);
+
+    private bool IsBlank => state.Position.Term <= 1 && !healing.IsRestored;
+
+    private bool IsDialled => environment.Peers.RemoteUrls.Count > 0;
+
+    /// <summary>The database knows the voters unless the log has a later change. A founder has no database yet, and one entry for each voter.</summary>
+    private bool IsOnlyVoter => IsBlank
+        ? state.Position.Last.Index == 1
+        : state.Position.ChangeIndex <= data.Backend.ConsistentIndex && data.Members.Current.Voters is [var only] && only == member.MemberId;
+
+    private TimeSpan ListeningTime => DialInterval + 2 * member.Options.HeartbeatInterval;
 
     /// <summary>False if no other member can have connected to this one.</summary>
     public static bool CanHavePeers(MemberOptions options, MemberEnvironment environment) =>
         environment.ListensForPeers && options.AdvertisePeerUrls is not [NewClusterForcing.DefaultPeerUrl];
 
-    private bool IsBlank => state.Position.Term <= 1;
-
-    /// <summary>The database knows the voters unless the log has a later change. A founder has no database yet, and one entry for each voter.</summary>
-    private bool IsOnlyVoter => IsBlank
-        ? state.Position.Last.Index == 1
-        : state.Position.ChangeIndex <= data.Backend.ConsistentIndex && data.Members.Current.Voters.SequenceEqual([member.MemberId]);
-
-    /// <summary>A person has chosen the data of a restored or forced member. A first start on loopback is a test, and need not wait.</summary>
-    private bool IsExempt => healing.IsRestored || member.Options.ForceNewCluster || (IsBlank && member.Options.AdvertisePeerUrls.All(IsLoopback));
+    /// <summary>Runs before the member's loops. Without healing, the messages that arrive meanwhile reach Raft before its first election ends, as in etcd.</summary>
+    public async Task ListenAsync()
+    {
+        // A person has chosen the data of a restored or forced member. A first start on loopback is a test.
+        bool isExempt = healing.IsRestored || member.Options.ForceNewCluster || (IsBlank && member.Options.AdvertisePeerUrls.All(IsLoopback));
+        if (!IsOnlyVoter || isExempt || !CanHavePeers(member.Options, environment))
+            return;
+        await Task.Delay(ListeningTime, member.Clock, environment.StartCancellation);
+        if (member.Options.SelfHeal)
+            await RunAsync();
+    }
 
     public async Task RunAsync()
     {
-        if (!IsOnlyVoter || IsExempt || !CanHavePeers(member.Options, environment))
-            return;
-
-        // Without healing, the messages that arrive meanwhile reach Raft before its first election ends, as in etcd.
-        TimeSpan listening = DialInterval + 2 * member.Options.HeartbeatInterval;
-        await Task.Delay(listening, member.Clock, environment.StartCancellation);
-        if (!member.Options.SelfHeal)
-            return;
-
-        // The flags may name members that are long gone. Only a peer that has connected is worth a longer wait.
-        PeerSurvey survey = await witnesses.SearchAsync(environment.Peers.RemoteUrls.Count > 0 ? member.Options.BootstrapTimeout : listening);
-        if (EvidenceIn(survey) is { } evidence)
+        // The flags may name members that are long gone. A peer that has dialled is there, however slowly it answers.
+        PeerSurvey survey = await witnesses.SearchAsync(IsDialled ? member.Options.RequestTimeout : ListeningTime);
+        if (IsOnlyVoter && EvidenceIn(survey) is { } evidence)
             healing.ReportLoss(evidence);
     }
 
@@ -57,20 +68,16 @@ internal sealed class OnlyVoterCheck(LocalMember member, MemberEnvironment envir
         if (peers.FirstOrDefault(peer => peer.Position?.Committed.Index > last && Continues(peer)) is { Position.Committed.Index: var committed })
             return new LossEvidence($"the other members have committed entry {committed}, but the log of this member ends at entry {last}");
 
-        // Members of another history may be left over from before a restore. They matter only if they can serve.
-        return peers.Any(peer => HasQuorum(survey, peer))
-            ? new LossEvidence("other members run a cluster with the same ID, of which this member knows nothing", IsFoundedAgain: true)
-            : null;
+        // A peer without a common past may be left over from before a restore, and matters only if its cluster can serve.
+        bool isRival = peers.Any(peer => HasQuorum(survey, peer) || (state.History.SharedUpTo(peer.Markers) > 0 && peer.Voters.Any(voter => voter.Id != member.MemberId)));
+        return isRival ? new LossEvidence("other members have a cluster with the same ID, of which this member knows nothing", IsFoundedAgain: true) : null;
     }
 
-    /// <summary>True if this member's log is known to be the beginning of the peer's.</summary>
-    private bool Continues(PeerStanding peer) => IsBlank || (state.History.SharedUpTo(peer.Markers) > 0 && !state.History.IsForkOf(peer.Markers));
+    /// <summary>True if this member's log is the beginning of the peer's: its last term is one that both have, with the same leader.</summary>
+    private bool Continues(PeerStanding peer) => IsBlank
+        || (state.History.Markers is [.., var newest] && newest.Id.Term == state.Position.Last.Term && peer.Markers.Markers.Contains(newest));
 
-    private static bool HasQuorum(PeerSurvey survey, PeerStanding peer)
-    {
-        ClusterMember[] voters = [.. peer.Members.Where(static listed => !listed.IsLearner)];
-        return voters.Count(voter => survey.Of(voter) is { Remembers: true }) > voters.Length / 2;
-    }
+    private static bool HasQuorum(PeerSurvey survey, PeerStanding peer) => peer.Voters.Count(voter => survey.Of(voter) is { Remembers: true }) > peer.Voters.Count() / 2;
 
     private static bool IsLoopback(string url) => Uri.TryCreate(url, UriKind.Absolute, out Uri? parsed) && parsed.IsLoopback;
 }

@@ -46,9 +46,9 @@ internal static class StartDecision
         Floor? floor = place?.Id == facts.Own.MemberId ? FloorRule.Take(facts, peers) : null;
         if (floor is not null && facts.Log == LogState.Short)
             return new StartStep.CatchUp(floor);
-        ClusterMember[] others = [.. newest.Members.Where(listed => !listed.IsLearner && listed != place)];
+        ClusterMember[] others = [.. newest.Voters.Where(listed => listed != place)];
         ClusterMember[] missing = [.. others.Where(other => peers.Of(other) is not { Remembers: true })];
-        bool hasQuorum = others.Length - missing.Length > newest.Members.Count(static listed => !listed.IsLearner) / 2;
+        bool hasQuorum = others.Length - missing.Length > newest.Voters.Count() / 2;
         if (hasQuorum && peers.Standings.Any(static peer => peer is { Remembers: true, Kind: not PeerKind.Etcd }))
             return new StartStep.Replace(peers, place);
         if (isExpected && place != newest.Awaited && CannotHaveRunAs(place!, facts))
@@ -60,7 +60,7 @@ internal static class StartDecision
         if (floor is not null && !newest.IsDamaged)
             return new StartStep.Begin(ClusterStart.Joining(place!.Id, newest.ClusterId, newest.Members) with { IsConfirmed = true }, floor);
         ClusterMember? best = newest.Members.FirstOrDefault(listed => peers.Of(listed) == newest);
-        return hasQuorum ? BesideEtcd(facts, missing) : WithoutQuorum(facts, missing, best);
+        return hasQuorum ? BesideEtcd(facts, missing) : WithoutQuorum(facts, missing, best, [.. others.Where(other => peers.Of(other) is { Remembers: true, Position: null })]);
     }
 
     private static bool IsThis(ClusterMember listed, StartFacts facts) =>
@@ -87,10 +87,11 @@ internal static class StartDecision
             : new StartStep.Halt(StateOf(facts), $"this member waits for {PeerSurvey.Names(missing)}. If that is etcd too: {advice}");
     }
 
-    private static StartStep.Halt WithoutQuorum(StartFacts facts, ClusterMember[] missing, ClusterMember? best)
+    private static StartStep.Halt WithoutQuorum(StartFacts facts, ClusterMember[] missing, ClusterMember? best, ClusterMember[] older)
     {
         string waits = missing.Length > 0 ? $"It waits for {PeerSurvey.Names(missing)}. If their data is gone for good" : "If that lasts";
         string command = facts is { Log: LogState.Short, IsAlone: false } ? WithoutPeers(facts) : $"start {best?.Name ?? "a sound member"} once with --force-new-cluster";
-        return new StartStep.Halt(StateOf(facts), $"the others have no quorum without this member. {waits}, {command}. That may lose the last writes");
+        string why = older.Length > 0 ? $". It cannot recover by itself beside etcd or an older Tenet ({PeerSurvey.Names(older)})" : "";
+        return new StartStep.Halt(StateOf(facts), $"the others have no quorum without this member. {waits}, {command}. That may lose the last writes{why}");
     }
 }

@@ -151,7 +151,13 @@ public sealed class PeerService : IPeerService
 
     History IPeerService.History => _state.History;
 
-    bool IPeerService.Admit(ulong memberId, History history) => _histories.Admit(memberId, history);
+    bool IPeerService.Admit(ulong memberId, History history)
+    {
+        // The only voter must find out at once why a stranger calls.
+        if (Members.Find(memberId) is null)
+            _healing.Wake();
+        return _histories.Admit(memberId, history);
+    }
 
     bool IPeerService.IsFork(ulong memberId) => _state.Forks.Contains(memberId);
 

@@ -60,6 +60,17 @@ internal sealed class TestNetwork(TimeProvider clock)
 
     private Task WaitForHashAsync(CancellationToken cancellation) => HashTime == TimeSpan.Zero ? Task.CompletedTask : Task.Delay(HashTime, clock, cancellation);
 
+    /// <summary>The members that list a URL dial it, whichever ID runs there.</summary>
+    public void Dial(string url)
+    {
+        IPeerService called = _ports.Values.First(port => port.Url == url).Local;
+        foreach ((ulong id, Port caller) in _ports.Where(port => port.Value.Url != url && port.Value.Local.Members.Members.Any(listed => listed.PeerUrls.Contains(url))))
+        {
+            if (caller.Local.ClusterId == called.ClusterId && Connects(id, called.MemberId))
+                Introduce(id, called);
+        }
+    }
+
     /// <summary>The member has gone, or its power has.</summary>
     public void Unplug(ulong member)
     {
@@ -188,13 +199,7 @@ internal sealed class TestNetwork(TimeProvider clock)
         {
             _local = local;
             network._ports[local.MemberId] = this;
-
-            // The members that list this one dial it.
-            foreach ((ulong id, Port caller) in network._ports.Where(port => port.Value != this && port.Value.Local.Members.Find(local.MemberId) is not null))
-            {
-                if (caller.Local.ClusterId == local.ClusterId && network.Connects(id, local.MemberId))
-                    network.Introduce(id, local);
-            }
+            network.Dial(url);
         }
 
         public void Update(ClusterView members)

@@ -80,10 +80,57 @@ public sealed class OnlyVoterTests
             RequireEndsWithoutServing(cluster);
         }
 
-        cluster.Members[1..].ForEach(static member => member.CutPower(member.Disk));
+        cluster.Members[1..].ForEach(static member => member.CutPower(member.Disk.Clone()));
         first.Start();
         Assert.NotNull(cluster.Get(first, "elsewhere0"));
         Assert.Empty(first.Copies);
+    }
+
+    /// <summary>No leader of the others sends to this ID: they know it under a new one, or have no quorum without it.</summary>
+    [Theory]
+    [InlineData(3, true)]
+    [InlineData(2, false)]
+    public void It_ends_when_the_others_only_dial_it(int count, bool wasReplaced)
+    {
+        (TestCluster cluster, SimFileSystem alone) = GrownFromOne(count);
+        ClusterMemberUnderTest first = cluster[0];
+        if (wasReplaced)
+        {
+            LoseDisk(first, InitialClusterState.New);
+            RequireHeals(cluster, first, keepsId: false);
+        }
+
+        cluster.Members.ForEach(static member => member.CutPower(member.Disk.Clone()));
+        first.Disk = alone;
+        first.Heal();
+        cluster.Members[1..].ForEach(static member => member.Start());
+        cluster.Network.Dial(first.ListensAt);
+        cluster.RunUntil(() => !first.IsRunning, "it finds out");
+        Assert.Contains("needs-operator", System.Text.Encoding.UTF8.GetString(Read(first.Disk, Report)), StringComparison.Ordinal);
+        first.Start();
+        RequireEndsWithoutServing(cluster);
+
+        first.Disk.DeleteDirectory("/data/member");
+        first.Options = cluster.Members[^1].Options with { Name = first.Name, AdvertisePeerUrls = first.Options.AdvertisePeerUrls };
+        Waits(first);
+        RequireHeals(cluster, first, keepsId: count == 2);
+        Assert.NotNull(cluster.Get(first, "later0"));
+    }
+
+    [Fact]
+    public void A_log_with_a_term_of_its_own_is_not_taken_for_the_beginning_of_the_others()
+    {
+        (TestCluster cluster, SimFileSystem alone) = GrownFromOne(3);
+        cluster.Members.ForEach(static member => member.CutPower(member.Disk.Clone()));
+        cluster[0].Disk = alone;
+        cluster[0].Heal();
+        cluster[0].Stop();
+        cluster.Network.Loses = static message => message is Raft.VoteRequest;
+        cluster.Members[1..].ForEach(static member => member.Start());
+        cluster.RunFor(TimeSpan.FromSeconds(1));
+        cluster[0].Start();
+        RequireEndsWithoutServing(cluster);
+        Assert.False(cluster[0].Disk.FileExists("/data/member/loss"));
     }
 
     [Fact]

@@ -15,6 +15,8 @@ internal sealed record PeerStanding
     /// <summary>The members, as far as the peer has applied its log; none while it applies its log again after a start.</summary>
     public IReadOnlyList<ClusterMember> Members { get; init; } = [];
 
+    public IEnumerable<ClusterMember> Voters => Members.Where(static listed => !listed.IsLearner);
+
     /// <summary>Null if it does not say.</summary>
     public LogPosition? Position { get; init; }
 
