@@ -104,6 +104,9 @@ internal sealed class HealingStatus : IHealing
     /// <summary>True if the member has started on a restored directory that no leader has written to.</summary>
     public bool IsRestored { get; private set; }
 
+    /// <summary>True if the member has started on a log whose first entry adds it.</summary>
+    public bool IsFirstFounder { get; private set; }
+
     public Floor? Floor
     {
         get
@@ -131,6 +134,7 @@ internal sealed class HealingStatus : IHealing
     {
         BlankIndex = recovered.IsBlank || recovered.IsRestored ? recovered.LastIndex : 0;
         IsRestored = recovered.IsRestored;
+        IsFirstFounder = recovered.IsFirstFounder;
         _isUnconfirmed = recovered.NeedsConfirmation && _options.SelfHeal;
         _damage = recovered.Damage;
         _serves = HasDatabase = _damage is null;

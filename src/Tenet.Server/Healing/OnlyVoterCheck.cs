@@ -26,10 +26,14 @@ internal sealed class OnlyVoterCheck(LocalMember member, MemberEnvironment envir
 
     private bool IsDialled => environment.Peers.RemoteUrls.Count > 0;
 
-    /// <summary>The database knows the voters unless the log has a later change. A founder has no database yet, and one entry for each voter.</summary>
-    private bool IsOnlyVoter => IsBlank
-        ? state.Position.Last.Index == 1
-        : state.Position.ChangeIndex <= data.Backend.ConsistentIndex && data.Members.Current.Voters is [var only] && only == member.MemberId;
+    /// <summary>The log begins with one entry for each founder. A database knows the voters once it has any, unless the log has a later change.</summary>
+    private bool IsOnlyVoter => data.Members.Current.Voters switch
+    {
+        _ when IsBlank => state.Position.Last.Index == 1,
+        [] => healing.IsFirstFounder && state.Position.ChangeIndex == 1,
+        [var only] => only == member.MemberId && state.Position.ChangeIndex <= data.Backend.ConsistentIndex,
+        _ => false,
+    };
 
     private TimeSpan ListeningTime => DialInterval + 2 * member.Options.HeartbeatInterval;
 

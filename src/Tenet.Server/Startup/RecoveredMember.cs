@@ -1,5 +1,6 @@
 using Tenet.Foundation;
 using Tenet.Raft;
+using Tenet.Raft.Wire;
 using Tenet.State.Backends;
 using Tenet.State.Members;
 using Tenet.Wal;
@@ -44,6 +45,9 @@ internal sealed record RecoveredMember
     /// <summary>True if the log names no other member. The snapshot's configuration has the changes that the database has applied.</summary>
     public bool IsAlone => Snapshot.ConfState.Voters.Count + Snapshot.ConfState.Learners.Count
         + Entries.Count(entry => entry.Type != EntryType.Normal && entry.Index > Backend.ConsistentIndex) == 1;
+
+    /// <summary>True if the first entry of the cluster adds this member.</summary>
+    public bool IsFirstFounder => Entries is [{ Index: 1, Type: EntryType.ConfChange } first, ..] && RaftCodec.ReadConfChange(first.Data).NodeId == MemberId;
 
     /// <summary>True if the database has the record of any key.</summary>
     public bool HasKeys

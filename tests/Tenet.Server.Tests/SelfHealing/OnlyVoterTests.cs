@@ -31,6 +31,25 @@ public sealed class OnlyVoterTests
         }
     }
 
+    [Fact]
+    public void A_disk_from_before_the_first_commit_of_its_database_catches_up_too()
+    {
+        TestCluster cluster = new(1);
+        cluster[0].Start();
+        cluster[0].Stalled = ["commit"];
+        cluster.Put(cluster.Leader, "acknowledged", "no");
+        SimFileSystem young = cluster[0].Disk.Clone();
+        cluster[0].Stalled = [];
+        Grow(cluster, 3);
+        cluster.Put(cluster.Leader, "acknowledged", "yes");
+        cluster[0].CutPower(young);
+        cluster.RunFor(TimeSpan.FromSeconds(3));
+        cluster[0].Start();
+        Assert.True(cluster[0].Healing.IsMute);
+        cluster[0].Heal();
+        Assert.Equal("yes", cluster.Get(cluster[0], "acknowledged"));
+    }
+
     [Theory]
     [InlineData(2)]
     [InlineData(3)]
