@@ -58,7 +58,9 @@ internal sealed class GapFiller(ArchiveContext archive)
             return;
         (Likeness before, ArchiveTail tail) = archive.OwnLog.Compare(archive.Objects, catalog.Entries.First(each => each.Last.Index == first - 1), cancellation);
         bool isOwnHistory = (Likeness)Math.Max((int)before, (int)after) == Likeness.Same;
-        if (isOwnHistory && _copier.TryContinueTo(tail, last, cancellation))
+
+        // The two chains have different origins, so only an entry that both have shows that they are one history.
+        if (isOwnHistory && _copier.TryContinueTo(tail, last + 1, cancellation))
             archive.Member.Log.Info("archived entries that the leader does not have", archive.Field, new LogField("first-index", first), new LogField("last-index", last));
     }
 }

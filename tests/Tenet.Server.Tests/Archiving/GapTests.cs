@@ -35,6 +35,31 @@ public sealed class GapTests : ArchiveTestBase
         Assert.Equal("k=later", Keys(default));
     }
 
+    /// <summary>The simulator found this with seed 5340001.</summary>
+    [Fact]
+    public void A_restore_goes_across_the_filled_gap_while_the_new_chain_has_no_copy()
+    {
+        FailingStore store = new(Store);
+        (TestCluster cluster, ClusterMemberUnderTest leader) = LedWithShortLog(store);
+        store.BeforeChange = static name =>
+        {
+            if (name.Contains("/base/", StringComparison.Ordinal))
+                throw new IOException("the store is busy");
+        };
+
+        // After a pause the last entry of the gap has a mark, at which an object can end.
+        leader.Stalled = ["archive"];
+        cluster.RunFor(TimeSpan.FromSeconds(2));
+        cluster.Put(leader, "k", "first of the new chain");
+        leader.Stalled = [];
+        cluster.RunUntil(() => Catalog().Holes.Any(), "the leader begins a new chain");
+        cluster.FollowerOf(leader).Stalled = [];
+        cluster.RunFor(4 * Interval);
+        cluster.Put(leader, "k", "later");
+        cluster.RunFor(2 * Interval);
+        Assert.Equal("k=later", Keys(default));
+    }
+
     [Fact]
     public void The_leader_reports_the_gap_once_even_if_its_upload_seems_to_fail()
     {
