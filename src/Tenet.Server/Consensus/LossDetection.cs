@@ -6,11 +6,14 @@ namespace Tenet.Server.Consensus;
 
 /// <summary>Finds the messages that prove that this ID has run with more of a log than it has now. Raft must not see them.</summary>
 /// <remarks>Belongs to the consensus loop.</remarks>
-internal sealed class LossDetection(MemberOptions options, EngineState state, IHealingReports healing, RaftNode node)
+internal sealed class LossDetection(MemberOptions options, EngineState state, IHealing healing, RaftNode node)
 {
-    /// <returns>True if the message is such a proof. The healing has been told then.</returns>
+    /// <returns>True if the message is such a proof, or may be one. The healing has been told then.</returns>
     public bool Proves(Message message, ConfState configuration)
     {
+        // The election of a member that was down while a restore was confirmed would undo that restore.
+        if (message is VoteRequest { LogTerm: > 1 } && node.LastIndex == healing.BlankIndex && healing.ReportUsedCandidate())
+            return true;
         if (!options.SelfHeal || EvidenceIn(message, configuration) is not { } evidence)
             return false;
         healing.ReportLoss(evidence);

@@ -36,6 +36,7 @@ internal sealed class HealingStatus : IHealing
     private volatile Floor? _reached;
     private volatile HealingStep _step = new(HealingState.Healthy, "");
     private volatile bool _isUnconfirmed;
+    private volatile bool _isFirstElection;
     private volatile bool _serves = true;
     private volatile bool _isStarting = true;
     private volatile bool _isRemoved;
@@ -155,7 +156,21 @@ internal sealed class HealingStatus : IHealing
     public void Wake() => Signal.Set();
 
     /// <summary>Enough peers have said that this ID never ran.</summary>
-    public void ConfirmId() => _isUnconfirmed = false;
+    /// <param name="isFirstElection">True if this member was restored, and no peer that has answered has had a leader yet.</param>
+    public void ConfirmId(bool isFirstElection = false)
+    {
+        _isFirstElection = isFirstElection;
+        _isUnconfirmed = false;
+    }
+
+    public bool ReportUsedCandidate()
+    {
+        if (!_isFirstElection)
+            return false;
+        _isUnconfirmed = true;
+        Wake();
+        return true;
+    }
 
     public void ReportDamage(string damage)
     {

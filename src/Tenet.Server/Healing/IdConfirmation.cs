@@ -57,18 +57,15 @@ internal sealed class IdConfirmation(
                 + $"To keep that cluster's data, stop this member, move {member.Options.MemberDirectory} elsewhere, and start it with --initial-cluster-state existing. "
                 + "To go back to the snapshot, which discards every later write, restore it there too");
         }
-        else if (related.Length >= members.Current.Voters.Count / 2 && !survey.Standings.Any(IsStillReplaying))
+        else if (related.Length >= members.Current.Voters.Count / 2)
         {
-            healing.ConfirmId();
+            healing.ConfirmId(isFirstElection: related.All(static peer => peer.Position?.Last.Term <= 1));
         }
         else if (member.Clock.GetElapsedTime(_startedAt) >= QuietTime)
         {
             progress.Enter(HealingState.ConfirmingId, "this member was restored, and waits until a majority is restored from the same snapshot and started");
         }
     }
-
-    /// <summary>A peer that has just started on a used log cannot say yet who has run.</summary>
-    private bool IsStillReplaying(PeerStanding peer) => peer is { Members: [], Position.Last.Term: > 1 } && !state.History.IsForkOf(peer.Markers);
 
     private bool SaysItHasRun(PeerStanding peer) => peer.Members.Any(listed => listed.Id == member.MemberId && HasRun(listed));
 

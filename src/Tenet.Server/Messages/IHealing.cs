@@ -20,6 +20,10 @@ internal interface IHealingReports
     /// <summary>A peer knows of entries that this ID has confirmed and its log lacks. The member falls silent at once.</summary>
     void ReportLoss(LossEvidence loss);
 
+    /// <summary>This member's log is unused, and a candidate has one that a leader has written to. That may be from before a restore.</summary>
+    /// <returns>True if the member falls silent and asks its peers again.</returns>
+    bool ReportUsedCandidate();
+
     /// <summary>The log on disk has reached the floor.</summary>
     void ReportCaughtUp(Floor floor);
 

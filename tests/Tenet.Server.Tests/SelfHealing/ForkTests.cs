@@ -35,6 +35,34 @@ public sealed class ForkTests
         RequireUnited(cluster, "monday");
     }
 
+    /// <summary>The simulator found this with the comparison 5331642.</summary>
+    [Fact]
+    public async Task A_member_of_the_first_restore_that_returns_before_the_election_does_not_undo_the_second()
+    {
+        TestCluster cluster = Filled();
+        byte[] backup = Backup(cluster, "monday");
+        await RestoreAsync(backup, cluster.Members);
+        cluster.Members.ForEach(static member => member.Start());
+        cluster.Members.ForEach(static member => member.Heal());
+        cluster.Put(cluster.Leader, "undone", "v");
+        cluster.Settle();
+        cluster[2].CutPower(cluster[2].Disk.Clone());
+
+        await RestoreAsync(backup, cluster.Members[..2]);
+        cluster.Network.Loses = static message => message is Raft.VoteRequest { LogTerm: 1 };
+        cluster.Members[..2].ForEach(static member => member.Start());
+        cluster.RunUntil(() => cluster.Running.All(static member => !member.Healing.IsMute), "they confirm each other");
+        cluster[2].Start();
+        cluster.RunFor(TimeSpan.FromSeconds(10));
+        Assert.Null(cluster.FindLeader());
+
+        cluster.Network.Loses = static _ => false;
+        await RestoreAsync(backup, [cluster[2]]);
+        cluster[2].Start();
+        RequireUnited(cluster, "monday");
+        Assert.Null(cluster.Get(cluster[0], "undone"));
+    }
+
     [Fact]
     public async Task A_member_that_was_restored_first_serves_without_a_restart_once_a_second_one_is()
     {
