@@ -32,7 +32,7 @@ public sealed class HealingTests(ITestOutputHelper output)
     [InlineData(nameof(EmptyMemberVotes), 25UL)]
     [InlineData(nameof(PagesTrustedAfterFirstRead), 7UL)]
     [InlineData(nameof(CopyIsAWitness), 47UL)]
-    [InlineData(nameof(DamagedMemberStops), 97UL)]
+    [InlineData(nameof(DamagedMemberStops), 1UL)]
     [InlineData(nameof(RemovedMemberReturns), 7UL)]
     [InlineData(nameof(AccusedCannotCompare), 5UL)]
     public void A_planted_bug_of_the_healing_is_found(string name, ulong first)

@@ -26,10 +26,24 @@ internal static class Ports
                 int block = port - port % BlockPorts;
                 if (!s_blocks.ContainsKey(block) && TryListen(block) is { } owner)
                     s_blocks.Add(block, owner);
-                using TcpListener? probe = s_blocks.ContainsKey(block) ? TryListen(port) : null;
-                if (probe is not null)
+                if (s_blocks.ContainsKey(block) && CanBind(port))
                     return port;
             }
+        }
+    }
+
+    /// <summary>It does not listen: a child process holds copies of all sockets until its program starts, and a listening one would keep the port taken.</summary>
+    private static bool CanBind(int port)
+    {
+        using Socket probe = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            probe.Bind(new IPEndPoint(IPAddress.Loopback, port));
+            return true;
+        }
+        catch (SocketException)
+        {
+            return false;
         }
     }
 

@@ -38,8 +38,9 @@ internal sealed class DamagedMemberStops : PlantedBug
 {
     public override void AfterTurn(Member member, ITurn turn)
     {
-        if (member.Engine.Healing is { Damage: { } damage } healing)
-            healing.ReportLoss(new LossEvidence(damage));
+        // A timer runs as the member's own code, so its exception ends the process.
+        if (member.Engine.Healing.Damage is { } damage)
+            _ = member.Engine.Local.Clock.CreateTimer(_ => throw new MemberStartException(damage) { HealsOnNextStart = true }, null, TimeSpan.Zero, Timeout.InfiniteTimeSpan);
     }
 }
 
