@@ -3,7 +3,6 @@ using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server;
 using Tenet.Server.Healing;
 using Tenet.Server.Loops;
-using Tenet.Server.Messages;
 using Tenet.Simulation.Worlds;
 using Tenet.State.Alarms;
 using Member = Tenet.Server.Member;
