@@ -15,6 +15,9 @@ public abstract record Method(string Path)
     /// </summary>
     public bool IsQuick { get; init; }
 
+    /// <summary>The method's limits for each caller; null if it has none.</summary>
+    internal IRoute? Route { get; init; }
+
     /// <summary>The full service name: <c>etcdserverpb.KV</c> for <c>/etcdserverpb.KV/Put</c>.</summary>
     public string Service => Path[1..Path.LastIndexOf('/')];
 
