@@ -18,14 +18,21 @@ internal sealed class GreetedConnection(Stream inner, ChannelConnections owner, 
     /// <summary>Ends reads and writes, which disposing a custom stream may not do. It is never disposed, and it owns no timer.</summary>
     private readonly CancellationTokenSource _closed = new();
     private ReadOnlyMemory<byte> _readAhead;
+    private bool _hasSentHeaders;
     private volatile IOException? _closeReason;
 
     public override bool CanRead => true;
 
     public override bool CanWrite => true;
 
-    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
-        _greeted.Task.IsCompleted ? inner.WriteAsync(buffer, _closed.Token) : GreetAsync(buffer, cancellationToken);
+    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        if (!_greeted.Task.IsCompleted)
+            return GreetAsync(buffer, cancellationToken);
+        if (!_hasSentHeaders && EmptyHeaderTable.Announce(buffer.Span) is { } frames)
+            (_hasSentHeaders, buffer) = (true, frames);
+        return inner.WriteAsync(buffer, _closed.Token);
+    }
 
     public override Task FlushAsync(CancellationToken cancellationToken) => inner.FlushAsync(cancellationToken);
 

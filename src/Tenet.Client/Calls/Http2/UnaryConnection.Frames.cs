@@ -220,10 +220,11 @@ internal sealed partial class UnaryConnection
         {
             for (; payload.Length >= 6; payload = payload[6..])
             {
+                int setting = BinaryPrimitives.ReadUInt16BigEndian(payload);
                 uint value = BinaryPrimitives.ReadUInt32BigEndian(payload[2..]);
-                if (payload[1] == StreamsMaxSetting)
+                if (setting == StreamsMaxSetting)
                     _exchangesMax = value;
-                if (payload[1] == WindowSetting)
+                if (setting == WindowSetting)
                     _windowOfStream = value;
             }
 

@@ -70,7 +70,7 @@ internal sealed partial class UnaryConnection : IThreadPoolWorkItem, IDisposable
         bool writes = false, alone = false;
         lock (_lock)
         {
-            if (_isClosing || body.Length > Math.Min(FrameBytesMax, Math.Min(_window, _windowOfStream)) || head.Length > FrameBytesMax
+            if (_isClosing || body.Length > Math.Min(FrameBytesMax, Math.Min(_window, _windowOfStream)) || head.Length >= FrameBytesMax
                 || _exchanges.Count >= _exchangesMax || _outputBytes > WaitingBytesMax)
                 return null;
             exchange = new UnaryExchange(this, _nextStream, bytesMax, reader) { IsSending = staysOpen };
@@ -80,7 +80,10 @@ internal sealed partial class UnaryConnection : IThreadPoolWorkItem, IDisposable
             _isClosing = _nextStream > int.MaxValue - 2;
             _window -= body.Length;
             _exchanges.Add(exchange.Stream, exchange);
-            Append(FrameType.Headers, EndHeaders, exchange.Stream, head);
+            if (exchange.Stream == 1)
+                Append(FrameType.Headers, EndHeaders, exchange.Stream, [EmptyHeaderTable.Update, .. head]);
+            else
+                Append(FrameType.Headers, EndHeaders, exchange.Stream, head);
             Append(FrameType.Data, staysOpen ? default : EndStream, exchange.Stream, body);
             if (_reader != Environment.CurrentManagedThreadId)
                 (writes, alone) = (BeginsToWrite(), _exchanges.Count == 1 || reader is not null);
