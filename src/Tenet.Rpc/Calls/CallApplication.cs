@@ -11,7 +11,7 @@ internal sealed class CallApplication(CallServices services, PageTable? pages) :
 {
     public void Begin(Http2Stream stream)
     {
-        if (IsPage(stream))
+        if (IsPage(stream.Head))
             PageExchange.Begin(stream, pages!, services.Log);
         else
             ((GrpcCall)(stream.State ??= new GrpcCall(stream, services))).Begin();
@@ -19,10 +19,10 @@ internal sealed class CallApplication(CallServices services, PageTable? pages) :
 
     public ResponseField[]? FieldsOf(Http2Stream stream, EtcdError reason)
     {
-        if (IsPage(stream))
+        if (IsPage(stream.Head))
             return null;
         return stream.HasHeaders ? GrpcCall.StatusOf(reason) : [ResponseField.CallContentType, .. GrpcCall.StatusOf(reason)];
     }
 
-    private bool IsPage(Http2Stream stream) => pages is not null && !pages.LeavesToGrpc(stream.Head.Find("content-type"));
+    public bool IsPage(RequestHead head) => pages is not null && !pages.LeavesToGrpc(head.Find("content-type"));
 }

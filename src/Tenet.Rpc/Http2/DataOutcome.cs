@@ -17,4 +17,7 @@ internal enum DataOutcome
 
     /// <summary>More than the stream's window.</summary>
     TooMuch,
+
+    /// <summary>The body is longer or shorter than its <c>content-length</c>.</summary>
+    WrongLength,
 }

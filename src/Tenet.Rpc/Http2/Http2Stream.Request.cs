@@ -23,6 +23,9 @@ internal sealed partial class Http2Stream : IValueTaskSource
     private bool _isAwaited;
     private bool _isPrepaid;
 
+    /// <summary>What is left of the declared length; null if the length is not checked.</summary>
+    private long? _bodyBytesLeft;
+
     /// <summary>True if all data of the request has arrived.</summary>
     public bool HasAllData { get; private set; }
 
@@ -52,6 +55,9 @@ internal sealed partial class Http2Stream : IValueTaskSource
             return DataOutcome.AfterTheEnd;
         if (charged > _window)
             return DataOutcome.TooMuch;
+        _bodyBytesLeft -= data.Count;
+        if (_bodyBytesLeft < 0 || (isLast && _bodyBytesLeft > 0))
+            return DataOutcome.WrongLength;
         HasAllData = isLast;
         _window -= charged;
         _credit += charged - data.Count;

@@ -62,13 +62,14 @@ internal sealed partial class Http2Stream(Http2Connection connection, Lock sync)
     }
 
     /// <summary>A request begins. Holds the lock.</summary>
-    public void Open(int id, RequestHead head, int sendWindow, bool hasAllData, long now)
+    public void Open(int id, RequestHead head, int sendWindow, bool hasAllData, long? bodyBytes, long now)
     {
         Id = id;
         Head = head;
         Account = connection.Account.Open(this, head.Token, now);
         SendWindow = sendWindow;
         HasAllData = hasAllData;
+        _bodyBytesLeft = bodyBytes;
         _window = WindowBytes;
         _credit = 0;
         (HasBegun, HasHeaders, IsGone, IsAbandoned, _isReleased, _isCanceled, _isPrepaid) = (false, false, false, false, false, false, false);

@@ -5,6 +5,9 @@ namespace Tenet.Rpc.Http2;
 /// <summary>Answers requests.</summary>
 internal interface IHttp2Application
 {
+    /// <summary>True if the request must follow all of <see cref="HttpRules"/>. gRPC calls need not, as in etcd.</summary>
+    bool IsPage(RequestHead head);
+
     /// <summary>
     /// Starts to handle a request, whose body may have arrived already. Called on the thread that reads the connection, so slow work must move to
     /// another thread. The application must call <see cref="Http2Stream.Release"/> at the end, now or later.

@@ -32,17 +32,19 @@ internal sealed class RequestStarter(Http2Connection connection, IHttp2Applicati
 
         Http2Error refusal;
         Http2Stream? stream = null;
+        long? bodyBytes = null;
+        bool isMalformed = head.IsMalformed || (application.IsPage(head) && !HttpRules.Allow(head, hasBody: !frame.Has(Frame.EndStream), out bodyBytes));
         lock (connection.Sync)
         {
             // The last GOAWAY tells the caller that this request is not processed (RFC 9113, 6.8).
             if (connection.Shutdown.IsOver)
                 return true;
             connection.Streams.LastId = frame.Stream;
-            refusal = RefusalOf(head, isTooLong);
+            refusal = RefusalOf(isMalformed, isTooLong);
             if (refusal == Http2Error.None)
             {
                 stream = connection.Streams.Add(frame.Stream);
-                stream.Open(frame.Stream, head, connection.Responses.InitialWindow, frame.Has(Frame.EndStream), _readAt);
+                stream.Open(frame.Stream, head, connection.Responses.InitialWindow, frame.Has(Frame.EndStream), bodyBytes, _readAt);
             }
         }
 
@@ -84,12 +86,12 @@ internal sealed class RequestStarter(Http2Connection connection, IHttp2Applicati
         _opened.Clear();
     }
 
-    private Http2Error RefusalOf(RequestHead head, bool isTooLong)
+    private Http2Error RefusalOf(bool isMalformed, bool isTooLong)
     {
         if (isTooLong)
             return Http2Error.FrameSize;
         // RFC 9113, 8.1.1.
-        if (head.IsMalformed)
+        if (isMalformed)
             return Http2Error.Protocol;
         // RFC 9113, 5.1.2. REFUSED_STREAM tells the caller that it may repeat the request.
         return connection.Streams.Count < connection.Options.StreamsMax ? Http2Error.None : Http2Error.RefusedStream;
@@ -100,7 +102,7 @@ internal sealed class RequestStarter(Http2Connection connection, IHttp2Applicati
         DataOutcome outcome = DataOutcome.Taken;
         Http2Stream? stream;
         // Trailers end the stream and have no pseudo-headers (RFC 9113, 8.1).
-        bool isBroken = !frame.Has(Frame.EndStream) || head.IsMalformed || head.Method is not null || head.Path is not null;
+        bool isBroken = !frame.Has(Frame.EndStream) || head.IsMalformed || head.Fields is [{ Name: [':', ..] }, ..];
         lock (connection.Sync)
         {
             // An early answer closes the stream while the caller's trailers may be on their way (RFC 9113, 5.1, "closed").
@@ -134,6 +136,10 @@ internal sealed class RequestStarter(Http2Connection connection, IHttp2Applicati
             case DataOutcome.AfterTheEnd:
                 // RFC 9113, 5.1, "half-closed (remote)".
                 connection.Responses.Reset(stream.Id, Http2Error.StreamClosed);
+                break;
+            case DataOutcome.WrongLength:
+                // RFC 9113, 8.1.1.
+                connection.Responses.Reset(stream.Id, Http2Error.Protocol);
                 break;
             case DataOutcome.TooMuch:
                 // RFC 9113, 6.9.1.
