@@ -55,6 +55,9 @@ internal sealed class ClientListeners
             metrics ? new TlsServer(settings, ListenerKind.Metrics, log) : null));
     }
 
+    /// <summary>Which hosts and origins the HTTP side of all addresses accepts.</summary>
+    public HttpAccess Access(ILog log) => new(_options.CorsOrigins, _options.HostWhitelist) { OwnUrls = _options.Member.AdvertiseClientUrls, Log = log };
+
     /// <summary>
     /// Serves metrics and health checks. They start before the member has a quorum: without one it is alive, and must not be restarted
     /// because it does not answer.
@@ -64,10 +67,11 @@ internal sealed class ClientListeners
     {
         if (_options.ListenMetricsUrls.Count == 0)
             return null;
+        HttpAccess access = Access(log) with { ChecksOnlyOrigin = true };
         GrpcServer server = await GrpcServer.StartAsync(
             new GrpcServerOptions
             {
-                Listeners = [.. _options.ListenMetricsUrls.Select(url => new RpcListener(url.Text) { Tls = _metrics, Kind = ListenerKind.Metrics, Grpc = false, Endpoints = pages.ForMetrics })],
+                Listeners = [.. _options.ListenMetricsUrls.Select(url => new RpcListener(url.Text) { Tls = _metrics, Kind = ListenerKind.Metrics, Grpc = false, Endpoints = pages.ForMetrics, Access = access })],
                 Methods = [],
                 // Requests for metrics are not counted themselves.
                 Metrics = new MetricRegistry(),

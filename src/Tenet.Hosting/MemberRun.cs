@@ -202,10 +202,9 @@ internal sealed class MemberRun : IAsyncDisposable
         if (options.GrpcReflection)
             methods = [.. methods, .. new ReflectionService(methods).Methods];
         bool httpApart = options.ListenClientHttpUrls.Count > 0;
-        HttpAccess access = new(options.CorsOrigins, options.HostWhitelist)
+        HttpAccess access = plan.Access(log) with
         {
             NamesAreUsers = options.Member.ClientCertAuth && options.JsonGateway ? () => member.AuthenticationIsOn : null,
-            Log = log,
         };
         IReadOnlyList<HttpEndpoint> forClients = options.EnablePprof ? [.. pages.ForClients, .. ProfilePages.All] : pages.ForClients;
         return new GrpcServerOptions

@@ -38,7 +38,7 @@ public sealed record RpcListener(string Url)
     /// <summary>The HTTP/1.1 pages of this address; with none and no gateway, HTTP/1.1 connections are closed.</summary>
     public IReadOnlyList<HttpEndpoint> Endpoints { get; init; } = [];
 
-    /// <summary>The host check and CORS headers of the pages; null for none, as on metrics URLs.</summary>
+    /// <summary>The checks of host and origin, and the CORS headers of the pages; null for none.</summary>
     public HttpAccess? Access { get; init; }
 
     /// <summary>Gets each request and its path before the pages and the gateway, and answers it or returns null.</summary>

@@ -1,13 +1,14 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Tenet.Foundation.Logging;
+using Tenet.Protocol.Accounting;
 using Tenet.Rpc.Gateway;
 using Tenet.Transport.Tls;
 
 namespace Tenet.Rpc.Http;
 
-/// <summary>The access rules for the pages of a client listener: the host check and the CORS headers (docs/spec/api.md, 4.6).</summary>
-/// <param name="AllowedOrigins">Origins that may read the answers; <c>*</c> is all.</param>
+/// <summary>The access rules for the pages of a client listener: the checks of host and origin, and the CORS headers (docs/spec/api.md, 4.6).</summary>
+/// <param name="AllowedOrigins">Origins whose web pages may send requests; <c>*</c> is all.</param>
 /// <param name="AllowedHosts">Names under which the member may be addressed; empty or <c>*</c> is all.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HttpAccess(IReadOnlyList<string> AllowedOrigins, IReadOnlyList<string> AllowedHosts)
@@ -21,26 +22,45 @@ public sealed record HttpAccess(IReadOnlyList<string> AllowedOrigins, IReadOnlyL
     /// </summary>
     public Func<bool>? NamesAreUsers { get; init; }
 
-    /// <summary>Receives a line for each refused host.</summary>
+    /// <summary>Receives a line for each refused host or origin.</summary>
     public ILog Log { get; init; } = NoLog.Instance;
 
+    /// <summary>Gets the caller's address, the path and the reason of each request that is refused for its host or origin. It must not block.</summary>
+    internal Action<string, string, string>? Refused { get; init; }
+
+    /// <summary>The member's advertised client URLs. A page at one of their names is the member's own.</summary>
+    internal IReadOnlyList<string> OwnUrls { get; init; } = [];
+
+    /// <summary>True on metrics addresses. As in etcd, they take any host, send no CORS headers, and leave OPTIONS to the page.</summary>
+    internal bool ChecksOnlyOrigin { get; init; }
+
     /// <summary>
-    /// Without TLS, the Host header must be on the allow list. With TLS, gateway requests are refused if the certificate's common name would be a
-    /// user name.
+    /// Without TLS, the Host header must be on the allow list. An Origin header must be listed or the member's own. With TLS, gateway requests are
+    /// refused if the certificate's common name would be a user name.
     /// </summary>
-    internal EndpointReply? Refuse(IHttpRequestFeature request, string path, TlsSession? tls)
+    internal EndpointReply? Refuse(IFeatureCollection features, string path)
     {
-        if (tls is not null)
+        IHeaderDictionary headers = features.GetRequiredFeature<IHttpRequestFeature>().Headers;
+        TlsSession? tls = features.Get<TlsSession>();
+        if (tls is null && !ChecksOnlyOrigin && !HostIsAllowed(headers.Host.ToString(), out string host))
         {
-            return tls.CommonName is { Length: > 0 } && path.StartsWith(JsonGateway.Root, StringComparison.Ordinal) && NamesAreUsers?.Invoke() == true
-                ? EndpointReply.Error(400, "CommonName of client sending a request against gateway will be ignored and not used as expected")
-                : null;
+            Log.Warn("rejecting HTTP request to prevent DNS rebinding attacks", new LogField("host", host));
+            Report(features, path, $"host {host} is not in --host-whitelist");
+            return EndpointReply.Error(421, UnknownHost(host));
         }
 
-        if (HostIsAllowed(request.Headers.Host.ToString(), out string host))
-            return null;
-        Log.Warn("rejecting HTTP request to prevent DNS rebinding attacks", new LogField("host", host));
-        return EndpointReply.Error(421, UnknownHost(host));
+        // Browsers send simple requests and open WebSockets without asking, so CORS headers alone do not stop a page.
+        string origin = headers.Origin.ToString();
+        if (origin.Length > 0 && !IsListed(origin) && !IsOwn(origin, headers.Host.ToString(), isTls: tls is not null))
+        {
+            Log.Warn("rejecting HTTP request from a web page of another origin", new LogField("origin", origin));
+            Report(features, path, $"origin {origin} is not in --cors");
+            return EndpointReply.Error(403, "Web pages of this origin may not call the member. To allow them, add the origin to --cors.");
+        }
+
+        return tls?.CommonName is { Length: > 0 } && path.StartsWith(JsonGateway.Root, StringComparison.Ordinal) && NamesAreUsers?.Invoke() == true
+            ? EndpointReply.Error(400, "CommonName of client sending a request against gateway will be ignored and not used as expected")
+            : null;
     }
 
     internal void AddHeaders(IHeaderDictionary request, IHeaderDictionary response)
@@ -48,12 +68,34 @@ public sealed record HttpAccess(IReadOnlyList<string> AllowedOrigins, IReadOnlyL
         string origin = request.Origin.ToString();
         if (AllowedOrigins.Contains("*"))
             origin = "*";
-        else if (origin.Length == 0 || !AllowedOrigins.Contains(origin))
+        else if (origin.Length == 0 || !IsListed(origin))
             return;
         response.AccessControlAllowMethods = "POST, GET, OPTIONS, PUT, DELETE";
         response.AccessControlAllowOrigin = origin;
         response.AccessControlAllowHeaders = "accept, content-type, authorization";
     }
+
+    private void Report(IFeatureCollection features, string path, string reason) => Refused?.Invoke(features.GetRequiredFeature<ConnectionAccount>().Peer, path, reason);
+
+    private bool IsListed(string origin) => AllowedOrigins.Any(listed => listed == "*" || Origins.AreSame(listed, origin));
+
+    /// <summary>
+    /// True for a page from the address that the request goes to. With TLS, the browser has checked that name against the certificate. Without TLS,
+    /// another site can point its own name at the member (DNS rebinding), so the name must be known to be the member's.
+    /// </summary>
+    private bool IsOwn(string origin, string host, bool isTls)
+    {
+        bool isSecurePage = Origins.AreSame(origin, "https://" + host);
+        if (isTls)
+            return isSecurePage;
+        // A proxy that ends TLS makes a secure page of a plain address.
+        return (isSecurePage || Origins.AreSame(origin, "http://" + host)) && IsOwnName(Origins.NameOf(host));
+    }
+
+    private bool IsOwnName(string name) =>
+        Origins.NeedsNoDns(name)
+        || (name != "*" && AllowedHosts.Contains(name, StringComparer.OrdinalIgnoreCase))
+        || OwnUrls.Any(url => Uri.TryCreate(url, UriKind.Absolute, out Uri? own) && own.IdnHost.Equals(name, StringComparison.OrdinalIgnoreCase));
 
     private bool HostIsAllowed(string header, out string host)
     {

@@ -4,7 +4,6 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Net.Http.Headers;
 using Tenet.Rpc.Gateway;
-using Tenet.Transport.Tls;
 
 namespace Tenet.Rpc.Http;
 
@@ -28,10 +27,10 @@ internal sealed class PageTable(RpcListener options, Lazy<JsonGateway>? gateway)
         IHttpRequestFeature request = features.GetRequiredFeature<IHttpRequestFeature>();
         IHttpResponseFeature response = features.GetRequiredFeature<IHttpResponseFeature>();
         string path = request.Path.StartsWith(BetaRoot, StringComparison.Ordinal) ? JsonGateway.Root + request.Path[BetaRoot.Length..] : request.Path;
-        EndpointReply? reply = _access?.Refuse(request, path, features.Get<TlsSession>());
+        EndpointReply? reply = _access?.Refuse(features, path);
         if (reply is null && options.Console is not null)
             reply = await options.Console(features, path);
-        if (_access is not null && reply is null)
+        if (_access is { ChecksOnlyOrigin: false } && reply is null)
         {
             _access.AddHeaders(request.Headers, response.Headers);
             if (HttpMethods.IsOptions(request.Method))

@@ -259,7 +259,7 @@ public class MemberPagesTests : IAsyncLifetime
             request.Headers.Host = "good:1234";
             request.Headers.Add("Origin", origin);
             using HttpResponseMessage response = await _http.SendAsync(request);
-            Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+            Assert.Equal(allowed ? HttpStatusCode.OK : HttpStatusCode.Forbidden, response.StatusCode);
             Assert.Equal(allowed, response.Headers.Contains("Access-Control-Allow-Origin"));
         }
     }
