@@ -68,6 +68,8 @@ public sealed partial class ClientInvoker : ICallInvoker, IAsyncDisposable
 
     internal TimeProvider Time => _channels.Time;
 
+    internal int SendBytesMax => _channels.SendBytesMax;
+
     internal bool IsDisposed => _disposed || _parent is { _disposed: true };
 
     /// <summary>

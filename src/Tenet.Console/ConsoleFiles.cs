@@ -27,6 +27,9 @@ internal sealed class ConsoleFiles(KeyFileLimits limits)
 
     public static bool Serves(string method, string path) => method == "POST" && path is ReadPath or WritePath;
 
+    /// <summary>The refusal for a request that declares a body above the limit; null for any other.</summary>
+    public ConsoleReply? RefuseLength(long? declaredBytes) => declaredBytes > limits.BytesMax ? ConsoleReply.Refusal(413, 8, limits.TooManyBytes().Message) : null;
+
     /// <summary>Answers a request for which <see cref="Serves"/> is true.</summary>
     /// <param name="path">The path.</param>
     /// <param name="query">The query, as it was sent.</param>

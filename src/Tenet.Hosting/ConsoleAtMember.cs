@@ -94,14 +94,22 @@ internal sealed class ConsoleAtMember : IDisposable
         ClusterMember? member = _member.Members.FirstOrDefault(member => member.Id.ToString(CultureInfo.InvariantCulture) == id);
         if (member is null || !IsForwarded(call))
             return ConsoleReply.Refusal(404, 5, "There is no such member, or this call is not for other members.");
-        PipeReader body = features.GetRequiredFeature<IRequestBodyPipeFeature>().Reader;
-        ReadResult read = await body.ReadAtLeastAsync(BodyBytesMax);
-        byte[] json = read.Buffer.ToArray();
-        body.AdvanceTo(read.Buffer.End);
-        if (json.Length >= BodyBytesMax)
+        if (await ReadBodyAsync(features) is not { } json)
             return ConsoleReply.Refusal(413, 8, "The request is too large.");
         CancellationToken gone = features.GetRequiredFeature<IHttpRequestLifetimeFeature>().RequestAborted;
         return await _calls.Value.SendAsync(member.ClientUrls, call, json, features.GetRequiredFeature<IHttpRequestFeature>().Headers.Authorization.ToString(), gone);
+    }
+
+    /// <returns>Null if it is too large.</returns>
+    private static async Task<byte[]?> ReadBodyAsync(IFeatureCollection features)
+    {
+        if (features.GetRequiredFeature<IHttpRequestFeature>().Headers.ContentLength >= BodyBytesMax)
+            return null;
+        PipeReader body = features.GetRequiredFeature<IRequestBodyPipeFeature>().Reader;
+        ReadResult read = await body.ReadAtLeastAsync(BodyBytesMax);
+        byte[]? json = read.Buffer.Length < BodyBytesMax ? read.Buffer.ToArray() : null;
+        body.AdvanceTo(read.Buffer.End);
+        return json;
     }
 
     private void Sample()

@@ -25,15 +25,18 @@ internal static class FilesAtMember
         await using Stream body = features.GetRequiredFeature<IRequestBodyPipeFeature>().Reader.AsStream(leaveOpen: true);
         CancellationToken gone = lifetime.RequestAborted;
         if (await CheckUserAsync(member, request.Headers.Authorization.ToString(), gone) is { } refusal)
-            return await RefuseAsync(ConsoleReply.Refusal(401, 16, refusal.Message), body, gone);
+            return ReplyOf(ConsoleReply.Refusal(401, 16, refusal.Message));
+        ConsoleFiles files = ConsoleFiles.ForMember(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+        if (files.RefuseLength(request.Headers.ContentLength) is { } tooLarge)
+            return ReplyOf(tooLarge);
         if (!await Turns.WaitAsync(WaitMax, gone))
-            return await RefuseAsync(ConsoleReply.Refusal(503, 14, "The member is busy with another file. Try again."), body, gone);
+            return ReplyOf(ConsoleReply.Refusal(503, 14, "The member is busy with another file. Try again."));
         Turn turn = new(lifetime);
         ConsoleReply reply;
         try
         {
             await using BufferWriterStream answer = new(turn.Answer);
-            reply = await ConsoleFiles.ForMember(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes).AnswerAsync(path, request.QueryString, body, answer, gone);
+            reply = await files.AnswerAsync(path, request.QueryString, body, answer, gone);
         }
         catch
         {
@@ -44,19 +47,10 @@ internal static class FilesAtMember
         if (reply.Status == 200)
             return ReplyOf(reply) with { Pooled = turn.Answer, Held = turn };
         turn.Dispose();
-        return await RefuseAsync(reply, body, gone);
+        return ReplyOf(reply);
     }
 
     private static EndpointReply ReplyOf(ConsoleReply reply) => new(reply.Status, reply.ContentType, reply.Body) { Headers = ConsoleSite.Headers };
-
-    /// <summary>Discards the rest of the request first. A client that is still sending reports a broken connection instead of the refusal.</summary>
-    private static async Task<EndpointReply> RefuseAsync(ConsoleReply refusal, Stream body, CancellationToken gone)
-    {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(gone);
-        deadline.CancelAfter(WaitMax);
-        await body.CopyToAsync(Stream.Null, deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return ReplyOf(refusal);
-    }
 
     private static async ValueTask<EtcdError?> CheckUserAsync(Member member, string token, CancellationToken cancellation)
     {

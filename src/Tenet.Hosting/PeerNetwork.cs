@@ -48,6 +48,8 @@ internal sealed class PeerNetwork : IAsyncDisposable
             Tls = ListenerTls.Start(() => new TlsClient(tls, log)),
             LocalAddress = localAddress,
             SocketReuse = options.SocketReuse,
+            // Reading a message takes up to three times its size. A batch of entries with the largest request must always fit.
+            PostedBytesMax = Math.Max(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 16, 2L * options.Member.MaxRequestBytes + (2 << 20)),
             ReadTimeout = options.PeerReadTimeout,
             WriteTimeout = options.PeerWriteTimeout,
         });

@@ -4,72 +4,78 @@ using Tenet.Foundation.Binary;
 namespace Tenet.Json;
 
 /// <summary>A buffer in which a protobuf message is built. Dispose it to return its memory to the pool.</summary>
-internal sealed class WireBuffer : IDisposable
+/// <param name="bytesMax">A longer message is only counted, and holds no memory.</param>
+internal sealed class WireBuffer(int bytesMax = int.MaxValue) : IDisposable
 {
     private const int LengthDelimited = 2;
+    private const int FirstBytes = 1024;
 
-    private byte[] _bytes = ArrayPool<byte>.Shared.Rent(1024);
+    private readonly int _bytesMax = Math.Min(bytesMax, Array.MaxLength);
+    private byte[] _bytes = [];
 
     /// <summary>How many bytes have been written.</summary>
-    public int Length { get; private set; }
+    public long Length { get; private set; }
 
-    public ReadOnlyMemory<byte> Written => _bytes.AsMemory(0, Length);
+    public bool IsTooLong => Length > _bytesMax;
 
-    public void Dispose()
-    {
-        ArrayPool<byte>.Shared.Return(_bytes);
-        _bytes = [];
-    }
+    /// <summary>The message, unless it is too long.</summary>
+    public ReadOnlyMemory<byte> Written => _bytes.AsMemory(0, (int)Length);
 
-    /// <summary>Gets free space of at least this number of bytes. Call <see cref="Advance"/> with the number that was used.</summary>
-    public Span<byte> GetSpan(int bytes)
-    {
-        if (_bytes.Length - Length < bytes)
-        {
-            byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(checked(Length + bytes), Length * 2));
-            _bytes.AsSpan(0, Length).CopyTo(larger);
-            ArrayPool<byte>.Shared.Return(_bytes);
-            _bytes = larger;
-        }
+    public void Dispose() => Replace([]);
 
-        return _bytes.AsSpan(Length);
-    }
-
-    public void Advance(int bytes) => Length += bytes;
+    public void Write(ReadOnlySpan<byte> bytes) => Insert(Length, bytes);
 
     public void WriteNumber(int field, ulong value)
     {
-        WriteVarint((ulong)field << 3);
-        WriteVarint(value);
-    }
-
-    public void WriteBytes(int field, ReadOnlySpan<byte> value)
-    {
-        WriteVarint(((ulong)field << 3) | LengthDelimited);
-        WriteVarint((ulong)value.Length);
-        value.CopyTo(GetSpan(value.Length));
-        Length += value.Length;
+        InsertVarint(Length, (ulong)field << 3);
+        InsertVarint(Length, value);
     }
 
     /// <summary>Begins a field whose length is not known yet.</summary>
     /// <returns>Where its content begins, for <see cref="End"/>.</returns>
-    public int Begin(int field)
+    public long Begin(int field)
     {
-        WriteVarint(((ulong)field << 3) | LengthDelimited);
+        InsertVarint(Length, ((ulong)field << 3) | LengthDelimited);
         return Length;
     }
 
     /// <summary>Ends the field: shifts its content and inserts the length before it.</summary>
-    public void End(int start)
+    public void End(long start) => InsertVarint(start, (ulong)(Length - start));
+
+    private void InsertVarint(long at, ulong value)
     {
-        int content = Length - start;
-        Span<byte> length = stackalloc byte[Varint.BytesMax];
-        length = length[..Varint.Write(length, (ulong)content)];
-        GetSpan(length.Length);
-        _bytes.AsSpan(start, content).CopyTo(_bytes.AsSpan(start + length.Length));
-        length.CopyTo(_bytes.AsSpan(start));
-        Length += length.Length;
+        Span<byte> bytes = stackalloc byte[Varint.BytesMax];
+        Insert(at, bytes[..Varint.Write(bytes, value)]);
     }
 
-    private void WriteVarint(ulong value) => Length += Varint.Write(GetSpan(Varint.BytesMax), value);
+    private void Insert(long at, ReadOnlySpan<byte> bytes)
+    {
+        long before = Length;
+        Length += bytes.Length;
+        if (IsTooLong)
+        {
+            Dispose();
+            return;
+        }
+
+        if (Length > _bytes.Length)
+            Grow();
+        _bytes.AsSpan((int)at, (int)(before - at)).CopyTo(_bytes.AsSpan((int)at + bytes.Length));
+        bytes.CopyTo(_bytes.AsSpan((int)at));
+    }
+
+    private void Grow()
+    {
+        long wanted = Math.Max(Length, Math.Max(FirstBytes, 2L * _bytes.Length));
+        byte[] larger = ArrayPool<byte>.Shared.Rent((int)Math.Min(wanted, _bytesMax));
+        _bytes.CopyTo(larger, 0);
+        Replace(larger);
+    }
+
+    private void Replace(byte[] bytes)
+    {
+        if (_bytes.Length > 0)
+            ArrayPool<byte>.Shared.Return(_bytes);
+        _bytes = bytes;
+    }
 }

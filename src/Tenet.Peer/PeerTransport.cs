@@ -1,6 +1,7 @@
 using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Peer.Sending;
+using Tenet.Peer.Serving;
 using Tenet.Raft;
 using Tenet.Server.Peers;
 using Tenet.State.Members;
@@ -38,6 +39,7 @@ public sealed class PeerTransport : IPeerTransport
     public PeerTransport(PeerTransportOptions options)
     {
         Options = options;
+        Bodies = new BodyMemory(options.PostedBytesMax);
         _metrics = new PeerMetrics(options.Metrics);
         _streams = PeerConnections.ForStreams(options);
         _requests = PeerConnections.ForRequests(options);
@@ -48,6 +50,8 @@ public sealed class PeerTransport : IPeerTransport
     public IPeerClient Client { get; }
 
     internal PeerTransportOptions Options { get; }
+
+    internal BodyMemory Bodies { get; }
 
     /// <summary>
     /// True if members can connect to a peer URL. A socket file must be written as <c>unix://HOST:PORT</c>, which is a file with that name.

@@ -40,4 +40,7 @@ public sealed record PeerTransportOptions
 
     /// <summary>The time without progress in sending after which the connection of a stream is closed.</summary>
     public TimeSpan WriteTimeout { get; init; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>The bytes of Raft messages that all requests may hold together. Messages on streams do not count.</summary>
+    internal long PostedBytesMax { get; init; } = long.MaxValue;
 }

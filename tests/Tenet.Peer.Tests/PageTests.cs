@@ -1,8 +1,10 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using DowngradeInfo = Tenet.State.Members.DowngradeInfo;
 using Google.Protobuf;
 using Tenet.Peer.Framing;
+using Tenet.Peer.Serving;
 using Tenet.Peer.Tests.Support;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
@@ -10,7 +12,6 @@ using Tenet.Raft;
 using Tenet.Raft.Wire;
 using Tenet.Server.Peers;
 using Tenet.State.Members;
-using DowngradeInfo = Tenet.State.Members.DowngradeInfo;
 
 namespace Tenet.Peer.Tests;
 
@@ -107,6 +108,31 @@ public sealed class PageTests : IAsyncLifetime
         Assert.Equal("error processing raft message\n", await refused.Content.ReadAsStringAsync());
         Assert.True(refused.Headers.ConnectionClose);
         Assert.True(refused.Headers.TransferEncodingChunked);
+    }
+
+    [Fact]
+    public async Task Posted_messages_share_a_bounded_memory_and_a_declared_excess_is_not_read()
+    {
+        await _node.DisposeAsync();
+        _node = await PeerNode.StartAsync(Local, options: new PeerTransportOptions { PostedBytesMax = 1 << 20, ReadTimeout = Eventually.Limit });
+        (int, string) read = (400, "error unmarshalling raft message\n"), refused = (400, "error reading raft message\n");
+        Task<(int, string)> PostLargeAsync() => SendAsync(Request("POST", "/raft", body: new byte[700_000]));
+
+        using (TcpClient announced = await AnnouncePostAsync(2 << 20))
+            Assert.Equal("HTTP/1.1 400 Bad Request", await new StreamReader(announced.GetStream()).ReadLineAsync().WaitAsync(Eventually.Limit / 2));
+        Assert.Equal(
+            (400, "failed to decode raft message (rafthttp: error limit exceeded)\n"),
+            await SendAsync(Request("POST", "/raft/snapshot", body: [0, 0, 0, 0, 0, 0x20, 0, 0])));
+        Assert.Equal(read, await PostLargeAsync());
+
+        using (BodyMemory.Share other = _node.Transport.Bodies.Open())
+        {
+            await Eventually.TrueAsync("the last request has given its memory back", () => other.TryGrowTo(1 << 20));
+            Assert.Equal(refused, await PostLargeAsync());
+            Assert.Equal(read, await SendAsync(Request("POST", "/raft", body: new byte[1000])));
+        }
+
+        Assert.Equal(read, await PostLargeAsync());
     }
 
     [Fact]
@@ -309,6 +335,15 @@ public sealed class PageTests : IAsyncLifetime
     {
         using HttpResponseMessage response = await _http.PostAsync(new Uri(_node.Url + path), new ByteArrayContent(body));
         return ((int)response.StatusCode, await response.Content.ReadAsByteArrayAsync());
+    }
+
+    private async Task<TcpClient> AnnouncePostAsync(int bytes)
+    {
+        TcpClient connection = new();
+        await connection.ConnectAsync(IPAddress.Loopback, new Uri(_node.Url).Port);
+        string cluster = "X-Server-Version: 3.5.30\r\nX-Min-Cluster-Version: 3.0.0\r\nX-Etcd-Cluster-ID: 732fe94bb7b7fb83";
+        await connection.GetStream().WriteAsync(Encoding.ASCII.GetBytes($"POST /raft HTTP/1.1\r\nHost: x\r\n{cluster}\r\nContent-Length: {bytes}\r\n\r\n"));
+        return connection;
     }
 
     private async Task<(int Status, string Text)> SendAsync(HttpRequestMessage request)

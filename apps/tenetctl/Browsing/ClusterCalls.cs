@@ -17,6 +17,9 @@ internal sealed class ClusterCalls(ClientInvoker calls, CallOptions options)
     /// <summary>Methods that may take minutes in a large database.</summary>
     private static readonly HashSet<string> LongMethods = ["Defragment", "Compact", "Hash", "HashKV", "DeleteRange", "Space"];
 
+    /// <summary>The largest request that the connections send.</summary>
+    public int SendBytesMax => calls.SendBytesMax;
+
     /// <summary>Gets the same calls for one member, at the first of its client URLs that answers.</summary>
     /// <param name="id">The member's ID, in decimal.</param>
     /// <param name="cancellation">Ends the search.</param>

@@ -94,7 +94,7 @@ internal sealed class ConsoleServer : IDisposable
         if (!isFromPage)
             return ConsoleReply.Text(404, "404 page not found");
         if (ConsoleFiles.Serves(request.HttpMethod, path))
-            return await ConsoleFiles.ForTool.AnswerAsync(path, asked.Query, request.InputStream, cancellation);
+            return ConsoleFiles.ForTool.RefuseLength(request.ContentLength64) ?? await ConsoleFiles.ForTool.AnswerAsync(path, asked.Query, request.InputStream, cancellation);
         ClusterCalls calls = _cluster.As(request.Headers["Authorization"] ?? "", mayActAsCommand: knowsSecret);
         return path switch
         {

@@ -11,9 +11,6 @@ namespace Tenet.Ctl.Browsing;
 /// <summary>Answers the page's calls as a member's JSON gateway would, by way of gRPC. The cluster needs no gateway of its own.</summary>
 internal static class PageGateway
 {
-    /// <summary>Far above the JSON of the largest request that members take.</summary>
-    private const int BodyBytesMax = 64 << 20;
-
     /// <summary>Only a write shows that the page has gone, so a silent stream gets an empty line this often.</summary>
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(10);
 
@@ -26,12 +23,11 @@ internal static class PageGateway
     {
         if (context.Request.HttpMethod != "POST" || !GatewayBindings.ByPath.TryGetValue(ConsoleSite.CallOf(path, out string member), out string? name))
             return ConsoleReply.Text(404, "404 page not found");
-        if (await ReadBodyAsync(context.Request.InputStream, cancellation) is not { } body)
-            return ConsoleReply.Refusal(413, (int)StatusCode.ResourceExhausted, "The request is too large.");
         MethodDescriptor method = GatewayBindings.Methods[name];
         try
         {
-            List<byte[]> requests = PageJson.ReadRequests(body, MessageShape.Of(method.InputType));
+            if (await PageJson.ReadRequestsAsync(context.Request, MessageShape.Of(method.InputType), cluster.SendBytesMax, cancellation) is not { } requests)
+                return ConsoleReply.Refusal(413, (int)StatusCode.ResourceExhausted, "The request is too large. Send less at once, or raise --max-request-bytes of tenetctl.");
             if (member.Length > 0)
                 cluster = await cluster.AtMemberAsync(member, cancellation);
             if (method.IsServerStreaming)
@@ -47,21 +43,6 @@ internal static class PageGateway
         {
             return Refusal(failure, isRead: ConsoleSite.IsRead(ConsoleSite.CallOf(path, out _)));
         }
-    }
-
-    /// <returns>Null if it is too large.</returns>
-    private static async Task<byte[]?> ReadBodyAsync(Stream input, CancellationToken cancellation)
-    {
-        using MemoryStream body = new();
-        byte[] part = new byte[16 * 1024];
-        for (int count = await input.ReadAsync(part, cancellation); count > 0; count = await input.ReadAsync(part, cancellation))
-        {
-            if (body.Length + count > BodyBytesMax)
-                return null;
-            body.Write(part, 0, count);
-        }
-
-        return body.ToArray();
     }
 
     private static async Task<ConsoleReply?> StreamAsync(

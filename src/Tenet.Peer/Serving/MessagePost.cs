@@ -24,7 +24,8 @@ internal sealed class MessagePost(PeerTransport transport, PeerContext peers)
             return;
         Replies.Remember(http, transport);
 
-        if (await ReadAsync(http) is not { } body)
+        using BodyMemory.Share memory = transport.Bodies.Open();
+        if (await ReadAsync(http, memory) is not { } body)
         {
             await RefuseAsync(http, StatusCodes.Status400BadRequest, "error reading raft message");
             return;
@@ -58,12 +59,12 @@ internal sealed class MessagePost(PeerTransport transport, PeerContext peers)
         http.Response.StatusCode = StatusCodes.Status204NoContent;
     }
 
-    private async ValueTask<byte[]?> ReadAsync(HttpContext http)
+    private async ValueTask<byte[]?> ReadAsync(HttpContext http, BodyMemory.Share memory)
     {
         try
         {
             await using RequestBody body = new(http, transport.Options);
-            return await body.ReadAllAsync(FrameLimits.PostBytesMax);
+            return await body.ReadAllAsync(Math.Min(FrameLimits.PostBytesMax, transport.Bodies.BytesMax), memory);
         }
         catch (IOException)
         {

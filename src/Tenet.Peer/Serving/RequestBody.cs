@@ -7,28 +7,35 @@ namespace Tenet.Peer.Serving;
 internal sealed class RequestBody : SequentialStream
 {
     private readonly Stream _body;
+    private readonly long? _declaredBytes;
     private readonly TimeSpan _timeout;
     private readonly CancellationTokenSource _readTimeout;
 
     public RequestBody(HttpContext http, PeerTransportOptions options)
     {
         _body = http.Request.Body;
+        _declaredBytes = http.Request.ContentLength;
         _timeout = options.ReadTimeout;
         _readTimeout = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted);
     }
 
     public override bool CanRead => true;
 
-    /// <summary>Reads the whole body; null if it is larger than <paramref name="max"/> bytes.</summary>
+    /// <summary>Reads the whole body; null as soon as it is known to be too large.</summary>
+    /// <param name="max">The limit in bytes.</param>
+    /// <param name="memory">Must have room for the body too; null for a body that is always small.</param>
     /// <exception cref="IOException">The body is incomplete, or the caller stopped sending.</exception>
-    public async ValueTask<byte[]?> ReadAllAsync(long max)
+    public async ValueTask<byte[]?> ReadAllAsync(long max, BodyMemory.Share? memory = null)
     {
+        if (_declaredBytes > max)
+            return null;
         using MemoryStream bytes = new();
         byte[] piece = new byte[16 * 1024];
         int read;
         while ((read = await ReadAsync(piece)) > 0)
         {
-            if (bytes.Length + read > max)
+            long length = bytes.Length + read;
+            if (length > max || memory?.TryGrowTo(length) == false)
                 return null;
             bytes.Write(piece, 0, read);
         }

@@ -39,11 +39,14 @@ internal sealed class SnapshotPost(PeerTransport transport, PeerContext peers)
         Replies.Remember(http, transport);
 
         await using RequestBody body = new(http, transport.Options);
+        using BodyMemory.Share memory = transport.Bodies.Open();
         FrameSource source = new(body);
         Message message;
         try
         {
             int length = await source.ReadLengthAsync(FrameLimits.SnapshotMessageBytesMax, CancellationToken.None);
+            if (!memory.TryGrowTo(length))
+                throw FrameException.LimitExceeded();
             message = RaftCodec.ReadMessage(await source.ReadBytesAsync(length, CancellationToken.None));
         }
         catch (Exception failure) when (failure is IOException or RaftWireException)

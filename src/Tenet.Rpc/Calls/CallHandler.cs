@@ -11,6 +11,9 @@ internal abstract class CallHandler(MethodMetrics metrics)
     /// <summary>The path of the method.</summary>
     public string Path { get; private set; } = "";
 
+    /// <summary>The method's limits for each caller; null if it has none.</summary>
+    public IRoute? Route { get; private set; }
+
     /// <summary>Whether a stopping server cancels the call at once.</summary>
     public abstract bool Endless { get; }
 
@@ -25,6 +28,7 @@ internal abstract class CallHandler(MethodMetrics metrics)
     {
         CallHandler handler = method.Accept(new Maker(metrics));
         handler.Path = method.Path;
+        handler.Route = method.Route;
         return handler;
     }
 

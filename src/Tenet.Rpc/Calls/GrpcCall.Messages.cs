@@ -33,6 +33,9 @@ internal sealed partial class GrpcCall
 
     private PooledPieces? _heldBack;
 
+    /// <summary>What the caller may send as the current message; null until the route is asked.</summary>
+    private int? _routeBytesMax;
+
     /// <summary>True while only a part of a message has been sent.</summary>
     private bool _isInMessage;
 
@@ -60,6 +63,9 @@ internal sealed partial class GrpcCall
             var frame = MessageFrame.Read(bytes, _services.Limits.ReceiveBytesMax);
             switch (frame.State)
             {
+                case not FrameState.TooLarge when frame.Length > IRoute.BodyBytesMin && frame.Length > RouteBytesMax():
+                    used = (int)seen;
+                    return Refuse(_head.Handler!.Route!.TooLarge(this));
                 case FrameState.Complete:
                     used = MessageFrame.HeaderBytes + (int)frame.Length;
                     return Decode(frame, codec, unary, out message);
@@ -248,8 +254,9 @@ internal sealed partial class GrpcCall
                 if (!_head.IsGzip)
                     return Refuse(Refusals.CompressedWithoutEncoding);
                 plain = new PooledPieces();
-                if (!Gzip.TryDecompress(payload, _services.Limits.ReceiveBytesMax, plain))
-                    return Refuse(Refusals.TooLargeDecompressed(_services.Limits.ReceiveBytesMax));
+                int bytesMax = Math.Min(RouteBytesMax(), _services.Limits.ReceiveBytesMax);
+                if (!Gzip.TryDecompress(payload, bytesMax, plain))
+                    return Refuse(bytesMax < _services.Limits.ReceiveBytesMax ? _head.Handler!.Route!.TooLarge(this) : Refusals.TooLargeDecompressed(bytesMax));
                 if (!FitsDecompressed(plain.Length))
                     return Refuse(Account.Connection.Ledger.ShedReason);
                 payload = plain.Read();
@@ -278,8 +285,12 @@ internal sealed partial class GrpcCall
         finally
         {
             plain?.Clear();
+            // The caller's rights may change before the next message of a stream.
+            _routeBytesMax = null;
         }
     }
+
+    private int RouteBytesMax() => _routeBytesMax ??= Math.Max(IRoute.BodyBytesMin, _head.Handler?.Route?.BodyBytesMax(this) ?? int.MaxValue);
 
     /// <summary>A compressed message has reserved memory only for its size on the wire.</summary>
     private bool FitsDecompressed(long length) =>
@@ -296,6 +307,7 @@ internal sealed partial class GrpcCall
         _heldBack?.Clear();
         _heldBack = null;
         _isInMessage = false;
+        _routeBytesMax = null;
         ReadRefusal = null;
     }
 }

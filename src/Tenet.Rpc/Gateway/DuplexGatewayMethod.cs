@@ -14,7 +14,7 @@ internal sealed class DuplexGatewayMethod<TRequest, TResponse>(
         using GatewayCall call = exchange.Open(Path, endless: true);
         if (await IsOverAsync(exchange, call))
             return;
-        GatewayRequestReader<TRequest> requests = new(exchange.Body, method.RequestCodec, RequestShape, Metrics, call);
+        GatewayRequestReader<TRequest> requests = new(exchange.Body, method.RequestCodec, this, Metrics, call);
         await StreamAsync(exchange, call, method.ResponseCodec, async output =>
         {
             await method.Handler(requests, output, call);

@@ -6,142 +6,167 @@ using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Rpc.Calls;
+using Tenet.Transport.Listening;
 
 namespace Tenet.Rpc.Gateway;
 
-/// <summary>The body of a request: JSON messages one after another, read as they arrive.</summary>
-internal sealed class GatewayBody(PipeReader reader, CallServices services, GatewayAccount account)
+/// <summary>The body of a request: JSON messages one after another. Text is converted and dropped as it arrives, so only the message takes memory.</summary>
+/// <param name="reader">The text.</param>
+/// <param name="declaredBytes">The length of a body that has one message; null if it is not known.</param>
+/// <param name="services">The objects that all calls share.</param>
+/// <param name="account">Is charged for the message.</param>
+internal sealed class GatewayBody(PipeReader reader, long? declaredBytes, CallServices services, GatewayAccount account)
 {
-    /// <summary>
-    /// The maximum bytes of JSON for one byte of a message: a byte is 4/3 characters of base64, and an escaped character has six bytes, which makes
-    /// 8. A longer body cannot contain a message within the size limit.
-    /// </summary>
-    private const int JsonBytesPerByte = 8;
+    /// <summary>The limits are checked after each piece of text.</summary>
+    private const int PieceBytes = 16 * 1024;
 
-    /// <summary>A longer message is read only after memory is reserved for the longest.</summary>
-    private const int UnreservedBytes = 64 * 1024;
+    /// <summary>A message grows beyond this only after memory is reserved for all of it.</summary>
+    private const int UnreservedBytes = 32 * 1024;
+
+    /// <summary>The memory of a request for each of its bytes: its buffer, the parsed message, its entry in the log, and its record.</summary>
+    private const int RequestCopies = 4;
+
+    /// <summary>etcd's refusal names the size of the message. So one that is too large is counted on, without memory, for this long.</summary>
+    private static readonly TimeSpan CountTime = TimeSpan.FromSeconds(1);
 
     private readonly JsonScanner _scanner = new();
 
-    private long JsonBytesMax => (long)services.Limits.ReceiveBytesMax * JsonBytesPerByte;
+    /// <summary>True if a message was refused for its JSON, and not for its size or its caller.</summary>
+    public bool IsInvalid { get; private set; }
 
     /// <summary>The next message, or null when the body is at its end.</summary>
     /// <exception cref="RefusalException">The next data is not a valid message of this type.</exception>
-    public async ValueTask<T?> ReadAsync<T>(IMessageCodec<T> codec, MessageShape shape, CancellationToken cancellation)
+    public async ValueTask<T?> ReadAsync<T>(IMessageCodec<T> codec, GatewayMethod method, CallContext call, CancellationToken cancellation)
         where T : class
     {
         _scanner.Reset();
         account.Call.ReleaseRequest();
-        long scanned = 0;
-        while (true)
-        {
-            ReadResult read = await (scanned == 0 ? reader.ReadAsync(cancellation) : ReadRestAsync(scanned, cancellation));
-            ReadOnlySequence<byte> buffer = read.Buffer;
-            // After a refusal, all received data is discarded.
-            SequencePosition used = buffer.End;
-            SequencePosition seen = buffer.End;
-            try
-            {
-                ScanOutcome outcome = Scan(buffer.Slice(scanned), ref scanned);
-                if (outcome == ScanOutcome.NeedsMore && read.IsCompleted)
-                    outcome = EndOfBody();
-                if (_scanner.IsBlank && read.IsCompleted)
-                    return null;
-                if (outcome == ScanOutcome.Complete)
-                {
-                    T message = Decode(buffer.Slice(0, scanned), codec, shape);
-                    used = seen = buffer.GetPosition(scanned);
-                    return message;
-                }
-
-                if (scanned > JsonBytesMax)
-                    throw GatewayRefusals.MessageTooLarge(JsonBytesMax).ToException();
-                used = buffer.Start;
-            }
-            finally
-            {
-                reader.AdvanceTo(used, seen);
-            }
-        }
-    }
-
-    private async ValueTask<ReadResult> ReadRestAsync(long scanned, CancellationToken cancellation)
-    {
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation, account.Cut);
+        JsonLimits limits = new(services.Limits.ReceiveBytesMax, method.Route, call);
+        limits.Check(declaredBytes ?? 0, messageBytes: 0);
+        using WireBuffer wire = new(services.Limits.ReceiveBytesMax);
         try
         {
-            // Ordinary JSON is a third longer than its message. Longer text is charged as it comes.
-            long reserved = Math.Min(4L * services.Limits.ReceiveBytesMax, account.Call.Budget.ReservationMax);
-            if (scanned > UnreservedBytes && !account.Call.HasRequestMemory)
-                await account.Call.ReserveRequestAsync(reserved, ended.Token);
-            long extra = scanned > UnreservedBytes ? Math.Max(0, scanned - reserved / 2) : scanned;
-            account.Call.Charge(extra);
-            // The line end after a message does not begin the next one, so a stream may be idle after it.
-            if (!_scanner.IsBlank || scanned > UnreservedBytes)
-                account.Call.Stall();
-            ReadResult read = await reader.ReadAsync(ended.Token);
-            account.Call.Resume();
-            account.Call.Charge(-extra);
-            return read;
+            JsonMessageReader json = new(method.RequestShape, wire);
+            if (!await ConvertAsync(json, wire, limits, cancellation))
+                return null;
+            json.End();
+            return wire.IsTooLong ? throw limits.TooLarge(wire.Length) : Decode(wire, codec);
+        }
+        catch (JsonRefusedException refused)
+        {
+            throw Invalid(GatewayRefusals.InvalidJson(refused.Message));
+        }
+        catch (InvalidProtocolBufferException broken)
+        {
+            throw Invalid(GatewayRefusals.InvalidMessage(broken.Message));
         }
         catch (OperationCanceledException) when (account.Call.ShedReason is { } reason)
         {
             throw reason.ToException();
         }
-    }
-
-    private ScanOutcome EndOfBody() => _scanner.IsBlank || _scanner.End() ? ScanOutcome.Complete : throw GatewayRefusals.CutBody.ToException();
-
-    private ScanOutcome Scan(in ReadOnlySequence<byte> news, ref long scanned)
-    {
-        foreach (ReadOnlyMemory<byte> piece in news)
+        catch (OutOfMemoryException)
         {
-            ScanOutcome outcome = _scanner.Feed(piece.Span, out int consumed);
-            scanned += consumed;
-            if (outcome == ScanOutcome.Refused)
-                throw GatewayRefusals.InvalidJson(_scanner.Refusal).ToException();
-            if (outcome == ScanOutcome.Complete)
-                return outcome;
+            // Nothing has changed yet, so the caller can try again.
+            throw account.Call.Connection.Ledger.ShedReason.ToException();
         }
-
-        return ScanOutcome.NeedsMore;
     }
 
-    private T Decode<T>(in ReadOnlySequence<byte> json, IMessageCodec<T> codec, MessageShape shape)
+    /// <summary>Reads up to the end of one value. False if the body has none.</summary>
+    private async ValueTask<bool> ConvertAsync(JsonMessageReader json, WireBuffer wire, JsonLimits limits, CancellationToken cancellation)
     {
-        byte[]? joined = json.IsSingleSegment ? null : ArrayPool<byte>.Shared.Rent(checked((int)json.Length));
+        long textBytes = 0;
+        Timer? counting = null;
         try
         {
-            ReadOnlySpan<byte> text = json.FirstSpan;
-            if (joined is not null)
+            while (true)
             {
-                json.CopyTo(joined);
-                text = joined.AsSpan(0, (int)json.Length);
+                ReadResult read = await (textBytes == 0 ? reader.ReadAsync(cancellation) : ReadRestAsync(wire, cancellation));
+                bool isComplete = Take(read.Buffer, json, out int used);
+                textBytes += used;
+                limits.Check(textBytes, wire.Length);
+                if (isComplete)
+                    return true;
+                if (read.IsCompleted && used == 0)
+                    return _scanner.IsBlank || _scanner.End() ? !_scanner.IsBlank : throw Invalid(GatewayRefusals.CutBody);
+                if (!wire.IsTooLong)
+                    continue;
+                if (read.IsCanceled)
+                    throw limits.TooLarge(wire.Length);
+                account.Call.ReleaseRequest();
+                counting ??= new Timer(static reader => ((PipeReader)reader!).CancelPendingRead(), reader, CountTime, Timeout.InfiniteTimeSpan);
             }
-
-            using WireBuffer wire = new();
-            JsonMessageReader.Read(text.TrimStart(" \t\r\n"u8), shape, wire);
-            if (wire.Length > services.Limits.ReceiveBytesMax)
-                throw Refusals.MessageTooLarge((uint)wire.Length, services.Limits.ReceiveBytesMax).ToException();
-            services.Metrics.ReceivedBytes.Add(wire.Length);
-            account.Call.AddReceived(wire.Length);
-            ReadOnlySequence<byte> message = new(wire.Written);
-            if (RequestFields.Admit<T>(message, account.Call, isKept: !account.Call.IsEndless) is { } refusal)
-                throw refusal.ToException();
-            return codec.Read(message);
-        }
-        catch (JsonRefusedException refused)
-        {
-            throw GatewayRefusals.InvalidJson(refused.Message).ToException();
-        }
-        catch (InvalidProtocolBufferException broken)
-        {
-            throw GatewayRefusals.InvalidMessage(broken.Message).ToException();
         }
         finally
         {
-            if (joined is not null)
-                ArrayPool<byte>.Shared.Return(joined);
+            // This waits for a callback that has begun, so that it cannot hit the connection's next request.
+            if (counting is not null)
+                await counting.DisposeAsync();
         }
+    }
+
+    /// <summary>Converts the next piece of the received text, and gives it back to the reader. True at the end of the value.</summary>
+    private bool Take(in ReadOnlySequence<byte> received, JsonMessageReader json, out int used)
+    {
+        used = 0;
+        try
+        {
+            foreach (ReadOnlyMemory<byte> piece in received.Slice(0, Math.Min(received.Length, PieceBytes)))
+            {
+                bool isComplete = json.Feed(_scanner, piece.Span, out int accepted);
+                used += accepted;
+                if (isComplete)
+                    return true;
+            }
+
+            return false;
+        }
+        finally
+        {
+            reader.AdvanceTo(received.GetPosition(used));
+        }
+    }
+
+    private async ValueTask<ReadResult> ReadRestAsync(WireBuffer wire, CancellationToken cancellation)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation, account.Cut);
+        // A buffer is up to twice as large as its content.
+        long held = wire.IsTooLong ? 0 : 2 * wire.Length;
+        if (held > 2 * UnreservedBytes && !account.Call.HasRequestMemory)
+            await ReserveAsync(held, ended.Token);
+        long extra = Math.Max(0, held - account.Call.RequestMemory);
+        account.Call.Charge(extra);
+        // The line end after a message does not begin the next one, so a stream may be idle after it.
+        if (!_scanner.IsBlank)
+            account.Call.Stall();
+        ReadResult read = await reader.ReadAsync(ended.Token);
+        account.Call.Resume();
+        account.Call.Charge(-extra);
+        return read;
+    }
+
+    private async ValueTask ReserveAsync(long held, CancellationToken cancellation)
+    {
+        long longest = Math.Min(declaredBytes ?? long.MaxValue, services.Limits.ReceiveBytesMax);
+        // The connection reads ahead while the request waits.
+        long waiting = held + SocketConnections.ReadAheadBytes;
+        account.Call.Charge(waiting);
+        await account.Call.ReserveRequestAsync(Math.Min(RequestCopies * longest, account.Call.Budget.ReservationMax), cancellation);
+        account.Call.Charge(-waiting);
+    }
+
+    private RefusalException Invalid(EtcdError refusal)
+    {
+        IsInvalid = true;
+        return refusal.ToException();
+    }
+
+    private T Decode<T>(WireBuffer wire, IMessageCodec<T> codec)
+    {
+        services.Metrics.ReceivedBytes.Add(wire.Length);
+        account.Call.AddReceived(wire.Length);
+        ReadOnlySequence<byte> message = new(wire.Written);
+        if (RequestFields.Admit<T>(message, account.Call, isKept: !account.Call.IsEndless) is { } refusal)
+            throw refusal.ToException();
+        return codec.Read(message);
     }
 }

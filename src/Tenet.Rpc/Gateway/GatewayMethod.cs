@@ -21,9 +21,12 @@ internal abstract class GatewayMethod(MethodDescriptor descriptor)
     /// <summary>The method's path in the table.</summary>
     public string Path { get; } = $"/{descriptor.Service.FullName}/{descriptor.Name}";
 
-    protected MessageShape RequestShape { get; } = MessageShape.Of(descriptor.InputType);
+    public MessageShape RequestShape { get; } = MessageShape.Of(descriptor.InputType);
 
     protected MessageShape ResponseShape { get; } = MessageShape.Of(descriptor.OutputType);
+
+    /// <summary>The method's limits for each caller; null if it has none.</summary>
+    public IRoute? Route { get; private set; }
 
     /// <summary>True if more requests may arrive while responses are sent.</summary>
     public bool IsDuplex { get; } = descriptor.IsClientStreaming;
@@ -36,21 +39,25 @@ internal abstract class GatewayMethod(MethodDescriptor descriptor)
     }
 
     /// <summary>Creates the gateway handler of a method. <paramref name="row"/> is null if the method is not in the method table.</summary>
-    public static GatewayMethod Of(MethodDescriptor descriptor, Method? row, CallHandler? handler) =>
-        row is null ? new MissingGatewayMethod(descriptor) : row.Accept(new Maker(descriptor, handler!.Metrics));
+    public static GatewayMethod Of(MethodDescriptor descriptor, Method? row, CallHandler? handler)
+    {
+        GatewayMethod method = row is null ? new MissingGatewayMethod(descriptor) : row.Accept(new Maker(descriptor, handler!.Metrics));
+        method.Route = row?.Route;
+        return method;
+    }
 
     /// <inheritdoc cref="AnswerAsync"/>
     protected abstract Task RunAsync(GatewayExchange exchange);
 
     /// <summary>Reads the only request message, and sends a refusal if it is invalid. An empty body is an empty message.</summary>
     /// <returns>The message, or null after a refusal.</returns>
-    protected async ValueTask<T?> ReadOnlyRequestAsync<T>(GatewayExchange exchange, IMessageCodec<T> codec)
+    protected async ValueTask<T?> ReadOnlyRequestAsync<T>(GatewayExchange exchange, GatewayCall call, IMessageCodec<T> codec)
         where T : class
     {
         EtcdError refusal;
         try
         {
-            return await exchange.Body.ReadAsync(codec, RequestShape, exchange.Aborted) ?? codec.Read(default);
+            return await exchange.Body.ReadAsync(codec, this, call, exchange.Aborted) ?? codec.Read(default);
         }
         catch (RefusalException refused)
         {

@@ -1,4 +1,3 @@
-using Tenet.Json;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Rpc.Calls;
@@ -7,7 +6,7 @@ namespace Tenet.Rpc.Gateway;
 
 /// <summary>Reads the requests of a stream. Invalid JSON ends the requests, like the end of the body. A request that is too large or shed ends the call.</summary>
 internal sealed class GatewayRequestReader<T>(
-    GatewayBody body, IMessageCodec<T> codec, MessageShape shape, MethodMetrics metrics, GatewayCall call) : IRequestReader<T>
+    GatewayBody body, IMessageCodec<T> codec, GatewayMethod method, MethodMetrics metrics, GatewayCall call) : IRequestReader<T>
     where T : class
 {
     private bool _ended;
@@ -19,7 +18,7 @@ internal sealed class GatewayRequestReader<T>(
             return null;
         try
         {
-            T? message = await body.ReadAsync(codec, shape, cancellation);
+            T? message = await body.ReadAsync(codec, method, call, cancellation);
             _ended = message is null;
             if (!_ended)
                 metrics.Received.Increment();
@@ -28,7 +27,7 @@ internal sealed class GatewayRequestReader<T>(
         catch (RefusalException refusal)
         {
             _ended = true;
-            if (refusal.Error.Code != StatusCode.InvalidArgument)
+            if (!body.IsInvalid)
             {
                 _refusal = refusal.Error;
                 await call.EndUnreadableAsync(refusal.Error);

@@ -57,6 +57,7 @@ internal sealed class JsonGateway
         System.IO.Pipelines.PipeReader body = bodyIsTaken
             ? System.IO.Pipelines.PipeReader.Create(System.Buffers.ReadOnlySequence<byte>.Empty)
             : features.GetRequiredFeature<IRequestBodyPipeFeature>().Reader;
+        long? declaredBytes = found.IsDuplex || bodyIsTaken ? null : request.Headers.ContentLength;
         IPEndPoint? caller = CallerOf(features);
         GatewayMetadata metadata;
         try
@@ -71,7 +72,7 @@ internal sealed class JsonGateway
 
         try
         {
-            await found.AnswerAsync(new GatewayExchange(metadata, new GatewayBody(body, _services, account), reply, caller, _services, account, aborted));
+            await found.AnswerAsync(new GatewayExchange(metadata, new GatewayBody(body, declaredBytes, _services, account), reply, caller, _services, account, aborted));
         }
         finally
         {

@@ -12,10 +12,10 @@ internal sealed class ServerStreamGatewayMethod<TRequest, TResponse>(
 {
     protected override async Task RunAsync(GatewayExchange exchange)
     {
-        TRequest? request = await ReadOnlyRequestAsync(exchange, method.RequestCodec);
+        using GatewayCall call = exchange.Open(Path, method.Endless);
+        TRequest? request = await ReadOnlyRequestAsync(exchange, call, method.RequestCodec);
         if (request is null)
             return;
-        using GatewayCall call = exchange.Open(Path, method.Endless);
         if (await IsOverAsync(exchange, call))
             return;
         await StreamAsync(exchange, call, method.ResponseCodec, output =>

@@ -77,7 +77,7 @@ internal static class WebSocketGateway
         try
         {
             WebSocketReply reply = new(socket);
-            await run(new GatewayExchange(metadata, new GatewayBody(body.Reader, services, account), reply, caller, services, account, ended.Token));
+            await run(new GatewayExchange(metadata, new GatewayBody(body.Reader, declaredBytes: null, services, account), reply, caller, services, account, ended.Token));
             await reply.CloseAsync();
         }
         catch (Exception gone) when (gone is WebSocketException or IOException or OperationCanceledException)

@@ -42,6 +42,9 @@ public sealed record EndpointReply(int Status, string ContentType, ReadOnlyMemor
     /// <summary>The answer of pages to any method but GET (docs/spec/api.md, 5.2).</summary>
     public static EndpointReply MethodNotAllowed { get; } = Error(405, "Method Not Allowed") with { Allow = "GET" };
 
+    /// <summary>The answer to a body that is too long for its page.</summary>
+    internal static EndpointReply TooLarge { get; } = Error(413, "request body too large");
+
     /// <summary>The answer for an unknown path.</summary>
     public static EndpointReply NotFound { get; } = Error(404, "404 page not found");
 }

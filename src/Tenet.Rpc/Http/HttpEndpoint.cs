@@ -4,4 +4,8 @@ namespace Tenet.Rpc.Http;
 /// <param name="Path">The path, without query.</param>
 /// <param name="Answer">Answers one request.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HttpEndpoint(string Path, Func<EndpointRequest, ValueTask<EndpointReply>> Answer);
+public sealed record HttpEndpoint(string Path, Func<EndpointRequest, ValueTask<EndpointReply>> Answer)
+{
+    /// <summary>The longest body that a request may declare; a longer one gets 413. Pages read no body, and ignore a short one as etcd does.</summary>
+    internal int BodyBytesMax { get; init; } = 64 * 1024;
+}

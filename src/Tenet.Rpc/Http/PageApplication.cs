@@ -9,7 +9,11 @@ internal sealed class PageApplication(ILog log) : IHttpApplication<IFeatureColle
 {
     public IFeatureCollection CreateContext(IFeatureCollection contextFeatures) => contextFeatures;
 
-    public Task ProcessRequestAsync(IFeatureCollection context) => AnswerAsync(context, context.GetRequiredFeature<PageTable>(), log);
+    public async Task ProcessRequestAsync(IFeatureCollection context)
+    {
+        await AnswerAsync(context, context.GetRequiredFeature<PageTable>(), log);
+        await RefusedBody.DiscardAsync(context);
+    }
 
     public void DisposeContext(IFeatureCollection context, Exception? exception)
     {

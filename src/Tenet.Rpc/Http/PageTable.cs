@@ -76,6 +76,8 @@ internal sealed class PageTable(RpcListener options, Lazy<JsonGateway>? gateway)
     {
         if (!_pages.TryGetValue(request.Path, out HttpEndpoint? page))
             return gateway is not null && request.Path == OpenApiDocument.Path ? OpenApiDocument.Answer(request.Method) : EndpointReply.NotFound;
+        if (request.Headers.ContentLength > page.BodyBytesMax)
+            return EndpointReply.TooLarge;
         CancellationToken gone = features.GetRequiredFeature<IHttpRequestLifetimeFeature>().RequestAborted;
         string query = request.QueryString.Length > 0 ? request.QueryString[1..] : "";
         return await page.Answer(new EndpointRequest(request.Method, request.Path, query, gone) { TakesGzip = TakesGzip(request.Headers) });

@@ -12,9 +12,12 @@ namespace Tenet.Transport.Listening;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SocketConnections(Func<EndPoint, Socket> bind, ILoggerFactory log) : IConnectionListenerFactory, IDisposable
 {
+    /// <summary>How much a connection with pipes reads before its request takes it. Kestrel's default of 1 MiB would let waiting requests fill the memory.</summary>
+    internal const int ReadAheadBytes = 64 * 1024;
+
     private const int Backlog = 4096;
 
-    private readonly SocketConnectionContextFactory _pipes = new(new SocketConnectionFactoryOptions(), log.CreateLogger(nameof(SocketConnections)));
+    private readonly SocketConnectionContextFactory _pipes = new(new SocketConnectionFactoryOptions { MaxReadBufferSize = ReadAheadBytes }, log.CreateLogger(nameof(SocketConnections)));
 
     /// <inheritdoc/>
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)

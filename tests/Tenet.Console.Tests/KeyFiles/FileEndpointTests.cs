@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using System.Net.Http.Json;
+using System.Net.Sockets;
 using System.Text;
 using System.Text.Json.Nodes;
 using Tenet.Client;
@@ -45,6 +46,41 @@ public sealed class FileEndpointTests : IDisposable
         Assert.Matches("^413 .*larger than 4 MiB.*tenetctl import", await PostAsync(member.Urls[0], "read", large));
         Assert.Equal(Entry, await PostAsync(served.Url, "read", large));
         Assert.Equal(Entry, await PostAsync(member.Urls[0], "read", "a: b"));
+    }
+
+    [Theory]
+    [InlineData("/console/files/read")]
+    [InlineData("/console/files/write?format=json")]
+    [InlineData("/console/at/MEMBER/v3/maintenance/status")]
+    public async Task A_member_and_tenetctl_refuse_a_declared_excess_before_the_body_comes(string path)
+    {
+        await using TenetMember member = await Browser.StartMemberAsync();
+        await using ServedConsole served = new(ConsoleMode.Read, member.Urls[0]);
+        using HttpResponseMessage status = await _http.PostAsync(member.Urls[0] + "/v3/maintenance/status", null);
+        path = path.Replace("MEMBER", (string?)(await status.Content.ReadFromJsonAsync<JsonNode>())!["header"]!["member_id"], StringComparison.Ordinal);
+        foreach (Uri url in new[] { new Uri(member.Urls[0] + path), new Uri(served.Url + path) })
+        {
+            using TcpClient connection = new();
+            await connection.ConnectAsync(url.Host, url.Port);
+            string request = $"POST {url.PathAndQuery} HTTP/1.1\r\nHost: {url.Authority}\r\n{ConsoleSite.Header}: 1\r\nContent-Length: 100000000\r\n\r\n";
+            await connection.GetStream().WriteAsync(Encoding.ASCII.GetBytes(request));
+            using StreamReader answer = new(connection.GetStream());
+            Assert.StartsWith("HTTP/1.1 413", await answer.ReadLineAsync().WaitAsync(TimeSpan.FromSeconds(20)));
+        }
+    }
+
+    [Fact]
+    public async Task A_call_through_tenetctl_is_refused_for_its_message_and_not_for_its_escapes()
+    {
+        await using TenetMember member = await Browser.StartMemberAsync();
+        await using ServedConsole served = new(ConsoleMode.Write, member.Urls[0]);
+        foreach ((string digit, int count, int status) in new[] { ("A", 3_000_000, 413), (@"\u0041", 500_000, 200) })
+        {
+            StringContent put = new($$"""{"key":"YQ==","value":"{{string.Concat(Enumerable.Repeat(digit, count))}}"}""");
+            using HttpRequestMessage request = new(HttpMethod.Post, served.Url + "/v3/kv/put") { Content = put, Headers = { { ConsoleSite.Header, "1" } } };
+            using HttpResponseMessage answer = await _http.SendAsync(request);
+            Assert.Equal(status, (int)answer.StatusCode);
+        }
     }
 
     [Fact]

@@ -107,24 +107,21 @@ internal sealed class JsonTarget : FuzzTarget
     private static IMessage? Read(SeededRandom? random, byte[] json, MessageShape shape, MessageDescriptor type)
     {
         JsonScanner scanner = new();
-        int end = 0;
-        ScanOutcome outcome = ScanOutcome.NeedsMore;
-        for (int at = 0; at < json.Length && outcome == ScanOutcome.NeedsMore;)
+        using WireBuffer wire = new();
+        JsonMessageReader reader = new(shape, wire);
+        bool isComplete = false;
+        for (int at = 0; at < json.Length && !isComplete;)
         {
             int count = random is null ? json.Length : Math.Min(1 + random.Next(random.Chance(0.5) ? 3 : 300), json.Length - at);
-            outcome = scanner.Feed(json.AsSpan(at, count), out int consumed);
-            end += consumed;
+            isComplete = reader.Feed(scanner, json.AsSpan(at, count), out _);
             at += count;
         }
 
-        if (outcome == ScanOutcome.Refused)
-            throw new JsonRefusedException(scanner.Refusal);
-        if (outcome == ScanOutcome.NeedsMore && scanner.IsBlank)
+        if (scanner.IsBlank)
             return null;
-        if (outcome == ScanOutcome.NeedsMore && !scanner.End())
+        if (!isComplete && !scanner.End())
             throw new JsonRefusedException("unexpected EOF");
-        using WireBuffer wire = new();
-        JsonMessageReader.Read(json.AsSpan(0, end).TrimStart(" \t\r\n"u8), shape, wire);
+        reader.End();
         return type.Parser.ParseFrom(wire.Written.Span);
     }
 

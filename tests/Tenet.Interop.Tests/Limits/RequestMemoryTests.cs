@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text;
 using Google.Protobuf;
 using Tenet.Interop.Tests.Wire;
 using Tenet.Protocol.Etcdserverpb;
@@ -28,6 +29,23 @@ public sealed class RequestMemoryTests
             (HttpStatusCode status, string text) = await PostAsync(member, "/v3/kv/txn", $$"""{"success":[{{string.Join(',', Enumerable.Repeat("{}", 500_000))}}]}""");
             Assert.Contains(TooMany, text, StringComparison.Ordinal);
             Assert.Equal(HttpStatusCode.TooManyRequests, status);
+        });
+        await limited.AssertServesAsync();
+    }
+
+    [Fact]
+    public async Task Many_oversized_JSON_puts_at_once_are_refused_and_an_escaped_one_is_served()
+    {
+        await using LimitedMember limited = await StartAsync(64);
+        await limited.AssertSurvivesAsync(static async member =>
+        {
+            string oversized = $$"""{"key":"YQ==","value":"{{new string('A', 15_000_000)}}"}""";
+            byte[] request = Encoding.ASCII.GetBytes($"POST /v3/kv/put HTTP/1.1\r\nHost: x\r\nContent-Length: {oversized.Length}\r\n\r\n{oversized}");
+            string[] answers = await Task.WhenAll(Enumerable.Range(0, 24).Select(_ => RawHttp.AskAsync(member.Server.Port, request)));
+            Assert.All(answers, static answer => Assert.Matches("^429;.*larger than max", answer));
+
+            string escaped = $$"""{"key":"YQ==","value":"{{string.Concat(Enumerable.Repeat(@"\u0041", 2_000_000))}}"}""";
+            Assert.Equal(HttpStatusCode.OK, (await PostAsync(member, "/v3/kv/put", escaped)).Item1);
         });
         await limited.AssertServesAsync();
     }

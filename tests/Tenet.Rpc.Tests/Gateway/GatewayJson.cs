@@ -13,30 +13,30 @@ internal static class GatewayJson
         where T : class, IMessage<T>, new()
     {
         JsonScanner scanner = new();
-        int end = 0;
-        ScanOutcome outcome = ScanOutcome.NeedsMore;
-        for (int at = 0; at < json.Length && outcome == ScanOutcome.NeedsMore; at += Math.Min(pieceBytes, json.Length - at))
-        {
-            outcome = scanner.Feed(json.AsSpan(at, Math.Min(pieceBytes, json.Length - at)), out int consumed);
-            end += consumed;
-        }
-
-        if (outcome == ScanOutcome.Refused)
-            throw new JsonRefusedException(scanner.Refusal);
-        if (outcome == ScanOutcome.NeedsMore && scanner.IsBlank)
-            return null;
-        if (outcome == ScanOutcome.NeedsMore && !scanner.End())
-            throw new JsonRefusedException("unexpected EOF");
         using WireBuffer wire = new();
-        JsonMessageReader.Read(json.AsSpan(0, end).TrimStart(" \t\r\n"u8), MessageShape.Of(new T().Descriptor), wire);
+        JsonMessageReader reader = new(MessageShape.Of(new T().Descriptor), wire);
+        bool isComplete = false;
+        for (int at = 0; at < json.Length && !isComplete; at += Math.Min(pieceBytes, json.Length - at))
+            isComplete = reader.Feed(scanner, json.AsSpan(at, Math.Min(pieceBytes, json.Length - at)), out _);
+        if (scanner.IsBlank)
+            return null;
+        if (!isComplete && !scanner.End())
+            throw new JsonRefusedException("unexpected EOF");
+        reader.End();
         return new MessageParser<T>(() => new T()).ParseFrom(wire.Written.Span);
     }
 
     public static T? Read<T>(string json)
         where T : class, IMessage<T>, new() => Read<T>(Encoding.UTF8.GetBytes(json));
 
+    /// <summary>The refusal, which must be the same if the text comes byte by byte.</summary>
     public static string Refusal<T>(string json)
-        where T : class, IMessage<T>, new() => Assert.Throws<JsonRefusedException>(() => Read<T>(json)).Message;
+        where T : class, IMessage<T>, new()
+    {
+        string refusal = Assert.Throws<JsonRefusedException>(() => Read<T>(json)).Message;
+        Assert.Equal(refusal, Assert.Throws<JsonRefusedException>(() => Read<T>(Encoding.UTF8.GetBytes(json), pieceBytes: 1)).Message);
+        return refusal;
+    }
 
     /// <summary>Writes a message as the gateway does, handed over in pieces of the given size.</summary>
     public static string Write<T>(T message, int pieceBytes = int.MaxValue, bool html = false)
