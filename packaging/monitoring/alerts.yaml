@@ -122,6 +122,26 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A watcher of {{ $labels.caller }} is over 1,000 revisions behind at {{ $labels.instance }}. A compaction can end it."
+  - name: tenet-certificates
+    rules:
+      - alert: TenetCertificateExpiresSoon
+        expr: tenet_tls_renewal_overdue == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires soon. Replace it; the log names the file."
+      - alert: TenetCertificateAboutToFail
+        expr: tenet_tls_expiry_timestamp_seconds - time() < 3 * 86400 and tenet_tls_renewal_overdue == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} has expired, or will within three days. New connections then fail."
+      - alert: TenetCertificateReloadFailing
+        expr: tenet_tls_reload_failing == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot use its new {{ $labels.files }} TLS files. Revocations have no effect, and a restart may fail. The log says why."
   - name: tenet-versions
     rules:
       - alert: TenetVersionsDiffer

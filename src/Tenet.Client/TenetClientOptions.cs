@@ -1,6 +1,7 @@
 using System.Net.Security;
 using Microsoft.Extensions.Logging;
 using Tenet.Client.Calls;
+using Tenet.Foundation.Certificates;
 using Tenet.Client.Discovery;
 
 namespace Tenet.Client;
@@ -140,6 +141,9 @@ public sealed class TenetClientOptions
     /// <summary>True to let even a call without a deadline fail if the first login has no answer within <see cref="CallTimeout"/>, as etcdctl does.</summary>
     internal bool LimitsFirstLogin { get; set; }
 
+    /// <summary>The files that <see cref="Tls"/> was made from, so that new connections read them again; null if there are none.</summary>
+    internal ClientTls? TlsSource { get; set; }
+
     /// <summary>True if endpoints without TLS must not be used unless they were given.</summary>
     internal bool UsesTls => Tls is not null || HasTlsFiles || Endpoints.Any(static endpoint => endpoint.StartsWith("https:", StringComparison.OrdinalIgnoreCase));
 
@@ -156,7 +160,7 @@ public sealed class TenetClientOptions
 
     internal ChannelOptions ToChannelOptions(ILogger log)
     {
-        ClientTls? files = HasTlsFiles ? new ClientTls(CertFile, KeyFile, TrustedCaFile, ServerName, log) : null;
+        ClientTls? files = HasTlsFiles ? new ClientTls(CertFile, KeyFile, TrustedCaFile, ServerName, log) : TlsSource;
         return new ChannelOptions
         {
             DialTimeout = DialTimeout,
@@ -239,7 +243,7 @@ public sealed class TenetClientOptions
             _ = new ClientTls(CertFile, KeyFile, TrustedCaFile, ServerName);
             return null;
         }
-        catch (Exception failure) when (ClientTls.IsProblem(failure))
+        catch (TrustException failure)
         {
             return $"CertFile, KeyFile or TrustedCaFile cannot be used: {failure.Message}";
         }

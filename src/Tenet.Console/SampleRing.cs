@@ -16,11 +16,12 @@ internal sealed class SampleRing
     /// <summary>The time between two samples.</summary>
     public static TimeSpan Interval { get; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>The families that are kept. Series that differ in other labels than the bounds of buckets are added up.</summary>
+    /// <summary>The families that are kept. Series that differ in other labels than the bound of a bucket or the certificate are added up.</summary>
     public static IReadOnlyList<string> Families { get; } =
     [
         "etcd_server_client_requests_total", "etcd_server_request_duration_seconds", "etcd_server_apply_duration_seconds", "etcd_disk_wal_fsync_duration_seconds",
         "etcd_debugging_mvcc_watcher_total", "process_resident_memory_bytes", "etcd_mvcc_db_total_size_in_bytes", "etcd_mvcc_db_total_size_in_use_in_bytes",
+        "tenet_tls_expiry_timestamp_seconds", "tenet_tls_renewal_overdue",
     ];
 
     /// <summary>Adds a sample from a metrics page. Drops the oldest sample if the ring is full.</summary>
@@ -83,7 +84,7 @@ internal sealed class SampleRing
         return body.ToArray();
     }
 
-    /// <summary>The name of a series without labels, but with the bound of a bucket after a space. Null if it is not kept.</summary>
+    /// <summary>The name of a series without labels, but with the bound of a bucket or the certificate after a space. Null if it is not kept.</summary>
     private static string? NameOf(ReadOnlySpan<byte> series)
     {
         int brace = series.IndexOf((byte)'{');
@@ -92,9 +93,11 @@ internal sealed class SampleRing
         string family = Encoding.UTF8.GetString(isBucket ? name[..^"_bucket".Length] : name);
         if (!Families.Contains(family))
             return null;
-        if (!isBucket)
+        ReadOnlySpan<byte> label = isBucket ? "le=\""u8 : "certificate=\""u8;
+        int at = series.IndexOf(label);
+        if (at < 0)
             return family;
-        ReadOnlySpan<byte> bound = series[(series.IndexOf("le=\""u8) + "le=\"".Length)..];
-        return $"{family} {Encoding.UTF8.GetString(bound[..bound.IndexOf((byte)'"')])}";
+        ReadOnlySpan<byte> value = series[(at + label.Length)..];
+        return $"{family} {Encoding.UTF8.GetString(value[..value.IndexOf((byte)'"')])}";
     }
 }

@@ -25,9 +25,12 @@ internal sealed class ClientListeners
     /// <summary>The TLS settings of the addresses with TLS.</summary>
     public TlsSettings Tls { get; }
 
+    /// <summary>The files behind <see cref="Tls"/>; null if no address has TLS.</summary>
+    public TrustWatch? Files => (_clients ?? _metrics)?.Watch;
+
     /// <summary>Checks the options before the member starts.</summary>
     /// <exception cref="MemberStartException">The options are invalid; the message is etcd's.</exception>
-    public static ClientListeners Plan(TenetOptions options, ILog log)
+    public static ClientListeners Plan(TenetOptions options, TrustMetrics trust, ILog log)
     {
         TlsSettings settings = ListenerTls.OfClients(options, log);
         foreach (EtcdUrl url in options.ListenClientUrls.Concat(options.ListenClientHttpUrls))
@@ -48,11 +51,11 @@ internal sealed class ClientListeners
 
         bool clients = options.ListenClientUrls.Concat(options.ListenClientHttpUrls).Any(static url => url.IsSecure);
         bool metrics = options.ListenMetricsUrls.Any(static url => url.IsSecure);
-        return ListenerTls.Start(() => new ClientListeners(
-            options,
-            settings,
-            clients ? new TlsServer(settings, ListenerKind.Clients, log) : null,
-            metrics ? new TlsServer(settings, ListenerKind.Metrics, log) : null));
+        if (!clients && !metrics)
+            return new ClientListeners(options, settings, null, null);
+        TrustWatch files = ListenerTls.Start(() => new TrustWatch(settings, log));
+        trust.Add("client", files);
+        return new ClientListeners(options, settings, clients ? new TlsServer(files, ListenerKind.Clients) : null, metrics ? new TlsServer(files, ListenerKind.Metrics) : null);
     }
 
     /// <summary>Which hosts and origins the HTTP side of all addresses accepts.</summary>

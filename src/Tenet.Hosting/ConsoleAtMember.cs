@@ -28,6 +28,7 @@ internal sealed class ConsoleAtMember : IDisposable
     private readonly SampleRing _samples = new();
     private readonly Timer _sampling;
     private readonly TlsSettings _tls;
+    private readonly TrustWatch? _files;
     private readonly string _peerCaFile;
     private readonly ILog _log;
     private readonly Lazy<MemberCalls> _calls;
@@ -36,16 +37,17 @@ internal sealed class ConsoleAtMember : IDisposable
     /// <param name="name">The name of the cluster; empty for none.</param>
     /// <param name="member">The member.</param>
     /// <param name="metrics">Its metrics, for the charts.</param>
-    /// <param name="tls">The TLS settings of client URLs, which other members are expected to share.</param>
+    /// <param name="listeners">The listeners, whose TLS settings other members are expected to share.</param>
     /// <param name="peerCaFile">The CA of the peers; empty for none.</param>
     /// <param name="log">Receives a line if a certificate cannot be read.</param>
-    public ConsoleAtMember(ConsoleMode mode, string name, Member member, MetricRegistry metrics, TlsSettings tls, string peerCaFile, ILog log)
+    public ConsoleAtMember(ConsoleMode mode, string name, Member member, MetricRegistry metrics, ClientListeners listeners, string peerCaFile, ILog log)
     {
         _site = new ConsoleSite(mode, () => member.AuthenticationIsOn);
         _name = name;
         _member = member;
         _metrics = metrics;
-        _tls = tls;
+        _tls = listeners.Tls;
+        _files = listeners.Files;
         _peerCaFile = peerCaFile;
         _log = log;
         _calls = new Lazy<MemberCalls>(Connect);
@@ -121,7 +123,7 @@ internal sealed class ConsoleAtMember : IDisposable
 
     private MemberCalls Connect()
     {
-        TlsClient tls = new(_tls, _log);
+        TlsClient tls = _files is null ? new(_tls, _log) : new(_files);
         if (_tls.TrustedCaFile.Length > 0 || _peerCaFile.Length == 0)
             return new MemberCalls(host => tls.Options(host, SslApplicationProtocol.Http11));
 

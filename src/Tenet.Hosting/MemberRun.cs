@@ -18,6 +18,7 @@ using Tenet.Server;
 using Tenet.Server.Services;
 using Tenet.Transport.InProcess;
 using Tenet.Transport.Listening;
+using Tenet.Transport.Tls;
 using Tenet.WebConsole;
 
 namespace Tenet.Hosting;
@@ -39,6 +40,7 @@ internal sealed class MemberRun : IAsyncDisposable
     private readonly PeerNetwork _peers;
     private readonly Lock _lock = new();
     private ConsoleAtMember? _console;
+    private TrustMetrics? _trust;
     private Task? _stop;
 
     private MemberRun(
@@ -93,15 +95,16 @@ internal sealed class MemberRun : IAsyncDisposable
         metrics.PublishTo(meter);
         ProcessMetrics.Register(metrics);
         ShowFeatureGates(options, metrics);
+        TrustMetrics trust = new(metrics);
         PeerNetwork? peers = null;
         Member? member = null;
         GrpcServer? metricsServer = null;
         ConsoleAtMember? console = null;
         try
         {
-            peers = await PeerNetwork.OpenAsync(options, metrics, log, cancellation);
+            peers = await PeerNetwork.OpenAsync(options, metrics, trust, log, cancellation);
             log.Info("configuring client listeners", new LogField("listen-client-urls", Texts(options.ListenClientUrls)));
-            ClientListeners plan = ClientListeners.Plan(options, log);
+            ClientListeners plan = ClientListeners.Plan(options, trust, log);
             foreach (EtcdUrl url in options.ListenClientUrls.Concat(options.ListenClientHttpUrls).Concat(options.ListenMetricsUrls))
                 RefuseTakenAddress(url, options.SocketReuse);
             StartLines.Announce(options, files, peers.LocalAddress, log);
@@ -131,13 +134,13 @@ internal sealed class MemberRun : IAsyncDisposable
             InProcessHost host = options.Host ?? new InProcessNetwork().AddHost(TenetOptions.OwnAddress);
             console = options.Console == ConsoleMode.Off || !options.JsonGateway
                 ? null
-                : new ConsoleAtMember(options.Console, options.ClusterName, member, metrics, plan.Tls, options.PeerTls.TrustedCaFile, log);
+                : new ConsoleAtMember(options.Console, options.ClusterName, member, metrics, plan, options.PeerTls.TrustedCaFile, log);
             GrpcServer server = await GrpcServer.StartAsync(ServerOptions(options, plan, member, pages, console, host, metrics, log), cancellation);
             // Unlike etcd 3.5: a plain peer port must not be a way around client certificates.
             if (!plan.Tls.ClientCertAuth && plan.Tls.TrustedCaFile.Length == 0)
                 peers.ServeGrpc(server);
             plan.Announce(server.Urls, log);
-            return new MemberRun(options, log, member, metrics, meter, peers, metricsServer, server, pages, host) { _console = console };
+            return new MemberRun(options, log, member, metrics, meter, peers, metricsServer, server, pages, host) { _console = console, _trust = trust };
         }
         catch
         {
@@ -148,6 +151,7 @@ internal sealed class MemberRun : IAsyncDisposable
                 await member.DisposeAsync();
             if (peers is not null)
                 await peers.DisposeAsync();
+            trust.Dispose();
             meter.Dispose();
             throw;
         }
@@ -176,6 +180,7 @@ internal sealed class MemberRun : IAsyncDisposable
         await Member.StopAsync();
         // Last, because a leader transfers its leadership to a peer while it stops.
         await _peers.DisposeAsync();
+        _trust?.Dispose();
         _meter.Dispose();
         _log.Debug("member and listeners are closed", new LogField("name", _options.Member.Name));
     }

@@ -35,9 +35,11 @@ internal sealed class PeerNetwork : IAsyncDisposable
     /// </summary>
     /// <exception cref="IOException">A listen address is in use.</exception>
     /// <exception cref="MemberStartException">The URLs or TLS settings are invalid.</exception>
-    public static async Task<PeerNetwork> OpenAsync(TenetOptions options, MetricRegistry metrics, ILog log, CancellationToken cancellation)
+    public static async Task<PeerNetwork> OpenAsync(TenetOptions options, MetricRegistry metrics, TrustMetrics trust, ILog log, CancellationToken cancellation)
     {
         TlsSettings tls = ListenerTls.OfPeers(options, log);
+        TrustWatch files = ListenerTls.Start(() => new TrustWatch(tls, log));
+        trust.Add("peer", files);
         IPAddress? localAddress = Hosting.LocalAddress.Infer(options, log);
         PeerTransport transport = new(new PeerTransportOptions
         {
@@ -45,7 +47,7 @@ internal sealed class PeerNetwork : IAsyncDisposable
             Metrics = metrics,
             Host = options.Host,
             DialTimeout = TimeSpan.FromSeconds(1) + options.Member.ElectionTimeout,
-            Tls = ListenerTls.Start(() => new TlsClient(tls, log)),
+            Tls = new TlsClient(files),
             LocalAddress = localAddress,
             SocketReuse = options.SocketReuse,
             // Reading a message takes up to three times its size. A batch of entries with the largest request must always fit.
@@ -56,7 +58,7 @@ internal sealed class PeerNetwork : IAsyncDisposable
         PeerNetwork network = new(transport, localAddress);
         if (options.ListenPeerUrls.Count == 0)
             return network;
-        TlsServer? server = Server(options.ListenPeerUrls, tls, log);
+        TlsServer? server = Server(options.ListenPeerUrls, files, log);
 
         // etcd 3.5 answers gRPC at its peer URLs, but at none of them once it has a peer certificate. So that certificate never names a user.
         Func<ConnectionContext, bool>? grpc = tls.IsEmpty ? network.TryServeGrpc : null;
@@ -84,8 +86,9 @@ internal sealed class PeerNetwork : IAsyncDisposable
 
     private bool TryServeGrpc(ConnectionContext connection) => _grpc?.TryServe(connection) ?? false;
 
-    private static TlsServer? Server(IReadOnlyList<EtcdUrl> urls, TlsSettings tls, ILog log)
+    private static TlsServer? Server(IReadOnlyList<EtcdUrl> urls, TrustWatch files, ILog log)
     {
+        TlsSettings tls = files.Settings;
         foreach (EtcdUrl url in urls.Where(static url => url.Scheme == "http"))
         {
             if (!tls.IsEmpty)
@@ -98,6 +101,6 @@ internal sealed class PeerNetwork : IAsyncDisposable
             return null;
         if (tls.IsEmpty)
             throw new MemberStartException($"cannot listen on TLS for {secure.Address}: KeyFile and CertFile are not presented");
-        return ListenerTls.Start(() => new TlsServer(tls, ListenerKind.Peers, log));
+        return new TlsServer(files, ListenerKind.Peers);
     }
 }

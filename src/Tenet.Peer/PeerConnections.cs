@@ -30,9 +30,9 @@ internal sealed class PeerConnections : HttpMessageHandler
 
     // One client for each scheme, because connections are reused by host and port only.
     private readonly HttpMessageInvoker _plain;
-    private readonly HttpMessageInvoker _secure;
+    private readonly RenewedPool _secure;
     private readonly HttpMessageInvoker _socketFiles;
-    private readonly HttpMessageInvoker _secureSocketFiles;
+    private readonly RenewedPool _secureSocketFiles;
 
     private PeerConnections(PeerTransportOptions options, bool reuse)
     {
@@ -43,9 +43,9 @@ internal sealed class PeerConnections : HttpMessageHandler
         // A peer that stores a snapshot may receive nothing for a while.
         _silenceMax = reuse ? 2 * options.WriteTimeout : options.WriteTimeout;
         _plain = Create(socketFile: false, secure: false, reuse);
-        _secure = Create(socketFile: false, secure: true, reuse);
+        _secure = new RenewedPool(_tls, () => Create(socketFile: false, secure: true, reuse));
         _socketFiles = Create(socketFile: true, secure: false, reuse);
-        _secureSocketFiles = Create(socketFile: true, secure: true, reuse);
+        _secureSocketFiles = new RenewedPool(_tls, () => Create(socketFile: true, secure: true, reuse));
     }
 
     /// <summary>Creates a client that reuses its connections.</summary>
@@ -71,9 +71,9 @@ internal sealed class PeerConnections : HttpMessageHandler
         HttpMessageInvoker connections = target.Scheme switch
         {
             "http" => _plain,
-            "https" => _secure,
+            "https" => _secure.Current,
             "unix" => _socketFiles,
-            "unixs" => _secureSocketFiles,
+            "unixs" => _secureSocketFiles.Current,
             _ => throw new HttpRequestException($"{target} cannot be asked: peers are reached by http, https, unix or unixs URLs"),
         };
         // The HTTP client sends plain HTTP; Connect adds TLS.
@@ -155,6 +155,41 @@ internal sealed class PeerConnections : HttpMessageHandler
         {
             socket.Dispose();
             throw;
+        }
+    }
+
+    /// <summary>A client that reuses no connection from before a new certificate or a dropped CA. Those finish their requests, and then time out.</summary>
+    private sealed class RenewedPool(TlsClient tls, Func<HttpMessageInvoker> create) : IDisposable
+    {
+        private readonly Lock _lock = new();
+        private HttpMessageInvoker _current = create();
+        private HttpMessageInvoker? _previous;
+        private int _generation = tls.Generation;
+
+        public HttpMessageInvoker Current
+        {
+            get
+            {
+                lock (_lock)
+                {
+                    if (tls.Generation is var generation && generation != _generation)
+                    {
+                        _previous?.Dispose();
+                        (_previous, _current, _generation) = (_current, create(), generation);
+                    }
+
+                    return _current;
+                }
+            }
+        }
+
+        public void Dispose()
+        {
+            lock (_lock)
+            {
+                _previous?.Dispose();
+                _current.Dispose();
+            }
         }
     }
 }

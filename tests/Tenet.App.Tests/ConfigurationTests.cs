@@ -164,6 +164,7 @@ public sealed class ConfigurationTests
         [
             "config-file", "version", "help", "console", "quota-mode", "read-only", "backup-url", "backup-interval", "backup-retention", "backup-key-file", "self-heal", "enable-grpc-reflection", "client-cert-allowed-cn",
             "cluster-version", "memory-limit", "cluster-name",
+            "client-cert-uri-identity", "peer-cert-uri-identity",
         ];
         Assert.Equal(
             FlagTable.Groups.SelectMany(group => group.Flags).Select(flag => flag.Name).Except(others).Order(StringComparer.Ordinal),

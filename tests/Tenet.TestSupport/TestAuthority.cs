@@ -39,7 +39,7 @@ internal sealed class TestAuthority : IDisposable
 
     public string Pem => _certificate.ExportCertificatePem();
 
-    /// <summary>Signs a certificate for these host names and addresses and writes it with its key.</summary>
+    /// <summary>Signs a certificate for these host names, addresses and URIs and writes it with its key.</summary>
     public TestPair Issue(string file, string commonName, params string[] hosts) => Issue(file, commonName, From.AddDays(1), Until.AddDays(-1), hosts);
 
     public TestPair Issue(string file, string commonName, DateTimeOffset from, DateTimeOffset until, params string[] hosts)
@@ -88,6 +88,8 @@ internal sealed class TestAuthority : IDisposable
         {
             if (IPAddress.TryParse(host, out IPAddress? address))
                 names.AddIpAddress(address);
+            else if (host.Contains("://", StringComparison.Ordinal))
+                names.AddUri(new Uri(host));
             else
                 names.AddDnsName(host);
         }

@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Text;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
@@ -39,20 +40,16 @@ internal sealed class TlsFixture : IAsyncDisposable
     public RecordingLog Log { get; } = new();
 
     /// <summary>Listens; what is let in reads the common name it is taken for.</summary>
-    public async Task<Uri> ListenAsync(TlsServer server, string url = "https://127.0.0.1:0", bool plainToo = false)
+    public Task<Uri> ListenAsync(TlsServer server, string url = "https://127.0.0.1:0", bool plainToo = false) => ServeAsync(server, url, plainToo, static async connection =>
     {
-        SocketTransportFactory sockets = new(Options.Create(new SocketTransportOptions()), NullLoggerFactory.Instance);
-        Port port = await Port.BindAsync(ListenAddress.Parse(url), server, plainToo, sockets, Log);
-        _ports.Add(port);
-        port.Serve(async connection =>
-        {
-            TlsSession? session = connection.Features.Get<TlsSession>();
-            string greeting = session is null ? "in the clear" : $"hello {session.CommonName ?? "stranger"}";
-            await connection.Transport.Output.WriteAsync(Encoding.UTF8.GetBytes(greeting));
-            return false;
-        });
-        return new Uri(port.Url);
-    }
+        TlsSession? session = connection.Features.Get<TlsSession>();
+        string greeting = session is null ? "in the clear" : $"hello {session.CommonName ?? "stranger"}";
+        await connection.Transport.Output.WriteAsync(Encoding.UTF8.GetBytes(greeting));
+    });
+
+    /// <summary>Listens; what is let in gets back what it sends.</summary>
+    public Task<Uri> EchoAsync(TlsServer server) =>
+        ServeAsync(server, "https://127.0.0.1:0", plainToo: false, static connection => connection.Transport.Input.CopyToAsync(connection.Transport.Output));
 
     public Task<Uri> ListenAsync(TlsSettings settings, ListenerKind callers = ListenerKind.Clients) => ListenAsync(new TlsServer(settings, callers, Log));
 
@@ -109,5 +106,18 @@ internal sealed class TlsFixture : IAsyncDisposable
             await port.UnbindAsync();
         Authority.Dispose();
         Directory.Delete(Scratch, recursive: true);
+    }
+
+    private async Task<Uri> ServeAsync(TlsServer server, string url, bool plainToo, Func<ConnectionContext, Task> serve)
+    {
+        SocketTransportFactory sockets = new(Options.Create(new SocketTransportOptions()), NullLoggerFactory.Instance);
+        Port port = await Port.BindAsync(ListenAddress.Parse(url), server, plainToo, sockets, Log);
+        _ports.Add(port);
+        port.Serve(async connection =>
+        {
+            await serve(connection);
+            return false;
+        });
+        return new Uri(port.Url);
     }
 }

@@ -66,10 +66,10 @@ public sealed class TlsServerTests
         Assert.Equal("", await tls.GreetAsync(uri, bob));
         Assert.Equal("hello eve", await tls.GreetAsync(uri, eve));
         await File.WriteAllTextAsync(list, "no list");
-        Assert.Equal("", await tls.GreetAsync(uri, eve));
+        Assert.Equal(["", "hello eve"], [await tls.GreetAsync(uri, bob), await tls.GreetAsync(uri, eve)]);
         await tls.Log.LineAsync("x509: malformed crl");
         File.Delete(list);
-        Assert.Equal("", await tls.GreetAsync(uri, eve));
+        Assert.Equal(["", "hello eve"], [await tls.GreetAsync(uri, bob), await tls.GreetAsync(uri, eve)]);
         await tls.Log.LineAsync($"error=open {list}: no such file or directory");
     }
 
@@ -124,7 +124,7 @@ public sealed class TlsServerTests
     }
 
     [Fact]
-    public async Task An_exchanged_certificate_is_shown_to_the_next_caller_and_a_broken_one_harms_only_while_it_is_broken()
+    public async Task An_exchanged_certificate_is_shown_to_the_next_caller_and_a_broken_one_leaves_the_earlier_in_force()
     {
         await using TlsFixture tls = new();
         Uri uri = await tls.ListenAsync(tls.Settings);
@@ -133,10 +133,10 @@ public sealed class TlsServerTests
         Assert.Equal("renewed", await ShownAsync(uri));
         string key = await File.ReadAllTextAsync(tls.Server.KeyFile);
         await File.WriteAllTextAsync(tls.Server.KeyFile, "half a k");
-        Assert.Equal("", await tls.GreetAsync(uri));
+        Assert.Equal("renewed", await ShownAsync(uri));
         await tls.Log.LineAsync($"Warn failed to create peer certificate cert-file={tls.Server.CertFile} key-file={tls.Server.KeyFile} error=tls: failed to find any PEM data in key input");
         File.Delete(tls.Server.KeyFile);
-        Assert.Equal("", await tls.GreetAsync(uri));
+        Assert.Equal("renewed", await ShownAsync(uri));
         await tls.Log.LineAsync("Warn failed to find peer cert files");
         await File.WriteAllTextAsync(tls.Server.KeyFile, key);
         Assert.Equal("renewed", await ShownAsync(uri));

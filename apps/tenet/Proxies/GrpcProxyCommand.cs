@@ -167,6 +167,9 @@ internal sealed class GrpcProxyCommand
             Log = log,
         };
         await using GrpcProxy proxy = await GrpcProxy.StartAsync(options, servers, invocation.Cancellation);
+        using TrustMetrics trust = new(proxy.Metrics);
+        trust.Add("client", options.ListenTls?.Watch);
+        trust.Add("member", link.Files);
         LogField address = new("address", proxy.Urls[0][(proxy.Urls[0].IndexOf("://", StringComparison.Ordinal) + 3)..]);
         log.Info("listening for gRPC proxy client requests", address);
         if (proxy.Urls.Count > 1)

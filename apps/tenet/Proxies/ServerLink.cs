@@ -46,6 +46,9 @@ internal sealed class ServerLink
             _tls = new TlsClient(tls ?? TlsSettings.None, log);
     }
 
+    /// <summary>The TLS files for the servers; null without TLS.</summary>
+    public TrustWatch? Files => _tls?.Watch;
+
     public int Count => _servers.Length;
 
     /// <summary>Replaces the servers.</summary>

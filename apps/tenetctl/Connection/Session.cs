@@ -185,7 +185,7 @@ internal sealed class Session : IAsyncDisposable
 
     private static TenetClientOptions Options(GlobalFlags flags, IReadOnlyList<string> endpoints, TlsFiles files, UserFlags user)
     {
-        var tls = files.Load();
+        ClientTls? tls = files.Open();
         // Endpoints without a scheme use TLS if the flags say so.
         bool secure = tls is not null;
         TimeSpan dialTimeout = flags.DialTimeout.Value == TimeSpan.Zero ? Timeout.InfiniteTimeSpan : flags.DialTimeout.Value;
@@ -193,7 +193,8 @@ internal sealed class Session : IAsyncDisposable
         {
             Endpoints = [.. endpoints.Select(
                 endpoint => secure && !endpoint.Contains("://", StringComparison.Ordinal) && !endpoint.StartsWith("unix", StringComparison.Ordinal) ? "https://" + endpoint : endpoint)],
-            Tls = tls,
+            Tls = tls?.Options,
+            TlsSource = tls,
             User = user.User,
             Password = user.Password,
             Token = user.Token,

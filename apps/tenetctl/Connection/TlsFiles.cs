@@ -19,9 +19,16 @@ internal sealed record TlsFiles(string Cert, string Key, string CaCert, bool Ski
         NotEmpty(flags.Cert), NotEmpty(flags.Key), NotEmpty(flags.CaCert), flags.InsecureSkipTlsVerify.Value, flags.InsecureTransport.Value,
         flags.InsecureDiscovery.Value ? "" : flags.DiscoverySrv.Value);
 
-    /// <summary>Creates the TLS options; null if the flags do not ask for TLS, so that only endpoints with https use it.</summary>
+    /// <summary>True while this process may still drop the system's CAs: it is tenetctl's own, and will reach only one cluster.</summary>
+    public static bool MaySkipSystemCas { get; set; }
+
+    /// <summary>Creates the TLS options from the files as they are now; null as for <see cref="Open"/>.</summary>
     /// <exception cref="CommandException">A file is missing or malformed.</exception>
-    public SslClientAuthenticationOptions? Load()
+    public SslClientAuthenticationOptions? Load() => Open()?.Options;
+
+    /// <summary>Reads the files; null if the flags do not ask for TLS, so that only endpoints with https use it.</summary>
+    /// <exception cref="CommandException">A file is missing or malformed.</exception>
+    public ClientTls? Open()
     {
         if (Cert.Length == 0 && Key.Length == 0 && CaCert.Length == 0 && ServerName.Length == 0 && InsecureTransport && !SkipVerify)
             return null;
@@ -35,21 +42,17 @@ internal sealed record TlsFiles(string Cert, string Key, string CaCert, bool Ski
 
         if (OpenSsl.Problem("TLS") is { } missing)
             throw new CommandException(ExitCode.BadArguments, missing);
-        SslClientAuthenticationOptions options;
+        if (MaySkipSystemCas && (CaCert.Length > 0 || SkipVerify))
+            RuntimeStores.SkipSystemCas();
+        MaySkipSystemCas = false;
         try
         {
-            options = new ClientTls(Cert, Key, CaCert, ServerName).Options;
+            return new ClientTls(Cert, Key, CaCert, ServerName) { SkipsVerification = SkipVerify };
         }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or CryptographicException or FormatException)
+        catch (TrustException failure)
         {
-            throw new CommandException(ExitCode.BadArguments, exception is CryptographicException ? "x509: malformed certificate" : FileProblem.Text(exception), exception);
+            throw new CommandException(ExitCode.BadArguments, failure.InnerException is CryptographicException ? "x509: malformed certificate" : failure.Message, failure);
         }
-
-#pragma warning disable CA5359 // --insecure-skip-tls-verify asks for exactly this.
-        if (SkipVerify)
-            options.RemoteCertificateValidationCallback = static (_, _, _, _) => true;
-#pragma warning restore CA5359
-        return options;
     }
 
     private static string NotEmpty(Flag<string> flag) =>

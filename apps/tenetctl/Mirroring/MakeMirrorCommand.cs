@@ -20,6 +20,8 @@ internal static class MakeMirrorCommand
                 throw new CommandException(ExitCode.BadArguments, "make-mirror takes one destination argument");
             if (flags.NoDestinationPrefix.Value && flags.DestinationPrefix.Value.Length > 0)
                 throw new CommandException(ExitCode.BadArguments, "`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one");
+            // The destination may need them, even if the source does not.
+            TlsFiles.MaySkipSystemCas = false;
             await using Session session = await Session.OpenAsync(globals, invocation);
             await using TenetClient destination = session.ClientFor(
                 invocation.Arguments[0],

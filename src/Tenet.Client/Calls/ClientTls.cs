@@ -1,9 +1,7 @@
 using System.Net.Security;
 using System.Security.Authentication;
-using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Tenet.Foundation.Certificates;
-using Tenet.Foundation.Certificates.Verification;
 
 namespace Tenet.Client.Calls;
 
@@ -13,13 +11,8 @@ namespace Tenet.Client.Calls;
 /// </summary>
 internal sealed class ClientTls
 {
-    private readonly string?[] _files;
     private readonly string? _serverName;
-    private readonly ILogger? _log;
-    private readonly Lock _reading = new();
-    private string[] _texts = [];
-    private SslStreamCertificateContext? _certificate;
-    private CertificateVerifier _verifier = CertificateVerifier.OfSystem;
+    private readonly Trust _trust;
 
     /// <summary>Reads the files. Null or an empty name stands for none.</summary>
     /// <param name="certificate">The client's certificate.</param>
@@ -27,21 +20,24 @@ internal sealed class ClientTls
     /// <param name="authority">The CA certificates for verifying members, instead of those that the system trusts.</param>
     /// <param name="serverName">The name for which each member's certificate must be valid, instead of its host.</param>
     /// <param name="log">Receives a line when renewed files cannot be used.</param>
-    /// <exception cref="IOException">A file cannot be read.</exception>
-    /// <exception cref="UnauthorizedAccessException">A file may not be read.</exception>
-    /// <exception cref="FormatException">The files' certificates or the key cannot be used.</exception>
-    /// <exception cref="CryptographicException">The authority's file is malformed.</exception>
+    /// <exception cref="TrustException">A file cannot be read or used.</exception>
     public ClientTls(string? certificate, string? key, string? authority, string? serverName, ILogger? log = null)
     {
-        (_files, _serverName, _log) = ([certificate, key, authority], serverName, log);
-        Read();
+        _serverName = serverName;
+        _trust = new Trust(new TrustFiles(certificate ?? "", key ?? "", authority ?? ""), problem =>
+        {
+            if (problem is not null)
+                log?.LogWarning("renewed certificate files cannot be used, the earlier certificates stay in use: {Reason}", problem.Message);
+        });
+        if (!string.IsNullOrEmpty(authority) && _trust.Current.Verifier.IsEmpty)
+            throw new TrustException(TrustPart.Cas, $"{authority} has no certificate");
     }
 
-    /// <summary>The settings for channels to any endpoint, as of the last reading.</summary>
-    public SslClientAuthenticationOptions Options => ServerCertificate.VerifiedBy(_verifier, new() { TargetHost = _serverName, ClientCertificateContext = _certificate });
+    /// <summary>True to accept any server certificate.</summary>
+    public bool SkipsVerification { get; init; }
 
-    /// <summary>True if the exception means that the files cannot be used.</summary>
-    public static bool IsProblem(Exception failure) => failure is IOException or UnauthorizedAccessException or FormatException or CryptographicException;
+    /// <summary>The settings for channels to any endpoint, as of the last reading.</summary>
+    public SslClientAuthenticationOptions Options => OptionsOf(_trust.Current);
 
     /// <summary>Opens TLS over a connection, with the certificates that the files have now.</summary>
     /// <exception cref="AuthenticationException">The handshake failed.</exception>
@@ -50,7 +46,7 @@ internal sealed class ClientTls
         SslStream secured = new(connection);
         try
         {
-            SslClientAuthenticationOptions options = Current();
+            SslClientAuthenticationOptions options = OptionsOf(_trust.Refresh());
             options.TargetHost = host;
             await secured.AuthenticateAsClientAsync(Channel.Completed(options), cancellation).ConfigureAwait(false);
             return secured;
@@ -64,37 +60,13 @@ internal sealed class ClientTls
         }
     }
 
-    private SslClientAuthenticationOptions Current()
+    private SslClientAuthenticationOptions OptionsOf(TrustState state)
     {
-        lock (_reading)
-        {
-            try
-            {
-                Read();
-            }
-            catch (Exception failure) when (IsProblem(failure))
-            {
-                _log?.LogWarning("renewed certificate files cannot be used, the earlier certificates stay in use: {Reason}", failure.Message);
-            }
-
-            return Options;
-        }
-    }
-
-    private void Read()
-    {
-        string[] texts = [.. _files.Select(static file => string.IsNullOrEmpty(file) ? "" : File.ReadAllText(file))];
-        if (texts.SequenceEqual(_texts))
-            return;
-        SslStreamCertificateContext? certificate = string.IsNullOrEmpty(_files[0]) ? null : PemKeyPair.Read(texts[0], texts[1]);
-        CertificateVerifier verifier = CertificateVerifier.OfSystem;
-        if (!string.IsNullOrEmpty(_files[2]))
-        {
-            verifier = CertificateVerifier.OfPem(texts[2]);
-            if (verifier.IsEmpty)
-                throw new FormatException($"{_files[2]} has no certificate");
-        }
-
-        (_texts, _certificate, _verifier) = (texts, certificate, verifier);
+        SslClientAuthenticationOptions options = ServerCertificate.VerifiedBy(state.Verifier, new() { TargetHost = _serverName, ClientCertificateContext = state.OutgoingPair });
+#pragma warning disable CA5359 // --insecure-skip-tls-verify asks for exactly this.
+        if (SkipsVerification)
+            options.RemoteCertificateValidationCallback = static (_, _, _, _) => true;
+#pragma warning restore CA5359
+        return options;
     }
 }

@@ -1,5 +1,6 @@
 import { call, samples, stream } from './api.js';
 import { number, size, toArray } from './bytes.js';
+import { certificatesOf } from './certificates.js';
 import { chart, Series } from './chart.js';
 import { clusterFacts } from './cluster-name.js';
 import { ask, attempt, button, download, field, h, icon, isInUse, menu, repaint, table, tell } from './dom.js';
@@ -15,6 +16,7 @@ class ClusterView {
   #members = h('div', {}, h('p', { class: 'panel empty' }, 'Asking the members…'));
   #alarms = h('div', { class: 'alarms', hidden: true });
   #source = h('div', { class: 'heading', hidden: true });
+  #certificates = h('p', { class: 'hint certificates', hidden: true });
   #charts = h('div', { class: 'charts' });
   #own = null;
   #leader = null;
@@ -23,7 +25,7 @@ class ClusterView {
     this.element = h('section', { class: 'page' },
       h('header', {}, h('h1', {}, 'Cluster'), only(isRoot, button(() => this.#snapshot(), { icon: 'save', text: 'Snapshot' })),
         only(mayManage, button(() => this.#compact(), { text: 'Compact…' })), only(mayManage, button(() => this.#add(), { icon: 'plus', text: 'Add member…' }))),
-      this.#alarms, this.#members, this.#source, this.#charts);
+      this.#alarms, this.#members, this.#source, this.#certificates, this.#charts);
     addEventListener('survey', () => this.#paint());
   }
 
@@ -50,6 +52,8 @@ class ClusterView {
     this.#showAlarms(all);
     const kept = !failure && await samples();
     this.#source.hidden = this.#charts.hidden = !kept;
+    this.#certificates.replaceChildren(...kept ? certificatesOf(kept) : []);
+    this.#certificates.hidden = !this.#certificates.hasChildNodes();
     if (!kept) return;
     this.#source.replaceChildren(h('h2', {}, clusterFacts().server === 'tenetctl' ? 'Charts of the first endpoint that answers' : `Charts of ${own?.title ?? 'this member'}`),
       all.length > 1 ? h('span', { class: 'hint' }, 'They show one member, not the whole cluster.') : '');

@@ -15,7 +15,7 @@ internal static class OpenSsl
         "libssl.so.3", "libssl.so.1.1", "libssl.so.1.0.2", "libssl.so.1.0.0", "libssl.so.10",
     ];
 
-    private static readonly Lazy<bool> Missing = new(static () => OperatingSystem.IsLinux() && !Array.Exists(Names, static name => NativeLibrary.TryLoad(name, out _)));
+    private static readonly Lazy<bool> Missing = new(static () => OperatingSystem.IsLinux() && !TryPrepare());
 
     /// <summary>True on Linux without OpenSSL. Asking loads the library if it is there.</summary>
     public static bool IsMissing => Missing.Value;
@@ -29,5 +29,13 @@ internal static class OpenSsl
     {
         if (Problem(feature) is { } problem)
             throw new IOException(problem);
+    }
+
+    private static bool TryPrepare()
+    {
+        if (!Array.Exists(Names, static name => NativeLibrary.TryLoad(name, out _)))
+            return false;
+        RuntimeStores.AllowNoHome();
+        return true;
     }
 }

@@ -16,7 +16,10 @@ public static class PemKeyPair
     /// <param name="certificates">The certificates, starting with that of the key.</param>
     /// <param name="key">The key, without a passphrase.</param>
     /// <exception cref="FormatException">The certificates or the key cannot be used. The message is Go's where Go has one.</exception>
-    public static SslStreamCertificateContext Read(string certificates, string key)
+    public static SslStreamCertificateContext Read(string certificates, string key) => Read(certificates, key, caNames: null);
+
+    /// <summary>The same, for a server whose handshakes name these CAs.</summary>
+    internal static SslStreamCertificateContext Read(string certificates, string key, SslCertificateTrust? caNames)
     {
         if (!PemEncoding.TryFind(certificates, out _))
             throw new FormatException("tls: failed to find any PEM data in certificate input");
@@ -37,7 +40,7 @@ public static class PemKeyPair
         }
 
         chain.RemoveAt(0);
-        return SslStreamCertificateContext.Create(Usable(leaf), chain, offline: true);
+        return SslStreamCertificateContext.Create(Usable(leaf), chain, offline: true, caNames);
     }
 
     private static X509Certificate2Collection ReadCertificates(string text)

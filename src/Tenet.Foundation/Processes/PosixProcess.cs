@@ -78,6 +78,15 @@ public static partial class PosixProcess
         return (request.Happened & (PollError | PollHangUp)) != 0;
     }
 
+    /// <summary>Sets a variable for native libraries, which do not see those that .NET sets. Null removes it. No other thread may read one meanwhile.</summary>
+    internal static void SetNativeVariable(string name, string? value) => _ = value is null ? unsetenv(name) : setenv(name, value, overwrite: 1);
+
+    [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int setenv(string name, string value, int overwrite);
+
+    [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int unsetenv(string name);
+
     [LibraryImport("libc", SetLastError = true)]
     private static partial int poll(ref PollRequest requests, nuint count, int milliseconds);
 

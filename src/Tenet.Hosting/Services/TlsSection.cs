@@ -15,6 +15,7 @@ internal static class TlsSection
         ClientKeyFile = Text(section, nameof(TlsSettings.ClientKeyFile)),
         TrustedCaFile = Text(section, nameof(TlsSettings.TrustedCaFile)),
         ClientCertAuth = section.GetValue<bool>(nameof(TlsSettings.ClientCertAuth)),
+        UriIsName = section.GetValue<bool>(nameof(TlsSettings.UriIsName)),
         CrlFile = Text(section, nameof(TlsSettings.CrlFile)),
         AllowedCommonNames = Texts(section, nameof(TlsSettings.AllowedCommonNames)),
         AllowedHostnames = Texts(section, nameof(TlsSettings.AllowedHostnames)),

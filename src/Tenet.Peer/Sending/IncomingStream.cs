@@ -33,6 +33,7 @@ internal sealed class IncomingStream : IAsyncDisposable
     private readonly Task _running;
     private StreamAttempt? _attempt;
     private long _dropLineAt;
+    private volatile bool _isRetired;
 
     public IncomingStream(PeerContext context, PeerLink link, StreamKind kind)
     {
@@ -43,6 +44,12 @@ internal sealed class IncomingStream : IAsyncDisposable
         _receivedFailures = context.Metrics.ReceivedFailures.With(link.HexId);
         _running = Task.Run(RunAsync);
     }
+
+    /// <summary>True if it has no connection, and will open none.</summary>
+    public bool HasEnded => _running.IsCompleted;
+
+    /// <summary>Stops connecting, but reads the open connection to its end. The peer ends it when a newer stream arrives, and loses no message.</summary>
+    public void Retire() => _isRetired = true;
 
     /// <summary>Closes the connection and stops connecting.</summary>
     public async ValueTask DisposeAsync()
@@ -59,7 +66,7 @@ internal sealed class IncomingStream : IAsyncDisposable
     {
         try
         {
-            while (true)
+            while (!_isRetired)
             {
                 Task pause = Task.Delay(AttemptInterval, _context.Clock, _stopping.Token);
                 using (StreamAttempt attempt = new(_context, _stopping.Token))
@@ -139,6 +146,8 @@ internal sealed class IncomingStream : IAsyncDisposable
                 _link.IncomingEnded();
             }
 
+            if (_isRetired && problem is null)
+                return;
             Line(LogLevel.Warn, "lost TCP streaming connection with remote peer", problem ?? "EOF");
             if (problem is not null)
                 _link.Activity.Deactivate("read", _kind.Name(), problem);

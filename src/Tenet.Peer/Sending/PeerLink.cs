@@ -14,7 +14,7 @@ namespace Tenet.Peer.Sending;
 internal sealed class PeerLink : IAsyncDisposable
 {
     private readonly PeerContext _context;
-    private readonly IncomingStream[] _incoming;
+    private readonly IncomingStreams _incoming;
     private readonly Pipeline _pipeline;
     private readonly SnapshotSender _snapshots;
     private readonly PeerProber _prober;
@@ -41,7 +41,7 @@ internal sealed class PeerLink : IAsyncDisposable
         _pipeline = new Pipeline(context, memberId, Urls, Activity);
         _snapshots = new SnapshotSender(context, this);
         _prober = new PeerProber(context, this);
-        _incoming = [new IncomingStream(context, this, StreamKind.Append), new IncomingStream(context, this, StreamKind.Message)];
+        _incoming = new IncomingStreams(context, this);
     }
 
     public ulong MemberId { get; }
@@ -88,8 +88,12 @@ internal sealed class PeerLink : IAsyncDisposable
     /// <summary>Queues a message on an open connection until <see cref="Flush"/>. If all queues are full, it is dropped and reported.</summary>
     public void Send(Message message)
     {
-        OutgoingStream? stream = message is AppendEntries ? Volatile.Read(ref _appends) ?? Volatile.Read(ref _messages) : Volatile.Read(ref _messages);
+        OutgoingStream? stream = StreamFor(message);
         if (stream?.TrySend(message) ?? _pipeline.TrySend(message))
+            return;
+
+        // The stream may have been closed just now, because a newer one has arrived.
+        if (StreamFor(message) is { } newer && newer != stream && newer.TrySend(message))
             return;
         _sentFailures.Increment();
         _context.Log.Debug("dropped internal Raft message since sending buffer is full", new("remote-peer-id", HexId), new("message-type", message.Type.ToString()));
@@ -156,8 +160,7 @@ internal sealed class PeerLink : IAsyncDisposable
     /// <summary>Called several times a second.</summary>
     public void Watch(long now)
     {
-        foreach (IncomingStream stream in _incoming)
-            stream.Watch(now);
+        _incoming.Watch(now);
         Volatile.Read(ref _appends)?.Watch(now);
         Volatile.Read(ref _messages)?.Watch(now);
     }
@@ -174,12 +177,14 @@ internal sealed class PeerLink : IAsyncDisposable
             Set(StreamKind.Message, null);
         }
 
-        IAsyncDisposable[] parts = [_pipeline, _snapshots, _prober, .. _incoming];
+        IAsyncDisposable[] parts = [_pipeline, _snapshots, _prober, _incoming];
         await Task.WhenAll(parts.Select(static part => part.DisposeAsync().AsTask()));
         _known.Set(0);
         Activity.Forget();
         _context.Log.Info("stopped remote peer", new LogField("remote-peer-id", HexId));
     }
+
+    private OutgoingStream? StreamFor(Message message) => message is AppendEntries ? Volatile.Read(ref _appends) ?? Volatile.Read(ref _messages) : Volatile.Read(ref _messages);
 
     private void Set(StreamKind kind, OutgoingStream? stream)
     {

@@ -46,11 +46,13 @@ internal sealed class Http2Callers(GrpcServerOptions options, UsageLedger usage)
         ConnectionAccount account = usage.Connect(context, () => connection?.Abort());
         connection = new(
             context.Stream(), context.Abort, context.Features, context.RemoteEndPoint, new Http2Options(options.ConcurrentStreamsMax, pings, _pingAfter, _pingTimeout), application);
+        TlsSession? tls = context.Features.Get<TlsSession>();
+        tls?.Drain = connection.Shutdown.Begin;
         Add(connection);
         try
         {
             await connection.RunAsync();
-            if (context.Features.Get<TlsSession>() is { } tls)
+            if (tls is not null)
                 await tls.CloseAsync();
         }
         finally

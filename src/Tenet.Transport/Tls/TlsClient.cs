@@ -12,24 +12,30 @@ namespace Tenet.Transport.Tls;
 public sealed class TlsClient
 {
     private readonly TlsSettings _settings;
-    private readonly ILog _log;
-    private readonly KeyPairFiles? _pair;
-    private readonly CertificateVerifier _trusted;
     private readonly CipherSuitesPolicy? _suites;
 
     /// <summary>Reads all files once, so that invalid ones are reported at start.</summary>
     /// <exception cref="TlsSettingsException">The settings contradict each other, or a file is invalid.</exception>
     public TlsClient(TlsSettings settings, ILog log)
+        : this(new TrustWatch(settings, log, onlyDials: true))
     {
-        if (!settings.IsEmpty)
-            TlsChecks.Check(settings);
-        _settings = settings;
-        _log = log;
-        (string certFile, string keyFile) = settings.ClientCertFile.Length > 0 ? (settings.ClientCertFile, settings.ClientKeyFile) : (settings.CertFile, settings.KeyFile);
-        _pair = settings.IsEmpty ? null : new KeyPairFiles(certFile, keyFile);
-        _trusted = TrustedCaFile.Load(settings.TrustedCaFile);
-        _suites = TlsProtocols.Suites(settings);
     }
+
+    /// <summary>Shares the files with listeners and with other dialers.</summary>
+    internal TlsClient(TrustWatch watch)
+    {
+        Watch = watch;
+        _settings = watch.Settings;
+        _suites = TlsProtocols.Suites(_settings);
+    }
+
+    internal TrustWatch Watch { get; }
+
+    /// <summary>
+    /// Grows when open connections should be replaced by new ones. They have an earlier certificate, which the other side may soon refuse, or
+    /// they may rely on a CA that was dropped.
+    /// </summary>
+    internal int Generation => Watch.Trust.Current.Generation;
 
     /// <summary>Gets the options for one handshake. Get them again for each handshake, because certificates may be replaced.</summary>
     /// <param name="host">The name or address of the host, which its certificate must be valid for.</param>
@@ -40,14 +46,15 @@ public sealed class TlsClient
     /// </remarks>
     public SslClientAuthenticationOptions Options(string host, SslApplicationProtocol protocol)
     {
-        (SslClientAuthenticationOptions options, Func<string?> problem) = OptionsAndProblem(host, protocol);
+        Server server = new();
+        SslClientAuthenticationOptions options = Options(host, protocol, server);
         RemoteCertificateValidationCallback isRight = options.RemoteCertificateValidationCallback!;
         options.RemoteCertificateValidationCallback = (sender, certificate, chain, errors) =>
-            isRight(sender, certificate, chain, errors) ? true : throw new AuthenticationException(problem());
+            isRight(sender, certificate, chain, errors) ? true : throw new AuthenticationException(server.Problem);
         return options;
     }
 
-    /// <summary>Does the handshake on a connection.</summary>
+    /// <summary>Does the handshake on a connection. It is closed if the certificate of the other side is revoked later, or loses its CA.</summary>
     /// <param name="connection">The connection. It is closed together with the returned stream, or if the handshake fails.</param>
     /// <param name="host">The host that was connected to.</param>
     /// <param name="protocol">The protocol above TLS.</param>
@@ -57,11 +64,14 @@ public sealed class TlsClient
     /// </exception>
     public async ValueTask<Stream> OpenAsync(Stream connection, string host, SslApplicationProtocol protocol, CancellationToken cancellation)
     {
-        (SslClientAuthenticationOptions options, Func<string?> problem) = OptionsAndProblem(host, protocol);
-        SslStream stream = new(connection, leaveInnerStreamOpen: false);
+        Server server = new();
+        SslClientAuthenticationOptions options = Options(host, protocol, server);
+        TrustedStream stream = new(connection);
         try
         {
             await stream.AuthenticateAsClientAsync(options, cancellation);
+            if (server.Admission is (Verdict verdict, TrustState state))
+                Watch.Follow(stream, new TrustedConnection(verdict, state, End));
             return stream;
         }
         catch (Exception failure)
@@ -69,56 +79,61 @@ public sealed class TlsClient
             await stream.DisposeAsync();
             if (failure is OperationCanceledException)
                 throw;
-            throw new IOException(problem() ?? TlsFailures.Text(failure), failure);
+            throw new IOException(server.Problem ?? TlsFailures.Text(failure), failure);
+        }
+
+        void End(string reason)
+        {
+            if (stream.IsClosed)
+                return;
+            connection.Dispose();
+            Watch.Log.Warn("ended outgoing connection", new("host", host), new("error", reason));
         }
     }
 
-    private (SslClientAuthenticationOptions Options, Func<string?> Problem) OptionsAndProblem(string host, SslApplicationProtocol protocol)
+    private SslClientAuthenticationOptions Options(string host, SslApplicationProtocol protocol, Server server)
     {
         OpenSsl.Require("TLS");
         string name = _settings.ServerName.Length > 0 ? _settings.ServerName : host;
-        string? problem = null;
-        SslClientAuthenticationOptions options = new()
+        return new SslClientAuthenticationOptions
         {
             TargetHost = name,
             ApplicationProtocols = [protocol],
-            ClientCertificateContext = LoadPair(),
+            ClientCertificateContext = Watch.Trust.Refresh().OutgoingPair,
             CertificateChainPolicy = CertificateVerifier.HandshakePolicy(),
             CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
             CipherSuitesPolicy = _suites,
             EnabledSslProtocols = TlsProtocols.Versions(_settings),
-            RemoteCertificateValidationCallback = (_, certificate, chain, _) => (problem = ProblemOf(name, certificate as X509Certificate2, chain)) is null,
+            // A resumed session would not show its certificates again, and they may have been revoked since.
+            AllowTlsResume = _settings.CrlFile.Length == 0,
+            RemoteCertificateValidationCallback = (_, certificate, chain, _) => (server.Problem = ProblemOf(name, certificate as X509Certificate2, chain, server)) is null,
         };
-        return (options, () => problem);
     }
 
-    private string? ProblemOf(string name, X509Certificate2? leaf, X509Chain? chain)
+    private string? ProblemOf(string name, X509Certificate2? leaf, X509Chain? chain, Server server)
     {
         if (leaf is null || chain is null)
             return "tls: the server showed no certificate";
-        if (!_settings.SkipServerVerification)
-        {
-            Verdict verdict = _trusted.OfServer(leaf, chain, name, TimeProvider.System.GetUtcNow());
-            if (!verdict.IsTrusted)
-                return verdict.Problem;
-            return CertificateNames.IsAllowed(_settings, verdict.Leaf) ? null : CertificateNames.NotAllowed;
-        }
 
         // Names are only checked in a verified certificate.
-        return _settings.AllowedCommonNames.Count > 0 || _settings.AllowedHostnames.Count > 0 ? CertificateNames.NotAllowed : null;
+        if (_settings.SkipServerVerification)
+            return _settings.AllowedCommonNames.Count > 0 || _settings.AllowedHostnames.Count > 0 ? CertificateNames.NotAllowed : null;
+        TrustState state = Watch.Trust.Current;
+        Verdict verdict = state.Verifier.OfServer(leaf, chain, name, Watch.Clock.GetUtcNow(), shown => CertificateNames.IsKnownByUriAlone(_settings, shown));
+        if (!verdict.IsTrusted)
+            return verdict.Problem;
+        if (!CertificateNames.IsAllowed(_settings, verdict.Leaf))
+            return CertificateNames.NotAllowed;
+        server.Admission = (verdict, state);
+        return state.Revocation(verdict);
     }
 
-    private SslStreamCertificateContext? LoadPair()
+    /// <summary>The information that a handshake has collected about its server.</summary>
+    private sealed class Server
     {
-        try
-        {
-            return _pair?.Load();
-        }
-        catch (Exception failure) when (failure is IOException or TlsSettingsException)
-        {
-            string text = failure is FileNotFoundException ? "failed to find client cert files" : "failed to create client certificate";
-            _log.Warn(text, new("cert-file", _pair!.CertFile), new("key-file", _pair.KeyFile), new("error", failure.Message));
-            throw failure as IOException ?? new IOException(failure.Message, failure);
-        }
+        /// <summary>What has trusted the certificate; null if it was not verified.</summary>
+        public (Verdict Verdict, TrustState State)? Admission { get; set; }
+
+        public string? Problem { get; set; }
     }
 }

@@ -10,8 +10,6 @@ internal static class TlsFailures
 
     public static string Text(Exception failure)
     {
-        if (failure is TlsSettingsException or FileNotFoundException)
-            return failure.Message;
         if (TlsAlerts.Find(failure) is { } alert)
             return alert;
         if (failure.Message.Contains("unexpected EOF", StringComparison.Ordinal) || failure is OperationCanceledException or EndOfStreamException)

@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace Tenet.Transport.Tls;
@@ -11,6 +12,8 @@ public static class TlsListenOptions
     public static void EndTls(this ListenOptions listen) => listen.Use(next => async connection =>
     {
         TlsSession? session = connection.Features.Get<TlsSession>();
+        if (session is not null && connection.Features.Get<IConnectionLifetimeNotificationFeature>() is { } lifetime)
+            session.Drain = lifetime.RequestClose;
         try
         {
             await next(connection);

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Connections;
+using Tenet.Foundation.Certificates;
 using Tenet.Foundation.Certificates.Verification;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Net.Names;
@@ -25,8 +26,6 @@ public sealed class TlsServer
     private readonly ListenerKind _callers;
     private readonly ILog _log;
     private readonly TimeProvider _clock;
-    private readonly KeyPairFiles _pair;
-    private readonly CertificateVerifier _trusted;
     private readonly CipherSuitesPolicy? _suites;
     private readonly PendingHandshakes _pending;
 
@@ -46,19 +45,36 @@ public sealed class TlsServer
     /// <param name="pendingMax">The maximum number of running handshakes.</param>
     /// <exception cref="TlsSettingsException">The settings contradict each other, or a file is invalid.</exception>
     public TlsServer(TlsSettings settings, ListenerKind kind, ILog log, TimeProvider? clock = null, int pendingMax = PendingMax)
+        : this(new TrustWatch(settings, log, clock), kind, pendingMax)
     {
+    }
+
+    /// <summary>Shares the files with other listeners and with dialers.</summary>
+    /// <exception cref="TlsSettingsException">There is no certificate.</exception>
+    internal TlsServer(TrustWatch watch, ListenerKind kind, int pendingMax = PendingMax)
+    {
+        TlsSettings settings = watch.Settings;
         TlsChecks.Check(settings);
+        Watch = watch;
         _settings = settings;
         _callers = kind;
-        _log = log;
-        _clock = clock ?? TimeProvider.System;
-        _pair = new KeyPairFiles(settings.CertFile, settings.KeyFile);
-        _trusted = TrustedCaFile.Load(settings.TrustedCaFile);
+        _log = watch.Log;
+        _clock = watch.Clock;
         _suites = TlsProtocols.Suites(settings);
         _pending = new PendingHandshakes(pendingMax);
         if (settings.TrustedCaFile.Length > 0)
-            log.Info("Loading cert pool", new("cs", new[] { settings.TrustedCaFile }), new("tlsinfo", settings.ToString()));
+            _log.Info("Loading cert pool", new("cs", new[] { settings.TrustedCaFile }), new("tlsinfo", settings.ToString()));
     }
+
+    /// <summary>
+    /// Called for each handshake that is refused for its certificate, and for each connection that is ended for it. It gets the caller's address,
+    /// the name in the certificate (null if there is none; it may be forged), and the reason. It must not block or throw.
+    /// </summary>
+    internal Action<string, string?, string>? Refused { get; set; }
+
+    internal TrustWatch Watch { get; }
+
+    private string Endpoint => _callers == ListenerKind.Peers ? "peer" : "client";
 
     private bool DemandsCertificate => _settings.ClientCertAuth || _settings.TrustedCaFile.Length > 0;
 
@@ -70,7 +86,7 @@ public sealed class TlsServer
     {
         Caller caller = new();
         LinkedListNode<ConnectionContext> pending = _pending.Enter(connection);
-        SslStream stream = new(connection.PlainStream(), leaveInnerStreamOpen: false);
+        TrustedStream stream = new(connection.PlainStream());
         // Handshakes are counted on the accept loop, so that their order is that of their connections. Their work is done on the pool.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         (string? problem, bool gone) = await ProblemAsync(stream, caller, connection.RemoteEndPoint);
@@ -78,14 +94,38 @@ public sealed class TlsServer
             (problem, gone) = ("too many handshakes at once", false);
         if (problem is null)
         {
-            string? name = _settings.ClientCertAuth ? caller.Leaf?.CommonName : null;
-            new TlsSession(stream, caller.Shown, name).Attach(connection);
+            Admit(connection, stream, caller);
             return true;
         }
 
         Note(connection, caller, stream.TargetHostName, problem, gone ? LogLevel.Debug : LogLevel.Warn);
+        if (caller.Problem is { } refusal)
+            Refused?.Invoke(AddressOf(connection), NameOf(caller.Leaf), refusal);
         await stream.DisposeAsync();
         return false;
+    }
+
+    private static string AddressOf(ConnectionContext connection) => connection.RemoteEndPoint?.ToString() ?? "@";
+
+    private string? NameOf(Certificate? leaf) => leaf is null ? null : CertificateNames.NameOf(_settings, leaf);
+
+    private void Admit(ConnectionContext connection, TrustedStream stream, Caller caller)
+    {
+        string? name = NameOf(caller.Leaf);
+        TlsSession session = new(stream, caller.Shown, _settings.ClientCertAuth ? name : null);
+        session.Attach(connection);
+        if (caller.Admission is not (Verdict verdict, TrustState state))
+            return;
+        string address = AddressOf(connection);
+        Watch.Follow(stream, new TrustedConnection(verdict, state, End) { Drain = () => session.Drain?.Invoke() });
+
+        void End(string reason)
+        {
+            if (!stream.IsClosed)
+                connection.Abort(new ConnectionAbortedException(reason));
+            _log.Warn($"ended connection on {Endpoint} endpoint", new("remote-addr", address), new("name", name), new("error", reason));
+            Refused?.Invoke(address, name, reason);
+        }
     }
 
     /// <summary>Gets the reason why the client is refused, or null; and whether it has merely disconnected.</summary>
@@ -95,7 +135,8 @@ public sealed class TlsServer
         try
         {
             await stream.AuthenticateAsServerAsync(Options(caller), timeout.Token);
-            return (await RefusalAsync(caller, from, timeout.Token), false);
+            caller.Problem = await AddressProblemAsync(caller, from, timeout.Token);
+            return (caller.Problem, false);
         }
         catch (Exception failure)
         {
@@ -110,31 +151,17 @@ public sealed class TlsServer
 
     private SslServerAuthenticationOptions Options(Caller caller) => new()
     {
-        ServerCertificateContext = LoadPair(),
+        ServerCertificateContext = Watch.Trust.Refresh().Pair,
         ClientCertificateRequired = DemandsCertificate,
         CertificateChainPolicy = CertificateVerifier.HandshakePolicy(),
         CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
         CipherSuitesPolicy = _suites,
         EnabledSslProtocols = TlsProtocols.Versions(_settings),
         ApplicationProtocols = _callers == ListenerKind.Peers ? [SslApplicationProtocol.Http11] : [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11],
-        // A resumed session would not contain the certificate.
+        // A resumed session would not show its certificates again, and they may have been revoked since.
         AllowTlsResume = !DemandsCertificate,
         RemoteCertificateValidationCallback = (_, certificate, chain, _) => !DemandsCertificate || Verify(caller, certificate as X509Certificate2, chain),
     };
-
-    private SslStreamCertificateContext LoadPair()
-    {
-        try
-        {
-            return _pair.Load();
-        }
-        catch (Exception failure) when (failure is IOException or TlsSettingsException)
-        {
-            string text = failure is FileNotFoundException ? "failed to find peer cert files" : "failed to create peer certificate";
-            _log.Warn(text, new("cert-file", _pair.CertFile), new("key-file", _pair.KeyFile), new("error", failure.Message));
-            throw;
-        }
-    }
 
     private bool Verify(Caller caller, X509Certificate2? leaf, X509Chain? chain)
     {
@@ -144,38 +171,37 @@ public sealed class TlsServer
             return false;
         }
 
-        Verdict verdict = _trusted.OfClient(leaf, chain, _clock.GetUtcNow());
+        TrustState state = Watch.Trust.Current;
+        Verdict verdict = state.Verifier.OfClient(leaf, chain, _clock.GetUtcNow());
         caller.Leaf = verdict.Leaf;
-        caller.Serials = [leaf.SerialNumber, .. chain.ChainPolicy.ExtraStore.Select(static shown => shown.SerialNumber)];
         if (!verdict.IsTrusted)
             caller.Problem = verdict.Problem;
         else if (!CertificateNames.IsAllowed(_settings, verdict.Leaf))
             caller.Problem = CertificateNames.NotAllowed;
         else
-            caller.Shown = X509CertificateLoader.LoadCertificate(leaf.RawDataMemory.Span);
-        return caller.Problem is null;
+            caller.Problem = state.Revocation(verdict);
+        if (caller.Problem is not null)
+            return false;
+        caller.Shown = X509CertificateLoader.LoadCertificate(leaf.RawDataMemory.Span);
+        caller.Admission = (verdict, state);
+        return true;
     }
 
-    /// <summary>Checks the client after its certificate is verified.</summary>
-    private async Task<string?> RefusalAsync(Caller caller, EndPoint? from, CancellationToken cancellation)
+    /// <summary>Checks that a verified certificate belongs to the address that it comes from, where that is required.</summary>
+    private async Task<string?> AddressProblemAsync(Caller caller, EndPoint? from, CancellationToken cancellation)
     {
-        if (caller.Leaf is null)
-            return null;
         bool mustFit = _callers == ListenerKind.Metrics || (_callers == ListenerKind.Peers && !_settings.SkipClientSanVerification);
-        if (mustFit && from is IPEndPoint { Address: { } address } && await CallerNames.ProblemAsync(caller.Leaf.Names, address, ReverseNames.OfSystem, cancellation) is { } problem)
-            return problem;
-        if (_settings.CrlFile.Length == 0)
+        if (!mustFit || caller.Leaf is null || from is not IPEndPoint { Address: { } address })
             return null;
-        HashSet<string> revoked = RevocationList.Load(_settings.CrlFile);
-        return caller.Serials.FirstOrDefault(revoked.Contains) is { } serial ? $"transport: certificate serial {serial.ToLowerInvariant()} revoked" : null;
+        return await CallerNames.ProblemAsync(caller.Leaf.Names, address, ReverseNames.OfSystem, cancellation);
     }
 
     private void Note(ConnectionContext connection, Caller caller, string serverName, string problem, LogLevel level)
     {
         if (!_log.IsEnabled(level))
             return;
-        string text = $"rejected connection on {(_callers == ListenerKind.Peers ? "peer" : "client")} endpoint";
-        LogField from = new("remote-addr", connection.RemoteEndPoint?.ToString() ?? "@");
+        string text = $"rejected connection on {Endpoint} endpoint";
+        LogField from = new("remote-addr", AddressOf(connection));
         LogField name = new("server-name", serverName);
         LogField error = new("error", problem);
         if (caller.Leaf is null)
@@ -196,9 +222,10 @@ public sealed class TlsServer
         /// <summary>The same certificate, for the session.</summary>
         public X509Certificate2? Shown { get; set; }
 
-        /// <summary>The serial numbers of all certificates that it sent, in hexadecimal.</summary>
-        public IReadOnlyList<string> Serials { get; set; } = [];
+        /// <summary>What has admitted the certificate; null if nothing has.</summary>
+        public (Verdict Verdict, TrustState State)? Admission { get; set; }
 
+        /// <summary>What is wrong with its certificate.</summary>
         public string? Problem { get; set; }
     }
 }

@@ -30,7 +30,7 @@ public sealed class TlsSession : ITlsConnectionFeature, ITlsApplicationProtocolF
 
     /// <summary>
     /// The common name of the client's verified certificate, if the listener uses it as the user name (empty if there is none); null
-    /// otherwise.
+    /// otherwise. If the listener names clients by a URI, it is that URI.
     /// </summary>
     public string? CommonName { get; }
 
@@ -45,6 +45,9 @@ public sealed class TlsSession : ITlsConnectionFeature, ITlsApplicationProtocolF
 
     /// <summary>True if HTTP/2 was negotiated.</summary>
     public bool IsHttp2 => _stream.NegotiatedApplicationProtocol == SslApplicationProtocol.Http2;
+
+    /// <summary>Set by the server of the connection's protocol. It asks the client to send its next requests on a new connection.</summary>
+    internal Action? Drain { get; set; }
 
     /// <inheritdoc/>
     public Task<X509Certificate2?> GetClientCertificateAsync(CancellationToken cancellationToken) => Task.FromResult(ClientCertificate);

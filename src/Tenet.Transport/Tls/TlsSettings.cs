@@ -2,7 +2,7 @@ namespace Tenet.Transport.Tls;
 
 /// <summary>
 /// TLS settings with the names of etcd's flags (docs/spec/api.md, 6.2), for a listener and for the connections that the member itself
-/// opens. They contain paths: certificate and key are read again for each handshake.
+/// opens. They contain paths. Replaced files take effect without a restart; while one of them cannot be used, all earlier ones stay in force.
 /// </summary>
 public sealed record TlsSettings
 {
@@ -25,7 +25,7 @@ public sealed record TlsSettings
     public string ClientKeyFile { get; init; } = "";
 
     /// <summary>
-    /// The path of the trusted CA certificates (PEM), which are read once at start. If it is set, a listener requires client certificates.
+    /// The path of the trusted CA certificates (PEM). If it is set, a listener requires client certificates.
     /// Empty means those of the system.
     /// </summary>
     public string TrustedCaFile { get; init; } = "";
@@ -33,7 +33,7 @@ public sealed record TlsSettings
     /// <summary>True to require client certificates and to use their common name as the user name.</summary>
     public bool ClientCertAuth { get; init; }
 
-    /// <summary>The path of a list of revoked client certificates (DER or PEM), which is read again for each connection.</summary>
+    /// <summary>The path of one or more lists of revoked certificates (DER or PEM). It needs <see cref="CertFile"/>.</summary>
     public string CrlFile { get; init; } = "";
 
     /// <summary>The common names that are accepted in certificates of the other side; empty accepts all.</summary>
@@ -61,6 +61,9 @@ public sealed record TlsSettings
 
     /// <summary>The highest version: <c>TLS1.2</c>, <c>TLS1.3</c>, or empty for the highest available.</summary>
     public string MaxVersion { get; init; } = "";
+
+    /// <summary>True if the URI of a certificate takes the place of its common name, as a user and in <see cref="AllowedCommonNames"/>.</summary>
+    internal bool UriIsName { get; init; }
 
     /// <summary>True if there is no certificate, so that a listener cannot use TLS.</summary>
     public bool IsEmpty => CertFile.Length == 0 && KeyFile.Length == 0;

@@ -20,6 +20,7 @@ internal sealed class AlternativeNames
     private readonly List<string> _dns = [];
     private readonly List<IPAddress> _addresses = [];
     private readonly List<string> _emails = [];
+    private readonly List<string> _uris = [];
     private readonly List<string> _uriHosts = [];
 
     public AlternativeNames(ReadOnlyMemory<byte> raw)
@@ -37,7 +38,8 @@ internal sealed class AlternativeNames
                     _dns.Add(Der.AsciiText(content));
                     break;
                 case NameKind.Uri:
-                    _uriHosts.Add(NameSyntax.HostOfUri(Der.AsciiText(content)));
+                    _uris.Add(Der.AsciiText(content));
+                    _uriHosts.Add(NameSyntax.HostOfUri(_uris[^1]));
                     break;
                 case NameKind.Address:
                     Der.Require(content.Length is 4 or 16, $"cannot parse IP address of length {content.Length}");
@@ -60,6 +62,8 @@ internal sealed class AlternativeNames
     public IReadOnlyList<IPAddress> Addresses => _addresses;
 
     public IReadOnlyList<string> Emails => _emails;
+
+    public IReadOnlyList<string> Uris => _uris;
 
     /// <summary>The host of each URI; empty if it has none.</summary>
     public IReadOnlyList<string> UriHosts => _uriHosts;

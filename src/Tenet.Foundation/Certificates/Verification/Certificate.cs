@@ -21,7 +21,9 @@ internal sealed class Certificate
         AsnReader fields = Der.Reader(Signed).ReadSequence();
         Version = fields.OptionalSequence(0) is { } version ? Math.Min(version.ReadCount(), 3) + 1 : 1;
         Der.Require(Version <= 3, "invalid version");
-        Der.Require(fields.ReadIntegerBytes().Span[0] < 0x80, "negative serial number");
+        ReadOnlySpan<byte> serial = fields.ReadIntegerBytes().Span;
+        Der.Require(serial[0] < 0x80, "negative serial number");
+        Serial = Convert.ToHexString(serial);
         Der.Require(fields.ReadEncodedValue().Span.SequenceEqual(SignatureAlgorithm.Span), "inner and outer signature algorithm identifiers don't match");
         Issuer = fields.ReadEncodedValue();
         _ = DistinguishedName.CommonNameOf(Issuer);
@@ -48,6 +50,9 @@ internal sealed class Certificate
     public byte[] Signature { get; }
 
     public int Version { get; }
+
+    /// <summary>The serial number, in hexadecimal.</summary>
+    public string Serial { get; }
 
     /// <summary>The issuer's name as it is encoded. Names are compared byte by byte.</summary>
     public ReadOnlyMemory<byte> Issuer { get; }

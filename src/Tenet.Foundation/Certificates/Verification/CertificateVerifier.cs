@@ -24,6 +24,9 @@ internal sealed class CertificateVerifier
     /// <summary>True if no certificate is trusted.</summary>
     public bool IsEmpty => _trusted.Value is { Usable.Count: 0, FirstDefect: null };
 
+    /// <summary>The trusted certificates.</summary>
+    public IReadOnlyList<Certificate> Cas => _trusted.Value.Usable;
+
     /// <summary>Trusts every certificate of a CA file.</summary>
     /// <exception cref="CryptographicException">A certificate is malformed.</exception>
     public static CertificateVerifier OfPem(string text)
@@ -40,6 +43,20 @@ internal sealed class CertificateVerifier
     public static X509ChainPolicy HandshakePolicy() =>
         new() { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
 
+    /// <summary>Gets a verifier that does not trust some of the CAs of a file.</summary>
+    public CertificateVerifier Without(Func<Certificate, bool> isLeftOut) =>
+        new(new Lazy<Trusted>(_trusted.Value with { Usable = [.. Cas.Where(ca => !isLeftOut(ca))] }), _asksPlatform);
+
+    /// <summary>True if this trusts each CA that the other trusts.</summary>
+    public bool TrustsAllOf(CertificateVerifier other) => other == this || other.Cas.All(theirs => Cas.Any(ours => ours.Raw.Span.SequenceEqual(theirs.Raw.Span)));
+
+    /// <summary>Verifies what another CA file has trusted. Only the CAs count, not the time.</summary>
+    public Verdict Again(Verdict earlier)
+    {
+        Certificate leaf = earlier.Shown[0];
+        return PathProblem(leaf, [.. earlier.Shown.Skip(1)], earlier.Usage, now: null) is { } problem ? Verdict.Refused(leaf, problem) : earlier;
+    }
+
     /// <summary>Verifies a client.</summary>
     /// <param name="leaf">Its certificate.</param>
     /// <param name="chain">The chain of the handshake.</param>
@@ -51,10 +68,13 @@ internal sealed class CertificateVerifier
     /// <param name="chain">The chain of the handshake.</param>
     /// <param name="host">The name or address that the certificate must be valid for.</param>
     /// <param name="now">The current time.</param>
-    public Verdict OfServer(X509Certificate2 leaf, X509Chain chain, string host, DateTimeOffset now)
+    /// <param name="needsNoHost">True for a certificate that is known by something else than the host.</param>
+    public Verdict OfServer(X509Certificate2 leaf, X509Chain chain, string host, DateTimeOffset now, Func<Certificate, bool>? needsNoHost = null)
     {
         Verdict verdict = Verify(leaf, chain, ServerUsage, now);
-        return verdict.IsTrusted && !verdict.Leaf.Names.Cover(host) ? Verdict.Refused(verdict.Leaf, $"x509: certificate is not valid for {host}") : verdict;
+        if (!verdict.IsTrusted || verdict.Leaf.Names.Cover(host) || needsNoHost?.Invoke(verdict.Leaf) == true)
+            return verdict;
+        return Verdict.Refused(verdict.Leaf, $"x509: certificate is not valid for {host}");
     }
 
     private Verdict Verify(X509Certificate2 shown, X509Chain chain, string usage, DateTimeOffset now)
@@ -72,7 +92,7 @@ internal sealed class CertificateVerifier
         }
 
         string? problem = KeyProblem(leaf, sent) ?? (_asksPlatform ? PlatformProblem(shown, chain, usage, now) : PathProblem(leaf, sent, usage, now));
-        return problem is null ? Verdict.Trusted(leaf) : Verdict.Refused(leaf, problem);
+        return problem is null ? Verdict.Trusted(leaf, sent, usage) : Verdict.Refused(leaf, problem);
     }
 
     private static string? KeyProblem(Certificate leaf, Certificate[] sent)
@@ -82,7 +102,7 @@ internal sealed class CertificateVerifier
         return leaf.Key is { Kind: KeyKind.Other } or { Kind: KeyKind.Rsa, RsaBits: < Signatures.RsaBitsMin } ? "x509: certificate contains an unsupported public key" : null;
     }
 
-    private string? PathProblem(Certificate leaf, Certificate[] sent, string usage, DateTimeOffset now)
+    private string? PathProblem(Certificate leaf, Certificate[] sent, string usage, DateTimeOffset? now)
     {
         Trusted trusted = _trusted.Value;
         string? problem = new PathSearch(trusted.Usable, sent, usage, now).Problem(leaf);

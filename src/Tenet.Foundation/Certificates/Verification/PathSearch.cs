@@ -6,8 +6,8 @@ namespace Tenet.Foundation.Certificates.Verification;
 /// <param name="trusted">Any of them ends a path, whether it is a root or not.</param>
 /// <param name="sent">What came with the leaf, in any order. None of it is trusted.</param>
 /// <param name="usage">The extended key usage that every certificate of the path must allow.</param>
-/// <param name="now">The time at which every certificate of the path must be valid.</param>
-internal sealed class PathSearch(IReadOnlyList<Certificate> trusted, IReadOnlyList<Certificate> sent, string usage, DateTimeOffset now)
+/// <param name="time">The time at which every certificate of the path must be valid; null for any time.</param>
+internal sealed class PathSearch(IReadOnlyList<Certificate> trusted, IReadOnlyList<Certificate> sent, string usage, DateTimeOffset? time)
 {
     public const string UnknownAuthority = "x509: certificate signed by unknown authority";
 
@@ -73,7 +73,7 @@ internal sealed class PathSearch(IReadOnlyList<Certificate> trusted, IReadOnlyLi
     {
         if (certificate.Extensions.HasUnknownCritical)
             return "x509: unhandled critical extension";
-        if (now >= certificate.NotBefore && now <= certificate.NotAfter)
+        if (time is not { } now || (now >= certificate.NotBefore && now <= certificate.NotAfter))
             return null;
         string bound = now < certificate.NotBefore ? $"before {Text(certificate.NotBefore)}" : $"after {Text(certificate.NotAfter)}";
         return $"x509: certificate has expired or is not yet valid: current time {Text(now)} is {bound}";

@@ -175,6 +175,34 @@ tests:
     promql_expr_test:
       - {expr: 'count by (job) (ALERTS{alertname="TenetWatcherBehind",alertstate="firing"})', eval_time: 9m}
       - {expr: 'count by (job) (ALERTS{alertname="TenetWatcherBehind",alertstate="firing"})', eval_time: 10m, exp_samples: [{labels: '{job="bad"}', value: 1}]}
+  - name: TenetCertificateExpiresSoon
+    interval: 1m
+    input_series:
+      - {series: 'tenet_tls_renewal_overdue{job="bad",instance="m1",certificate="peer"}', values: '1x10'}
+      - {series: 'tenet_tls_renewal_overdue{job="good",instance="m2",certificate="peer"}', values: '1x2 0x8'}
+    promql_expr_test:
+      - {expr: 'count by (job) (ALERTS{alertname="TenetCertificateExpiresSoon",alertstate="firing"})', eval_time: 4m}
+      - {expr: 'count by (job) (ALERTS{alertname="TenetCertificateExpiresSoon",alertstate="firing"})', eval_time: 5m, exp_samples: [{labels: '{job="bad"}', value: 1}]}
+  - name: TenetCertificateAboutToFail
+    interval: 1m
+    input_series:
+      - {series: 'tenet_tls_renewal_overdue{job="bad",instance="m1",certificate="peer"}', values: '1x10'}
+      - {series: 'tenet_tls_expiry_timestamp_seconds{job="bad",instance="m1",certificate="peer"}', values: '200000x10'}
+      - {series: 'tenet_tls_renewal_overdue{job="good",instance="m2",certificate="peer"}', values: '1x10'}
+      - {series: 'tenet_tls_expiry_timestamp_seconds{job="good",instance="m2",certificate="peer"}', values: '900000x10'}
+      - {series: 'tenet_tls_renewal_overdue{job="good",instance="m3",certificate="peer"}', values: '0x10'}
+      - {series: 'tenet_tls_expiry_timestamp_seconds{job="good",instance="m3",certificate="peer"}', values: '3600x10'}
+    promql_expr_test:
+      - {expr: 'count by (job) (ALERTS{alertname="TenetCertificateAboutToFail",alertstate="firing"})', eval_time: 4m}
+      - {expr: 'count by (job) (ALERTS{alertname="TenetCertificateAboutToFail",alertstate="firing"})', eval_time: 5m, exp_samples: [{labels: '{job="bad"}', value: 1}]}
+  - name: TenetCertificateReloadFailing
+    interval: 1m
+    input_series:
+      - {series: 'tenet_tls_reload_failing{job="bad",instance="m1",files="peer"}', values: '1x10'}
+      - {series: 'tenet_tls_reload_failing{job="good",instance="m2",files="peer"}', values: '1x2 0x8'}
+    promql_expr_test:
+      - {expr: 'count by (job) (ALERTS{alertname="TenetCertificateReloadFailing",alertstate="firing"})', eval_time: 4m}
+      - {expr: 'count by (job) (ALERTS{alertname="TenetCertificateReloadFailing",alertstate="firing"})', eval_time: 5m, exp_samples: [{labels: '{job="bad"}', value: 1}]}
   - name: TenetVersionsDiffer
     interval: 1m
     input_series:

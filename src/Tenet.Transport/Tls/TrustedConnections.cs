@@ -1,0 +1,123 @@
+using System.Collections.Concurrent;
+using System.Net.Security;
+using Tenet.Foundation.Certificates;
+using Tenet.Foundation.Certificates.Verification;
+
+namespace Tenet.Transport.Tls;
+
+/// <summary>The open connections whose other side has shown a certificate.</summary>
+internal sealed class TrustedConnections(TimeProvider clock)
+{
+    /// <summary>
+    /// The time that calls in flight get when their CA is dropped. In a change of CA, the other side has a new certificate by then, and only has to
+    /// connect again. A revoked certificate gets no such time.
+    /// </summary>
+    public static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(450);
+
+    private readonly ConcurrentDictionary<TrustedConnection, bool> _open = new();
+    private TrustState? _judgedBy;
+    private volatile bool _hasLatecomers;
+
+    public bool IsEmpty => _open.IsEmpty;
+
+    public void Add(TrustedConnection connection)
+    {
+        _open[connection] = true;
+        // Its handshake may have ended after the others were judged by newer files.
+        if (connection.AdmittedBy != Volatile.Read(ref _judgedBy))
+            _hasLatecomers = true;
+    }
+
+    public void Remove(TrustedConnection connection) => _open.TryRemove(connection, out _);
+
+    /// <summary>Ends the connections whose certificate is revoked, or has no trusted CA. Expiry ends none, as in etcd. One thread at a time.</summary>
+    public void Judge(TrustState state)
+    {
+        if (Interlocked.Exchange(ref _judgedBy, state) == state && !_hasLatecomers)
+            return;
+        _hasLatecomers = false;
+
+        // Thousands of connections may share one certificate, and signatures are slow to check.
+        Dictionary<string, string?> problems = [];
+        foreach (TrustedConnection connection in _open.Keys.Where(connection => connection.AdmittedBy != state))
+        {
+            if (state.Revocation(connection.Verdict) is { } revocation)
+                _ = EndAsync(connection, revocation, isAtOnce: true);
+            else if (CaProblem(state, connection, problems) is { } problem)
+                _ = EndAsync(connection, problem, isAtOnce: false);
+            else
+                connection.AdmittedBy = state;
+        }
+    }
+
+    private static string? CaProblem(TrustState state, TrustedConnection connection, Dictionary<string, string?> known)
+    {
+        if (state.Verifier.TrustsAllOf(connection.AdmittedBy.Verifier))
+            return null;
+        string chain = connection.Verdict.Usage + string.Concat(connection.Verdict.Shown.Select(static one => " " + Convert.ToBase64String(one.Raw.Span)));
+        if (!known.TryGetValue(chain, out string? problem))
+            known[chain] = problem = state.Verifier.Again(connection.Verdict).Problem;
+        return problem;
+    }
+
+    private async Task EndAsync(TrustedConnection connection, string reason, bool isAtOnce)
+    {
+        if (!_open.TryRemove(connection, out _))
+            return;
+        try
+        {
+            if (isAtOnce)
+                return;
+            connection.Drain?.Invoke();
+            await Task.Delay(Grace, clock);
+        }
+        finally
+        {
+            connection.Abort(reason);
+        }
+    }
+}
+
+/// <summary>A connection whose other side was verified.</summary>
+/// <param name="verdict">The result of its handshake.</param>
+/// <param name="admittedBy">The files of its handshake.</param>
+/// <param name="abort">Closes it for this reason. It may have closed already.</param>
+internal sealed class TrustedConnection(Verdict verdict, TrustState admittedBy, Action<string> abort)
+{
+    public Verdict Verdict => verdict;
+
+    /// <summary>The last files that admitted it.</summary>
+    public TrustState AdmittedBy { get; set; } = admittedBy;
+
+    public Action<string> Abort => abort;
+
+    /// <summary>Asks the other side to send its next requests on a new connection.</summary>
+    public Action? Drain { get; init; }
+}
+
+/// <summary>A TLS stream that tells when it is closed.</summary>
+internal sealed class TrustedStream(Stream connection) : SslStream(connection, leaveInnerStreamOpen: false)
+{
+    public Action? Closed { get; set; }
+
+    public bool IsClosed { get; private set; }
+
+    public override ValueTask DisposeAsync()
+    {
+        NoteClosed();
+        return base.DisposeAsync();
+    }
+
+    protected override void Dispose(bool disposing)
+    {
+        if (disposing)
+            NoteClosed();
+        base.Dispose(disposing);
+    }
+
+    private void NoteClosed()
+    {
+        IsClosed = true;
+        Closed?.Invoke();
+    }
+}
