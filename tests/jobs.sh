@@ -61,6 +61,7 @@ long healing         130s  project=Interop needs='native etcd' tests='HealingTes
 long runbooks        240s  project=Interop needs='native etcd' tests=.RunbookTests. reads=eng/get-released.sh alone=yes
 long restarts        120s  project=Interop needs='native etcd' tests='.DataDirectory. .Ends.'
 long overload        240s  project=Interop needs='native etcd' tests='.Limits. .HeavyReadTests.'
+long ca-change       200s  command=tests/change-of-ca.sh needs=native reads='bench tests/change-of-ca.sh :!*.md' alone=yes
 long interop-long    240s  project=Interop needs='native etcd clients'
 
 area archive

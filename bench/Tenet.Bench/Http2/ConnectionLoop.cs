@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 
@@ -18,10 +19,11 @@ internal static partial class ConnectionLoop
     /// <summary>Ends when all connections are done.</summary>
     /// <param name="connections">The connections.</param>
     /// <param name="pace">Called after the turns of each round. It may make calls, and tells when it wants to be called again.</param>
-    public static Task RunAsync(IReadOnlyList<Http2Connection> connections, Func<TimeSpan>? pace = null) =>
-        Task.Factory.StartNew(() => Run([.. connections], pace), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    /// <param name="later">Connections that are opened while the loop runs.</param>
+    public static Task RunAsync(IReadOnlyList<Http2Connection> connections, Func<TimeSpan>? pace = null, ConcurrentQueue<Http2Connection>? later = null) =>
+        Task.Factory.StartNew(() => Run([.. connections], pace, later), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-    private static void Run(List<Http2Connection> connections, Func<TimeSpan>? pace)
+    private static void Run(List<Http2Connection> connections, Func<TimeSpan>? pace, ConcurrentQueue<Http2Connection>? later)
     {
         Waiting[] waiting = new Waiting[connections.Count];
         long nextBeat = 0;
@@ -38,8 +40,12 @@ internal static partial class ConnectionLoop
 
             TimeSpan wait = pace is null ? TimeSpan.FromMilliseconds(BeatMilliseconds) : Pace(connections, pace);
             connections.RemoveAll(static connection => connection.IsDone);
+            while (later is not null && later.TryDequeue(out Http2Connection? opened))
+                connections.Add(opened);
             if (connections.Count == 0)
                 return;
+            if (waiting.Length < connections.Count)
+                waiting = new Waiting[connections.Count];
             for (int i = 0; i < connections.Count; i++)
                 waiting[i] = new(connections[i].Descriptor, (short)(connections[i].HasUnsent ? Readable | Writable : Readable));
             _ = Poll(waiting, (nuint)connections.Count, new Timeout(0, wait.Ticks * TimeSpan.NanosecondsPerTick), 0);

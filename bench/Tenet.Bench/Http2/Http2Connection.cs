@@ -96,6 +96,8 @@ internal abstract class Http2Connection(string path, int streamWindow = int.MaxV
 
     protected virtual void OnReset(int stream, int code) => throw new IOException($"the server reset stream {stream}, code {code}");
 
+    protected virtual void OnGoAway(int code) => throw new IOException($"the server says goodbye, code {code}");
+
     /// <summary>Called at the start, after the frames of one read and every few milliseconds, before what was appended is sent.</summary>
     protected abstract void OnBatch();
 
@@ -219,7 +221,8 @@ internal abstract class Http2Connection(string path, int streamWindow = int.MaxV
                 OnReset(stream, BinaryPrimitives.ReadInt32BigEndian(payload));
                 break;
             case GoAway:
-                throw new IOException($"the server says goodbye, code {BinaryPrimitives.ReadInt32BigEndian(payload[4..])}");
+                OnGoAway(BinaryPrimitives.ReadInt32BigEndian(payload[4..]));
+                break;
         }
     }
 

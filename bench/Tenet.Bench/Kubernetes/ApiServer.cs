@@ -1,5 +1,7 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using Tenet.Bench.Http2;
+using Tenet.Protocol.Etcdserverpb;
 
 namespace Tenet.Bench.Kubernetes;
 
@@ -9,6 +11,7 @@ namespace Tenet.Bench.Kubernetes;
 /// </summary>
 internal sealed class ApiServer : IDisposable
 {
+    private const string TxnPath = "/etcdserverpb.KV/Txn";
     private const int Kinds = 4;
     private const int Workers = 128;
     private const int WatchesPerKind = 3;
@@ -23,6 +26,8 @@ internal sealed class ApiServer : IDisposable
 
     private readonly LoadShape _shape;
     private readonly List<GrpcConnection> _connections = [];
+    private readonly ConcurrentQueue<Http2Connection> _reconnected = new();
+    private readonly List<Task> _reconnections = [];
     private readonly GrpcConnection[] _watches;
     private readonly ObjectKind[] _kinds;
     private readonly TaskCompletionSource _stored = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -52,10 +57,13 @@ internal sealed class ApiServer : IDisposable
 
     public Latencies Lists { get; } = new();
 
+    /// <summary>How many connections were replaced after a GOAWAY.</summary>
+    public int Reconnections => _reconnections.Count;
+
     /// <summary>Stores the objects and starts the load.</summary>
     public async Task StartAsync()
     {
-        _running = ConnectionLoop.RunAsync(_connections, Step);
+        _running = ConnectionLoop.RunAsync(_connections, Step, _reconnected);
         await await Task.WhenAny(_stored.Task, _running);
     }
 
@@ -71,13 +79,35 @@ internal sealed class ApiServer : IDisposable
     public void Dispose() => _connections.ForEach(static connection => connection.Dispose());
 
     private GrpcConnection[] ConnectToAll(TlsCluster cluster) =>
-        [.. Enumerable.Range(0, cluster.Size).Select(member => Connect(cluster, member, "/etcdserverpb.KV/Txn", CallReplenishBytes))];
+        [.. Enumerable.Range(0, cluster.Size).Select(member => Connect(cluster, member, TxnPath, CallReplenishBytes))];
 
     private GrpcConnection Connect(TlsCluster cluster, int member, string path, int replenishBytes)
     {
-        GrpcConnection connection = new(path) { ReplenishBytes = replenishBytes };
-        _connections.Add(connection);
+        GrpcConnection connection = Create(cluster, member, path, replenishBytes);
         cluster.Connect(connection, member);
+        return connection;
+    }
+
+    private GrpcConnection Create(TlsCluster cluster, int member, string path, int replenishBytes)
+    {
+        GrpcConnection connection = new(path) { ReplenishBytes = replenishBytes, Reconnect = () => Reconnect(cluster, member, path, replenishBytes) };
+        _connections.Add(connection);
+        return connection;
+    }
+
+    /// <summary>Connects in the background, with the certificate files as they are now. Calls wait for that, as in grpc-go.</summary>
+    private GrpcConnection Reconnect(TlsCluster cluster, int member, string path, int replenishBytes)
+    {
+        GrpcConnection connection = Create(cluster, member, path, replenishBytes);
+
+        // The first call of a connection must have its own method.
+        if (path == TxnPath)
+            connection.Call(new TxnRequest(), static _ => { });
+        _reconnections.Add(Task.Run(() =>
+        {
+            cluster.Connect(connection, member);
+            _reconnected.Enqueue(connection);
+        }));
         return connection;
     }
 
@@ -85,6 +115,7 @@ internal sealed class ApiServer : IDisposable
     /// <returns>The time until the next one.</returns>
     private TimeSpan Step()
     {
+        _reconnections.Find(static task => task.IsFaulted)?.GetAwaiter().GetResult();
         if (_beganAt == 0)
             Store();
         else if (!_isStopping)

@@ -10,13 +10,13 @@ internal sealed record Certificates(string CaFile, string CertFile, string KeyFi
 {
     private const int KeyBits = 2048;
 
-    public static Certificates Write(string directory)
+    public static Certificates Write(string directory, string caName = "bench-ca")
     {
         Directory.CreateDirectory(directory);
         DateTimeOffset from = DateTimeOffset.UtcNow.AddHours(-1);
         DateTimeOffset to = from.AddDays(2);
         using var caKey = RSA.Create(KeyBits);
-        CertificateRequest caRequest = new("CN=bench-ca", caKey, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
+        CertificateRequest caRequest = new($"CN={caName}", caKey, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
         caRequest.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority());
         caRequest.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign, critical: true));
         using X509Certificate2 ca = caRequest.CreateSelfSigned(from, to);
@@ -28,23 +28,35 @@ internal sealed record Certificates(string CaFile, string CertFile, string KeyFi
         request.CertificateExtensions.Add(names.Build());
         using X509Certificate2 leaf = request.Create(ca, from, to, [1]);
 
-        Certificates files = new(Path.Combine(directory, "ca.pem"), Path.Combine(directory, "cert.pem"), Path.Combine(directory, "key.pem"));
+        Certificates files = In(directory);
         File.WriteAllText(files.CaFile, ca.ExportCertificatePem());
         File.WriteAllText(files.CertFile, leaf.ExportCertificatePem());
         File.WriteAllText(files.KeyFile, key.ExportPkcs8PrivateKeyPem());
         return files;
     }
 
-    public SslClientAuthenticationOptions ClientOptions() => new()
+    public Certificates CopyTo(string directory)
     {
-        TargetHost = IPAddress.Loopback.ToString(),
-        ApplicationProtocols = [SslApplicationProtocol.Http2],
-        ClientCertificateContext = SslStreamCertificateContext.Create(X509Certificate2.CreateFromPemFile(CertFile, KeyFile), null, offline: true),
-        CertificateChainPolicy = new X509ChainPolicy
+        Directory.CreateDirectory(directory);
+        Certificates copy = In(directory);
+        File.Copy(CaFile, copy.CaFile);
+        File.Copy(CertFile, copy.CertFile);
+        File.Copy(KeyFile, copy.KeyFile);
+        return copy;
+    }
+
+    public SslClientAuthenticationOptions ClientOptions()
+    {
+        X509ChainPolicy policy = new() { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+        policy.CustomTrustStore.ImportFromPemFile(CaFile);
+        return new SslClientAuthenticationOptions
         {
-            TrustMode = X509ChainTrustMode.CustomRootTrust,
-            CustomTrustStore = { X509CertificateLoader.LoadCertificateFromFile(CaFile) },
-            RevocationMode = X509RevocationMode.NoCheck,
-        },
-    };
+            TargetHost = IPAddress.Loopback.ToString(),
+            ApplicationProtocols = [SslApplicationProtocol.Http2],
+            ClientCertificateContext = SslStreamCertificateContext.Create(X509Certificate2.CreateFromPemFile(CertFile, KeyFile), null, offline: true),
+            CertificateChainPolicy = policy,
+        };
+    }
+
+    private static Certificates In(string directory) => new(Path.Combine(directory, "ca.pem"), Path.Combine(directory, "cert.pem"), Path.Combine(directory, "key.pem"));
 }

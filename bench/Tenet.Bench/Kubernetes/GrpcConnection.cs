@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Net.Sockets;
 using Google.Protobuf;
 using Tenet.Bench.Http2;
 
@@ -13,6 +14,11 @@ internal sealed class GrpcConnection(string path) : Http2Connection(path)
 
     private readonly Dictionary<int, OpenCall> _calls = [];
     private readonly Queue<(string? Path, byte[] Frame, OpenCall Call)> _unsent = new();
+    private GrpcConnection? _successor;
+    private bool _isInLoop;
+
+    /// <summary>Begins to open the connection that takes the new calls after a GOAWAY.</summary>
+    public required Func<GrpcConnection> Reconnect { get; init; }
 
     public bool IsClosed { get; set; }
 
@@ -21,14 +27,39 @@ internal sealed class GrpcConnection(string path) : Http2Connection(path)
     protected override bool MeasuresBandwidth => true;
 
     /// <summary>Makes a call with one response. A refusal ends the loop.</summary>
-    public void Call(IMessage request, Action<ReadOnlySpan<byte>> answered, string? otherPath = null) => Add(otherPath, request, new OpenCall(answered, isStream: false));
+    public void Call(IMessage request, Action<ReadOnlySpan<byte>> answered, string? otherPath = null) => Add(otherPath, request, new OpenCall(answered, broken: null));
 
-    /// <summary>Opens a stream with one request.</summary>
-    public void Open(IMessage request, Action<ReadOnlySpan<byte>> arrived) => Add(null, request, new OpenCall(arrived, isStream: true));
+    /// <summary>Opens a stream with one request. <paramref name="broken"/> is called if the member closes the connection after a GOAWAY.</summary>
+    public void Open(IMessage request, Action<ReadOnlySpan<byte>> arrived, Action broken) => Add(null, request, new OpenCall(arrived, broken));
+
+    public override void Turn(bool readable)
+    {
+        _isInLoop = true;
+        try
+        {
+            base.Turn(readable);
+        }
+        catch (Exception failure) when (failure is IOException or SocketException && _successor is not null && _calls.Values.All(static call => call.IsStream))
+        {
+            IsClosed = true;
+            foreach (OpenCall stream in _calls.Values)
+                stream.Broken!();
+            _calls.Clear();
+        }
+    }
+
+    protected override void OnGoAway(int code)
+    {
+        if (code != 0)
+            base.OnGoAway(code);
+        _successor ??= Reconnect();
+        while (_unsent.TryDequeue(out (string? Path, byte[] Frame, OpenCall Call) next))
+            _successor._unsent.Enqueue(next);
+    }
 
     protected override void OnBatch()
     {
-        while (_unsent.TryPeek(out (string? Path, byte[] Frame, OpenCall Call) next) && SendWindow >= next.Frame.Length)
+        while (_isInLoop && _unsent.TryPeek(out (string? Path, byte[] Frame, OpenCall Call) next) && SendWindow >= next.Frame.Length)
         {
             _unsent.Dequeue();
             int stream = next.Path is null ? AppendHeaders() : AppendHeaders(next.Path);
@@ -47,16 +78,24 @@ internal sealed class GrpcConnection(string path) : Http2Connection(path)
 
     private void Add(string? otherPath, IMessage request, OpenCall call)
     {
+        if (_successor is not null)
+        {
+            _successor.Add(otherPath, request, call);
+            return;
+        }
+
         _unsent.Enqueue((otherPath, Requests.Frame(request), call));
         OnBatch();
     }
 
-    private sealed class OpenCall(Action<ReadOnlySpan<byte>> arrived, bool isStream)
+    private sealed class OpenCall(Action<ReadOnlySpan<byte>> arrived, Action? broken)
     {
         private byte[] _held = [];
         private int _heldLength;
 
-        public bool IsStream => isStream;
+        public bool IsStream => broken is not null;
+
+        public Action? Broken => broken;
 
         public bool IsAnswered { get; private set; }
 

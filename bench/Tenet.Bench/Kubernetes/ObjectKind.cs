@@ -49,19 +49,23 @@ internal sealed class ObjectKind(int number, int objects, IReadOnlyList<GrpcConn
 
     public void Compact(long revision, Action done) => NextMember.Call(new CompactionRequest { Revision = revision }, _ => done(), "/etcdserverpb.KV/Compact");
 
-    /// <summary>Watches all objects. For each event with a previous value it tells when the update was due.</summary>
+    /// <summary>Watches all objects. For each event with a previous value it tells when the update was due. A broken watch resumes, as in etcd's client.</summary>
     public void Watch(GrpcConnection connection, long from, Action<long> changed)
     {
-        const int EventsField = 11, KvField = 2, PreviousField = 3, ValueField = 5;
+        const int EventsField = 11, KvField = 2, PreviousField = 3, ModRevisionField = 3, ValueField = 5;
         WatchRequest request = new() { CreateRequest = new() { Key = Start, RangeEnd = End, StartRevision = from, PrevKv = true } };
         connection.Open(request, response =>
         {
             for (ProtoFields field = new(response); field.MoveNext();)
             {
-                if (field.Number == EventsField && ProtoFields.Find(field.Bytes, PreviousField).Value > ValueBytes)
-                    changed(BinaryPrimitives.ReadInt64LittleEndian(ProtoFields.Find(ProtoFields.Find(field.Bytes, KvField).Bytes, ValueField).Bytes));
+                if (field.Number != EventsField)
+                    continue;
+                ReadOnlySpan<byte> record = ProtoFields.Find(field.Bytes, KvField).Bytes;
+                from = ProtoFields.Find(record, ModRevisionField).Value + 1;
+                if (ProtoFields.Find(field.Bytes, PreviousField).Value > ValueBytes)
+                    changed(BinaryPrimitives.ReadInt64LittleEndian(ProtoFields.Find(record, ValueField).Bytes));
             }
-        });
+        }, () => Watch(connection, from, changed));
     }
 
     private void ListFrom(RangeRequest request, int count, Action listed)

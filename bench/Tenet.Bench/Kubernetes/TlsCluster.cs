@@ -9,7 +9,7 @@ internal sealed class TlsCluster : IDisposable
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(1);
 
     private readonly string _directory;
-    private readonly Certificates _certificates;
+    private readonly List<Certificates> _memberFiles = [];
     private readonly List<Process> _processes = [];
     private readonly List<string> _metricsUrls = [];
     private readonly List<string> _endpoints = [];
@@ -18,10 +18,19 @@ internal sealed class TlsCluster : IDisposable
     private TlsCluster(string directory)
     {
         _directory = directory;
-        _certificates = Certificates.Write(directory);
+        ClientFiles = Certificates.Write(directory);
     }
 
     public int Size => _endpoints.Count;
+
+    public Certificates ClientFiles { get; }
+
+    /// <summary>Each member has its own copy of the client's files.</summary>
+    public IReadOnlyList<Certificates> MemberFiles => _memberFiles;
+
+    public IReadOnlyList<string> ClientUrls => _endpoints;
+
+    public IReadOnlyList<string> PeerUrls { get; private set; } = [];
 
     public IEnumerable<int> ProcessIds => _processes.Select(static process => process.Id);
 
@@ -32,6 +41,7 @@ internal sealed class TlsCluster : IDisposable
         try
         {
             string[] peers = [.. Enumerable.Range(0, size).Select(static _ => TlsUrl())];
+            cluster.PeerUrls = peers;
             for (int number = 0; number < size; number++)
                 cluster.Start(program, number, peers);
             foreach (string url in cluster._metricsUrls)
@@ -48,7 +58,7 @@ internal sealed class TlsCluster : IDisposable
         }
     }
 
-    public void Connect(GrpcConnection connection, int member) => connection.Connect(new Uri(_endpoints[member]).Port, _certificates.ClientOptions());
+    public void Connect(GrpcConnection connection, int member) => connection.Connect(new Uri(_endpoints[member]).Port, ClientFiles.ClientOptions());
 
     /// <summary>The syncs of all members so far: one for each sync of the log, and two for each commit of the database.</summary>
     public async Task<double> SyncsAsync()
@@ -61,6 +71,15 @@ internal sealed class TlsCluster : IDisposable
         }
 
         return syncs;
+    }
+
+    /// <summary>Adds up a metric of all members.</summary>
+    public async Task<double> SumAsync(string name)
+    {
+        double sum = 0;
+        foreach (string url in _metricsUrls)
+            sum += Metric((await _http.GetStringAsync(new Uri(url + "/metrics"))).Split('\n'), name);
+        return sum;
     }
 
     public void Dispose()
@@ -87,7 +106,8 @@ internal sealed class TlsCluster : IDisposable
     {
         _endpoints.Add(TlsUrl());
         _metricsUrls.Add(BenchServer.Url(BenchServer.FreePort()));
-        (string ca, string cert, string key) = _certificates;
+        _memberFiles.Add(ClientFiles.CopyTo(Path.Combine(_directory, Name(number) + "-tls")));
+        (string ca, string cert, string key) = _memberFiles[number];
         _processes.Add(program.Server.Start(
         [
             "--name", Name(number), "--data-dir", Path.Combine(_directory, Name(number)), "--log-level", "error",
