@@ -88,6 +88,7 @@ internal static class Launcher
             StartWarnings.Write(flags, log);
             options = Configuration.Options(flags);
             tracing = Configuration.Tracing(flags);
+            options = options with { Audit = AuditFlags.Open(flags) };
         }
         catch (Exception refused) when (refused is FlagsRefusedException or IOException)
         {

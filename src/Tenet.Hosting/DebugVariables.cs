@@ -20,7 +20,7 @@ internal sealed class DebugVariables(Member member)
         {
             json.WriteStartObject();
             json.WriteStartArray("cmdline");
-            foreach (string argument in Environment.GetCommandLineArgs())
+            foreach (string argument in SecretFlags.Hide(Environment.GetCommandLineArgs()))
                 json.WriteStringValue(argument);
             json.WriteEndArray();
             json.WriteNumber("file_descriptor_limit", ProcessMetrics.OpenFilesMax());

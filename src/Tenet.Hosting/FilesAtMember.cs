@@ -58,7 +58,7 @@ internal static class FilesAtMember
             return member.AuthenticationIsOn ? EtcdErrors.UserNameIsEmpty : null;
         try
         {
-            await member.Engine.Requests.Access.IdentifyAsync(token, cancellation);
+            await member.Engine.Requests.Access.RequireAsync(Tenet.Server.Requests.Right.User, token, null, cancellation);
             return null;
         }
         catch (RefusalException refusal)

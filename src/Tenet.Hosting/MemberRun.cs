@@ -15,6 +15,7 @@ using Tenet.Rpc.Health;
 using Tenet.Rpc.Http;
 using Tenet.Rpc.Reflection;
 using Tenet.Server;
+using Tenet.Server.Audit;
 using Tenet.Server.Services;
 using Tenet.Transport.InProcess;
 using Tenet.Transport.Listening;
@@ -83,7 +84,7 @@ internal sealed class MemberRun : IAsyncDisposable
     public IReadOnlyList<string> PeerUrls => _peers.Urls;
 
     /// <summary>Recovers the member's data, waits until it can serve, and accepts connections of clients.</summary>
-    public static async Task<MemberRun> StartAsync(TenetOptions options, ILog log, TimeSpan healingFor, CancellationToken cancellation)
+    public static async Task<MemberRun> StartAsync(TenetOptions options, ILog log, AuditLog? audit, TimeSpan healingFor, CancellationToken cancellation)
     {
         options = options.Complete();
         IFileSystem files = options.Files ?? OsFileSystem.Instance;
@@ -125,6 +126,7 @@ internal sealed class MemberRun : IAsyncDisposable
                 HealingFor = healingFor,
                 ListensForPeers = options.ListenPeerUrls.Count > 0,
                 KeepsTimes = true,
+                Audit = audit,
             });
             StartLines.ServingPeers(peers.Urls, log);
             MemberPages pages = new(new MemberHealth(member), new MemberVersions(member), metrics, log, new DebugVariables(member).ReadAsync);
@@ -203,9 +205,9 @@ internal sealed class MemberRun : IAsyncDisposable
         });
         member.Maintenance.ServingChanged = health.SetServing;
         log.Info("grpc service status changed", new LogField("service", ""), new LogField("status", "SERVING"));
-        Method[] methods = [.. ServiceMethods.Of(member), .. health.Methods];
+        Method[] methods = [.. ServiceMethods.Of(member), .. health.Methods.Select(member.Gate.Limited)];
         if (options.GrpcReflection)
-            methods = [.. methods, .. new ReflectionService(methods).Methods];
+            methods = [.. methods, .. new ReflectionService(methods).Methods.Select(member.Gate.Limited)];
         bool httpApart = options.ListenClientHttpUrls.Count > 0;
         HttpAccess access = plan.Access(log) with
         {

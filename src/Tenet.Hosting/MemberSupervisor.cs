@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Tenet.Foundation.Logging;
 using Tenet.Server;
+using Tenet.Server.Audit;
 
 namespace Tenet.Hosting;
 
@@ -21,6 +22,7 @@ internal sealed class MemberSupervisor(TenetOptions options, ILog log) : IAsyncD
     private readonly TaskCompletionSource<string> _failure = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _stopping = new();
     private readonly Lock _lock = new();
+    private readonly AuditLog? _audit = options.Audit is { } audit ? new(audit, options.Name, log) : null;
 
     /// <summary>The options of a restart. To force a new cluster again would split the one that has grown from this member since.</summary>
     private readonly TenetOptions _restart = options with { Member = options.Member with { ForceNewCluster = false } };
@@ -42,7 +44,16 @@ internal sealed class MemberSupervisor(TenetOptions options, ILog log) : IAsyncD
     /// <summary>Returns when the member serves for the first time.</summary>
     public async Task StartAsync(CancellationToken cancellation)
     {
-        _current = await StartUntilServingAsync(options, cancellation);
+        try
+        {
+            _current = await StartUntilServingAsync(options, cancellation);
+        }
+        catch
+        {
+            _audit?.Dispose();
+            throw;
+        }
+
         _supervising = SuperviseAsync();
     }
 
@@ -61,6 +72,7 @@ internal sealed class MemberSupervisor(TenetOptions options, ILog log) : IAsyncD
         await _stopping.CancelAsync();
         await _supervising;
         await (_current?.StopAsync(cutOff) ?? Task.CompletedTask);
+        _audit?.Dispose();
         _stopping.Dispose();
     }
 
@@ -115,7 +127,7 @@ internal sealed class MemberSupervisor(TenetOptions options, ILog log) : IAsyncD
             long startedAt = Stopwatch.GetTimestamp();
             try
             {
-                return await MemberRun.StartAsync(next, log, healing.Elapsed, cancellation);
+                return await MemberRun.StartAsync(next, log, _audit, healing.Elapsed, cancellation);
             }
             catch (MemberStartException waits) when (waits.HealsOnNextStart)
             {

@@ -29,7 +29,7 @@ public static class ProfilePages
     public static IReadOnlyList<HttpEndpoint> All { get; } =
     [
         Page("", Index, "text/html; charset=utf-8"),
-        Page("cmdline", static () => string.Join('\0', Environment.GetCommandLineArgs())),
+        Page("cmdline", static () => string.Join('\0', SecretFlags.Hide(Environment.GetCommandLineArgs()))),
         Page("goroutine", Threads),
         Page("threadcreate", Threads),
         Page("heap", Heap),

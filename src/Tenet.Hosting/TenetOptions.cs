@@ -3,6 +3,7 @@ using Tenet.Archive;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Files.Simulation;
 using Tenet.Server;
+using Tenet.Server.Audit;
 using Tenet.Server.Tasks;
 using Tenet.Transport.InProcess;
 using Tenet.Transport.Listening;
@@ -176,6 +177,9 @@ public sealed record TenetOptions
 
     /// <summary>The time to wait for the answer to such a ping. Zero means 20 seconds.</summary>
     public TimeSpan KeepAliveTimeout { get; init; } = TimeSpan.FromSeconds(20);
+
+    /// <summary>The audit log; null for none.</summary>
+    internal AuditOptions? Audit { get; init; }
 
     /// <summary>The file system; null for that of the machine.</summary>
     internal IFileSystem? Files { get; init; }

@@ -3,6 +3,7 @@ using Tenet.Protocol.Errors;
 using Tenet.Raft;
 using Tenet.Server.Apply;
 using Tenet.Server.Errors;
+using Tenet.Server.Gate;
 using Tenet.Server.Healing;
 using Tenet.Server.Loops;
 using Tenet.Server.Messages;
@@ -34,8 +35,11 @@ public sealed class Member : IAsyncDisposable
     {
         _engine = engine;
         (LocalMember local, MemberData data, MemberRequests requests, MemberTasks tasks) = (engine.Local, engine.Data, engine.Requests, engine.Tasks);
+        CallAudit? audit = engine.Environment.Audit is { } log ? new(log, requests.Access, data.Store) : null;
+        OpenCalls open = new(requests.Access, audit);
+        data.Auth.Changed = open.Review;
         Kv = new KvService(local, data, requests, tasks.Compaction);
-        Watch = new WatchService(local, engine.State, engine.Environment.Completions, data.Watches, requests);
+        Watch = new WatchService(local, engine.State, engine.Environment.Completions, data.Watches, requests, audit);
         Lease = new LeaseService(local, engine.State, engine.LeaderChanges, engine.Environment.Peers, data.Lessor, requests);
         Cluster = new ClusterService(local, engine.State, engine.LeaderChanges, engine.Environment.Peers, data, requests);
         Auth = new AuthService(local, engine.Environment.Completions, engine.Environment.Scheduler, engine.Environment.Secrets, requests);
@@ -55,7 +59,7 @@ public sealed class Member : IAsyncDisposable
         Peers = new PeerService(local, engine.State, engine.Histories, engine.Healing, data, requests, engine.PeerInbox, Lease, Cluster, donor, sponsor);
         Times = new TimesService(local.Clock, data, requests);
         Events = new EventsService(local, engine.Healing, engine.Events, engine.Environment.Files, engine.Copies, data.Members, requests);
-        Gate = new CallGate(local, engine.State, engine.Healing, data.Members, tasks.LeaderWatch, requests.Stepped);
+        Gate = new CallGate(local, engine.State, engine.Healing, data.Members, tasks.LeaderWatch, requests, open, audit);
         Usage = new UsageService(local.Log, engine.Usage, requests);
         Space = new SpaceService(local.Options, engine.Usage.Budget, data, requests);
         Backup = new BackupService(local.Options, local.Clock, requests, tasks.Archive);

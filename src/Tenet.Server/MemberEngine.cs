@@ -74,6 +74,7 @@ internal sealed class MemberEngine
         CommitLoop commitLoop = new(member, recovered.Snapshot.Index, Data.Backend, recovered.SnapshotFiles, dispatch.Send, _inboxes);
         StateGauges.Register(member, State, Data, Requests.Pending);
         UsageMetrics.Register(member.Metrics.Registry, Usage, Memory, Data, Requests);
+        Audit.AuditLog.Register(member.Metrics.Registry, environment.Audit);
         AbsentParts.Register(member.Metrics.Registry);
         Witnesses = new Witnesses(member, State, Healing, Environment.Peers, Environment.Questions, Environment.Completions, Data, Requests);
         _healingLoop = new HealingLoop(member, Environment, State, Healing, Events, Copies, Witnesses, Data, Requests, PeerInbox);

@@ -25,7 +25,7 @@ public sealed class EnvironmentVariablesTests
         RecordingLog log = new();
         EnvironmentVariables.Apply(new Dictionary<string, string> { [variable] = Secret }, new FlagValues(), log);
         Assert.EndsWith("variable-value=***", Assert.Single(log.Lines));
-        Assert.Equal([flag, "***", "--name=n", $"{flag}=***", "--read-only"], SecretFlags.Hide([flag, Secret, "--name=n", $"{flag}={Secret}", "--read-only"]));
+        Assert.Equal([flag, "***", "--name=n", $"{flag}=***", "--read-only"], Hosting.SecretFlags.Hide([flag, Secret, "--name=n", $"{flag}={Secret}", "--read-only"]));
     }
 
     [Fact]

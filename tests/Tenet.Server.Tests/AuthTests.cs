@@ -191,11 +191,6 @@ public sealed class AuthTests : IDisposable
         _nobody.Headers["token"] = "x.1";
         nobody.Create("a1");
         Assert.Equal("rpc error: code = Unauthenticated desc = etcdserver: invalid auth token", nobody.Next().CancelReason);
-
-        // As in etcd, a watcher lives on when its user may no longer create it.
-        Served.Run(Served.Member.Auth.UserRevokeRole(new AuthUserRevokeRoleRequest { Name = "u", Role = "r" }, Root));
-        Served.Run(Served.Member.Kv.Put(TestMember.PutRequest("a1", "w"), Root));
-        Assert.Equal(1, watch.Next().EventCount);
     }
 
     /// <summary>GHSA-xg4h-6gfc-h4m8: an end that is there and empty was one key to the check and no end to the watcher.</summary>

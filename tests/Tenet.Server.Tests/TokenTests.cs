@@ -35,20 +35,20 @@ public sealed class TokenTests
     public async Task A_signed_token_identifies_user_and_revision_until_it_expires(string options)
     {
         TokenIssuer tokens = Open(options + ",ttl=1m");
-        string token = tokens.Issue("", "alice", 7).Response!;
-        Assert.Equal(new AuthIdentity("alice", 7), await tokens.IdentifyAsync(token, 9));
-        Assert.True((await Open("HS256,priv-key=other").IdentifyAsync(token, 9)).IsNobody);
+        string token = tokens.Issue("", "alice", At(7)).Response!;
+        Assert.Equal(new AuthIdentity("alice", 7), await tokens.IdentifyAsync(token, At(7)));
+        Assert.True((await Open("HS256,priv-key=other").IdentifyAsync(token, At(9))).IsNobody);
 
         string[] parts = token.Split('.');
-        Assert.True((await tokens.IdentifyAsync($"{parts[0]}.{Encoded("{\"username\":\"root\",\"revision\":7}")}.{parts[2]}", 9)).IsNobody);
-        Assert.True((await tokens.IdentifyAsync($"{parts[0]}.{parts[1]}.", 9)).IsNobody);
-        Assert.True((await tokens.IdentifyAsync($"{Encoded("{\"alg\":\"none\"}")}.{parts[1]}.", 9)).IsNobody);
-        Assert.True((await tokens.IdentifyAsync("", 9)).IsNobody);
-        Assert.True((await tokens.IdentifyAsync("a.b.c", 9)).IsNobody);
+        Assert.True((await tokens.IdentifyAsync($"{parts[0]}.{Encoded("{\"username\":\"root\",\"revision\":7}")}.{parts[2]}", At(9))).IsNobody);
+        Assert.True((await tokens.IdentifyAsync($"{parts[0]}.{parts[1]}.", At(9))).IsNobody);
+        Assert.True((await tokens.IdentifyAsync($"{Encoded("{\"alg\":\"none\"}")}.{parts[1]}.", At(9))).IsNobody);
+        Assert.True((await tokens.IdentifyAsync("", At(9))).IsNobody);
+        Assert.True((await tokens.IdentifyAsync("a.b.c", At(9))).IsNobody);
         _clock.Advance(TimeSpan.FromSeconds(58));
-        Assert.False((await tokens.IdentifyAsync(token, 9)).IsNobody);
+        Assert.False((await tokens.IdentifyAsync(token, At(9))).IsNobody);
         _clock.Advance(TimeSpan.FromSeconds(3));
-        Assert.True((await tokens.IdentifyAsync(token, 9)).IsNobody);
+        Assert.True((await tokens.IdentifyAsync(token, At(9))).IsNobody);
     }
 
     [Fact]
@@ -58,9 +58,9 @@ public sealed class TokenTests
             "eyJhbGciOiJFZERTQSIsInR5cCI6IkpXVCJ9.eyJleHAiOjQxMDI0NDQ4MDAsInJldmlzaW9uIjozLCJ1c2VybmFtZSI6InJvb3QifQ."
             + "v9ikILOEBLvH5yeU13zDf5_o4CZKaIjB9I34OrTTWSPnBVlsFuJkAmIQLXLoQ1N41DfYWRhUpf8bJYiZbEbvCQ";
         TokenIssuer verifier = Open("EdDSA,pub-key=ed.pub");
-        Assert.Equal(new AuthIdentity("root", 3), await verifier.IdentifyAsync(Token, 9));
-        Assert.True((await verifier.IdentifyAsync(Token[..^2] + "AQ", 9)).IsNobody);
-        Assert.Equal("auth: token signing attempted with verify-only key", verifier.Issue("", "root", 3).Error?.Message);
+        Assert.Equal(new AuthIdentity("root", 3), await verifier.IdentifyAsync(Token, At(3)));
+        Assert.True((await verifier.IdentifyAsync(Token[..^2] + "AQ", At(9))).IsNobody);
+        Assert.Equal("auth: token signing attempted with verify-only key", verifier.Issue("", "root", At(3)).Error?.Message);
         Assert.Equal("auth: public and private keys don't match", Assert.Throws<MemberStartException>(() => Open("EdDSA,priv-key=ed.pem,pub-key=ed1.pub")).Message);
         Assert.Contains("cannot be read", Assert.Throws<MemberStartException>(() => Open("EdDSA,priv-key=rsa.pem")).Message);
         Assert.Contains("cannot be read", Assert.Throws<MemberStartException>(() => Open("EdDSA,pub-key=ec256.pub")).Message);
@@ -71,10 +71,10 @@ public sealed class TokenTests
     public async Task Tokens_of_others_are_read_by_their_claims()
     {
         TokenIssuer tokens = Open("HS256,priv-key=short");
-        Assert.Equal(new AuthIdentity("bob", 3), await tokens.IdentifyAsync(Foreign("{\"username\":\"bob\",\"revision\":3.0}"), 1));
+        Assert.Equal(new AuthIdentity("bob", 3), await tokens.IdentifyAsync(Foreign("{\"username\":\"bob\",\"revision\":3.0}"), At(1)));
         foreach (string claims in (string[])["{}", "{\"username\":\"bob\"}", "{\"username\":1,\"revision\":3}", "{\"username\":\"bob\",\"revision\":\"3\"}", "[]",
             "{\"username\":\"bob\",\"revision\":3,\"nbf\":99999999999}"])
-            Assert.True((await tokens.IdentifyAsync(Foreign(claims), 1)).IsNobody, claims);
+            Assert.True((await tokens.IdentifyAsync(Foreign(claims), At(1))).IsNobody, claims);
     }
 
     [Fact]
@@ -82,8 +82,8 @@ public sealed class TokenTests
     {
         TokenIssuer signer = Open("RS256,priv-key=rsa.pem");
         TokenIssuer verifier = Open("RS256,pub-key=rsa.pub");
-        Assert.Equal(new AuthIdentity("u", 1), verifier.IdentifyAsync(signer.Issue("", "u", 1).Response!, 1).Result());
-        EtcdError refused = verifier.Issue("", "u", 1).Error!;
+        Assert.Equal(new AuthIdentity("u", 1), verifier.IdentifyAsync(signer.Issue("", "u", At(1)).Response!, At(1)).Result());
+        EtcdError refused = verifier.Issue("", "u", At(1)).Error!;
         Assert.Equal(new EtcdError(StatusCode.Unknown, "auth: token signing attempted with verify-only key"), refused);
     }
 
@@ -110,8 +110,8 @@ public sealed class TokenTests
     public void Without_tokens_nobody_logs_in()
     {
         TokenIssuer none = Read("");
-        Assert.Equal(EtcdErrors.AuthFailed, none.Issue("", "u", 1).Error);
-        Assert.True(none.IdentifyAsync("x", 1).Result().IsNobody);
+        Assert.Equal(EtcdErrors.AuthFailed, none.Issue("", "u", At(1)).Error);
+        Assert.True(none.IdentifyAsync("x", At(1)).Result().IsNobody);
     }
 
     [Fact]
@@ -147,6 +147,8 @@ public sealed class TokenTests
         tokens.Simple.Invalidate("u");
         Assert.Equal(0, tokens.Count);
     }
+
+    private static AuthView At(ulong revision) => new() { Revision = revision };
 
     private TokenIssuer Open(string options)
     {

@@ -1,4 +1,5 @@
 using Tenet.Foundation.Logging;
+using Tenet.Hosting;
 
 namespace Tenet.App.CommandLine;
 

@@ -186,6 +186,10 @@ internal static class FlagTable
         new("enable-log-rotation", Switch, "false", "Start a new log file when the current one is full. Needs exactly one file in --log-outputs."),
         new("log-rotation-config-json", Text, DefaultRotation,
             "Log rotation: maxsize (MB) of a file; maxage (days) and maxbackups (files) of old ones, 0 means no limit; localtime names them by local time; compress packs them with gzip."),
+        new("audit-log", Text, "", "File, or stdout, for the audit log: a JSON line for each write, administrative call, login, denial, snapshot and read of the archive."),
+        new("audit-log-reads", Text, "", "Comma-separated key prefixes whose reads and watches are audited too; * for all keys."),
+        new("audit-log-strict", Switch, "false", "Record each audited call before it runs, and refuse it if that fails. Logins, keep-alives and health checks never wait."),
+        new("audit-log-rotation-config-json", Text, """{"maxsize": 100, "maxbackups": 10}""", "Rotation of the audit log, with the keys of --log-rotation-config-json."),
     ];
 
     private static Flag[] DistributedTracing() =>

@@ -27,6 +27,7 @@ internal static class StartChecks
         CheckHashTime,
         OpenSslFlags.Check,
         TlsFlags.Check,
+        AuditFlags.Check,
         CheckInitialCluster,
         static flags => Configuration.AutoCompaction(flags, new MemberOptions { Name = "", DataDirectory = "" }),
         static flags => Configuration.Tracing(flags),

@@ -12,13 +12,15 @@ internal sealed class RotatingFile : Stream
     private const string TimeFormat = "yyyy-MM-ddTHH-mm-ss.fff";
     private const string Packed = ".gz";
 
+    /// <summary>One for the process, because a file may be opened again while its old ones are compressed.</summary>
+    private static readonly Lock Tidying = new();
+
     private readonly string _path;
     private readonly string _directory;
     private readonly string _stem;
     private readonly string _extension;
     private readonly LogRotation _rotation;
     private readonly TimeProvider _time;
-    private readonly Lock _tidying = new();
     private FileStream _file;
     private Task _tidied = Task.CompletedTask;
 
@@ -47,12 +49,25 @@ internal sealed class RotatingFile : Stream
     /// <summary>Completes when old files have been deleted and compressed.</summary>
     public Task Tidied => _tidied;
 
-    /// <summary>Appends a line. If the file would become too large, a new one is started first.</summary>
+    /// <summary>False for a pipe or a terminal, which is never replaced.</summary>
+    public bool IsFile => _file.CanSeek;
+
+    /// <summary>Appends a line, or nothing if that fails. If the file would become too large, a new one is started first.</summary>
     public override void Write(ReadOnlySpan<byte> line)
     {
-        if (_file.Length > 0 && _file.Length + line.Length > _rotation.MaxBytes)
+        if (IsFile && _file.Length > 0 && _file.Length + line.Length > _rotation.MaxBytes)
             Rotate();
-        _file.Write(line);
+        long end = IsFile ? _file.Position : 0;
+        try
+        {
+            _file.Write(line);
+        }
+        catch (Exception) when (IsFile && _file.Length > end)
+        {
+            // A full disk has taken a part.
+            _file.SetLength(end);
+            throw;
+        }
     }
 
     public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
@@ -77,7 +92,7 @@ internal sealed class RotatingFile : Stream
     /// <summary>Opens a file that only its owner can read, because it may contain keys and addresses.</summary>
     private static FileStream OpenOwn(string path, FileMode mode)
     {
-        FileStreamOptions options = new() { Mode = mode, Access = FileAccess.Write, Share = FileShare.ReadWrite | FileShare.Delete };
+        FileStreamOptions options = new() { Mode = mode, Access = FileAccess.Write, Share = FileShare.ReadWrite | FileShare.Delete, BufferSize = 0 };
         if (!OperatingSystem.IsWindows())
             options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         return new FileStream(path, options);
@@ -104,7 +119,7 @@ internal sealed class RotatingFile : Stream
 
     private void Tidy()
     {
-        lock (_tidying)
+        lock (Tidying)
         {
             try
             {

@@ -17,6 +17,7 @@ internal sealed class CallAccount(ConnectionAccount connection, ICallOwner owner
     private EtcdError? _shed;
     private bool _isLinked;
     private bool _hasEnded;
+    private bool _isWithdrawn;
 
     /// <summary>What was booked while the call was open; null if nothing was.</summary>
     private Booked? _booked;
@@ -40,6 +41,18 @@ internal sealed class CallAccount(ConnectionAccount connection, ICallOwner owner
     public Google.Protobuf.ByteString? Key { get; set; }
 
     public IWatchUsage? Watches { get; set; }
+
+    /// <summary>The user whom the member has identified; null for none.</summary>
+    public string? User { get; private set; }
+
+    /// <summary>An auth revision at which the caller's token was valid; null if a certificate names the user.</summary>
+    public ulong? TokenRevision { get; private set; }
+
+    /// <summary>The revision that the call has read or written; 0 if it is not known.</summary>
+    public long Revision { get; set; }
+
+    /// <summary>The response of the call's last write of keys that was applied; null for none.</summary>
+    public Google.Protobuf.IMessage? Written { get; set; }
 
     /// <summary>The error that the call ends with.</summary>
     public EtcdError? Failure { get; set; }
@@ -89,8 +102,10 @@ internal sealed class CallAccount(ConnectionAccount connection, ICallOwner owner
     public bool IsStalledFor(TimeSpan time) => HasWaited(time) || connection.Own.HasWaited(time);
 
     /// <summary>Charges the call to a user from now on.</summary>
-    public void Identify(string user, string? token)
+    public void Identify(string user, string? token, ulong revision = 0)
     {
+        TokenRevision = token is null ? null : revision;
+        User = user;
         CallerAccount account = connection.UserOf(user, token);
         if (account == Caller)
             return;
@@ -143,6 +158,13 @@ internal sealed class CallAccount(ConnectionAccount connection, ICallOwner owner
             owner.Cut(this, reason);
     }
 
+    /// <summary>Ends the call because its caller has lost the right to it. This does not count as load shedding.</summary>
+    public void Withdraw(EtcdError reason)
+    {
+        _isWithdrawn = true;
+        Shed(reason);
+    }
+
     /// <summary>Gets what the call has used since this was last asked.</summary>
     public Tally TakeUnbooked()
     {
@@ -168,7 +190,7 @@ internal sealed class CallAccount(ConnectionAccount connection, ICallOwner owner
             return;
         Tally tally = Unbooked();
         tally.Failed = (ShedReason ?? Failure) is { } error && !(IsEndless && error.Code == StatusCode.Cancelled) ? 1 : 0;
-        tally.Shed = ShedReason is null ? 0 : 1;
+        tally.Shed = ShedReason is null || _isWithdrawn ? 0 : 1;
         connection.Ledger.Ended(this, tally);
     }
 

@@ -30,6 +30,9 @@ internal sealed class ConnectionAccount : ICallOwner
     /// <summary>The certificate's name, else the address. Calls without a user are charged to it.</summary>
     public CallerAccount Caller { get; }
 
+    /// <summary>The name in its verified certificate; null without one.</summary>
+    public string? CertificateName { get; init; }
+
     /// <summary>The name that its caller would have without a certificate.</summary>
     public string Address { get; }
 

@@ -72,7 +72,7 @@ internal sealed class UsageLedger
         IPAddress? host = (remote as IPEndPoint)?.Address;
         string address = CallerAccount.OfAddress((host is { IsIPv4MappedToIPv6: true } ? host.MapToIPv4() : host)?.ToString() ?? "local");
         CallerAccount caller = Join(string.IsNullOrEmpty(commonName) ? address : CallerAccount.OfCertificate(commonName));
-        ConnectionAccount connection = new(this, caller, address, host is null ? "@" : remote!.ToString()!, close);
+        ConnectionAccount connection = new(this, caller, address, host is null ? "@" : remote!.ToString()!, close) { CertificateName = commonName };
         lock (_lock)
             _connections.Add(connection);
         connection.Own.Charge(isTls ? TlsConnectionBytes : ConnectionBytes);

@@ -11,6 +11,6 @@ internal interface IRoute
     /// <summary>The largest message that this caller may send; <see cref="int.MaxValue"/> if only the transport's limit applies.</summary>
     int BodyBytesMax(CallContext context);
 
-    /// <summary>The refusal for a larger message.</summary>
+    /// <summary>Gives the refusal for a larger message, and records it. Call it once for a message.</summary>
     EtcdError TooLarge(CallContext context);
 }

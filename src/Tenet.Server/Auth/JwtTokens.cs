@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
+using Tenet.Foundation.Hashes;
 using Tenet.Foundation.Logging;
 using Tenet.Server.Errors;
 using Tenet.Server.Telemetry;
@@ -11,10 +12,13 @@ namespace Tenet.Server.Auth;
 
 /// <summary>
 /// Signed tokens that hold the user, the auth revision of the login, and the expiry time. Members share keys, not state. Any change of users or roles
-/// makes all tokens outdated.
+/// makes all tokens outdated for keys, as in etcd. For other calls a token lasts until its user is deleted or gets another password.
 /// </summary>
 internal sealed class JwtTokens : TokenIssuer
 {
+    /// <summary>Names the password of the login. etcd ignores this claim, and does not write it.</summary>
+    private const string LoginClaim = "login";
+
     private readonly JsonWebTokenHandler _handler = new() { SetDefaultTimesOnTokenCreation = false };
     private readonly TokenValidationParameters _rules;
     private readonly SigningCredentials? _signer;
@@ -41,7 +45,7 @@ internal sealed class JwtTokens : TokenIssuer
         };
     }
 
-    public override Outcome<string> Issue(string logged, string user, ulong revision)
+    public override Outcome<string> Issue(string logged, string user, AuthView users)
     {
         if (_signer is null)
             return MemberErrors.VerifyOnlyKey;
@@ -51,18 +55,19 @@ internal sealed class JwtTokens : TokenIssuer
         {
             json.WriteStartObject();
             json.WriteNumber("exp", expires);
-            json.WriteNumber("revision", revision);
+            json.WriteNumber("revision", users.Revision);
             json.WriteString("username", user);
+            json.WriteString(LoginClaim, LoginOf(users, user));
             json.WriteEndObject();
         }
 
         string token = _handler.CreateToken(System.Text.Encoding.UTF8.GetString(payload.GetBuffer(), 0, (int)payload.Length), _signer);
         if (_log.IsEnabled(LogLevel.Debug))
-            _log.Debug("created/assigned a new JWT token", new("user-name", user), new("revision", revision), new("token-fingerprint", AuthLines.Fingerprint(token)));
+            _log.Debug("created/assigned a new JWT token", new("user-name", user), new("revision", users.Revision), new("token-fingerprint", AuthLines.Fingerprint(token)));
         return token;
     }
 
-    public override async ValueTask<AuthIdentity> IdentifyAsync(string token, ulong revision)
+    public override async ValueTask<AuthIdentity> IdentifyAsync(string token, AuthView users)
     {
         TokenValidationResult result = await _handler.ValidateTokenAsync(token, _rules);
         if (!result.IsValid)
@@ -72,10 +77,24 @@ internal sealed class JwtTokens : TokenIssuer
             return default;
         }
 
-        return Read(((JsonWebToken)result.SecurityToken).EncodedPayload);
+        return Read(((JsonWebToken)result.SecurityToken).EncodedPayload, users);
     }
 
-    private AuthIdentity Read(string payload)
+    /// <summary>A hash of the stored password hash. That has a random salt, so this tells nothing about the password.</summary>
+    private static string LoginOf(AuthView users, string user) =>
+        users.FindUser(user) is { } found ? Convert.ToHexStringLower(Sha256.Of(found.Password.Span).AsSpan(0, 8)) : "";
+
+    /// <summary>A member knows only the changes of passwords since its start. For an older login the claim decides, and without it the token is refused.</summary>
+    private static bool IsWithdrawn(string user, ulong revision, JsonElement claims, AuthView users)
+    {
+        if (users.HasPasswordOf(user, revision))
+            return false;
+        if (users.FindUser(user) is null)
+            return true;
+        return !(claims.TryGetProperty(LoginClaim, out JsonElement login) && login.ValueKind == JsonValueKind.String && login.ValueEquals(LoginOf(users, user)));
+    }
+
+    private AuthIdentity Read(string payload, AuthView users)
     {
         using JsonDocument claims = JsonDocument.Parse(Base64UrlEncoder.DecodeBytes(payload));
         if (!claims.RootElement.TryGetProperty("username", out JsonElement user) || user.ValueKind != JsonValueKind.String)
@@ -90,7 +109,8 @@ internal sealed class JwtTokens : TokenIssuer
             return default;
         }
 
-        return new AuthIdentity(user.GetString(), (ulong)revision.GetDouble());
+        AuthIdentity who = new(user.GetString(), (ulong)revision.GetDouble());
+        return who with { IsWithdrawn = !who.IsNobody && IsWithdrawn(who.User!, who.Revision, claims.RootElement, users) };
     }
 
     private bool IsAlive(DateTime? notBefore, DateTime? expires)

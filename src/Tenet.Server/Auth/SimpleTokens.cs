@@ -32,13 +32,13 @@ internal sealed class SimpleTokens(TimeProvider clock, TimeSpan life, Func<int, 
     /// <summary>The index of the login's entry. The token holds the index before it.</summary>
     public override ulong IndexOf(string token) => TryReadIndex(token, out ulong index) && index < ulong.MaxValue ? index + 1 : 0;
 
-    public override Outcome<string> Issue(string logged, string user, ulong revision) => logged;
+    public override Outcome<string> Issue(string logged, string user, AuthView users) => logged;
 
-    public override ValueTask<AuthIdentity> IdentifyAsync(string token, ulong revision)
+    public override ValueTask<AuthIdentity> IdentifyAsync(string token, AuthView users)
     {
         if (!_logins.TryGetValue(token, out Login? login) || !login.Use(clock.GetTimestamp(), _life))
             return default;
-        return new(new AuthIdentity(login.User, revision));
+        return new(new AuthIdentity(login.User, users.Revision));
     }
 
     void ISimpleTokens.Assign(string token, string user)

@@ -19,20 +19,20 @@ internal abstract class TokenIssuer
     /// <summary>The token that the caller gets.</summary>
     /// <param name="logged">The token that resulted from applying the login's entry.</param>
     /// <param name="user">Who has logged in.</param>
-    /// <param name="revision">The auth revision at which the password was right.</param>
+    /// <param name="users">The users at the auth revision at which the password was right.</param>
     /// <returns>The token, or a refusal if none can be made.</returns>
-    public abstract Outcome<string> Issue(string logged, string user, ulong revision);
+    public abstract Outcome<string> Issue(string logged, string user, AuthView users);
 
     /// <summary>The identity of the token's user; empty if the token is not valid.</summary>
     /// <param name="token">What the caller sent.</param>
-    /// <param name="revision">The auth revision now.</param>
-    public abstract ValueTask<AuthIdentity> IdentifyAsync(string token, ulong revision);
+    /// <param name="users">The users now.</param>
+    public abstract ValueTask<AuthIdentity> IdentifyAsync(string token, AuthView users);
 }
 
 /// <summary>Logins are disabled: users are identified by their certificates.</summary>
 internal sealed class NoTokens : TokenIssuer
 {
-    public override Outcome<string> Issue(string logged, string user, ulong revision) => EtcdErrors.AuthFailed;
+    public override Outcome<string> Issue(string logged, string user, AuthView users) => EtcdErrors.AuthFailed;
 
-    public override ValueTask<AuthIdentity> IdentifyAsync(string token, ulong revision) => default;
+    public override ValueTask<AuthIdentity> IdentifyAsync(string token, AuthView users) => default;
 }

@@ -111,6 +111,9 @@ public record MemberEnvironment
     /// <summary>True if the member keeps the times of its revisions in <c>member/times</c>.</summary>
     internal bool KeepsTimes { get; init; }
 
+    /// <summary>The audit log; null for none. It outlives the member, which restarts to heal.</summary>
+    internal Audit.AuditLog? Audit { get; init; }
+
     /// <summary>Continues waiting callers as <see cref="CompleteOnPool"/> says.</summary>
     internal Completions Completions => new(CompleteOnPool);
 

@@ -1,4 +1,5 @@
 using Tenet.Foundation.Logging;
+using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
@@ -20,6 +21,7 @@ internal sealed class Authorization(
     private const int WaitingMax = 1_024;
 
     private const string Bearer = "Bearer ";
+    private const string GatewayHeader = "grpcgateway-accept";
 
     private int _waiting;
 
@@ -42,52 +44,87 @@ internal sealed class Authorization(
     {
         if (!IsOn)
             return default;
-        return (context.RequestHeader("token") ?? context.RequestHeader("authorization")) is { } token
-            ? IdentifyByTokenAsync(token, context)
-            : new(Charge(ByCertificate(context), token: null, context));
+        return TokenOf(context) is { } token ? IdentifyAsync(token, context.Account, context.Cancellation) : new(ByCertificate(context));
+    }
+
+    /// <summary>The token of a call; null if it has none.</summary>
+    public static string? TokenOf(CallContext context) => context.RequestHeader("token") ?? context.RequestHeader("authorization");
+
+    /// <summary>The user that a call's certificate names, once authentication is on; null for none.</summary>
+    public string? CertifiedUserOf(CallContext context) =>
+        member.Options.ClientCertAuth && TokenOf(context) is null && context.RequestHeader(GatewayHeader) is null ? context.CommonName : null;
+
+    /// <summary>Identifies the caller without waiting, and without a log line.</summary>
+    /// <param name="context">The call.</param>
+    /// <param name="who">Empty if the caller has no valid credentials.</param>
+    /// <returns>False if this member cannot tell yet, because it may not have applied the login.</returns>
+    public bool TryIdentify(CallContext context, out AuthIdentity who)
+    {
+        AuthView users = store.Current;
+        who = CertifiedUserOf(context) is { } name ? new(name, users.Revision) : default;
+        if (TokenOf(context) is not { } sent)
+            return true;
+        string token = WithoutScheme(sent);
+        if (tokens.IndexOf(token) > state.AppliedIndex || tokens.IdentifyAsync(token, users) is not { IsCompletedSuccessfully: true } known)
+            return false;
+        who = known.Result;
+        return true;
     }
 
     /// <summary>The identity of a token's user.</summary>
+    /// <param name="token">As the caller sent it.</param>
+    /// <param name="account">The call, which learns its user; null if there is none.</param>
+    /// <param name="cancellation">Fires when the caller no longer waits.</param>
     /// <exception cref="RefusalException">It is not valid.</exception>
-    public async ValueTask<AuthIdentity> IdentifyAsync(string token, CancellationToken cancellation)
+    public async ValueTask<AuthIdentity> IdentifyAsync(string token, CallAccount? account, CancellationToken cancellation)
     {
         if (!IsOn)
             return default;
-        if (token.StartsWith(Bearer, StringComparison.Ordinal))
-            token = token[Bearer.Length..];
-        if (await IsLoginAppliedAsync(tokens.IndexOf(token), cancellation))
+        string bare = WithoutScheme(token);
+        bool isApplied = await IsLoginAppliedAsync(tokens.IndexOf(bare), cancellation);
+        while (isApplied && store.Current is var users && await tokens.IdentifyAsync(bare, users) is { IsNobody: false } who)
         {
-            AuthIdentity who = await tokens.IdentifyAsync(token, store.Current.Revision);
-            if (!who.IsNobody)
+            if (who.User is { Length: > 0 } user)
+                account?.Identify(user, token, who.IsWithdrawn ? 0 : Math.Max(who.Revision, users.Revision));
+
+            // A change of users ends only calls whose user is known. One that came before that must be seen here.
+            if (ReferenceEquals(users, store.Current))
                 return who;
         }
 
-        member.Log.Warn("invalid auth token", new LogField("token-fingerprint", AuthLines.Fingerprint(token)));
+        member.Log.Warn("invalid auth token", new LogField("token-fingerprint", AuthLines.Fingerprint(bare)));
         throw EtcdErrors.InvalidAuthToken.ToException();
     }
 
-    /// <exception cref="RefusalException">The caller is not root.</exception>
-    public async ValueTask RequireRootAsync(CallContext context)
+    /// <summary>Checks a right that does not depend on the request.</summary>
+    /// <exception cref="RefusalException">The caller lacks it.</exception>
+    public async ValueTask RequireAsync(Right right, CallContext context)
     {
-        if (IsOn && store.Current.CheckRoot(await IdentifyAsync(context)) is { } refusal)
-            throw refusal.ToException();
+        if (IsOn)
+            Check(right, await IdentifyAsync(context)).ThrowIfRefused();
     }
 
-    /// <summary>Overload for a call that another member has forwarded.</summary>
-    /// <exception cref="RefusalException">The caller is not root.</exception>
-    public async ValueTask RequireRootAsync(string? token, CancellationToken cancellation)
+    /// <summary>Overload for a request that is not a call of the method table.</summary>
+    /// <exception cref="RefusalException">The caller lacks it.</exception>
+    public async ValueTask RequireAsync(Right right, string? token, CallAccount? account, CancellationToken cancellation) =>
+        Check(right, token is null ? default : await IdentifyAsync(token, account, cancellation)).ThrowIfRefused();
+
+    /// <summary>Checks the route's right, and calls the handler. The gate and the services' public methods both come here.</summary>
+    /// <exception cref="RefusalException">It is refused.</exception>
+    public async ValueTask<TResult> CallAsync<TRequest, TResult>(
+        Route route, Func<TRequest, CallContext, ValueTask<TResult>> handler, TRequest request, CallContext context)
     {
-        AuthIdentity who = token is null ? default : await IdentifyAsync(token, cancellation);
-        if (store.Current.CheckRoot(who) is { } refusal)
-            throw refusal.ToException();
+        await RequireAsync(route.Right, context);
+        return await handler(request, context);
     }
 
-    /// <exception cref="RefusalException">The caller has no credentials.</exception>
-    public async ValueTask RequireUserAsync(CallContext context)
+    /// <summary>Checks as much of a right as is known without the request; null if the caller has that.</summary>
+    public EtcdError? Check(Right right, AuthIdentity who) => right switch
     {
-        if (IsOn && (await IdentifyAsync(context)).IsNobody && IsOn)
-            throw EtcdErrors.UserNameIsEmpty.ToException();
-    }
+        Right.Anyone => null,
+        Right.Root => store.Current.CheckRoot(who),
+        _ => store.Current.CheckUser(who),
+    };
 
     /// <summary>
     /// Identifies the caller and checks the permissions for the request. The deciding check runs when the entry is applied; this one keeps forbidden
@@ -120,14 +157,7 @@ internal sealed class Authorization(
             throw EtcdErrors.AuthOldRevision.ToException();
     }
 
-    private static AuthIdentity Charge(AuthIdentity who, string? token, CallContext context)
-    {
-        if (who.User is { Length: > 0 } user)
-            context.Account.Identify(user, token);
-        return who;
-    }
-
-    private async ValueTask<AuthIdentity> IdentifyByTokenAsync(string token, CallContext context) => Charge(await IdentifyAsync(token, context.Cancellation), token, context);
+    private static string WithoutScheme(string token) => token.StartsWith(Bearer, StringComparison.Ordinal) ? token[Bearer.Length..] : token;
 
     private AuthIdentity ByCertificate(CallContext context)
     {
@@ -135,7 +165,7 @@ internal sealed class Authorization(
             return default;
 
         // An empty common name is treated as an unknown user and refused, as in etcd. The certificate of a gateway says nothing about its caller.
-        if (context.RequestHeader("grpcgateway-accept") is not null)
+        if (CertifiedUserOf(context) is null)
         {
             member.Log.Warn("ignoring common name in gRPC-gateway proxy request", new("common-name", name), new("user-name", name), new("revision", store.Current.Revision));
             return default;
@@ -144,6 +174,8 @@ internal sealed class Authorization(
         AuthIdentity who = new(name, store.Current.Revision);
         if (member.Log.IsEnabled(LogLevel.Debug))
             member.Log.Debug("found command name", new("common-name", name), new("user-name", name), new("revision", who.Revision));
+        if (name.Length > 0)
+            context.Account.Identify(name, token: null);
         return who;
     }
 

@@ -24,7 +24,8 @@ internal sealed class ArchivedRangeService(LocalMember member, MvccStore live, M
         ArchiveTarget target = TargetOf(request);
         await requests.Reads.WaitAsync(context.Cancellation);
         AuthIdentity who = await requests.Access.IdentifyAsync(context);
-        Allow(who, range);
+        if (requests.Access.For(who).Check(range) is { } refusal)
+            throw requests.Access.Refuse(who, range.Key.Span, refusal);
         long liveRevision = live.CurrentRevision;
         if (target.Revision > liveRevision)
             throw EtcdErrors.FutureRevision.ToException();
@@ -33,8 +34,6 @@ internal sealed class ArchivedRangeService(LocalMember member, MvccStore live, M
         await using IAsyncEnumerator<ArchivedRangeResponse> past = archive.Past.ReadAsync(target, liveRevision, range, context.Cancellation).GetAsyncEnumerator();
         while (await NextAsync(past, who, context))
         {
-            // A restore takes long. A permission that was revoked meanwhile ends the call; other changes of users do not.
-            Allow(Renewed(who), range);
             past.Current.Header = requests.Headers.New();
             await responses.WriteAsync(past.Current, context.Cancellation);
         }
@@ -51,14 +50,6 @@ internal sealed class ArchivedRangeService(LocalMember member, MvccStore live, M
             _ => throw HistoryErrors.NoArchiveTarget.ToException(),
         };
         return target.Time > now ? throw HistoryErrors.ArchiveTimeToCome(ArchivePoint.Text(now)).ToException() : target;
-    }
-
-    private AuthIdentity Renewed(AuthIdentity who) => who.IsNobody ? who : who with { Revision = requests.Access.View.Revision };
-
-    private void Allow(AuthIdentity who, RangeRequest range)
-    {
-        if (requests.Access.For(who).Check(range) is { } refusal)
-            throw requests.Access.Refuse(who, range.Key.Span, refusal);
     }
 
     /// <summary>Damage in the archive or in the restored database must not reach the gate, which would take it for the member's own.</summary>
@@ -87,7 +78,7 @@ internal sealed class ArchivedRangeService(LocalMember member, MvccStore live, M
         member.Log.Warn("failed to read a past state from the archive for a client", new LogField("error", failure.Message));
 
         // The cause names paths and buckets, which only root may know.
-        bool isRoot = !requests.Access.IsOn || requests.Access.View.CheckRoot(Renewed(who)) is null;
+        bool isRoot = requests.Access.Check(Right.Root, who) is null;
         string cause = isRoot ? failure.Message : "the member's log says why";
         return failure is ProofPostponedException
             ? HistoryErrors.NoRoomToRestore(cause)

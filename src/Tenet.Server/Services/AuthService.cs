@@ -98,9 +98,9 @@ public sealed class AuthService
             ulong revision = await CheckPasswordAsync(name, password, context);
             InternalAuthenticateRequest login = new() { Name = name, SimpleToken = _requests.Access.Tokens.NewPrefix() };
             var response = (AuthenticateResponse)await _requests.ReplicateUncheckedAsync("Authenticate", new InternalRaftRequest { Authenticate = login }, context);
-            if (revision == _requests.Access.View.Revision)
+            if (_requests.Access.View is var users && revision == users.Revision)
             {
-                response.Token = _requests.Access.Tokens.Issue(response.Token, name, revision).OrThrow();
+                response.Token = _requests.Access.Tokens.Issue(response.Token, name, users).OrThrow();
                 if (_requests.Access.Tokens.Simple is null)
                     AuthLines.Authenticated(_member.Log, name, response.Token);
                 _requests.Headers.Fill(response.Header);

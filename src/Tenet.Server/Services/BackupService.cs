@@ -14,18 +14,17 @@ internal sealed class BackupService(MemberOptions options, TimeProvider clock, M
     /// <summary>A copy and a proof are made each day. One may be missed before the status is bad.</summary>
     private const int DaysMax = 2;
 
-    public async ValueTask<BackupStatusResponse> Status(BackupStatusRequest request, CallContext context)
+    public ValueTask<BackupStatusResponse> Status(BackupStatusRequest request, CallContext context)
     {
-        await requests.Access.RequireRootAsync(context);
         BackupStatusResponse response = new() { Header = requests.Headers.New(), NowUnixNanos = UnixNanos.Of(clock.GetUtcNow()) };
         if (archive is null)
-            return response;
+            return new(response);
         ArchiveFacts facts = archive.Status.Facts;
         response.Place = archive.Objects.Store.Place;
         response.KeyId = archive.Objects.Keys.CurrentId ?? "";
         response.IsWriter = facts.IsWriter;
         if (!facts.IsWriter)
-            return response;
+            return new(response);
         response.Oldest = PointOf(facts.Oldest);
         response.Archived = facts is { Archived: { } archived, CompleteAt: { } time } ? PointOf(archived with { Time = time }) : null;
         response.Copy = PointOf(facts.Copy);
@@ -34,12 +33,11 @@ internal sealed class BackupService(MemberOptions options, TimeProvider clock, M
         response.Problems.AddRange(archive.Status.Troubles.Select(static trouble => $"{trouble.Kind.Begins}: {trouble.Cause}"));
         if (response.Problems.Count == 0 && Doubt(facts) is { } doubt)
             response.Problems.Add(doubt);
-        return response;
+        return new(response);
     }
 
     public async ValueTask<BackupCopyResponse> Copy(BackupCopyRequest request, CallContext context)
     {
-        await requests.Access.RequireRootAsync(context);
         if (archive is not { Status.Facts.IsWriter: true })
             throw HistoryErrors.NotArchiveWriter.ToException();
         try

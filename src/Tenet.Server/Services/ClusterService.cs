@@ -44,7 +44,7 @@ public sealed class ClusterService
     public async ValueTask<MemberAddResponse> MemberAdd(MemberAddRequest request, CallContext context)
     {
         string[] urls = Admission.CheckPeerUrls(request.PeerURLs).OrThrow();
-        await _requests.Access.RequireRootAsync(context);
+        await _requests.Access.RequireAsync(Routes.MemberAdd.Right, context);
         MemberId id = new(MemberIdentity.MemberId(urls, "", _member.Clock.GetUtcNow().ToUnixTimeSeconds()));
         ClusterMember member = new(id, urls, request.IsLearner, "", []);
         _checks.RequireAddable(member);
@@ -56,18 +56,22 @@ public sealed class ClusterService
     }
 
     /// <summary>Removes a member for good: its id never comes back.</summary>
-    public async ValueTask<MemberRemoveResponse> MemberRemove(MemberRemoveRequest request, CallContext context)
+    public ValueTask<MemberRemoveResponse> MemberRemove(MemberRemoveRequest request, CallContext context) =>
+        _requests.Access.CallAsync(Routes.MemberRemove, MemberRemoveAsync, request, context);
+
+    internal async ValueTask<MemberRemoveResponse> MemberRemoveAsync(MemberRemoveRequest request, CallContext context)
     {
-        await _requests.Access.RequireRootAsync(context);
         _checks.RequireRemovable(new(request.ID));
         IReadOnlyList<ClusterMember> members = await ChangeAsync(ConfChangeType.RemoveNode, new(request.ID), default, context);
         return new MemberRemoveResponse { Header = _requests.Headers.WithoutRevision(), Members = { members.Select(Listed) } };
     }
 
     /// <summary>Replaces a member's peer URLs.</summary>
-    public async ValueTask<MemberUpdateResponse> MemberUpdate(MemberUpdateRequest request, CallContext context)
+    public ValueTask<MemberUpdateResponse> MemberUpdate(MemberUpdateRequest request, CallContext context) =>
+        _requests.Access.CallAsync(Routes.MemberUpdate, MemberUpdateAsync, request, context);
+
+    internal async ValueTask<MemberUpdateResponse> MemberUpdateAsync(MemberUpdateRequest request, CallContext context)
     {
-        await _requests.Access.RequireRootAsync(context);
         string[] urls = Admission.CheckPeerUrls(request.PeerURLs).OrThrow();
 
         // etcd up to 3.5.30 and 3.6.11 copies all of the member's fields from the context, so the context must keep the learner flag.
@@ -78,20 +82,24 @@ public sealed class ClusterService
     }
 
     /// <summary>Promotes a learner. Only the leader knows whether it has caught up, so the leader decides.</summary>
-    public async ValueTask<MemberPromoteResponse> MemberPromote(MemberPromoteRequest request, CallContext context)
+    public ValueTask<MemberPromoteResponse> MemberPromote(MemberPromoteRequest request, CallContext context) =>
+        _requests.Access.CallAsync(Routes.MemberPromote, MemberPromoteAsync, request, context);
+
+    internal async ValueTask<MemberPromoteResponse> MemberPromoteAsync(MemberPromoteRequest request, CallContext context)
     {
-        await _requests.Access.RequireRootAsync(context);
-        string? token = context.RequestHeader("token") ?? context.RequestHeader("authorization");
+        string? token = Authorization.TokenOf(context);
         IReadOnlyList<ClusterMember> members = await PromoteAsync(new(request.ID), token, context, context.Cancellation);
         return new MemberPromoteResponse { Header = _requests.Headers.WithoutRevision(), Members = { members.Select(Listed) } };
     }
 
     /// <summary>Lists the members by ascending id. The read is linearizable if the caller asks for that.</summary>
-    public async ValueTask<MemberListResponse> MemberList(MemberListRequest request, CallContext context)
+    public ValueTask<MemberListResponse> MemberList(MemberListRequest request, CallContext context) =>
+        _requests.Access.CallAsync(Routes.MemberList, MemberListAsync, request, context);
+
+    internal async ValueTask<MemberListResponse> MemberListAsync(MemberListRequest request, CallContext context)
     {
         if (request.Linearizable)
             await _requests.Reads.WaitAsync(context.Cancellation);
-        await _requests.Access.RequireUserAsync(context);
         return new MemberListResponse { Header = _requests.Headers.WithoutRevision(), Members = { _members.Current.Members.Select(Listed) } };
     }
 
@@ -104,7 +112,7 @@ public sealed class ClusterService
     internal async ValueTask<IReadOnlyList<ClusterMember>> PromoteAsync(MemberId id, string? token, CallContext? context, CancellationToken cancellation)
     {
         if (context is null)
-            await _requests.Access.RequireRootAsync(token, cancellation);
+            await _requests.Access.RequireAsync(Routes.MemberPromote.Right, token, account: null, cancellation);
 
         // Only a token can be passed on. The leader would refuse each try of a user that a certificate names.
         bool canForward = token is not null || !_requests.Access.IsOn;

@@ -106,7 +106,8 @@ public sealed class ElectionService
         }
         catch (RefusalException refusal) when (refusal.Error != EtcdErrors.Stopped)
         {
-            // The stream just ends, without an error.
+            // The stream just ends, without an error. Only the accounts and the audit log get the reason.
+            context.Account.Failure = refusal.Error;
         }
     }
 

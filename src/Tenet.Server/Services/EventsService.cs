@@ -25,19 +25,18 @@ internal sealed class EventsService(
     /// <summary>A healing ends with a restart, which forgets the events before it. Its report stays with the data that was set aside.</summary>
     private readonly Lazy<MemberEvent[]> _earlierHealings = new(() => ReadReports(member, files, copies), LazyThreadSafetyMode.PublicationOnly);
 
-    public async ValueTask<EventsResponse> Events(EventsRequest request, CallContext context)
+    public ValueTask<EventsResponse> Events(EventsRequest request, CallContext context)
     {
-        await requests.Access.RequireRootAsync(context);
         (RecentEvent[] events, DateTimeOffset since) = recentEvents.Read();
         HealingStep step = healing.Step;
-        return new EventsResponse
+        return new(new EventsResponse
         {
             Header = requests.Headers.New(),
             NowUnixNanos = UnixNanos.Of(member.Clock.GetUtcNow()),
             SinceUnixNanos = UnixNanos.Of(since),
             Events = { _earlierHealings.Value.Concat(events.Select(Describe)).Reverse() },
             Healing = step.State is HealingState.Healthy or HealingState.ConfirmingId ? "" : Text(step, healing.Damage),
-        };
+        });
     }
 
     private static MemberEvent[] ReadReports(LocalMember member, IFileSystem files, DamagedCopies copies)

@@ -36,6 +36,7 @@ public sealed partial class KvService
             context.Account.Charge(-expected);
             // A chunk has up to twice as many keys as the one before.
             expected = 2L * chunk.EncodedLength;
+            context.Account.Revision = chunk.Revision;
             if (chunks.IsFinished)
                 chunk.Header = _requests.Headers.Fill(chunk.Header ?? new ResponseHeader { Revision = chunk.Revision });
             await responses.WriteAsync(chunk, context.Cancellation);
@@ -67,6 +68,7 @@ public sealed partial class KvService
 
             trace.Step(Ranged);
             success = true;
+            context.Account.Revision = found.Revision;
             if (trace.IsSlow)
                 LogSlowRange(in trace, request, found);
             return found.Answer;
@@ -134,6 +136,7 @@ public sealed partial class KvService
             await _requests.Stepped.RunAsync(execution.Decide(), context);
             TxnResponse response = execution.Execute(WantedReads.All, out PendingAnswer? rest).OrThrow();
             response.Header = _requests.Headers.Fill(response.Header);
+            context.Account.Revision = response.Header.Revision;
             Answer<TxnResponse> answer = rest is null ? new(response) : await CompleteAsync(response, rest, context);
             trace.Step(Ranged);
             success = true;

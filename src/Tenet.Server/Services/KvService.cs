@@ -48,9 +48,11 @@ public sealed partial class KvService
     public async ValueTask<TxnResponse> Txn(TxnRequest request, CallContext context) => await (await AnswerAsync(request, context)).WholeAsync(context);
 
     /// <summary>Drops history below a revision; with <c>physical</c>, completes after it is gone from the disk.</summary>
-    public async ValueTask<CompactionResponse> Compact(CompactionRequest request, CallContext context)
+    public ValueTask<CompactionResponse> Compact(CompactionRequest request, CallContext context) =>
+        _requests.Access.CallAsync(Routes.Compact, CompactAsync, request, context);
+
+    internal async ValueTask<CompactionResponse> CompactAsync(CompactionRequest request, CallContext context)
     {
-        await _requests.Access.RequireRootAsync(context);
         PendingRequest pending = await _requests.SubmitAsync(new InternalRaftRequest { Compaction = request }, context);
         CompactionResponse response = Unwrap<CompactionResponse>("Compaction", pending, await pending.Task);
         RequestTrace trace = Traced(pending, "check and update compact revision");
@@ -175,7 +177,11 @@ public sealed partial class KvService
         where T : class, IMessage
     {
         if (result.Error is not { } refusal)
+        {
+            pending.Account?.Written = result.Response;
             return (T)result.Response!;
+        }
+
         result.Pending?.Dispose();
         _member.Metrics.ObserveRequest(kind, false, _member.Clock.GetElapsedTime(pending.StartedAt));
         throw refusal.ToException();

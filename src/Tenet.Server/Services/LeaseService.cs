@@ -44,7 +44,7 @@ public sealed class LeaseService
         (await _requests.Admission.CheckAsync(request)).ThrowIfRefused();
         if (request.ID == 0)
             request.ID = _requests.Ids.NextLeaseId();
-        await _requests.Access.RequireUserAsync(context);
+        await _requests.Access.RequireAsync(Routes.LeaseGrant.Right, context);
         var response = (LeaseGrantResponse)await _requests.ReplicateAsync("LeaseGrant", new InternalRaftRequest { LeaseGrant = request }, context);
         response.Header = _requests.Headers.Fill(response.Header);
         return response;
@@ -53,9 +53,10 @@ public sealed class LeaseService
     /// <summary>Ends a lease and deletes the keys on it.</summary>
     public async ValueTask<LeaseRevokeResponse> LeaseRevoke(LeaseRevokeRequest request, CallContext context)
     {
-        await _requests.Access.RequireUserAsync(context);
+        await _requests.Access.RequireAsync(Routes.LeaseRevoke.Right, context);
         var response = (LeaseRevokeResponse)await _requests.ReplicateAsync("LeaseRevoke", new InternalRaftRequest { LeaseRevoke = request }, context);
         response.Header = _requests.Headers.Fill(response.Header);
+        context.Account.Revision = response.Header.Revision;
         return response;
     }
 
@@ -84,7 +85,7 @@ public sealed class LeaseService
     /// <summary>Gets a lease's time to live; −1 means that there is no such lease.</summary>
     public async ValueTask<LeaseTimeToLiveResponse> LeaseTimeToLive(LeaseTimeToLiveRequest request, CallContext context)
     {
-        await _requests.Access.RequireUserAsync(context);
+        await _requests.Access.RequireAsync(Routes.LeaseTimeToLive.Right, context);
         AuthIdentity who = request.Keys ? await AllowKeysAsync([request.ID], context) : default;
         // What follows copies the keys, and continues on a long-read thread if they are many.
         if (request.Keys)
@@ -173,8 +174,8 @@ public sealed class LeaseService
     {
         if (!_requests.Access.IsOn)
             return default;
-        await _requests.Access.RequireUserAsync(context);
         AuthIdentity who = await _requests.Access.IdentifyAsync(context);
+        _requests.Access.Check(Right.User, who).ThrowIfRefused();
         Access access = _requests.Access.For(who);
         foreach (long lease in leases)
         {
@@ -190,9 +191,9 @@ public sealed class LeaseService
     {
         if (!_requests.Access.IsOn)
             return;
-        await _requests.Access.RequireUserAsync(context);
-        if (_requests.Access.For(await _requests.Access.IdentifyAsync(context)).CheckWriteOfLease(lease) is { } refusal)
-            throw refusal.ToException();
+        AuthIdentity who = await _requests.Access.IdentifyAsync(context);
+        _requests.Access.Check(Right.User, who).ThrowIfRefused();
+        _requests.Access.For(who).CheckWriteOfLease(lease).ThrowIfRefused();
     }
 
     private static LeaseTimeToLiveResponse Unknown(long id) => new() { ID = id, TTL = -1 };

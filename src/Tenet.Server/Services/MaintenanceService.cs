@@ -49,9 +49,11 @@ public sealed class MaintenanceService
     public Action<bool>? ServingChanged { get; set; }
 
     /// <summary>Gets this member's status. Needs no consensus.</summary>
-    public async ValueTask<StatusResponse> Status(StatusRequest request, CallContext context)
+    public ValueTask<StatusResponse> Status(StatusRequest request, CallContext context) =>
+        _requests.Access.CallAsync(Routes.Status, StatusAsync, request, context);
+
+    internal ValueTask<StatusResponse> StatusAsync(StatusRequest request, CallContext context)
     {
-        await _requests.Access.RequireUserAsync(context);
         StatusResponse response = new()
         {
             Header = _requests.Headers.New(),
@@ -77,16 +79,13 @@ public sealed class MaintenanceService
             response.Errors.Add($"memberID:{alarm.MemberId} alarm:{AlarmNames.Of(alarm.Type)} ");
         response.Errors.AddRange(_state.Forks.Lines);
         response.Errors.AddRange(_healing.StatusLines());
-        return response;
+        return new(response);
     }
 
     /// <summary>Lists, raises or clears alarms, through the log.</summary>
     public async ValueTask<AlarmResponse> Alarm(AlarmRequest request, CallContext context)
     {
-        if (request.Action == AlarmRequest.Types.AlarmAction.Get)
-            await _requests.Access.RequireUserAsync(context);
-        else
-            await _requests.Access.RequireRootAsync(context);
+        await _requests.Access.RequireAsync(request.Action == AlarmRequest.Types.AlarmAction.Get ? Routes.Alarm.Right : Right.Root, context);
         Admission.Check(request).ThrowIfRefused();
         var response = (AlarmResponse)await _requests.ReplicateAsync("Alarm", new InternalRaftRequest { Alarm = request }, context);
         response.Header = _requests.Headers.Fill(response.Header);
@@ -97,9 +96,11 @@ public sealed class MaintenanceService
     /// Validates, enables or cancels a downgrade of the cluster by one minor version. Unlike etcd, it refuses targets below 3.5: a 3.5 member exits
     /// when it learns of an older cluster version.
     /// </summary>
-    public async ValueTask<DowngradeResponse> Downgrade(DowngradeRequest request, CallContext context)
+    public ValueTask<DowngradeResponse> Downgrade(DowngradeRequest request, CallContext context) =>
+        _requests.Access.CallAsync(Routes.Downgrade, DowngradeAsync, request, context);
+
+    internal async ValueTask<DowngradeResponse> DowngradeAsync(DowngradeRequest request, CallContext context)
     {
-        await _requests.Access.RequireRootAsync(context);
         switch (request.Action)
         {
             case DowngradeRequest.Types.DowngradeAction.Validate:
@@ -121,9 +122,11 @@ public sealed class MaintenanceService
     }
 
     /// <summary>Hands leadership to another voter, as leader, and waits until it leads.</summary>
-    public async ValueTask<MoveLeaderResponse> MoveLeader(MoveLeaderRequest request, CallContext context)
+    public ValueTask<MoveLeaderResponse> MoveLeader(MoveLeaderRequest request, CallContext context) =>
+        _requests.Access.CallAsync(Routes.MoveLeader, MoveLeaderAsync, request, context);
+
+    internal async ValueTask<MoveLeaderResponse> MoveLeaderAsync(MoveLeaderRequest request, CallContext context)
     {
-        await _requests.Access.RequireRootAsync(context);
         if (!_state.IsLeader)
             throw EtcdErrors.NotLeader.ToException();
         if (await _requests.Leadership.MoveAsync(new(request.TargetID), context.Cancellation) is { } refusal)
@@ -135,15 +138,17 @@ public sealed class MaintenanceService
     /// Rewrites the backend's file without its free pages. Reads and writes go on meanwhile. Once begun it goes on to its end, whether or not
     /// the caller waits.
     /// </summary>
-    public async ValueTask<DefragmentResponse> Defragment(DefragmentRequest request, CallContext context)
+    public ValueTask<DefragmentResponse> Defragment(DefragmentRequest request, CallContext context) =>
+        _requests.Access.CallAsync(Routes.Defragment, DefragmentAsync, request, context);
+
+    internal async ValueTask<DefragmentResponse> DefragmentAsync(DefragmentRequest request, CallContext context)
     {
-        await _requests.Access.RequireRootAsync(context);
         _member.Log.Info("starting defragment");
         if (_member.Options.StopServingOnDefragmentation)
             TellServing(false);
         try
         {
-            await DefragmentAsync(context);
+            await RewriteAsync(context);
         }
         finally
         {
@@ -154,7 +159,7 @@ public sealed class MaintenanceService
         return new DefragmentResponse();
     }
 
-    private async ValueTask DefragmentAsync(CallContext context)
+    private async ValueTask RewriteAsync(CallContext context)
     {
         await _requests.WaitAsync(_requests.Commits.CommitAsync(), context);
         DefragmentationDemand demand = _defragmentation.Demand();
@@ -189,9 +194,11 @@ public sealed class MaintenanceService
     }
 
     /// <summary>A checksum over the whole backend.</summary>
-    public async ValueTask<HashResponse> Hash(HashRequest request, CallContext context)
+    public ValueTask<HashResponse> Hash(HashRequest request, CallContext context) =>
+        _requests.Access.CallAsync(Routes.Hash, HashAsync, request, context);
+
+    internal async ValueTask<HashResponse> HashAsync(HashRequest request, CallContext context)
     {
-        await _requests.Access.RequireRootAsync(context);
         long startedAt = _member.Clock.GetTimestamp();
         await _requests.WaitAsync(_requests.Commits.CommitAsync(), context);
         ResponseHeader header = _requests.Headers.New();
@@ -202,9 +209,11 @@ public sealed class MaintenanceService
     }
 
     /// <summary>A checksum over the history of keys up to a revision.</summary>
-    public async ValueTask<HashKVResponse> HashKv(HashKVRequest request, CallContext context)
+    public ValueTask<HashKVResponse> HashKv(HashKVRequest request, CallContext context) =>
+        _requests.Access.CallAsync(Routes.HashKv, HashKvAsync, request, context);
+
+    internal async ValueTask<HashKVResponse> HashKvAsync(HashKVRequest request, CallContext context)
     {
-        await _requests.Access.RequireRootAsync(context);
         long startedAt = _member.Clock.GetTimestamp();
         Outcome<HashKvResult> outcome = await _requests.WholeReads.RunAsync(() => _data.Store.HashKv(request.Revision), context.Account, context.Cancellation);
         if (outcome.IsRefused)
@@ -222,7 +231,14 @@ public sealed class MaintenanceService
     /// <summary>The backend's file as of now, in chunks, and then its SHA-256. Holds one chunk at a time, however large the file is.</summary>
     public async Task Snapshot(SnapshotRequest request, IResponseWriter<SnapshotResponse> responses, CallContext context)
     {
-        await _requests.Access.RequireRootAsync(context);
+        await _requests.Access.RequireAsync(Routes.Snapshot.Right, context);
+        await SnapshotAsync(request, responses, context);
+    }
+
+    internal async Task SnapshotAsync(SnapshotRequest request, IResponseWriter<SnapshotResponse> responses, CallContext context)
+    {
+        // The file has at least this revision.
+        context.Account.Revision = _data.Store.CurrentRevision;
         long startedAt = _member.Clock.GetTimestamp();
         string version = _data.StorageVersion.Stored;
         await _requests.WaitAsync(_requests.Commits.CommitAsync(), context);

@@ -16,7 +16,6 @@ internal sealed class TimesService(TimeProvider clock, MemberData data, MemberRe
 
     public async ValueTask<RevisionAtResponse> RevisionAt(RevisionAtRequest request, CallContext context)
     {
-        await requests.Access.RequireUserAsync(context);
         uint second = RevisionTimes.SecondOf(TimeOf(request.Moment));
 
         // No later write has been applied here. Either there is none, or this member is behind.
@@ -26,18 +25,17 @@ internal sealed class TimesService(TimeProvider clock, MemberData data, MemberRe
         return new RevisionAtResponse { Header = requests.Headers.New(), Revision = revision, UnixNanos = UnixNanos.Of(DateTimeOffset.FromUnixTimeSeconds(second)) };
     }
 
-    public async ValueTask<TimesOfResponse> TimesOf(TimesOfRequest request, CallContext context)
+    public ValueTask<TimesOfResponse> TimesOf(TimesOfRequest request, CallContext context)
     {
-        await requests.Access.RequireUserAsync(context);
         if (request.Revisions.Count > RevisionsMax)
             throw HistoryErrors.TooManyRevisions(RevisionsMax, request.Revisions.Count).ToException();
-        return new TimesOfResponse
+        return new(new TimesOfResponse
         {
             Header = requests.Headers.New(),
             UnixSeconds = { Times.SecondsOf(request.Revisions) },
             NowUnixNanos = UnixNanos.Of(clock.GetUtcNow()),
             OldestUnixSeconds = Times.Oldest,
-        };
+        });
     }
 
     private DateTimeOffset TimeOf(Moment? moment)

@@ -2,10 +2,10 @@ using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Tenet.Foundation;
 using Tenet.Foundation.Threads;
-using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Server.Gate;
 using Tenet.Server.Messages;
 using Tenet.Server.Requests;
 using Tenet.Server.Threads;
@@ -27,9 +27,11 @@ public sealed class WatchService
     private readonly WatchHub _watches;
     private readonly Authorization _access;
     private readonly SteppedReads _reads;
+    private readonly CallAudit? _audit;
 
-    internal WatchService(LocalMember member, EngineState state, Completions completions, WatchHub watches, MemberRequests requests)
+    internal WatchService(LocalMember member, EngineState state, Completions completions, WatchHub watches, MemberRequests requests, CallAudit? audit)
     {
+        _audit = audit;
         _member = member;
         _state = state;
         _completions = completions;
@@ -72,10 +74,8 @@ public sealed class WatchService
         {
             while (await requests.ReadAsync(ended) is { } request)
             {
-                if (request.CreateRequest is { } created)
-                    NoteKey(context.Account, created.Key);
-                if (_access.IsOn && request.CreateRequest is { StartRevision: >= 0 } create && await RefusalAsync(create, context) is { } refusal)
-                    stream.Refuse($"rpc error: code = {refusal.Code} desc = {refusal.Message}");
+                if (request.CreateRequest is { } create)
+                    await CreateAsync(stream, request, create, context);
                 else
                     stream.Handle(request);
                 await stream.WaitForRequestSpaceAsync();
@@ -110,9 +110,30 @@ public sealed class WatchService
         }
     }
 
-    /// <summary>
-    /// Checks the permission when a watcher is created, and not again while it exists, as in etcd. To withdraw it, disconnect the client.
-    /// </summary>
+    /// <summary>Creates a watcher, or answers why not. <see cref="OpenCalls"/> checks it again after each change of users.</summary>
+    private async ValueTask CreateAsync(WatchStream stream, WatchRequest request, WatchCreateRequest create, CallContext context)
+    {
+        // The bytes of a stream count for the prefix of its first watcher.
+        context.Account.Key ??= create.Key;
+        AuthView users = _access.View;
+        EtcdError? refusal = users.Enabled && create.StartRevision >= 0 ? await RefusalAsync(create, context) : null;
+
+        // The watchers of a lock or an election are part of that call, which has its own line.
+        if (_audit is not null && context.Method == Routes.Watch.Path)
+            refusal = await _audit.RecordWatcherAsync(create, context, refusal);
+        if (refusal is not null)
+        {
+            stream.Refuse(OpenCalls.CancelReason(refusal));
+            return;
+        }
+
+        stream.Handle(request);
+
+        // A change of users since the check above has not seen this watcher.
+        if (!ReferenceEquals(users, _access.View))
+            OpenCalls.CancelForbidden(stream, _access.View, context.Account.User ?? _access.CertifiedUserOf(context));
+    }
+
     private async ValueTask<EtcdError?> RefusalAsync(WatchCreateRequest request, CallContext context)
     {
         try
@@ -125,9 +146,6 @@ public sealed class WatchService
             return refused.Error;
         }
     }
-
-    /// <summary>The bytes of a stream count for the prefix of its first watcher.</summary>
-    private static void NoteKey(CallAccount account, Google.Protobuf.ByteString key) => account.Key ??= key;
 
     /// <summary>A thread that applies entries must not be kept by a stream that has much to send.</summary>
     private static ConfiguredTaskAwaitable LeaveErrandAsync() =>

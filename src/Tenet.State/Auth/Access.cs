@@ -35,9 +35,9 @@ public readonly struct Access(AuthView view, Lessor leases, AuthIdentity who)
         if (request.LeaseRevoke is { } revoke)
             return CheckWriteOfLease(revoke.ID);
         if (request.AuthUserGet is { } userGet)
-            return view.CheckRoot(who) is { } notRoot && userGet.Name != (who.User ?? "") ? notRoot : null;
+            return view.CheckRoot(who) is { } notRoot && userGet.Name != (who.User ?? "") ? notRoot : AuthView.CheckLogin(who);
         if (request.AuthRoleGet is { } roleGet)
-            return view.CheckRoot(who) is { } notRoot && !view.HasRole(who.User, roleGet.Role) ? notRoot : null;
+            return view.CheckRoot(who) is { } notRoot && !view.HasRole(who.User, roleGet.Role) ? notRoot : AuthView.CheckLogin(who);
         return IsForRoot(request) ? view.CheckRoot(who) : null;
     }
 

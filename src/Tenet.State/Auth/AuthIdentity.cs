@@ -8,4 +8,10 @@ public readonly record struct AuthIdentity(string? User, ulong Revision)
 {
     /// <summary>True if there is no authenticated user.</summary>
     public bool IsNobody => Revision == 0 && string.IsNullOrEmpty(User);
+
+    /// <summary>
+    /// True if the user was deleted or got another password after this login. Only the member that takes a call knows that. It is no part of an
+    /// entry, so entries apply as in etcd.
+    /// </summary>
+    internal bool IsWithdrawn { get; init; }
 }

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Collections.Immutable;
 using Google.Protobuf;
 using Tenet.Bolt;
 using Tenet.Foundation.Hashes;
@@ -30,13 +31,16 @@ public sealed class AuthStore
     public AuthStore(Backend backend)
     {
         _backend = backend;
-        _current = AuthRecords.Read(backend);
+        _current = Change.Following(new AuthView(), AuthRecords.Read(backend));
         if (_current.Revision == 0)
             Publish(_current, Change.Next(_current));
     }
 
     /// <summary>Receives logins and users whose tokens become invalid. Set it once, before the first entry.</summary>
     public ISimpleTokens? Tokens { get; set; }
+
+    /// <summary>Called on the apply thread after each change of <see cref="Current"/>, before the next entry. Set it once, before the first entry.</summary>
+    internal Action<AuthView, AuthView>? Changed { get; set; }
 
     /// <summary>The users, roles and permissions after the last applied entry.</summary>
     public AuthView Current => _current;
@@ -61,7 +65,7 @@ public sealed class AuthStore
         if (!root.Roles.Contains(AuthView.Root))
             return EtcdErrors.RootUserDoesNotHaveRootRole;
         AuthRecords.PutEnabled(_backend, true);
-        _current = Change.Of(view, enabled: true);
+        Publish(view, Change.Of(view, enabled: true));
         return null;
     }
 
@@ -108,7 +112,7 @@ public sealed class AuthStore
         ByteString? password = ByteString.Empty;
         if (!options.NoPassword && (password = PasswordOf(request.Name, request.Password, request.HashedPassword, index)) is null)
             return EtcdErrors.NoPasswordUser;
-        Put(view, new User { Name = ByteString.CopyFrom(ByteText.Encode(request.Name)), Password = password, Options = options });
+        Put(view, new User { Name = ByteString.CopyFrom(ByteText.Encode(request.Name)), Password = password, Options = options }, isNewPassword: true);
         return null;
     }
 
@@ -121,8 +125,8 @@ public sealed class AuthStore
         if (view.FindUser(request.Name) is null)
             return EtcdErrors.UserNameNotFound;
         AuthRecords.DeleteUser(_backend, request.Name);
-        Publish(view, Change.Next(view, users: view.Users.Remove(request.Name)));
         Tokens?.Invalidate(request.Name);
+        Publish(view, Change.Next(view, users: view.Users.Remove(request.Name), passwords: view.PasswordRevisions.Remove(request.Name)));
         return null;
     }
 
@@ -137,8 +141,9 @@ public sealed class AuthStore
             return EtcdErrors.NoPasswordUser;
         User changed = user.Clone();
         changed.Password = password;
-        Put(view, changed);
+        // First, so that no token of the old password is seen together with the new auth revision.
         Tokens?.Invalidate(request.Name);
+        Put(view, changed, isNewPassword: true);
         return null;
     }
 
@@ -264,7 +269,6 @@ public sealed class AuthStore
     internal void Replace(AuthView received)
     {
         AuthView before = _current;
-        _current = received;
         if (!received.Enabled)
             Tokens?.Clear();
         foreach ((string name, User user) in before.Users)
@@ -272,6 +276,9 @@ public sealed class AuthStore
             if (received.FindUser(name)?.Password != user.Password)
                 Tokens?.Invalidate(name);
         }
+
+        _current = Change.Following(before, received);
+        Changed?.Invoke(before, _current);
     }
 
     /// <summary>Reads the data of another backend.</summary>
@@ -331,10 +338,11 @@ public sealed class AuthStore
         return changed;
     }
 
-    private void Put(AuthView view, User user)
+    private void Put(AuthView view, User user, bool isNewPassword = false)
     {
         AuthRecords.Put(_backend, user);
-        Publish(view, Change.Next(view, users: view.Users.SetItem(ByteText.Decode(user.Name.Span), user)));
+        string name = ByteText.Decode(user.Name.Span);
+        Publish(view, Change.Next(view, users: view.Users.SetItem(name, user), passwords: isNewPassword ? view.PasswordRevisions.SetItem(name, view.Revision + 1) : null));
     }
 
     private void Put(AuthView view, Role role)
@@ -348,24 +356,39 @@ public sealed class AuthStore
         if (after.Revision != before.Revision)
             AuthRecords.PutRevision(_backend, after.Revision);
         _current = after;
+        Changed?.Invoke(before, after);
     }
 
     /// <summary>Creates a changed copy of a view.</summary>
     private static class Change
     {
         public static AuthView Of(AuthView view, bool enabled) =>
-            new() { Enabled = enabled, Revision = view.Revision, Users = view.Users, Roles = view.Roles };
+            new() { Enabled = enabled, Revision = view.Revision, Users = view.Users, Roles = view.Roles, PasswordRevisions = view.PasswordRevisions };
+
+        /// <summary>A view that was read from a database. A password that <paramref name="known"/> does not have may be as new as that view.</summary>
+        public static AuthView Following(AuthView known, AuthView read) => new()
+        {
+            Enabled = read.Enabled,
+            Revision = read.Revision,
+            Users = read.Users,
+            Roles = read.Roles,
+            PasswordRevisions = read.Users.ToImmutableDictionary(
+                static user => user.Key,
+                user => known.FindUser(user.Key)?.Password == user.Value.Password ? known.PasswordRevisions[user.Key] : read.Revision),
+        };
 
         public static AuthView Next(
             AuthView view,
             bool? enabled = null,
-            System.Collections.Immutable.ImmutableSortedDictionary<string, User>? users = null,
-            System.Collections.Immutable.ImmutableSortedDictionary<string, Role>? roles = null) => new()
+            ImmutableSortedDictionary<string, User>? users = null,
+            ImmutableSortedDictionary<string, Role>? roles = null,
+            ImmutableDictionary<string, ulong>? passwords = null) => new()
             {
                 Enabled = enabled ?? view.Enabled,
                 Revision = view.Revision + 1,
                 Users = users ?? view.Users,
                 Roles = roles ?? view.Roles,
+                PasswordRevisions = passwords ?? view.PasswordRevisions,
             };
     }
 }

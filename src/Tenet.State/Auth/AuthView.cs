@@ -29,6 +29,9 @@ public sealed class AuthView
 
     internal ImmutableSortedDictionary<string, Role> Roles { get; init; } = NoRoles;
 
+    /// <summary>For each user, an auth revision since which the password has been the same. It is not stored: after a start it is the revision of that moment.</summary>
+    internal ImmutableDictionary<string, ulong> PasswordRevisions { get; init; } = ImmutableDictionary<string, ulong>.Empty;
+
     /// <summary>The names of all users, in order.</summary>
     public IEnumerable<string> UserNames => Users.Keys;
 
@@ -56,8 +59,18 @@ public sealed class AuthView
             return EtcdErrors.UserNameIsEmpty;
         if (FindUser(who.User) is not { } user)
             return EtcdErrors.UserNameNotFound;
-        return user.Roles.Contains(Root) ? null : EtcdErrors.PermissionDenied;
+        return user.Roles.Contains(Root) ? CheckLogin(who) : EtcdErrors.PermissionDenied;
     }
+
+    /// <summary>Checks that the caller is some user; null if so.</summary>
+    internal EtcdError? CheckUser(AuthIdentity who) => !Enabled ? null : who.IsNobody ? EtcdErrors.UserNameIsEmpty : CheckLogin(who);
+
+    /// <summary>True if a login at this auth revision is known to have used the user's current password, or a newer one that is not applied here yet.</summary>
+    internal bool HasPasswordOf(string user, ulong revision) =>
+        revision >= Revision || (PasswordRevisions.TryGetValue(user, out ulong since) && since <= revision);
+
+    /// <summary>This check comes last, so that a call which etcd refuses too gets etcd's error.</summary>
+    internal static EtcdError? CheckLogin(AuthIdentity who) => who.IsWithdrawn ? EtcdErrors.AuthOldRevision : null;
 
     /// <summary>Checks that the user may read a range of keys; null if so.</summary>
     public EtcdError? CheckRead(AuthIdentity who, ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd) => Check(who, key, rangeEnd, write: false);

@@ -299,15 +299,25 @@ public sealed partial class WatchHub : IMvccObserver
         lock (_lock)
         {
             DistributeHeldNeedsLock();
-            if (!stream.Watchers.Remove(id, out Watcher? watcher))
-                return;
-            UnregisterNeedsLock(watcher);
-            stream.Account?.Charge(-watcher.Bytes);
-            if (stream.Victims.Count == 0)
-                _streamsWithVictims.Remove(stream);
-            stream.AllowWatchers(stream.Watchers.Count);
-            stream.Answer(new WatchReply { WatchId = id, Revision = _revision, Canceled = true });
+            if (stream.Watchers.TryGetValue(id, out Watcher? watcher))
+                CancelNeedsLock(watcher, reason: null);
         }
+    }
+
+    /// <summary>Cancels the watchers for whose key and range end <paramref name="reasonFor"/> gives a reason. It is called under the hub's lock.</summary>
+    internal void Cancel(WatchStream stream, Func<byte[], byte[], string?> reasonFor)
+    {
+        lock (_lock)
+        {
+            DistributeHeldNeedsLock();
+            foreach (Watcher watcher in stream.Watchers.Values.ToArray())
+            {
+                if (reasonFor(watcher.Range.Key, watcher.Range.End switch { null => [], [] => [0], var end => end }) is { } reason)
+                    CancelNeedsLock(watcher, reason);
+            }
+        }
+
+        ContinueWaiters();
     }
 
     internal void RequestProgress(WatchStream stream)
@@ -389,6 +399,18 @@ public sealed partial class WatchHub : IMvccObserver
     {
         KeyRange range = KeyRange.Of(request.Key.Span, request.RangeEnd.Span);
         return range.IsSingle ? null : range.End.ToArray();
+    }
+
+    private void CancelNeedsLock(Watcher watcher, string? reason)
+    {
+        WatchStream stream = watcher.Stream;
+        stream.Watchers.Remove(watcher.Id);
+        UnregisterNeedsLock(watcher);
+        stream.Account?.Charge(-watcher.Bytes);
+        if (stream.Victims.Count == 0)
+            _streamsWithVictims.Remove(stream);
+        stream.AllowWatchers(stream.Watchers.Count);
+        stream.Answer(new WatchReply { WatchId = watcher.Id, Revision = _revision, Canceled = true, CancelReason = reason });
     }
 
     private void RefuseNeedsLock(WatchStream stream, string reason) =>

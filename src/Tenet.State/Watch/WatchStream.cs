@@ -213,6 +213,9 @@ public sealed partial class WatchStream : IDisposable, IValueTaskSource<bool>, I
     void IValueTaskSource<bool>.OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
         _arrival.OnCompleted(continuation, state, token, flags);
 
+    /// <inheritdoc cref="WatchHub.Cancel(WatchStream, Func{byte[], byte[], string})"/>
+    internal void Cancel(Func<byte[], byte[], string?> reasonFor) => _hub.Cancel(this, reasonFor);
+
     /// <summary>Sets the limit of the queue for this number of watchers.</summary>
     internal void AllowWatchers(int count)
     {

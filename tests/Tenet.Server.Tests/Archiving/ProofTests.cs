@@ -165,8 +165,8 @@ public sealed class ProofTests : ArchiveTestBase
         member.RunFor(2 * Interval);
         EtcdError[] refusals =
         [
-            member.Refused(() => member.Member.Backup.Status(new BackupStatusRequest(), member.Call)),
-            member.Refused(() => member.Member.Backup.Copy(new BackupCopyRequest(), member.Call)),
+            member.Refused(() => member.Member.Gate.Unary<BackupStatusRequest, BackupStatusResponse>(Requests.Routes.BackupStatus, member.Member.Backup.Status)(new(), member.Call)),
+            member.Refused(() => member.Member.Gate.Unary<BackupCopyRequest, BackupCopyResponse>(Requests.Routes.BackupCopy, member.Member.Backup.Copy)(new(), member.Call)),
         ];
         Assert.All(refusals, static refusal => Assert.Equal("etcdserver: user name is empty", refusal.Message));
     }

@@ -366,6 +366,6 @@ public sealed class DatabaseHealingTests
     private static void ReadAtGate(TestCluster cluster, ClusterMemberUnderTest member, string key)
     {
         RangeRequest request = new() { Key = Google.Protobuf.ByteString.CopyFromUtf8(key), Serializable = true };
-        cluster.Run(member.Running.Gate.Unary<RangeRequest, State.Mvcc.RangeResult>(member.Running.Kv.Range)(request, cluster.Call)).Dispose();
+        cluster.Run(member.Running.Gate.Unary<RangeRequest, State.Mvcc.RangeResult>(Requests.Routes.Range, member.Running.Kv.Range)(request, cluster.Call)).Dispose();
     }
 }

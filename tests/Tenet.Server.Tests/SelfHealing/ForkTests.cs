@@ -252,7 +252,7 @@ public sealed class ForkTests
     {
         ulong last = odd.Running.Engine.Node.LastIndex;
         cluster.RunFor(TimeSpan.FromSeconds(5));
-        var range = odd.Running.Gate.Unary<RangeRequest, Tenet.State.Mvcc.RangeResult>(odd.Running.Kv.Range);
+        var range = odd.Running.Gate.Unary<RangeRequest, Tenet.State.Mvcc.RangeResult>(Requests.Routes.Range, odd.Running.Kv.Range);
         Assert.Equal(MemberErrors.Forked, Assert.Throws<RefusalException>(() => cluster.Run(range(new RangeRequest { Serializable = true }, cluster.Call))).Error);
         Assert.Equal(MemberErrors.Forked.Message, cluster.Run(odd.Running.ProbeReadAsync(serializable: true, default)));
         Assert.Contains(odd.Log.Lines, static line => line.Contains("another history with the same cluster ID", StringComparison.Ordinal));

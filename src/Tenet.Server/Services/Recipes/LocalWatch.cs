@@ -1,6 +1,7 @@
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Server.Gate;
 using Tenet.Server.Threads;
 using Tenet.State.Watch;
 

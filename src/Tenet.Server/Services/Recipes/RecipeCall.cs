@@ -6,6 +6,7 @@ using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Mvccpb;
 using Tenet.Protocol.Wire;
+using Tenet.Server.Gate;
 using Tenet.Server.Messages;
 using Tenet.Server.Threads;
 using Tenet.State.Mvcc;

@@ -1,6 +1,6 @@
-namespace Tenet.App.CommandLine;
+namespace Tenet.Hosting;
 
-/// <summary>Keeps secrets out of the log. An address of an archive with credentials in it is refused, but only after the flags are logged.</summary>
+/// <summary>Keeps secrets out of the log and the debug pages. An address of an archive with credentials in it is refused, but only after the flags are logged.</summary>
 internal static class SecretFlags
 {
     private const string Hidden = "***";

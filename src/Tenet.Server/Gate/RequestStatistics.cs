@@ -10,7 +10,7 @@ using Tenet.Server.Messages;
 using Tenet.Server.Telemetry;
 using Tenet.State.Mvcc;
 
-namespace Tenet.Server.Services;
+namespace Tenet.Server.Gate;
 
 /// <summary>The line about a unary call that took long or has a very large answer (docs/spec/api.md, 8.2). Values are never written, only their sizes.</summary>
 internal static class RequestStatistics

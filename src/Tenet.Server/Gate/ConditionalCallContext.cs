@@ -1,7 +1,7 @@
 using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
 
-namespace Tenet.Server.Services;
+namespace Tenet.Server.Gate;
 
 /// <summary>Wraps a call with another cancellation token, so that events other than the caller's cancellation can end it.</summary>
 internal sealed class ConditionalCallContext(CallContext call, CancellationToken cancellation) : CallContext

@@ -1,0 +1,51 @@
+using System.Text;
+using Tenet.App.Logging;
+using Tenet.Server.Audit;
+
+namespace Tenet.App.CommandLine;
+
+/// <summary>Converts flags to the settings of the audit log.</summary>
+internal static class AuditFlags
+{
+    private const string Target = "audit-log";
+    private const string Reads = "audit-log-reads";
+    private const string Strict = "audit-log-strict";
+    private const string Rotation = "audit-log-rotation-config-json";
+
+    /// <exception cref="FlagsRefusedException">A flag is invalid.</exception>
+    public static void Check(FlagValues flags)
+    {
+        string target = flags.Text(Target);
+        if (target.Length == 0 && (flags.Switch(Strict) || flags.Text(Reads).Length > 0))
+            throw new FlagsRefusedException($"--{(flags.Switch(Strict) ? Strict : Reads)} needs --{Target}: without it nothing is recorded");
+        if (target is "stderr" or "default" or "systemd/journal")
+            throw new FlagsRefusedException($"--{Target} must be the path of a file, or stdout; for a file with this name, write ./{target}");
+        if (target is not ("" or "stdout") && flags.Text("log-outputs").Split(',').Any(output => output.Length > 0 && Path.GetFullPath(output) == Path.GetFullPath(target)))
+            throw new FlagsRefusedException($"--{Target} and --log-outputs name the same file; give the audit log its own");
+        _ = RotationOf(flags);
+    }
+
+    /// <summary>Opens the audit log's output; null if there is none.</summary>
+    /// <exception cref="IOException">The file cannot be opened.</exception>
+    public static AuditOptions? Open(FlagValues flags) => flags.Text(Target) is not { Length: > 0 } target
+        ? null
+        : new AuditOptions(target == "stdout" ? AuditOutputs.OpenStandard() : AuditOutputs.OpenFile(target, RotationOf(flags)))
+        {
+            IsStrict = flags.Switch(Strict),
+            ReadPrefixes = [.. flags.Text(Reads).Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(PrefixOf)],
+        };
+
+    private static byte[] PrefixOf(string text) => Encoding.UTF8.GetBytes(text.TrimEnd('*'));
+
+    private static LogRotation RotationOf(FlagValues flags)
+    {
+        try
+        {
+            return LogRotation.Parse(flags.Text(Rotation));
+        }
+        catch (FlagsRefusedException refused)
+        {
+            throw new FlagsRefusedException($"--{Rotation}: {refused.Message}");
+        }
+    }
+}

@@ -1,0 +1,99 @@
+using Tenet.Server.Audit;
+
+namespace Tenet.App.Logging;
+
+/// <summary>The places that the audit log is written to.</summary>
+internal static class AuditOutputs
+{
+    /// <summary>A write of this size to a pipe is not mixed with those of others (PIPE_BUF), such as the ordinary log's.</summary>
+    private const int AtomicBytes = 4096;
+
+    private const int NoSpace = 28;
+    private const int QuotaExceeded = 122;
+    private const int DiskFullOnWindows = unchecked((int)0x80070070);
+
+    /// <summary>A disk that does not answer must not keep the member from starting.</summary>
+    private static readonly TimeSpan OpenTimeMax = TimeSpan.FromSeconds(2);
+
+    /// <summary>Standard output.</summary>
+    /// <exception cref="IOException">It is closed.</exception>
+    public static AuditOutput OpenStandard()
+    {
+        Stream output = StandardStreams.OpenCheckedOutput() ?? throw new IOException("--audit-log: standard output is closed; name a file");
+        return lines => WriteToPipe(output, lines);
+    }
+
+    /// <summary>
+    /// A file is opened for each write. So lines always go to the end of the file that has the name, also after somebody has moved, emptied or deleted
+    /// it. A pipe stays open, or its reader would see an end.
+    /// </summary>
+    /// <exception cref="IOException">The path cannot be used. A full disk is no such case.</exception>
+    public static AuditOutput OpenFile(string path, LogRotation rotation)
+    {
+        Task<RotatingFile?> first = Task.Factory.StartNew(() => OpenFirst(path, rotation), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        Task.WaitAny([first], OpenTimeMax);
+        if (first.Exception?.InnerException is { } problem)
+            throw new IOException($"--audit-log: cannot open \"{path}\": {problem.Message}", problem);
+        return lines =>
+        {
+            Task.WaitAny(first);
+            if (first is { IsCompletedSuccessfully: true, Result: { } pipe })
+            {
+                WriteToPipe(pipe, lines);
+                return;
+            }
+
+            using RotatingFile file = new(path, rotation, TimeProvider.System);
+            file.Write(lines);
+        };
+    }
+
+    /// <returns>The pipe; null for a file.</returns>
+    private static RotatingFile? OpenFirst(string path, LogRotation rotation)
+    {
+        try
+        {
+            RotatingFile opened = new(path, rotation, TimeProvider.System);
+            if (!opened.IsFile)
+                return opened;
+            using (opened)
+            {
+                // A power failure may have cut the last line. The next must not be joined to it.
+                if (opened.Length > 0 && !EndsWithLine(path))
+                    opened.Write("\n"u8);
+            }
+        }
+        catch (IOException full) when (full.HResult is NoSpace or QuotaExceeded or DiskFullOnWindows)
+        {
+            // The first write reports it.
+        }
+
+        return null;
+    }
+
+    private static bool EndsWithLine(string path)
+    {
+        try
+        {
+            using FileStream file = new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+            file.Seek(-1, SeekOrigin.End);
+            return file.ReadByte() == '\n';
+        }
+        catch (UnauthorizedAccessException)
+        {
+            // The member may only write it.
+            return true;
+        }
+    }
+
+    private static void WriteToPipe(Stream pipe, ReadOnlySpan<byte> lines)
+    {
+        while (!lines.IsEmpty)
+        {
+            int fitting = lines[..Math.Min(lines.Length, AtomicBytes)].LastIndexOf((byte)'\n');
+            int length = 1 + (fitting >= 0 ? fitting : lines.IndexOf((byte)'\n'));
+            pipe.Write(lines[..length]);
+            lines = lines[length..];
+        }
+    }
+}

@@ -1,0 +1,147 @@
+using Google.Protobuf;
+using Tenet.Foundation;
+using Tenet.Protocol.Accounting;
+using Tenet.Protocol.Calls;
+using Tenet.Protocol.Errors;
+using Tenet.Protocol.Etcdserverpb;
+using Tenet.Server.Audit;
+using Tenet.Server.Errors;
+using Tenet.Server.Requests;
+using Tenet.State.Auth;
+using Tenet.State.Mvcc;
+
+namespace Tenet.Server.Gate;
+
+/// <summary>Decides which calls get a line in the audit log, and writes who called, from where, and the outcome (docs/operations/audit.md).</summary>
+internal sealed class CallAudit(AuditLog log, Authorization access, MvccStore store)
+{
+    private const string Denied = AuditLog.Denied;
+
+    /// <summary>By text, because locks and elections lose the code of an error.</summary>
+    private static readonly string[] Denials =
+    [
+        EtcdErrors.PermissionDenied.Message, EtcdErrors.UserNameIsEmpty.Message, EtcdErrors.InvalidAuthToken.Message, EtcdErrors.AuthOldRevision.Message,
+        EtcdErrors.AuthFailed.Message, EtcdErrors.NoPasswordUser.Message, MemberErrors.LoginNeeded.Message,
+    ];
+
+    /// <summary>What a handler's exception tells the caller, as far as the audit log needs it.</summary>
+    public static EtcdError ErrorOf(Exception failure) => failure switch
+    {
+        RefusalException refusal => refusal.Error,
+        CorruptionException => MemberErrors.Damaged,
+        _ => EtcdErrors.RequestCanceled,
+    };
+
+    /// <summary>True if the call gets a line whatever its outcome.</summary>
+    public bool Wants(Route route, IMessage? request) => ClassOf(route, request) switch
+    {
+        AuditClass.None => false,
+        AuditClass.Read => AuditedRequest.Reads(request, log.Options.ReadPrefixes),
+        _ => true,
+    };
+
+    /// <summary>True if an audited call of this route must be recorded before it runs.</summary>
+    public bool IsStrictFor(Route route) => log.Options.IsStrict && route.Audit != AuditClass.Login;
+
+    /// <summary>Completes when the line that announces the call has been written.</summary>
+    /// <exception cref="RefusalException">It cannot be written.</exception>
+    public async ValueTask RecordBeforeAsync(Route route, IMessage? request, CallContext context)
+    {
+        AuditLine line = Begin(route, request, context.Account, UserOf(context), "pending");
+        AuditedRequest.Write(line, request, response: null);
+        if (!await log.WriteAsync(line.End()))
+            throw MemberErrors.NotAudited.ToException();
+    }
+
+    /// <summary>Records the end of a call, if it is audited or was denied. It never waits.</summary>
+    public void Record(Route route, IMessage? request, CallContext context, bool isAudited, object? response, EtcdError? failure)
+    {
+        if (!isAudited && (failure is null || !IsDenial(failure, context.Account)))
+            return;
+        CallAccount account = context.Account;
+        string outcome = OutcomeOf(route, request, account, failure);
+        AuditLine line = Begin(route, request, account, request is AuthenticateRequest login ? login.Name : UserOf(context), outcome);
+        if (failure is not null)
+            line.Text("error"u8, failure.Message);
+        if (RevisionOf(account, failure) is > 0 and var revision)
+            line.Json.WriteNumber("revision"u8, revision);
+        AuditedRequest.Write(line, request, route.Path == Routes.Txn.Path || route.Path == Routes.DeleteRange.Path ? account.Written : response);
+        log.Write(line.End(), isRefusal: outcome == Denied);
+    }
+
+    /// <summary>Records the creation or refusal of a watcher.</summary>
+    /// <returns>The refusal; null if the watcher may be created.</returns>
+    public async ValueTask<EtcdError?> RecordWatcherAsync(WatchCreateRequest request, CallContext context, EtcdError? refusal)
+    {
+        if (refusal is null && !Wants(Routes.Watch, request))
+            return null;
+        AuditLine line = Begin(Routes.Watch, request, context.Account, UserOf(context), refusal is null ? "ok" : Denied);
+        if (refusal is not null)
+            line.Text("error"u8, refusal.Message);
+        AuditedRequest.Write(line, request, response: null);
+        if (refusal is null && log.Options.IsStrict)
+            return await log.WriteAsync(line.End()) ? null : MemberErrors.NotAudited;
+        log.Write(line.End(), isRefusal: refusal is not null);
+        return refusal;
+    }
+
+    /// <summary>Records a watcher that was cancelled because its user has lost the permission.</summary>
+    public void RecordCancelled(Route route, WatchCreateRequest watcher, CallAccount account, string user)
+    {
+        AuditLine line = Begin(route, watcher, account, user, Denied);
+        line.Text("error"u8, EtcdErrors.PermissionDenied.Message);
+        AuditedRequest.Write(line, watcher, response: null);
+        log.Write(line.End(), isRefusal: true);
+    }
+
+    private static AuditClass ClassOf(Route route, IMessage? request) => request switch
+    {
+        TxnRequest txn when KvValidation.IsReadOnly(txn) => AuditClass.Read,
+        AlarmRequest { Action: AlarmRequest.Types.AlarmAction.Get } => AuditClass.None,
+        _ => route.Audit,
+    };
+
+    /// <summary>Only an error that is known to mean "nothing has changed" counts as failed. With no space left, for example, a write is applied and then refused.</summary>
+    private string OutcomeOf(Route route, IMessage? request, CallAccount account, EtcdError? failure)
+    {
+        if (failure is null)
+            return "ok";
+        if (IsDenial(failure, account))
+            return Denied;
+        bool changes = request is not null && ClassOf(route, request) is AuditClass.Write or AuditClass.Admin;
+        bool isCertain = failure.Code is StatusCode.InvalidArgument or StatusCode.NotFound or StatusCode.FailedPrecondition or StatusCode.OutOfRange
+            || failure == EtcdErrors.TooManyRequests || failure == MemberErrors.NotAudited || failure == MemberErrors.ProposalDropped;
+        return changes && (!isCertain || account.Written is not null) ? "unknown" : "failed";
+    }
+
+    /// <summary>A caller that is no user any more is told that the name was not found.</summary>
+    private bool IsDenial(EtcdError failure, CallAccount account) =>
+        Denials.Any(denial => failure.Message.EndsWith(denial, StringComparison.Ordinal))
+        || (failure == EtcdErrors.UserNameNotFound && account.User is { } user && access.View.FindUser(user) is null);
+
+    private long RevisionOf(CallAccount account, EtcdError? failure) => account.Written switch
+    {
+        PutResponse put => put.Header.Revision,
+        DeleteRangeResponse deletion => deletion.Header.Revision,
+        TxnResponse txn => txn.Header.Revision,
+        _ => account.Revision > 0 || failure is not null ? account.Revision : store.CurrentRevision,
+    };
+
+    /// <summary>A call may end, or be announced, before its service has asked who the caller is.</summary>
+    private string? UserOf(CallContext context) =>
+        context.Account.User ?? (access.IsOn && access.TryIdentify(context, out AuthIdentity who) ? who.User : null);
+
+    private AuditLine Begin(Route route, IMessage? request, CallAccount account, string? user, string outcome)
+    {
+        AuditLine line = log.Begin(route.Path, account.Connection.Peer, account.Connection.CertificateName, user, outcome);
+        line.Json.WriteString("class"u8, ClassOf(route, request) switch
+        {
+            AuditClass.Login => "login"u8,
+            AuditClass.Write => "write"u8,
+            AuditClass.Admin => "admin"u8,
+            AuditClass.Export => "export"u8,
+            _ => "read"u8,
+        });
+        return line;
+    }
+}

@@ -1,0 +1,190 @@
+using System.Collections.Concurrent;
+using Google.Protobuf;
+using Tenet.Foundation;
+using Tenet.Protocol.Calls;
+using Tenet.Protocol.Errors;
+using Tenet.Protocol.Etcdserverpb;
+using Tenet.Protocol.Tenetpb;
+using Tenet.Server.Errors;
+using Tenet.Server.Messages;
+using Tenet.Server.Requests;
+using Tenet.Server.Tasks;
+using Tenet.State.Members;
+using Tenet.State.Mvcc;
+
+namespace Tenet.Server.Gate;
+
+/// <summary>
+/// Applies the table of <see cref="Routes"/> to every call: its largest body, checks 2 to 5 of docs/spec/api.md, 2.1, its right, and its line in the
+/// audit log. A call that lasts is watched by <see cref="OpenCalls"/>.
+/// </summary>
+internal sealed class CallGate(
+    LocalMember member, EngineState state, IHealingPermits healing, MemberStore cluster, LeaderWatch leaderWatch, MemberRequests requests, OpenCalls open, CallAudit? audit)
+{
+    private const string ApiVersionHeader = "client-api-version";
+    private const string LeaderHeader = "hasleader";
+    private const int VersionsMax = 64;
+    private const int VersionLengthMax = 64;
+
+    private readonly ConcurrentDictionary<string, bool> _versions = new(StringComparer.Ordinal);
+    private volatile Standing? _standing;
+
+    /// <summary>What a transport asks before it reads a body.</summary>
+    public IRoute LimitsOf(Route route) => new BodyLimit(route, requests.Access, audit);
+
+    /// <summary>Gives a method that is not the member's own, such as gRPC's health check, the limits of its row.</summary>
+    public Method Limited(Method method) => method with { Route = LimitsOf(Routes.OfOther(method.Path) ?? throw new InvariantException($"{method.Path} has no row in the table of routes")) };
+
+    /// <summary>A unary handler behind the checks.</summary>
+    public Func<TRequest, CallContext, ValueTask<TResponse>> Unary<TRequest, TResponse>(Route route, Func<TRequest, CallContext, ValueTask<TResponse>> handler)
+        where TRequest : class, IMessage
+        where TResponse : class => Unary(route, handler, static response => new Answer<object>(response));
+
+    /// <summary>A unary handler whose response may be a cursor, behind the checks.</summary>
+    public Func<TRequest, CallContext, ValueTask<Answer<TResponse>>> WithCursor<TRequest, TResponse>(
+        Route route, Func<TRequest, CallContext, ValueTask<Answer<TResponse>>> handler)
+        where TRequest : class, IMessage
+        where TResponse : class => Unary(route, handler, static answer => new Answer<object>(answer.Message, answer.Cursor));
+
+    /// <summary>Runs a streaming handler behind the checks.</summary>
+    /// <param name="route">Its row.</param>
+    /// <param name="request">The only request; null for a stream of requests.</param>
+    /// <param name="context">The call.</param>
+    /// <param name="handler">The service.</param>
+    public async Task Stream(Route route, IMessage? request, CallContext context, Func<CallContext, Task> handler)
+    {
+        bool isAudited = audit is not null && audit.Wants(route, request);
+        using OpenCalls.Call watched = open.Add(route, request, context);
+        try
+        {
+            Enter(context, "stream", allowedForLearner: request is SnapshotRequest);
+            bool needsLeader = RequireLeader(context);
+            if (isAudited && audit!.IsStrictFor(route))
+                await audit.RecordBeforeAsync(route, request, context);
+            if (route.IsCheckedAtGate)
+                await requests.Access.RequireAsync(route.Right, context);
+            await (needsLeader ? WithLeaderAsync(context, handler) : StreamAsync(handler(context)));
+        }
+        catch (Exception failure) when (Record(route, request, context, isAudited, failure))
+        {
+            // Not reached: the filter only records.
+        }
+
+        audit?.Record(route, request, context, isAudited, response: null, context.Account.ShedReason ?? context.Account.Failure);
+    }
+
+    private async Task WithLeaderAsync(CallContext context, Func<CallContext, Task> handler)
+    {
+        using LeaderWatch.Condition condition = leaderWatch.Open(context.Cancellation);
+        try
+        {
+            await StreamAsync(handler(new ConditionalCallContext(context, condition.Token)));
+        }
+        catch (Exception) when (condition.IsLost)
+        {
+            throw EtcdErrors.NoLeader.ToException();
+        }
+    }
+
+    private Func<TRequest, CallContext, ValueTask<TResult>> Unary<TRequest, TResult>(
+        Route route, Func<TRequest, CallContext, ValueTask<TResult>> handler, Func<TResult, Answer<object>> answerOf)
+        where TRequest : class, IMessage =>
+        async (request, context) =>
+        {
+            context.Account.Key = RequestStatistics.KeyOf(request);
+            bool isAudited = audit is not null && audit.Wants(route, request);
+            using OpenCalls.Call? watched = route.IsEndless ? open.Add(route, request, context) : null;
+            long startedAt = member.Clock.GetTimestamp();
+            TResult result;
+            try
+            {
+                Enter(context, "unary", request is StatusRequest or RangeRequest { Serializable: true } or TopRequest or SpaceRequest or EventsRequest or DisconnectRequest);
+                RequireLeader(context);
+                if (isAudited && audit!.IsStrictFor(route))
+                    await audit.RecordBeforeAsync(route, request, context);
+                result = await (route.IsCheckedAtGate ? requests.Access.CallAsync(route, handler, request, context) : handler(request, context));
+            }
+            catch (Exception failure) when (Record(route, request, context, isAudited, failure) || Observe(failure, request, context, startedAt))
+            {
+                throw MemberErrors.Damaged.ToException();
+            }
+
+            Answer<object> answer = answerOf(result);
+            audit?.Record(route, request, context, isAudited, answer.Message, failure: null);
+            RequestStatistics.LogIfNotable(member, context, startedAt, request, answer, failure: null);
+            return result;
+        };
+
+    /// <returns>False. As a filter it spares a second throw.</returns>
+    private bool Record(Route route, IMessage? request, CallContext context, bool isAudited, Exception failure)
+    {
+        audit?.Record(route, request, context, isAudited, response: null, context.Account.ShedReason ?? CallAudit.ErrorOf(failure));
+        return false;
+    }
+
+    /// <summary>Logs a failure if the call was slow, and reports damage.</summary>
+    /// <returns>True if the caller is to be sent to another member.</returns>
+    private bool Observe(Exception failure, IMessage request, CallContext context, long startedAt)
+    {
+        RequestStatistics.LogIfNotable(member, context, startedAt, request, default, failure);
+        return failure is CorruptionException damage && requests.Stepped.Report(damage);
+    }
+
+    private async Task StreamAsync(Task handling)
+    {
+        try
+        {
+            await handling;
+        }
+        catch (CorruptionException damage) when (requests.Stepped.Report(damage))
+        {
+            throw MemberErrors.Damaged.ToException();
+        }
+        catch (ViewRevokedException)
+        {
+            throw LimitErrors.RevisionLost.ToException();
+        }
+    }
+
+    private void Enter(CallContext context, string type, bool allowedForLearner)
+    {
+        if (state.Stopping)
+            throw EtcdErrors.Stopped.ToException();
+        if (state.Forks.IsOutnumbered)
+            throw MemberErrors.Forked.ToException();
+        if (!healing.Serves)
+            throw healing.Refusal.ToException();
+        ClusterView members = cluster.Current;
+        if (members.ClusterVersion is null)
+            throw EtcdErrors.NotCapable.ToException();
+        if (!allowedForLearner && IsLearner(members))
+            throw EtcdErrors.NotSupportedForLearner.ToException();
+
+        string version = context.RequestHeader(ApiVersionHeader) ?? "unknown";
+        if (version.Contains('\uFFFD', StringComparison.Ordinal))
+            throw EtcdErrors.InvalidClientApiVersion.ToException();
+        member.Metrics.ClientRequests.With(type, LabelOf(version)).Increment();
+    }
+
+    /// <summary>Any caller can send any version, and a series of a metric stays forever.</summary>
+    private string LabelOf(string version) =>
+        _versions.ContainsKey(version) || (version.Length <= VersionLengthMax && _versions.Count < VersionsMax && _versions.GetOrAdd(version, true)) ? version : "other";
+
+    /// <summary>Looked up once for each membership, not for each call.</summary>
+    private bool IsLearner(ClusterView members)
+    {
+        if (_standing is not { } standing || !ReferenceEquals(standing.Members, members))
+            _standing = standing = new Standing(members, members.Find(member.MemberId) is { IsLearner: true });
+        return standing.IsLearner;
+    }
+
+    /// <returns>True if the caller requires a leader.</returns>
+    private bool RequireLeader(CallContext context)
+    {
+        if (context.RequestHeader(LeaderHeader) != "true")
+            return false;
+        return !leaderWatch.IsLeaderless ? true : throw EtcdErrors.NoLeader.ToException();
+    }
+
+    private sealed record Standing(ClusterView Members, bool IsLearner);
+}

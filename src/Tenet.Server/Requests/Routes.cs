@@ -1,0 +1,97 @@
+using static Tenet.Server.Requests.Right;
+
+namespace Tenet.Server.Requests;
+
+/// <summary>The table of routes: for each its right, its largest body and its audit class. docs/threat-model.md explains it to operators.</summary>
+internal static class Routes
+{
+    /// <summary>For requests without keys. It holds two names of the greatest length, or 10,000 revisions.</summary>
+    private const int Small = 128 * 1024;
+
+    /// <summary>Only <c>--max-request-bytes</c> limits it.</summary>
+    private const int Any = int.MaxValue;
+
+    public static readonly Route Range = new("/etcdserverpb.KV/Range", Named, Any, AuditClass.Read);
+    public static readonly Route RangeStream = new("/etcdserverpb.KV/RangeStream", Named, Any, AuditClass.Read);
+    public static readonly Route Put = new("/etcdserverpb.KV/Put", Named, Any, AuditClass.Write);
+    public static readonly Route DeleteRange = new("/etcdserverpb.KV/DeleteRange", Named, Any, AuditClass.Write);
+    public static readonly Route Txn = new("/etcdserverpb.KV/Txn", Named, Any, AuditClass.Write);
+    public static readonly Route Compact = new("/etcdserverpb.KV/Compact", Root, Small, AuditClass.Admin);
+    public static readonly Route Watch = new("/etcdserverpb.Watch/Watch", Named, Any, AuditClass.Read);
+
+    public static readonly Route LeaseGrant = new("/etcdserverpb.Lease/LeaseGrant", User, Small, AuditClass.Write) { IsCheckedLate = true };
+    public static readonly Route LeaseRevoke = new("/etcdserverpb.Lease/LeaseRevoke", Named, Small, AuditClass.Write);
+    public static readonly Route LeaseKeepAlive = new("/etcdserverpb.Lease/LeaseKeepAlive", Named, Small, AuditClass.None);
+    public static readonly Route LeaseTimeToLive = new("/etcdserverpb.Lease/LeaseTimeToLive", Named, Small, AuditClass.None);
+    public static readonly Route LeaseLeases = new("/etcdserverpb.Lease/LeaseLeases", Named, Small, AuditClass.None);
+
+    public static readonly Route MemberAdd = new("/etcdserverpb.Cluster/MemberAdd", Root, Small, AuditClass.Admin) { IsCheckedLate = true };
+    public static readonly Route MemberRemove = new("/etcdserverpb.Cluster/MemberRemove", Root, Small, AuditClass.Admin);
+    public static readonly Route MemberUpdate = new("/etcdserverpb.Cluster/MemberUpdate", Root, Small, AuditClass.Admin);
+    public static readonly Route MemberPromote = new("/etcdserverpb.Cluster/MemberPromote", Root, Small, AuditClass.Admin);
+    public static readonly Route MemberList = new("/etcdserverpb.Cluster/MemberList", User, Small, AuditClass.None);
+
+    public static readonly Route Status = new("/etcdserverpb.Maintenance/Status", User, Small, AuditClass.None);
+    public static readonly Route Alarm = new("/etcdserverpb.Maintenance/Alarm", User, Small, AuditClass.Admin) { IsCheckedLate = true };
+    public static readonly Route MoveLeader = new("/etcdserverpb.Maintenance/MoveLeader", Root, Small, AuditClass.Admin);
+    public static readonly Route Downgrade = new("/etcdserverpb.Maintenance/Downgrade", Root, Small, AuditClass.Admin);
+    public static readonly Route Defragment = new("/etcdserverpb.Maintenance/Defragment", Root, Small, AuditClass.Admin);
+    public static readonly Route Hash = new("/etcdserverpb.Maintenance/Hash", Root, Small, AuditClass.Admin);
+    public static readonly Route HashKv = new("/etcdserverpb.Maintenance/HashKV", Root, Small, AuditClass.Admin);
+    public static readonly Route Snapshot = new("/etcdserverpb.Maintenance/Snapshot", Root, Small, AuditClass.Export);
+
+    public static readonly Route Authenticate = new("/etcdserverpb.Auth/Authenticate", Anyone, Small, AuditClass.Login);
+    public static readonly Route AuthStatus = new("/etcdserverpb.Auth/AuthStatus", Anyone, Small, AuditClass.None);
+    public static readonly Route AuthEnable = new("/etcdserverpb.Auth/AuthEnable", Root, Small, AuditClass.Admin) { IsCheckedLate = true };
+    public static readonly Route AuthDisable = new("/etcdserverpb.Auth/AuthDisable", Root, Small, AuditClass.Admin) { IsCheckedLate = true };
+    public static readonly Route UserAdd = new("/etcdserverpb.Auth/UserAdd", Root, Small, AuditClass.Admin) { IsCheckedLate = true };
+    public static readonly Route UserGet = new("/etcdserverpb.Auth/UserGet", Named, Small, AuditClass.Admin);
+    public static readonly Route UserList = new("/etcdserverpb.Auth/UserList", Root, Small, AuditClass.Admin) { IsCheckedLate = true };
+    public static readonly Route UserDelete = new("/etcdserverpb.Auth/UserDelete", Root, Small, AuditClass.Admin) { IsCheckedLate = true };
+    public static readonly Route UserChangePassword = new("/etcdserverpb.Auth/UserChangePassword", Root, Small, AuditClass.Admin) { IsCheckedLate = true };
+    public static readonly Route UserGrantRole = new("/etcdserverpb.Auth/UserGrantRole", Root, Small, AuditClass.Admin) { IsCheckedLate = true };
+    public static readonly Route UserRevokeRole = new("/etcdserverpb.Auth/UserRevokeRole", Root, Small, AuditClass.Admin) { IsCheckedLate = true };
+    public static readonly Route RoleAdd = new("/etcdserverpb.Auth/RoleAdd", Root, Small, AuditClass.Admin) { IsCheckedLate = true };
+    public static readonly Route RoleGet = new("/etcdserverpb.Auth/RoleGet", Named, Small, AuditClass.Admin);
+    public static readonly Route RoleList = new("/etcdserverpb.Auth/RoleList", Root, Small, AuditClass.Admin) { IsCheckedLate = true };
+    public static readonly Route RoleDelete = new("/etcdserverpb.Auth/RoleDelete", Root, Small, AuditClass.Admin) { IsCheckedLate = true };
+    public static readonly Route RoleGrantPermission = new("/etcdserverpb.Auth/RoleGrantPermission", Root, Any, AuditClass.Admin) { IsCheckedLate = true };
+    public static readonly Route RoleRevokePermission = new("/etcdserverpb.Auth/RoleRevokePermission", Root, Any, AuditClass.Admin) { IsCheckedLate = true };
+
+    public static readonly Route Lock = new("/v3lockpb.Lock/Lock", Named, Any, AuditClass.Write) { IsEndless = true };
+    public static readonly Route Unlock = new("/v3lockpb.Lock/Unlock", Named, Any, AuditClass.Write);
+    public static readonly Route Campaign = new("/v3electionpb.Election/Campaign", Named, Any, AuditClass.Write) { IsEndless = true };
+    public static readonly Route Proclaim = new("/v3electionpb.Election/Proclaim", Named, Any, AuditClass.Write);
+    public static readonly Route Resign = new("/v3electionpb.Election/Resign", Named, Any, AuditClass.Write);
+    public static readonly Route Leader = new("/v3electionpb.Election/Leader", Named, Any, AuditClass.Read);
+    public static readonly Route Observe = new("/v3electionpb.Election/Observe", Named, Any, AuditClass.Read);
+
+    public static readonly Route RevisionAt = new("/tenetpb.History/RevisionAt", User, Small, AuditClass.None);
+    public static readonly Route TimesOf = new("/tenetpb.History/TimesOf", User, Small, AuditClass.None);
+    public static readonly Route ArchivedRange = new("/tenetpb.History/ArchivedRange", Named, Any, AuditClass.Export);
+    public static readonly Route Space = new("/tenetpb.Usage/Space", Named, Small, AuditClass.Read);
+    public static readonly Route Top = new("/tenetpb.Usage/Top", Root, Small, AuditClass.Admin);
+    public static readonly Route Events = new("/tenetpb.Usage/Events", Root, Small, AuditClass.Admin);
+    public static readonly Route Disconnect = new("/tenetpb.Usage/Disconnect", Root, Small, AuditClass.Admin);
+    public static readonly Route BackupStatus = new("/tenetpb.Backup/Status", Root, Small, AuditClass.Admin);
+    public static readonly Route BackupCopy = new("/tenetpb.Backup/Copy", Root, Small, AuditClass.Admin);
+
+    /// <summary>The routes that are not calls of the member's services. A page's own row in its server says how much of a body it reads.</summary>
+    public static readonly IReadOnlyList<Route> Others =
+    [
+        Open("/grpc.health.v1.Health/"), Open("/grpc.reflection.v1.ServerReflection/"), Open("/grpc.reflection.v1alpha.ServerReflection/"),
+        Open("/health"), Open("/livez"), Open("/livez/"), Open("/readyz"), Open("/readyz/"),
+        Open("/version"), Open("/metrics"), Open("/debug/vars"), Open("/debug/pprof/"), Open("/openapi.json"),
+        new("/console/files/", User, Any, AuditClass.None),
+
+        // The other member checks the right of the call that is passed on.
+        new("/console/at/", Anyone, Small, AuditClass.Admin),
+        Open("/console/"),
+    ];
+
+    /// <summary>The first of <see cref="Others"/> that has this path; null if none has.</summary>
+    public static Route? OfOther(string path) =>
+        Others.FirstOrDefault(route => route.Path.EndsWith('/') ? path.StartsWith(route.Path, StringComparison.Ordinal) : path == route.Path);
+
+    private static Route Open(string path) => new(path, Anyone, Small, AuditClass.None);
+}

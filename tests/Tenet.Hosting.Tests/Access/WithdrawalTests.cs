@@ -1,0 +1,179 @@
+using Google.Protobuf;
+using Tenet.Client;
+using Tenet.Protocol.Errors;
+using Tenet.Protocol.Etcdserverpb;
+using Tenet.Protocol.V3lockpb;
+using Tenet.Server.Requests;
+using static Tenet.Hosting.Tests.Access.GuardedMember;
+
+namespace Tenet.Hosting.Tests.Access;
+
+/// <summary>What is withdrawn ends, and nothing else does.</summary>
+public sealed class WithdrawalTests
+{
+    [Theory]
+    [InlineData(null)]
+    [InlineData("1h")]
+    public async Task A_revoked_permission_cancels_its_watchers_before_the_next_write_and_no_others(string? jwt)
+    {
+        await using GuardedMember member = await WithUsersAsync(jwt);
+        using GrpcStream watch = await member.WatchAsync(await member.LogInAsync("app"), "app/key", "shared/key");
+
+        await member.AdminAsync(Routes.RoleRevokePermission, new AuthRoleRevokePermissionRequest { Role = "app", Key = Bytes("app/"), RangeEnd = Bytes("app0") });
+        await member.PutAsync("app/key");
+        await member.PutAsync("shared/key");
+
+        Assert.True(await watch.ReadAsync<WatchResponse>() is
+        {
+            WatchId: 0, Canceled: true, Events.Count: 0, CancelReason: "rpc error: code = PermissionDenied desc = etcdserver: permission denied",
+        });
+        Assert.Equal("shared/key", await NextKeyAsync(watch));
+        await member.LineAsync("\"user\":\"app\"", "Watch/Watch", "\"denied\"", "app/key");
+    }
+
+    [Theory]
+    [InlineData(null, false)]
+    [InlineData(null, true)]
+    [InlineData("1h", false)]
+    [InlineData("1h", true)]
+    public async Task A_new_password_or_a_deletion_ends_the_streams_and_locks_of_that_user_alone(string? jwt, bool deletes)
+    {
+        await using GuardedMember member = await WithUsersAsync(jwt);
+        await member.AddUserAsync("other", "app");
+        (string app, string other) = (await member.LogInAsync("app"), await member.LogInAsync("other"));
+        using GrpcStream watch = await member.WatchAsync(app, "app/key");
+        using GrpcStream kept = await member.WatchAsync(other, "app/key");
+        (await member.CallAsync(Routes.LeaseGrant, new LeaseGrantRequest { ID = 7, TTL = 600 }, app)).IsOk();
+        using GrpcStream renewals = await member.Grpc.OpenAsync(Routes.LeaseKeepAlive.Path, As(app));
+        await renewals.SendAsync(new LeaseKeepAliveRequest { ID = 7 });
+        Assert.Equal(600, (await renewals.ReadAsync<LeaseKeepAliveResponse>())!.TTL);
+        (await member.CallAsync(Routes.Lock, new LockRequest { Name = Bytes("app/lock") }, other)).IsOk();
+        using GrpcStream contenders = await member.WatchAsync(other, "app/lock/7");
+        Task<GrpcResult> locking = member.CallAsync(Routes.Lock, new LockRequest { Name = Bytes("app/lock"), Lease = 7 }, app);
+        await NextKeyAsync(contenders);
+
+        await (deletes
+            ? member.AdminAsync(Routes.UserDelete, new AuthUserDeleteRequest { Name = "app" })
+            : member.AdminAsync(Routes.UserChangePassword, new AuthUserChangePasswordRequest { Name = "app", Password = "new" }));
+        await member.PutAsync("app/key");
+
+        foreach (GrpcResult ended in await Task.WhenAll(watch.EndAsync(), renewals.EndAsync(), locking))
+        {
+            Assert.Equal((StatusCode.Unauthenticated, "etcdserver: invalid auth token"), (ended.Code, ended.Message));
+            Assert.Empty(ended.Body);
+        }
+
+        Assert.Equal("app/key", await NextKeyAsync(kept));
+    }
+
+    [Fact]
+    public async Task A_snapshot_under_way_ends_when_its_user_loses_the_role_root()
+    {
+        await using GuardedMember member = await WithUsersAsync(jwt: null);
+        await member.AddUserAsync("backup", "root");
+        for (int i = 0; i < 8; i++)
+            await member.PutAsync($"large/{i}", new string('v', 1_000_000));
+        using GrpcStream snapshot = await member.Grpc.OpenAsync(Routes.Snapshot.Path, As(await member.LogInAsync("backup")));
+        await snapshot.SendAsync(new SnapshotRequest());
+        snapshot.CloseRequests();
+        Assert.True((await snapshot.ReadAsync<SnapshotResponse>())!.RemainingBytes > 7_000_000);
+
+        await member.AdminAsync(Routes.UserRevokeRole, new AuthUserRevokeRoleRequest { Name = "backup", Role = "root" });
+
+        await member.LineAsync("\"user\":\"backup\"", "Maintenance/Snapshot", "\"denied\"");
+
+        // A stream that is cut within a message is reset.
+        Exception? reset = await Record.ExceptionAsync(async () => Assert.Equal(StatusCode.PermissionDenied, (await snapshot.EndAsync()).Code));
+        Assert.True(reset is null or IOException, reset?.ToString());
+    }
+
+    [Fact]
+    public async Task Other_changes_and_the_expiry_of_its_token_do_not_end_a_watch()
+    {
+        await using GuardedMember member = await WithUsersAsync(jwt: "2s");
+        string app = await member.LogInAsync("app");
+        using GrpcStream watch = await member.WatchAsync(app, "app/key");
+        await Eventually.TrueAsync("the token expires", async _ => (await member.CallAsync(Routes.Status, new StatusRequest(), app)).Code == StatusCode.Unauthenticated);
+
+        member.Root = await member.LogInAsync("root");
+        await member.AddUserAsync("other", "app");
+        await member.AdminAsync(Routes.UserChangePassword, new AuthUserChangePasswordRequest { Name = "other", Password = "new" });
+        await member.AdminAsync(Routes.AuthDisable, new AuthDisableRequest());
+        await member.EnableAsync();
+        await member.PutAsync("app/key");
+
+        Assert.Equal("app/key", await NextKeyAsync(watch));
+    }
+
+    [Fact]
+    public async Task A_signed_token_outlasts_other_changes_and_a_restart_but_not_its_password()
+    {
+        await using GuardedMember member = await WithUsersAsync(jwt: "1h");
+        await member.AddUserAsync("changed", "root");
+        await member.AddUserAsync("remade", "root");
+        (string changed, string remade) = (await member.LogInAsync("changed"), await member.LogInAsync("remade"));
+        await member.AdminAsync(Routes.UserChangePassword, new AuthUserChangePasswordRequest { Name = "changed", Password = "new" });
+        await member.AdminAsync(Routes.UserDelete, new AuthUserDeleteRequest { Name = "remade" });
+        await member.AddUserAsync("remade", "root");
+
+        for (int start = 0; start < 3; start++)
+        {
+            await member.AdminAsync(Routes.RoleAdd, new AuthRoleAddRequest { Name = $"role {start}" });
+            foreach (string token in (string[])[changed, remade])
+                (await member.CallAsync(Routes.UserList, new AuthUserListRequest(), token)).IsRefusal(StatusCode.InvalidArgument, "etcdserver: revision of auth store is old");
+            await member.RestartAsync();
+        }
+    }
+
+    [Fact]
+    public async Task Enabling_authentication_ends_the_watch_of_a_stranger_and_a_client_with_a_password_goes_on()
+    {
+        await using GuardedMember member = await StartAsync();
+        await member.AddUsersAsync();
+        long first = await member.PutAsync("app/key", "before");
+        using GrpcStream stranger = await member.WatchAsync(token: null, "app/key");
+        await using TenetClient client = new(new TenetClientOptions { Endpoints = [member.Running.Urls[0]], User = "app", Password = "app-secret" });
+        using CancellationTokenSource limit = new(Eventually.Limit);
+        await using var events = client.WatchAsync("app/key", new WatchOptions { StartRevision = first }, limit.Token).GetAsyncEnumerator();
+        Assert.True(await events.MoveNextAsync());
+
+        await member.EnableAsync();
+        await member.PutAsync("app/key", "after");
+
+        GrpcResult ended = await stranger.EndAsync();
+        Assert.Equal((StatusCode.Unavailable, 0), (ended.Code, ended.Body.Length));
+        Assert.True(await events.MoveNextAsync());
+    }
+
+    [Fact]
+    public async Task A_large_message_needs_a_login_and_a_route_that_takes_keys()
+    {
+        await using GuardedMember member = await WithUsersAsync(jwt: null);
+        PutRequest large = new() { Key = Bytes("app/key"), Value = ByteString.CopyFrom(new byte[1_000_000]) };
+
+        // Only the head of the message is sent, so the answer cannot have waited for its body.
+        async Task<string> RefusalAsync(Route route, string? token)
+        {
+            using GrpcStream call = await member.Grpc.OpenAsync(route.Path, As(token));
+            await call.SendAsync(GrpcClient.Frame(large)[..100]);
+            return (await call.EndAsync()).Message;
+        }
+
+        Assert.Equal("etcdserver: user name is empty", await RefusalAsync(Routes.Put, token: null));
+        Assert.Equal("etcdserver: invalid auth token", await RefusalAsync(Routes.Put, "invented.1"));
+        Assert.Equal("etcdserver: request is too large", await RefusalAsync(Routes.Authenticate, token: null));
+        Assert.Equal("etcdserver: request is too large", await RefusalAsync(Routes.Status, member.Root));
+        (await member.CallAsync(Routes.Put, large, await member.LogInAsync("app"))).IsOk();
+        await member.LineAsync("KV/Put", "\"denied\"", "user name is empty");
+    }
+
+    private static async Task<GuardedMember> WithUsersAsync(string? jwt)
+    {
+        GuardedMember member = await StartAsync(jwt);
+        await member.AddUsersAsync();
+        await member.EnableAsync();
+        return member;
+    }
+
+    private static async Task<string> NextKeyAsync(GrpcStream watch) => Assert.Single((await watch.ReadAsync<WatchResponse>())!.Events).Kv.Key.ToStringUtf8();
+}
