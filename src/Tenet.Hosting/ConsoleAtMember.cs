@@ -7,6 +7,8 @@ using System.Security.Authentication;
 using Microsoft.AspNetCore.Http.Features;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
+using Tenet.Protocol.Accounting;
+using Tenet.Protocol.Errors;
 using Tenet.Rpc.Http;
 using Tenet.Server;
 using Tenet.State.Members;
@@ -67,8 +69,10 @@ internal sealed class ConsoleAtMember : IDisposable
             Accept = request.Headers.Accept.ToString(),
             IsFromPage = isFromPage,
         });
+        if (reply is null && isFromPage)
+            reply = await RefusalAsync(features, path);
         if (reply is null && isFromPage && ConsoleFiles.Serves(request.Method, path))
-            return await FilesAtMember.AnswerAsync(_member, features, path);
+            return await FilesAtMember.AnswerAsync(features, path);
         if (reply is null && isFromPage && path == ConsoleAbout.Path)
             reply = ConsoleAbout.Reply(_name, "member", user: "");
         if (reply is null && isFromPage && path.StartsWith(ConsoleSite.Root, StringComparison.Ordinal))
@@ -89,6 +93,15 @@ internal sealed class ConsoleAtMember : IDisposable
     private static bool IsForwarded(string call) => call is "/v3/maintenance/status" or "/v3/maintenance/defragment" or "/v3/maintenance/transfer-leadership"
         or "/v3/maintenance/alarm" or "/v3/maintenance/hash" or "/v3/maintenance/hashkv" or "/v3/maintenance/downgrade"
         or "/v3/tenet/usage/top" or "/v3/tenet/usage/events" or "/v3/tenet/backup/status";
+
+    private async ValueTask<ConsoleReply?> RefusalAsync(IFeatureCollection features, string path)
+    {
+        string? token = features.GetRequiredFeature<IHttpRequestFeature>().Headers.Authorization.ToString() is { Length: > 0 } given ? given : null;
+        CancellationToken gone = features.GetRequiredFeature<IHttpRequestLifetimeFeature>().RequestAborted;
+        bool isQuery = ConsoleSite.IsRead(ConsoleSite.CallOf(path, out _));
+        EtcdError? refusal = await _member.Gate.AdmitPageAsync(path, isQuery, token, features.GetRequiredFeature<ConnectionAccount>(), gone);
+        return refusal is null ? null : ConsoleReply.Refusal(401, 16, refusal.Message);
+    }
 
     private async Task<ConsoleReply> PassOnAsync(IFeatureCollection features, string path)
     {

@@ -1,13 +1,11 @@
 using Microsoft.AspNetCore.Http.Features;
-using Tenet.Protocol.Errors;
 using Tenet.Rpc.Http;
-using Tenet.Server;
 using Tenet.WebConsole;
 
 namespace Tenet.Hosting;
 
 /// <summary>
-/// Admits the console's requests for files, which cost memory: only from signed-in users, and one at a time. A turn lasts until the answer has been
+/// Admits the console's requests for files, which cost memory: one at a time, after the gate has checked the user. A turn lasts until the answer has been
 /// sent, so callers that send or read slowly hold the memory of one request together.
 /// </summary>
 internal static class FilesAtMember
@@ -18,14 +16,12 @@ internal static class FilesAtMember
     /// <summary>One for the process, because members in one process share its memory.</summary>
     private static readonly SemaphoreSlim Turns = new(1);
 
-    public static async ValueTask<EndpointReply> AnswerAsync(Member member, IFeatureCollection features, string path)
+    public static async ValueTask<EndpointReply> AnswerAsync(IFeatureCollection features, string path)
     {
         IHttpRequestFeature request = features.GetRequiredFeature<IHttpRequestFeature>();
         IHttpRequestLifetimeFeature lifetime = features.GetRequiredFeature<IHttpRequestLifetimeFeature>();
         await using Stream body = features.GetRequiredFeature<IRequestBodyPipeFeature>().Reader.AsStream(leaveOpen: true);
         CancellationToken gone = lifetime.RequestAborted;
-        if (await CheckUserAsync(member, request.Headers.Authorization.ToString(), gone) is { } refusal)
-            return ReplyOf(ConsoleReply.Refusal(401, 16, refusal.Message));
         ConsoleFiles files = ConsoleFiles.ForMember(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
         if (files.RefuseLength(request.Headers.ContentLength) is { } tooLarge)
             return ReplyOf(tooLarge);
@@ -51,21 +47,6 @@ internal static class FilesAtMember
     }
 
     private static EndpointReply ReplyOf(ConsoleReply reply) => new(reply.Status, reply.ContentType, reply.Body) { Headers = ConsoleSite.Headers };
-
-    private static async ValueTask<EtcdError?> CheckUserAsync(Member member, string token, CancellationToken cancellation)
-    {
-        if (token.Length == 0)
-            return member.AuthenticationIsOn ? EtcdErrors.UserNameIsEmpty : null;
-        try
-        {
-            await member.Engine.Requests.Access.RequireAsync(Tenet.Server.Requests.Right.User, token, null, cancellation);
-            return null;
-        }
-        catch (RefusalException refusal)
-        {
-            return refusal.Error;
-        }
-    }
 
     /// <summary>Aborts a request that takes too long.</summary>
     private sealed class Turn : IDisposable

@@ -94,6 +94,15 @@ internal sealed class CallAudit(AuditLog log, Authorization access, MvccStore st
         log.Write(line.End(), isRefusal: true);
     }
 
+    /// <summary>Records a page that is denied, or a call that the console passes on. The other member sees only this one as its caller.</summary>
+    public void RecordPage(string path, ConnectionAccount connection, EtcdError? refusal)
+    {
+        if (refusal is not null)
+            log.Deny(path, connection.Peer, connection.CertificateName, refusal.Message);
+        else
+            log.Write(log.Begin(path, connection.Peer, connection.CertificateName, user: null, "forwarded").End(), isRefusal: true);
+    }
+
     private static AuditClass ClassOf(Route route, IMessage? request) => request switch
     {
         TxnRequest txn when KvValidation.IsReadOnly(txn) => AuditClass.Read,

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Google.Protobuf;
 using Tenet.Foundation;
+using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
@@ -71,6 +72,33 @@ internal sealed class CallGate(
         }
 
         audit?.Record(route, request, context, isAudited, response: null, context.Account.ShedReason ?? context.Account.Failure);
+    }
+
+    /// <summary>Applies the row of a page, before its body is read.</summary>
+    /// <param name="path">The page.</param>
+    /// <param name="isQuery">True if the request changes nothing.</param>
+    /// <param name="token">The caller's token; null for none.</param>
+    /// <param name="connection">The caller's connection.</param>
+    /// <param name="cancellation">Fires when the caller has gone.</param>
+    /// <returns>The refusal; null if the page may be served.</returns>
+    public async ValueTask<EtcdError?> AdmitPageAsync(string path, bool isQuery, string? token, ConnectionAccount connection, CancellationToken cancellation)
+    {
+        if (Routes.OfOther(path) is not { } route)
+            return null;
+        try
+        {
+            if (route.Right != Right.Anyone)
+                await requests.Access.RequireAsync(route.Right, token, account: null, cancellation);
+        }
+        catch (RefusalException refusal)
+        {
+            audit?.RecordPage(path, connection, refusal.Error);
+            return refusal.Error;
+        }
+
+        if (route.Audit != AuditClass.None && !isQuery)
+            audit?.RecordPage(path, connection, refusal: null);
+        return null;
     }
 
     private async Task WithLeaderAsync(CallContext context, Func<CallContext, Task> handler)

@@ -134,7 +134,7 @@ public sealed class WithdrawalTests
         using GrpcStream stranger = await member.WatchAsync(token: null, "app/key");
         await using TenetClient client = new(new TenetClientOptions { Endpoints = [member.Running.Urls[0]], User = "app", Password = "app-secret" });
         using CancellationTokenSource limit = new(Eventually.Limit);
-        await using var events = client.WatchAsync("app/key", new WatchOptions { StartRevision = first }, limit.Token).GetAsyncEnumerator();
+        await using var events = client.Watch.EventsAsync(KeyRange.Prefix("app/"), new WatchOptions { StartRevision = first }, limit.Token).GetAsyncEnumerator();
         Assert.True(await events.MoveNextAsync());
 
         await member.EnableAsync();
