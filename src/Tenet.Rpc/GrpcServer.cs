@@ -21,9 +21,6 @@ namespace Tenet.Rpc;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GrpcServer : IAsyncDisposable
 {
-    /// <summary>Go's bound on the headers of a request.</summary>
-    private const int HeaderBytesMax = 1024 * 1024;
-
     // Linux's constants, which are the same on all architectures that .NET runs on.
     private const int LinuxTcp = 6;
     private const int LinuxNotSentLow = 25;
@@ -183,8 +180,8 @@ public sealed class GrpcServer : IAsyncDisposable
         limits.MinResponseDataRate = null;
         limits.KeepAliveTimeout = NoTimeout;
         limits.RequestHeadersTimeout = TimeSpan.FromMinutes(5);
-        limits.MaxRequestHeadersTotalSize = HeaderBytesMax;
-        limits.MaxRequestHeaderCount = 10_000;
+        limits.MaxRequestHeadersTotalSize = HeadReader.BytesMax;
+        limits.MaxRequestHeaderCount = HeadReader.LinesMax;
         foreach (SharedPort port in ports)
         {
             kestrel.Listen(port.Http1, listen =>

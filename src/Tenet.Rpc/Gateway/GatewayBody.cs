@@ -71,11 +71,15 @@ internal sealed class GatewayBody(PipeReader reader, long? declaredBytes, CallSe
         }
     }
 
+    private static void CancelRead(object? reader) => ((PipeReader)reader!).CancelPendingRead();
+
     /// <summary>Reads up to the end of one value. False if the body has none.</summary>
     private async ValueTask<bool> ConvertAsync(JsonMessageReader json, WireBuffer wire, JsonLimits limits, CancellationToken cancellation)
     {
         long textBytes = 0;
         Timer? counting = null;
+        // A read that ends by its token would leave the body unusable, and a caller that is still sending would not get the refusal.
+        await using CancellationTokenRegistration shedding = account.Cut.UnsafeRegister(CancelRead, reader);
         try
         {
             while (true)
@@ -88,12 +92,14 @@ internal sealed class GatewayBody(PipeReader reader, long? declaredBytes, CallSe
                     return true;
                 if (read.IsCompleted && used == 0)
                     return _scanner.IsBlank || _scanner.End() ? !_scanner.IsBlank : throw Invalid(GatewayRefusals.CutBody);
+                if (account.Call.ShedReason is { } shed)
+                    throw shed.ToException();
                 if (!wire.IsTooLong)
                     continue;
                 if (read.IsCanceled)
                     throw limits.TooLarge(wire.Length);
                 account.Call.ReleaseRequest();
-                counting ??= new Timer(static reader => ((PipeReader)reader!).CancelPendingRead(), reader, CountTime, Timeout.InfiniteTimeSpan);
+                counting ??= new Timer(CancelRead, reader, CountTime, Timeout.InfiniteTimeSpan);
             }
         }
         finally
@@ -128,17 +134,16 @@ internal sealed class GatewayBody(PipeReader reader, long? declaredBytes, CallSe
 
     private async ValueTask<ReadResult> ReadRestAsync(WireBuffer wire, CancellationToken cancellation)
     {
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation, account.Cut);
         // A buffer is up to twice as large as its content.
         long held = wire.IsTooLong ? 0 : 2 * wire.Length;
         if (held > 2 * UnreservedBytes && !account.Call.HasRequestMemory)
-            await ReserveAsync(held, ended.Token);
+            await ReserveAsync(held, cancellation);
         long extra = Math.Max(0, held - account.Call.RequestMemory);
         account.Call.Charge(extra);
         // The line end after a message does not begin the next one, so a stream may be idle after it.
         if (!_scanner.IsBlank)
             account.Call.Stall();
-        ReadResult read = await reader.ReadAsync(ended.Token);
+        ReadResult read = await reader.ReadAsync(cancellation);
         account.Call.Resume();
         account.Call.Charge(-extra);
         return read;
@@ -146,11 +151,12 @@ internal sealed class GatewayBody(PipeReader reader, long? declaredBytes, CallSe
 
     private async ValueTask ReserveAsync(long held, CancellationToken cancellation)
     {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation, account.Cut);
         long longest = Math.Min(declaredBytes ?? long.MaxValue, services.Limits.ReceiveBytesMax);
         // The connection reads ahead while the request waits.
         long waiting = held + SocketConnections.ReadAheadBytes;
         account.Call.Charge(waiting);
-        await account.Call.ReserveRequestAsync(Math.Min(RequestCopies * longest, account.Call.Budget.ReservationMax), cancellation);
+        await account.Call.ReserveRequestAsync(Math.Min(RequestCopies * longest, account.Call.Budget.ReservationMax), ended.Token);
         account.Call.Charge(-waiting);
     }
 

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Http.Features;
 using Tenet.Foundation.Logging;
+using Tenet.Rpc.Listening;
 
 namespace Tenet.Rpc.Http;
 
@@ -11,8 +12,17 @@ internal sealed class PageApplication(ILog log) : IHttpApplication<IFeatureColle
 
     public async Task ProcessRequestAsync(IFeatureCollection context)
     {
-        await AnswerAsync(context, context.GetRequiredFeature<PageTable>(), log);
-        await RefusedBody.DiscardAsync(context);
+        HeadReader heads = context.GetRequiredFeature<HeadReader>();
+        heads.BeginRequest(context);
+        try
+        {
+            await AnswerAsync(context, context.GetRequiredFeature<PageTable>(), log);
+            await RefusedBody.DiscardAsync(context);
+        }
+        finally
+        {
+            heads.EndRequest();
+        }
     }
 
     public void DisposeContext(IFeatureCollection context, Exception? exception)

@@ -20,7 +20,8 @@ internal static class RefusedBody
         if (features.GetRequiredFeature<IHttpRequestFeature>().Headers.ContentLength is null or 0)
             return;
         PipeReader body = features.GetRequiredFeature<IRequestBodyPipeFeature>().Reader;
-        await using Timer limit = new(static body => ((PipeReader)body!).CancelPendingRead(), body, TimeMax, Timeout.InfiniteTimeSpan);
+        using CancellationTokenSource limit = new(TimeMax);
+        await using CancellationTokenRegistration ending = limit.Token.Register(body.CancelPendingRead);
         try
         {
             await features.GetRequiredFeature<IHttpResponseBodyFeature>().CompleteAsync();
@@ -30,7 +31,7 @@ internal static class RefusedBody
                 read = await body.ReadAsync();
                 body.AdvanceTo(read.Buffer.End);
             }
-            while (!read.IsCompleted && !read.IsCanceled);
+            while (!read.IsCompleted && !limit.IsCancellationRequested);
         }
         catch (Exception ended) when (ended is IOException or OperationCanceledException or InvalidOperationException)
         {

@@ -84,6 +84,7 @@ internal sealed class SharedPort
         connection.Features.Set(_pages);
         ConnectionAccount account = _usage.Connect(connection, connection.Abort);
         connection.ConnectionClosed.UnsafeRegister(static account => ((ConnectionAccount)account!).Closed(), account);
+        HeadReader.Attach(connection, account);
         connection.ConnectionClosed = AnswerTime.After(connection.ConnectionClosed);
         return _http1.Writer.TryWrite(connection);
     }

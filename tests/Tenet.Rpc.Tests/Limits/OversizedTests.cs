@@ -113,6 +113,52 @@ public sealed class OversizedTests : IAsyncLifetime, IRoute
     }
 
     [Fact]
+    public async Task A_long_head_waits_for_memory_and_is_charged_until_its_connection_ends()
+    {
+        using (RawConnection connection = new(_server.Uri))
+        {
+            _ledger.Budget.Add(Capacity, forRequest: Capacity);
+            Task sending = Task.Run(() => connection.Send(Encoding.ASCII.GetBytes($"GET /page HTTP/1.1\r\nHost: x\r\nCookie: {new string('c', 900_000)}\r\n\r\n")));
+            await Eventually.TrueAsync("the head waits", () => _ledger.Budget.Waiting == 1);
+            _ledger.Budget.Add(-Capacity, forRequest: -Capacity);
+            await sending;
+            Assert.StartsWith("HTTP/1.1 200", await connection.ReadUntilAsync("\r\n\r\npage"), StringComparison.Ordinal);
+            Assert.InRange(_ledger.Budget.Held, 2_700_000, 2_900_000);
+        }
+
+        await Eventually.TrueAsync("the memory is free", () => _ledger.Budget.Held == 0);
+    }
+
+    [Fact]
+    public async Task Long_trailers_wait_for_memory_too()
+    {
+        using RawConnection connection = new(_server.Uri);
+        _ledger.Budget.Add(Capacity, forRequest: Capacity);
+        string request = $"POST /v3/kv/put HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\nA;a=1\r\n{new string('\n', 10)}\r\n0\r\nNote: {new string('t', 500_000)}\r\n\r\n";
+        Task sending = Task.Run(() => connection.Send(Encoding.ASCII.GetBytes(request)));
+        await Eventually.TrueAsync("the trailers wait", () => _ledger.Budget.Waiting == 1);
+        _ledger.Budget.Add(-Capacity, forRequest: -Capacity);
+        await sending;
+        Assert.StartsWith("HTTP/1.1 200", await connection.ReadUntilAsync("}"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("Transfer-Encoding: chunked\r\n\r\n7a120\r\n", "\r\n0\r\n\r\n")]
+    [InlineData("Content-Length: 500000\r\n\r\n", "")]
+    public async Task The_unread_body_of_a_request_does_not_count_as_the_next_head(string before, string after)
+    {
+        const string Page = "GET /page HTTP/1.1\r\nHost: x\r\n";
+        using RawConnection connection = new(_server.Uri);
+        connection.Send(Encoding.ASCII.GetBytes($"POST /v3/kv/put HTTP/1.1\r\nHost: x\r\n{Known}{before}{{}}{new string('b', 499_998)}{after}{Page}\r\n"));
+        Assert.Contains("HTTP/1.1 200", await connection.ReadUntilAsync("\r\n\r\npage"), StringComparison.Ordinal);
+        Assert.InRange(_ledger.Budget.Held, 0, 200_000);
+
+        connection.Send(Encoding.ASCII.GetBytes($"{Page}Cookie: {new string('c', 100_000)}\r\n\r\n"));
+        await connection.ReadUntilAsync("\r\n\r\npage");
+        Assert.InRange(_ledger.Budget.Held, 300_000, 500_000);
+    }
+
+    [Fact]
     public async Task Escapes_blanks_and_unknown_fields_need_no_memory()
     {
         Assert.Contains("\"version\":\"195000\"", await PostAsync(Known, Json(@"\u0041", 260_000)), StringComparison.Ordinal);
