@@ -18,6 +18,7 @@ internal sealed class PartedObject(IAmazonS3 client, S3Calls calls, string bucke
     private readonly string _what = $"write s3://{bucket}/{key}";
     private readonly int _partBytes = calls.Limits.PartBytes;
     private readonly List<PartETag> _sent = [];
+    private readonly List<byte[]> _digests = [];
     private byte[] _part = [];
     private int _length;
     private string? _upload;
@@ -48,7 +49,7 @@ internal sealed class PartedObject(IAmazonS3 client, S3Calls calls, string bucke
     {
         if (_upload is null)
         {
-            string digest = Digest();
+            string digest = Convert.ToBase64String(Digest(_part.AsSpan(0, _length)));
             calls.Run(
                 _what,
                 end => client.PutObjectAsync(new PutObjectRequest { BucketName = bucket, Key = key, InputStream = Content(), MD5Digest = digest, UseChunkEncoding = false }, end),
@@ -58,11 +59,16 @@ internal sealed class PartedObject(IAmazonS3 client, S3Calls calls, string bucke
 
         if (_length > 0)
             SendPart();
-        calls.Run(
-            _what,
-            end => client.CompleteMultipartUploadAsync(new CompleteMultipartUploadRequest { BucketName = bucket, Key = key, UploadId = _upload, PartETags = _sent }, end),
-            cancellation,
-            calls.Limits.Joining(_sent.Count));
+        try
+        {
+            calls.Run(_what, JoinAsync, cancellation, calls.Limits.Joining(_sent.Count));
+        }
+        catch (IOException)
+        {
+            // An attempt whose answer was lost may have joined the parts. The store then refuses the next one with NoSuchUpload.
+            if (!IsStored())
+                throw;
+        }
     }
 
     /// <summary>Aborts the upload. Otherwise its parts would stay invisible, but would be billed.</summary>
@@ -85,13 +91,56 @@ internal sealed class PartedObject(IAmazonS3 client, S3Calls calls, string bucke
 
     private void SendPart()
     {
-        _upload ??= calls.Run(_what, end => client.InitiateMultipartUploadAsync(bucket, key, end), cancellation).UploadId;
-        (int number, string digest) = (_sent.Count + 1, Digest());
+        _upload ??= calls.Run(_what, BeginAsync, cancellation);
+        _digests.Add(Digest(_part.AsSpan(0, _length)));
+        (int number, string digest) = (_sent.Count + 1, Convert.ToBase64String(_digests[^1]));
         UploadPartRequest Request() =>
             new() { BucketName = bucket, Key = key, UploadId = _upload, PartNumber = number, PartSize = _length, InputStream = Content(), MD5Digest = digest, UseChunkEncoding = false };
         UploadPartResponse sent = calls.Run(_what, end => client.UploadPartAsync(Request(), end), cancellation);
         _sent.Add(new PartETag(number, sent.ETag));
         _length = 0;
+    }
+
+    private async Task<string> BeginAsync(CancellationToken end)
+    {
+        InitiateMultipartUploadResponse begun = await client.InitiateMultipartUploadAsync(bucket, key, end).ConfigureAwait(false);
+        return string.IsNullOrEmpty(begun.UploadId) ? throw new SpoiltAnswerException("it names no upload") : begun.UploadId;
+    }
+
+    /// <summary>The status 200 is sent before the parts are joined, so only a result in the body confirms the object.</summary>
+    private async Task<CompleteMultipartUploadResponse> JoinAsync(CancellationToken end)
+    {
+        CompleteMultipartUploadRequest request = new() { BucketName = bucket, Key = key, UploadId = _upload, PartETags = _sent };
+        CompleteMultipartUploadResponse joined = await client.CompleteMultipartUploadAsync(request, end).ConfigureAwait(false);
+        return string.IsNullOrEmpty(joined.ETag) && string.IsNullOrEmpty(joined.Key) ? throw new SpoiltAnswerException("it does not confirm the object") : joined;
+    }
+
+    /// <summary>True if the object exists with exactly the parts that were sent. An older object of the same name does not count.</summary>
+    private bool IsStored()
+    {
+        try
+        {
+            using ResumedObject stored = new(client, calls, bucket, key, cancellation);
+            stored.Open();
+
+            // Most stores derive the tag from the parts' digests, which spares the download.
+            string tag = $"{Convert.ToHexString(Digest([.. _digests.SelectMany(static digest => digest)]))}-{_digests.Count}";
+            if (string.Equals(stored.Tag?.Trim('"'), tag, StringComparison.OrdinalIgnoreCase))
+                return true;
+            foreach (byte[] digest in _digests)
+            {
+                int length = stored.ReadAtLeast(_part, _part.Length, throwOnEndOfStream: false);
+                if (!Digest(_part.AsSpan(0, length)).AsSpan().SequenceEqual(digest))
+                    return false;
+            }
+
+            return stored.ReadByte() < 0;
+        }
+        catch (IOException)
+        {
+            // The failure of the upload is the one to report.
+            return false;
+        }
     }
 
     /// <summary>Each attempt has a stream of its own, because one that was given up may still move the position.</summary>
@@ -100,5 +149,5 @@ internal sealed class PartedObject(IAmazonS3 client, S3Calls calls, string bucke
     /// <summary>A bucket with Object Lock takes no upload without a checksum, and this is the one that all stores know.</summary>
     [SuppressMessage("Security", "CA5351", Justification = "S3 prescribes it, against accidents.")]
     [SuppressMessage("ApiDesign", "RS0030", Justification = "The store has required OpenSSL.")]
-    private string Digest() => Convert.ToBase64String(MD5.HashData(_part.AsSpan(0, _length)));
+    private static byte[] Digest(ReadOnlySpan<byte> content) => MD5.HashData(content);
 }

@@ -28,6 +28,9 @@ internal sealed class ResumedObject(IAmazonS3 client, S3Calls calls, string buck
 
     public override bool CanRead => !_disposed;
 
+    /// <summary>The ETag of the open object; null if the store gives none.</summary>
+    public string? Tag => _edition?.Tag;
+
     /// <exception cref="FileNotFoundException">There is no such object.</exception>
     public void Open() => calls.Repeat(_what, Request, cancellation);
 

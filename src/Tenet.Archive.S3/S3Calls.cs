@@ -28,6 +28,8 @@ internal sealed class S3Calls(S3Limits limits, StoreCredentials credentials)
                 cancellation.ThrowIfCancellationRequested();
                 if (limits.PauseAfter(failures, S3Failures.KindOf(failure)) is not { } pause)
                     throw Report(what, failures, failure);
+                if (S3Failures.HasExpired(failure))
+                    credentials.Forget();
                 Task.Delay(pause, cancellation).GetAwaiter().GetResult();
             }
         }

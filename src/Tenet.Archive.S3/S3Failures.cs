@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using System.Xml;
 using Amazon.Runtime;
 using Amazon.S3;
 
@@ -15,12 +16,15 @@ internal enum FailureKind
     /// <summary>Nothing has moved for the time limit.</summary>
     Silent,
 
-    /// <summary>The connection was refused or lost, or the request was spoilt on its way.</summary>
+    /// <summary>The connection was refused or lost, or the request or its answer was spoilt on the way.</summary>
     Broken,
 
     /// <summary>The store asks to come back later.</summary>
     Busy,
 }
+
+/// <summary>The store has reported success, but its answer lacks what the request was for.</summary>
+internal sealed class SpoiltAnswerException(string message, Exception? cause = null) : Exception(message, cause);
 
 /// <summary>Finds the cause in an exception of the SDK, and says what to do about it.</summary>
 internal static class S3Failures
@@ -31,6 +35,8 @@ internal static class S3Failures
     {
         if (Find<AuthenticationException>(failure) is not null)
             return FailureKind.Lasting;
+        if (IsSpoilt(failure) || HasExpired(failure))
+            return FailureKind.Broken;
         if (Refusal(failure) is { } refusal)
         {
             return refusal switch
@@ -52,6 +58,9 @@ internal static class S3Failures
             : FailureKind.Lasting;
     }
 
+    /// <summary>True if the store has refused temporary credentials as too old. Their source may have new ones.</summary>
+    public static bool HasExpired(Exception failure) => Refusal(failure) is { ErrorCode: "ExpiredToken" or "TokenRefreshRequired" };
+
     public static string Describe(Exception failure)
     {
         if (Find<CredentialsException>(failure) is { } credentials)
@@ -62,6 +71,8 @@ internal static class S3Failures
                 + "if a private authority has signed that, name the authority's file in AWS_CA_BUNDLE";
         }
 
+        if (IsSpoilt(failure))
+            return $"the server's answer is spoilt: {Find<SpoiltAnswerException>(failure)?.Message ?? "it is not the XML of S3"}. Check the endpoint, and any proxy before it";
         if (Refusal(failure) is { } refusal)
         {
             // When the SDK finds no message in an answer it quotes all of it, and there may be credentials in it.
@@ -90,6 +101,14 @@ internal static class S3Failures
         { ErrorCode: "AccessDenied" or "InvalidIdentityToken" } => ". Check whom the role trusts",
         _ => KindOf(refusal) == FailureKind.Busy ? ". The server is busy or failing: try again later" : "",
     };
+
+    /// <summary>True for an answer that cannot be read, unless its status is a refusal. The status then says more than the body.</summary>
+    private static bool IsSpoilt(Exception failure)
+    {
+        if (Refusal(failure) is { StatusCode: >= HttpStatusCode.MultipleChoices })
+            return false;
+        return Find<SpoiltAnswerException>(failure) is not null || Find<XmlException>(failure) is not null || Find<AmazonUnmarshallingException>(failure) is not null;
+    }
 
     private static AmazonServiceException? Refusal(Exception failure) => Find<AmazonServiceException>(failure) is { StatusCode: not default(HttpStatusCode) } found ? found : null;
 

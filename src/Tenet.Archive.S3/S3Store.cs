@@ -2,7 +2,6 @@ using Amazon.Runtime;
 using Amazon.Runtime.Credentials;
 using Amazon.Runtime.Internal;
 using Amazon.S3;
-using Amazon.S3.Model;
 using Tenet.Foundation.Certificates;
 
 namespace Tenet.Archive;
@@ -70,21 +69,18 @@ public sealed class S3Store : IArchiveStore, IDisposable
     public IReadOnlyList<string> List(string prefix, CancellationToken cancellation)
     {
         List<string> names = [];
+        HashSet<string> tokens = [];
         string? next = null;
-        while (true)
+        do
         {
             string? from = next;
-            ListObjectsV2Response page = _calls.Run(
-                $"list {Place}{prefix}",
-                end => _client.ListObjectsV2Async(new ListObjectsV2Request { BucketName = _bucket, Prefix = _prefix + prefix, ContinuationToken = from }, end),
-                cancellation);
-            names.AddRange((page.S3Objects ?? []).Select(found => found.Key[_prefix.Length..]));
-            if (page.IsTruncated != true)
-                break;
-            next = page.NextContinuationToken;
-            if (string.IsNullOrEmpty(next) || next == from)
-                throw new IOException($"cannot list {Place}{prefix}: the server says that there are more names, but not where. It must support ListObjectsV2");
+            ListingPage page = _calls.Run($"list {Place}{prefix}", end => ListingPage.ReadAsync(_client, _bucket, _prefix + prefix, from, end), cancellation);
+            names.AddRange(page.Keys.Select(key => key[_prefix.Length..]));
+            next = page.Next;
+            if (next is not null && !tokens.Add(next))
+                throw new IOException($"cannot list {Place}{prefix}: the server sends the same page again. It must support ListObjectsV2");
         }
+        while (next is not null);
 
         names.Sort(StringComparer.Ordinal);
         return names;

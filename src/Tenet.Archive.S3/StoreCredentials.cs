@@ -32,6 +32,9 @@ internal sealed class StoreCredentials(Func<Task<AWSCredentials>> find, TokenSer
         (_fetch is { Result.IsCompleted: false } running ? running : _fetch = new Fetch(Task.Run(FetchAsync, CancellationToken.None), Environment.TickCount64))
             .Result.WaitAsync(cancellationToken);
 
+    /// <summary>Makes the next request fetch temporary credentials again, whatever expiry time they state.</summary>
+    public void Forget() => (_source?.Used as RefreshingAWSCredentials)?.ClearCredentials();
+
     /// <summary>Takes the secrets out of a message: a server may quote a request in its refusal.</summary>
     public string Hide(string message)
     {

@@ -118,8 +118,12 @@ internal sealed class FakeS3 : IDisposable
                 _parts.Clear();
                 request.Answer(200, "<InitiateMultipartUploadResult><UploadId>1</UploadId></InitiateMultipartUploadResult>");
                 break;
+            case "POST" when _parts.IsEmpty:
+                request.Refuse(404, "NoSuchUpload");
+                break;
             case "POST":
                 Objects[request.Key] = [.. _parts.OrderBy(static part => part.Key).SelectMany(static part => part.Value)];
+                _parts.Clear();
                 request.Answer(200, "<CompleteMultipartUploadResult><ETag>a-1</ETag></CompleteMultipartUploadResult>");
                 break;
             case "PUT" when request.Headers["Content-MD5"] != Convert.ToBase64String(MD5.HashData(body)):

@@ -30,11 +30,11 @@ public sealed class S3FailureTests : BucketTests
     {
         Server.Before = static (request, _) =>
         {
-            const string Answer = "<ListBucketResult>          </ListBucketResult>";
+            const string Answer = "<ListBucketResult><IsTruncated>false</IsTruncated></ListBucketResult>";
             request.Send($"HTTP/1.1 200 -\r\nContent-Length: {Answer.Length}\r\n\r\n");
             foreach (char letter in Answer)
             {
-                request.Pause(Hasty.Silence / 20);
+                request.Pause(Hasty.Silence / 30);
                 request.Send($"{letter}");
             }
 
