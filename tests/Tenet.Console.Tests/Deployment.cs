@@ -1,7 +1,5 @@
 using Microsoft.Playwright;
 using Tenet.Client;
-using Tenet.CommandLine;
-using Tenet.Ctl;
 using Tenet.Hosting;
 using Tenet.Protocol.Authpb;
 
@@ -19,12 +17,11 @@ internal sealed class Deployment : IAsyncDisposable
     public const string AlicesPrefix = "/app/";
 
     private readonly TemporaryDirectory _directory = new();
-    private readonly CancellationTokenSource _stop = new();
     private readonly TestAuthority _authority;
     private TenetMember? _member;
     private TenetMember? _other;
     private RealEtcd? _etcd;
-    private Task? _command;
+    private ServedConsole? _command;
     private SubPathProxy? _proxy;
 
     private Deployment() => _authority = new TestAuthority(Directory.CreateDirectory(_directory["certificates"]).FullName);
@@ -72,13 +69,10 @@ internal sealed class Deployment : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _stop.CancelAsync();
-        await (_command ?? Task.CompletedTask);
-        foreach (IAsyncDisposable part in new IAsyncDisposable?[] { _proxy, Client, OtherClient, _member, _other }.OfType<IAsyncDisposable>())
+        foreach (IAsyncDisposable part in new IAsyncDisposable?[] { _command, _proxy, Client, OtherClient, _member, _other }.OfType<IAsyncDisposable>())
             await part.DisposeAsync();
         _etcd?.Dispose();
         _authority.Dispose();
-        _stop.Dispose();
         _directory.Dispose();
         Assert.Empty(_proxy?.StrayCalls ?? []);
     }
@@ -133,16 +127,8 @@ internal sealed class Deployment : IAsyncDisposable
     private async Task<string> StartEtcdAndCommandAsync()
     {
         _etcd = await Task.Run(() => new RealEtcd(_directory["etcd"], "--bcrypt-cost", "4"));
-        string port = $"{Ports.Next()}";
-        string url = $"http://127.0.0.1:{port}";
-        _command = CommandTree.Create().RunAsync(["console", "--write", "--port", port, "--endpoints", _etcd.ClientUrl], new CommandConsole(Stream.Null, Stream.Null, Stream.Null), _stop.Token);
-        using HttpClient http = new();
-        await Eventually.TrueAsync("tenetctl serves the console", async _ =>
-        {
-            using HttpResponseMessage answer = await http.GetAsync(new Uri(url + "/console/icon.svg"));
-            return answer.IsSuccessStatusCode;
-        });
-        return url;
+        _command = new ServedConsole(["--write", "--endpoints", _etcd.ClientUrl]);
+        return _command.Url;
     }
 
     private async Task AddUsersAsync()

@@ -81,13 +81,56 @@ public sealed class ServedConsoleTests : IDisposable
         Assert.Equal(
             $"{{\"name\":\"live \\u00221\\u0022\",\"server\":\"tenetctl\",\"user\":\"root\",\"version\":\"{Foundation.ProductVersion.Text}\"}}",
             await _http.GetStringAsync(new Uri(console.Url + "/console/about")));
-        Assert.Contains("user name is empty", await PostAsync(root, "v3/kv/range", KeyA), StringComparison.Ordinal);
-        Assert.Contains("\"user\":\"\"", await _http.GetStringAsync(new Uri(root + "/console/about")), StringComparison.Ordinal);
+        Assert.StartsWith("Open the whole address", await PostAsync(root, "v3/kv/range", KeyA), StringComparison.Ordinal);
 
         // Whoever signs in on the page has their own rights, and no more.
-        string signedIn = await PostAsync(root, "v3/auth/authenticate", "{\"name\":\"alice\",\"password\":\"wonder\"}");
+        string signedIn = await PostAsync(console.Url, "v3/auth/authenticate", "{\"name\":\"alice\",\"password\":\"wonder\"}");
         _http.DefaultRequestHeaders.TryAddWithoutValidation("Authorization", signedIn.Split('"')[^2]);
         Assert.Contains("permission denied", await PostAsync(console.Url, "v3/kv/range", KeyA), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task No_route_answers_without_the_secret_or_to_a_foreign_page()
+    {
+        await using TenetMember member = await Browser.StartMemberAsync();
+        await using ServedConsole console = new(ConsoleMode.Write, member.Urls[0]);
+        string root = new Uri(console.Url).GetLeftPart(UriPartial.Authority);
+        string[] files = [.. typeof(ConsoleSite).Assembly.GetManifestResourceNames().Select(static name => ConsoleSite.Root + name), "/", ConsoleSite.Samples, ConsoleAbout.Path];
+        string[] calls = [.. Json.GatewayBindings.ByPath.Keys, ConsoleSite.Root + "at/1/v3/maintenance/status", ConsoleSite.Root + "files/read", ConsoleSite.Root + "files/write"];
+        (string Url, string? Origin)[] callers = [(root, null), (console.Url[..^1] + "x", null), (console.Url + "0", null), (console.Url, "http://other.example"), (console.Url, "null")];
+        foreach ((string url, string? origin) in callers)
+        {
+            foreach (string path in files.Concat(calls))
+            {
+                using HttpRequestMessage request = new(calls.Contains(path) ? HttpMethod.Post : HttpMethod.Get, url + path);
+                if (origin is not null)
+                    request.Headers.Add("Origin", origin);
+                using HttpResponseMessage answer = await _http.SendAsync(request);
+                Assert.Equal((url + path, HttpStatusCode.Forbidden), (url + path, answer.StatusCode));
+            }
+        }
+
+        _http.DefaultRequestHeaders.Add("Origin", root);
+        Assert.StartsWith("{\"header\"", await PostAsync(console.Url, "v3/kv/range", KeyA), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_secret_is_new_at_each_start_unless_a_file_has_it()
+    {
+        using TemporaryDirectory directory = new();
+        await using TenetMember member = await Browser.StartMemberAsync();
+        await using ServedConsole one = new(ConsoleMode.Read, member.Urls[0]);
+        await using ServedConsole other = new(ConsoleMode.Read, member.Urls[0]);
+        Assert.NotEqual(new Uri(one.Url).AbsolutePath, new Uri(other.Url).AbsolutePath);
+
+        await File.WriteAllTextAsync(directory["secret"], "0123456789abcdef\n");
+        await using ServedConsole kept = new(["--endpoints", member.Urls[0], "--secret-file", directory["secret"]]);
+        Assert.Equal("/0123456789abcdef", new Uri(kept.Url).AbsolutePath);
+        foreach (string weak in new[] { "", "short", "0123456789abcdef/.." })
+        {
+            await File.WriteAllTextAsync(directory["secret"], weak);
+            Assert.Contains("at least 16", Assert.Throws<CommandLine.CommandException>(() => Ctl.Browsing.ConsoleSecret.Of(directory["secret"])).Message, StringComparison.Ordinal);
+        }
     }
 
     [Fact]

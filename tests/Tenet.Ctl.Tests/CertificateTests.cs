@@ -72,15 +72,18 @@ public sealed class CertificateTests : IDisposable
     private static async Task<string> RunConsoleAsync(string[] flags, string answerPart)
     {
         string port = $"{Ports.Next()}";
+        const string Secret = "0123456789abcdef";
+        using TemporaryDirectory directory = new();
+        await File.WriteAllTextAsync(directory["secret"], Secret);
         using MemoryStream error = new();
         using CancellationTokenSource stop = new();
-        Task<int> console = CommandTree.Create().RunAsync(["console", "--port", port, .. flags], new CommandConsole(Stream.Null, Stream.Null, error), stop.Token);
+        Task<int> console = CommandTree.Create().RunAsync(["console", "--port", port, "--secret-file", directory["secret"], .. flags], new CommandConsole(Stream.Null, Stream.Null, error), stop.Token);
         using HttpClient http = new();
         http.DefaultRequestHeaders.Add("Tenet-Console", "1");
         await Eventually.TrueAsync($"the answer has '{answerPart}'", async complaint =>
         {
             using StringContent empty = new("{}");
-            using HttpResponseMessage answer = await http.PostAsync(new Uri($"http://127.0.0.1:{port}/v3/maintenance/status"), empty);
+            using HttpResponseMessage answer = await http.PostAsync(new Uri($"http://127.0.0.1:{port}/{Secret}/v3/maintenance/status"), empty);
             string text = await answer.Content.ReadAsStringAsync();
             return text.Contains(answerPart, StringComparison.Ordinal) || complaint.Note(text);
         });

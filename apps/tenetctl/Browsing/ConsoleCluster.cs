@@ -19,12 +19,11 @@ internal sealed record ConsoleCluster(ClientInvoker Own, ClientInvoker Anonymous
     public string? User { get; init; }
 
     /// <param name="token">The token of a user who has signed in on the page; empty for none.</param>
-    /// <param name="mayActAsCommand">True if the page was opened at the address that only the command's user has seen.</param>
-    public ClusterCalls As(string token, bool mayActAsCommand)
+    public ClusterCalls As(string token)
     {
         CallOptions options = new() { Timeout = Timeout };
         if (token.Length > 0)
             return new ClusterCalls(Anonymous, options with { Metadata = [new("token", token), new(GatewayHeader, "*/*")] });
-        return mayActAsCommand ? new ClusterCalls(Own, options) : new ClusterCalls(Anonymous, options with { Metadata = [new(GatewayHeader, "*/*")] });
+        return new ClusterCalls(Own, options);
     }
 }

@@ -18,14 +18,17 @@ internal static class ConsoleCommand
         Command command = new("console [options]", "Shows the cluster in a browser")
         {
             Description = "Serves a web page on this machine that shows keys, their history, and the cluster, until it is interrupted. It works with etcd too. "
-                + "The page has the rights of --user, or of the certificate's common name. Without them, it asks for a name and password.",
+                + "The page has the rights of --user, or of the certificate's common name. Without them, it asks for a name and password. "
+                + "The address that the command prints contains a secret, and nothing is answered without it.",
             Group = CommandGroups.Utility,
         };
         Flag<long> port = command.Flags.Integer("port", 8379, "port of the page on the loopback address; 0 takes a free one");
         Flag<bool> write = command.Flags.Switch("write", false, "let the page change keys and the cluster");
         Flag<string> name = command.Flags.Text("cluster-name", "", "name of the cluster that the page shows on every screen");
+        Flag<string> secretFile = command.Flags.Text("secret-file", "", "file with the secret of the address, for a bookmark or a reverse proxy; without it, each start makes a new one");
         command.Run = async invocation =>
         {
+            ConsoleSecret secret = ConsoleSecret.Of(secretFile.Value);
             await using Session session = await Session.OpenAsync(globals, invocation);
             using Interruption interruption = new(invocation.Cancellation);
             TlsFiles tls = TlsFiles.Of(globals);
@@ -35,7 +38,7 @@ internal static class ConsoleCommand
             string url = $"http://127.0.0.1:{(port.Value == 0 ? FreePort() : port.Value)}/";
             using MemberCalls calls = new(_ => tls.Load());
             string[] metricsUrls = MetricsUrls(session);
-            using ConsoleServer server = new(url, cluster, cancellation => calls.ReadMetricsAsync(metricsUrls, cancellation), write.Value ? ConsoleMode.Write : ConsoleMode.Read);
+            using ConsoleServer server = new(url, secret, cluster, cancellation => calls.ReadMetricsAsync(metricsUrls, cancellation), write.Value ? ConsoleMode.Write : ConsoleMode.Read);
             try
             {
                 server.Start();

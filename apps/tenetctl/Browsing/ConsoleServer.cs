@@ -1,5 +1,4 @@
 using System.Net;
-using Tenet.Foundation.Randomness;
 using Tenet.WebConsole;
 
 namespace Tenet.Ctl.Browsing;
@@ -12,26 +11,22 @@ internal sealed class ConsoleServer : IDisposable
     private readonly Func<CancellationToken, Task<byte[]?>> _readMetrics;
     private readonly ConsoleSite _site;
     private readonly SampleRing _samples = new();
-
-    /// <summary>
-    /// Everybody on this machine can reach the port. So the page has the rights of the command's user only below this path, which the command prints.
-    /// Empty if the command has no user.
-    /// </summary>
-    private readonly string _secretPath;
+    private readonly ConsoleSecret _secret;
 
     /// <param name="url">The address to serve, which ends with a slash.</param>
+    /// <param name="secret">What each request must know.</param>
     /// <param name="cluster">The cluster.</param>
     /// <param name="readMetrics">Gets a member's metrics for the charts; null if none answers.</param>
     /// <param name="mode">What the page may do.</param>
-    public ConsoleServer(string url, ConsoleCluster cluster, Func<CancellationToken, Task<byte[]?>> readMetrics, ConsoleMode mode)
+    public ConsoleServer(string url, ConsoleSecret secret, ConsoleCluster cluster, Func<CancellationToken, Task<byte[]?>> readMetrics, ConsoleMode mode)
     {
         _listener.Prefixes.Add(url);
         _listener.Prefixes.Add(url.Replace("127.0.0.1", "localhost", StringComparison.Ordinal));
         _cluster = cluster;
         _readMetrics = readMetrics;
         _site = new ConsoleSite(mode, static () => false);
-        _secretPath = cluster.User is null ? "" : "/" + Convert.ToHexStringLower(SecureRandom.Bytes(16));
-        PageUrl = $"{url[..^1]}{_secretPath}/";
+        _secret = secret;
+        PageUrl = url[..^1] + secret.Root;
     }
 
     /// <summary>The address to open.</summary>
@@ -79,9 +74,10 @@ internal sealed class ConsoleServer : IDisposable
     private async Task<ConsoleReply?> ReplyToAsync(HttpListenerContext context, CancellationToken cancellation)
     {
         HttpListenerRequest request = context.Request;
-        string path = request.Url?.AbsolutePath ?? "";
-        bool knowsSecret = path.StartsWith(_secretPath + "/", StringComparison.Ordinal);
-        path = knowsSecret ? path[_secretPath.Length..] : path;
+        if (_secret.Strip(request.Url?.AbsolutePath ?? "") is not { } path)
+            return Refuse(context, "Open the whole address that \"tenetctl console\" has printed.");
+        if (IsForeign(request))
+            return Refuse(context, "Pages of other sites may not use this console.");
         bool isFromPage = request.Headers[ConsoleSite.Header] is not null;
         ConsoleRequest asked = new(request.HttpMethod, path, request.UserHostName, request.IsLocal)
         {
@@ -95,13 +91,24 @@ internal sealed class ConsoleServer : IDisposable
             return ConsoleReply.Text(404, "404 page not found");
         if (ConsoleFiles.Serves(request.HttpMethod, path))
             return ConsoleFiles.ForTool.RefuseLength(request.ContentLength64) ?? await ConsoleFiles.ForTool.AnswerAsync(path, asked.Query, request.InputStream, cancellation);
-        ClusterCalls calls = _cluster.As(request.Headers["Authorization"] ?? "", mayActAsCommand: knowsSecret);
+        ClusterCalls calls = _cluster.As(request.Headers["Authorization"] ?? "");
         return path switch
         {
             ConsoleSite.Samples => new ConsoleReply(200, "application/json", _samples.ToJson(), IsGzip: false),
-            ConsoleAbout.Path => ConsoleAbout.Reply(_cluster.Name, "tenetctl", knowsSecret ? _cluster.User ?? "" : ""),
+            ConsoleAbout.Path => ConsoleAbout.Reply(_cluster.Name, "tenetctl", _cluster.User ?? ""),
             _ => await PageGateway.AnswerAsync(context, path, calls, cancellation),
         };
+    }
+
+    /// <summary>Behind a reverse proxy, the page's own origin differs from the Host. Browsers then vouch for it in a header that no script can set.</summary>
+    private static bool IsForeign(HttpListenerRequest request) =>
+        request.Headers["Origin"] is { } origin && origin != $"http://{request.UserHostName}" && request.Headers["Sec-Fetch-Site"] != "same-origin";
+
+    /// <summary>Closes the connection too, so that the body is never read.</summary>
+    private static ConsoleReply Refuse(HttpListenerContext context, string advice)
+    {
+        context.Response.KeepAlive = false;
+        return ConsoleReply.Text(403, advice);
     }
 
     private static async Task SendAsync(HttpListenerResponse response, ConsoleReply reply)

@@ -10,6 +10,8 @@ namespace Tenet.Interop.Tests.Transports;
 /// <summary>A member with users whose listeners all have one transport, and the programs that can stand in front of it.</summary>
 internal sealed class Deployment : IAsyncDisposable
 {
+    private const string ConsoleSecret = "0123456789abcdef";
+
     private readonly Transport _transport;
     private readonly Scratch _scratch = new();
     private readonly TestAuthority _authority;
@@ -49,7 +51,8 @@ internal sealed class Deployment : IAsyncDisposable
         {
             proxies.Add(Run("tenet", ["gateway", "start", "--listen-addr", Address(Listener.Gateway), "--endpoints", Address(Listener.Clients)]));
             string port = $"{((IPEndPoint)_addresses[Listener.ToolConsole]).Port}";
-            RunningProgram console = Run("tenetctl", ["console", "--write", "--port", port, "--endpoints", Url(Listener.Clients), .. ClientFlags()]);
+            await File.WriteAllTextAsync(_scratch["secret"], ConsoleSecret);
+            RunningProgram console = Run("tenetctl", ["console", "--write", "--port", port, "--secret-file", _scratch["secret"], "--endpoints", Url(Listener.Clients), .. ClientFlags()]);
             await Eventually.TrueAsync("tenetctl serves the console", () => console.Log.Contains("in a browser", StringComparison.Ordinal));
         }
 
@@ -60,7 +63,8 @@ internal sealed class Deployment : IAsyncDisposable
     public KeptConnection Connect(Listener listener, Version version)
     {
         bool isSecure = HasTls(_transport) && listener != Listener.ToolConsole;
-        return new KeptConnection(_addresses[listener], isSecure ? ClientTls() : null, version) { Token = _token, IsConsolePage = listener == Listener.ToolConsole };
+        bool isConsole = listener == Listener.ToolConsole;
+        return new KeptConnection(_addresses[listener], isSecure ? ClientTls() : null, version) { Token = _token, IsConsolePage = isConsole, Root = isConsole ? "/" + ConsoleSecret : "" };
     }
 
     public async ValueTask DisposeAsync()

@@ -43,6 +43,9 @@ internal sealed class KeptConnection : IDisposable
     /// <summary>True to mark calls as the console's page does.</summary>
     public bool IsConsolePage { get; set; }
 
+    /// <summary>What precedes the path of each page and JSON call.</summary>
+    public string Root { get; init; } = "";
+
     /// <summary>Gets a page, which must exist.</summary>
     public async Task<string> GetAsync(string path, string accept = "*/*")
     {
@@ -107,7 +110,7 @@ internal sealed class KeptConnection : IDisposable
     private static HttpContent Content(byte[] bytes, Body body) => body == Body.Late ? new LateContent(bytes) : new ByteArrayContent(bytes);
 
     private HttpRequestMessage Request(HttpMethod method, string path, HttpContent? content) =>
-        new(method, path) { Version = _version, VersionPolicy = HttpVersionPolicy.RequestVersionExact, Content = content };
+        new(method, Root + path) { Version = _version, VersionPolicy = HttpVersionPolicy.RequestVersionExact, Content = content };
 
     private async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request)
     {
