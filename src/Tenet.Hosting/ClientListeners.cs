@@ -13,9 +13,11 @@ internal sealed class ClientListeners
     private readonly TenetOptions _options;
     private readonly TlsServer? _clients;
     private readonly TlsServer? _metrics;
+    private readonly SameUserGuard? _sameUser;
 
-    private ClientListeners(TenetOptions options, TlsSettings settings, TlsServer? clients, TlsServer? metrics)
+    private ClientListeners(TenetOptions options, TlsSettings settings, TlsServer? clients, TlsServer? metrics, ILog log)
     {
+        _sameUser = options.SameUserOnly ? new SameUserGuard(log) : null;
         _options = options;
         Tls = settings;
         _clients = clients;
@@ -27,6 +29,9 @@ internal sealed class ClientListeners
 
     /// <summary>The files behind <see cref="Tls"/>; null if no address has TLS.</summary>
     public TrustWatch? Files => (_clients ?? _metrics)?.Watch;
+
+    /// <summary>True if the addresses with TLS demand a certificate.</summary>
+    public bool DemandsCertificates => Tls.ClientCertAuth || Tls.TrustedCaFile.Length > 0;
 
     /// <summary>Checks the options before the member starts.</summary>
     /// <exception cref="MemberStartException">The options are invalid; the message is etcd's.</exception>
@@ -52,10 +57,10 @@ internal sealed class ClientListeners
         bool clients = options.ListenClientUrls.Concat(options.ListenClientHttpUrls).Any(static url => url.IsSecure);
         bool metrics = options.ListenMetricsUrls.Any(static url => url.IsSecure);
         if (!clients && !metrics)
-            return new ClientListeners(options, settings, null, null);
+            return new ClientListeners(options, settings, null, null, log);
         TrustWatch files = ListenerTls.Start(() => new TrustWatch(settings, log));
         trust.Add("client", files);
-        return new ClientListeners(options, settings, clients ? new TlsServer(files, ListenerKind.Clients) : null, metrics ? new TlsServer(files, ListenerKind.Metrics) : null);
+        return new ClientListeners(options, settings, clients ? new TlsServer(files, ListenerKind.Clients) : null, metrics ? new TlsServer(files, ListenerKind.Metrics) : null, log);
     }
 
     /// <summary>Which hosts and origins the HTTP side of all addresses accepts.</summary>
@@ -66,7 +71,7 @@ internal sealed class ClientListeners
     /// because it does not answer.
     /// </summary>
     /// <returns>The server; null if no such addresses are configured.</returns>
-    public async Task<GrpcServer?> ServeMetricsAsync(MemberPages pages, ILog log, CancellationToken cancellation)
+    public async Task<GrpcServer?> ServeMetricsAsync(MemberPages pages, MetricsNames names, ILog log, CancellationToken cancellation)
     {
         if (_options.ListenMetricsUrls.Count == 0)
             return null;
@@ -74,7 +79,11 @@ internal sealed class ClientListeners
         GrpcServer server = await GrpcServer.StartAsync(
             new GrpcServerOptions
             {
-                Listeners = [.. _options.ListenMetricsUrls.Select(url => new RpcListener(url.Text) { Tls = _metrics, Kind = ListenerKind.Metrics, Grpc = false, Endpoints = pages.ForMetrics, Access = access })],
+                Listeners =
+                [
+                    .. _options.ListenMetricsUrls.Select(url =>
+                        new RpcListener(url.Text) { Tls = _metrics, Kind = ListenerKind.Metrics, Grpc = false, Endpoints = names.AtMetricsUrl(pages.ForMetrics, url), Access = access }),
+                ],
                 Methods = [],
                 // Requests for metrics are not counted themselves.
                 Metrics = new MetricRegistry(),
@@ -92,8 +101,8 @@ internal sealed class ClientListeners
     /// <param name="http">Completes the settings of a listener for HTTP only.</param>
     public IReadOnlyList<RpcListener> Listeners(Func<RpcListener, RpcListener> clients, Func<RpcListener, RpcListener> http) =>
     [
-        .. ByAddress(_options.ListenClientUrls, _clients).Select(clients),
-        .. ByAddress(_options.ListenClientHttpUrls, _clients).Select(http),
+        .. ByAddress(_options.ListenClientUrls, _clients).Select(Guarded).Select(clients),
+        .. ByAddress(_options.ListenClientHttpUrls, _clients).Select(Guarded).Select(http),
     ];
 
     /// <summary>Logs that the listeners accept requests.</summary>
@@ -108,6 +117,8 @@ internal sealed class ClientListeners
         foreach (RpcListener listener in ByAddress(_options.ListenClientHttpUrls, _clients))
             Ready(listener, urls[at++], "http", log);
     }
+
+    private RpcListener Guarded(RpcListener listener) => _sameUser is null ? listener : listener with { Admits = _sameUser.Admits };
 
     /// <summary>Two URLs with port 0 are two different ports.</summary>
     private static string AddressOf(EtcdUrl url) => url.PortNumber() == 0 ? url.Text : url.Address;

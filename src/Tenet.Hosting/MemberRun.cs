@@ -130,16 +130,17 @@ internal sealed class MemberRun : IAsyncDisposable
             });
             StartLines.ServingPeers(peers.Urls, log);
             MemberPages pages = new(new MemberHealth(member), new MemberVersions(member), metrics, log, new DebugVariables(member).ReadAsync);
-            metricsServer = await plan.ServeMetricsAsync(pages, log, cancellation);
+            MetricsNames names = new(options, plan.DemandsCertificates, member.Engine.Requests.Access);
+            metricsServer = await plan.ServeMetricsAsync(pages, names, log, cancellation);
             StartLines.Serving(options, member, log);
             await WaitUntilReadyAsync(member, cancellation);
             InProcessHost host = options.Host ?? new InProcessNetwork().AddHost(TenetOptions.OwnAddress);
             console = options.Console == ConsoleMode.Off || !options.JsonGateway
                 ? null
                 : new ConsoleAtMember(options.Console, options.ClusterName, member, metrics, plan, options.PeerTls.TrustedCaFile, log);
-            GrpcServer server = await GrpcServer.StartAsync(ServerOptions(options, plan, member, pages, console, host, metrics, log), cancellation);
+            GrpcServer server = await GrpcServer.StartAsync(ServerOptions(options, plan, member, pages, names, console, host, metrics, log), cancellation);
             // Unlike etcd 3.5: a plain peer port must not be a way around client certificates.
-            if (!plan.Tls.ClientCertAuth && plan.Tls.TrustedCaFile.Length == 0)
+            if (!plan.DemandsCertificates && !options.SameUserOnly)
                 peers.ServeGrpc(server);
             plan.Announce(server.Urls, log);
             return new MemberRun(options, log, member, metrics, meter, peers, metricsServer, server, pages, host) { _console = console, _trust = trust };
@@ -196,7 +197,7 @@ internal sealed class MemberRun : IAsyncDisposable
     }
 
     private static GrpcServerOptions ServerOptions(
-        TenetOptions options, ClientListeners plan, Member member, MemberPages pages, ConsoleAtMember? console, InProcessHost host, MetricRegistry metrics, ILog log)
+        TenetOptions options, ClientListeners plan, Member member, MemberPages pages, MetricsNames names, ConsoleAtMember? console, InProcessHost host, MetricRegistry metrics, ILog log)
     {
         HealthService health = new(_ =>
         {
@@ -213,7 +214,7 @@ internal sealed class MemberRun : IAsyncDisposable
         {
             NamesAreUsers = options.Member.ClientCertAuth && options.JsonGateway ? () => member.AuthenticationIsOn : null,
         };
-        IReadOnlyList<HttpEndpoint> forClients = options.EnablePprof ? [.. pages.ForClients, .. ProfilePages.All] : pages.ForClients;
+        IReadOnlyList<HttpEndpoint> forClients = names.AtClientUrl(options.EnablePprof ? [.. pages.ForClients, .. ProfilePages.All] : pages.ForClients);
         return new GrpcServerOptions
         {
             Listeners =

@@ -99,6 +99,12 @@ public sealed record TenetOptions
     /// <summary>True to measure the duration of each call (etcd's <c>--metrics extensive</c>).</summary>
     public bool ExtensiveMetrics { get; init; }
 
+    /// <summary>True to name callers and key prefixes in <c>/metrics</c> to everybody who reaches it, not only behind the guard of the client URLs.</summary>
+    public bool MetricsNames { get; init; }
+
+    /// <summary>True to accept at the client URLs only programs on this machine that run as the member's Unix user. It needs Linux.</summary>
+    public bool SameUserOnly { get; init; }
+
     /// <summary>The feature gates to show in metrics. Other options switch the features themselves.</summary>
     public IReadOnlyList<FeatureGate> FeatureGates { get; init; } = [];
 

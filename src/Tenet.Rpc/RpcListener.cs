@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 using Tenet.Rpc.Http;
 using Tenet.Transport.InProcess;
@@ -28,6 +29,9 @@ public sealed record RpcListener(string Url)
 
     /// <summary>Whether connections without TLS are served on the same address as well.</summary>
     public bool PlainToo { get; init; }
+
+    /// <summary>Decides about each connection before a request of it is read; null admits all.</summary>
+    internal Func<ConnectionContext, bool>? Admits { get; init; }
 
     /// <summary>Whether gRPC calls are answered here.</summary>
     public bool Grpc { get; init; } = true;

@@ -10,7 +10,7 @@ namespace Tenet.Server;
 
 /// <summary>
 /// What <c>tenetctl top</c> shows, as metrics. Each family has at most ten series: for counters those that have grown most since the last reading, for
-/// gauges the highest.
+/// gauges the highest. A page that hides names has no prefixes, and numbers the callers, so that alerts on them still fire.
 /// </summary>
 internal sealed class UsageMetrics(UsageLedger usage)
 {
@@ -34,6 +34,8 @@ internal sealed class UsageMetrics(UsageLedger usage)
     ];
 
     private readonly Lock _lock = new();
+    private readonly Dictionary<ByteString, string> _aliases = [];
+    private long _aliasCount;
     private TopResponse _previous = new();
     private TopResponse _report = new();
     private long _reportedAt;
@@ -49,23 +51,48 @@ internal sealed class UsageMetrics(UsageLedger usage)
         registry.Gauge("tenet_long_reads_waiting", "Reads that wait for a long-read thread.", () => requests.LongReads.Waiting + requests.WholeReads.Waiting);
 
         UsageMetrics metrics = new(usage);
-        metrics.Register(registry, "caller", static report => report.Callers);
-        metrics.Register(registry, "method", static report => report.Methods);
-        // Metrics need no login, and keys do.
-        metrics.Register(registry, "prefix", report => requests.Access.IsOn ? [] : report.Prefixes);
+        metrics.Register(registry, "caller", static report => report.Callers, metrics.AliasOf);
+        metrics.Register(registry, "method", static report => report.Methods, LabelOf);
+        // --metrics-names needs no login, and keys do.
+        metrics.Register(registry, "prefix", report => requests.Access.IsOn ? [] : report.Prefixes, hiddenLabelOf: null);
     }
 
     /// <summary>Strangers choose the names, so every byte that is not printable ASCII is escaped. <c>tenetctl disconnect</c> reads this form too.</summary>
     private static string LabelOf(ByteString name) =>
         string.Concat(name.Select(static one => one is >= (byte)' ' and <= (byte)'~' and not (byte)'\\' ? ((char)one).ToString() : $"\\x{one:x2}"));
 
-    private void Register(MetricRegistry registry, string label, Func<TopResponse, IEnumerable<UsageRow>> rowsOf)
+    private void Register(MetricRegistry registry, string label, Func<TopResponse, IEnumerable<UsageRow>> rowsOf, Func<ByteString, string>? hiddenLabelOf)
     {
         foreach (Column column in Columns)
-            registry.Computed($"tenet_{label}_{column.Name}", $"{column.Help}, by {label}: the ten highest.", column.Kind, label, () => Highest(column, rowsOf));
+        {
+            registry.Computed(
+                $"tenet_{label}_{column.Name}",
+                $"{column.Help}, by {label}: the ten highest.",
+                column.Kind,
+                label,
+                () => Highest(column, rowsOf, LabelOf),
+                () => hiddenLabelOf is null ? [] : Highest(column, rowsOf, hiddenLabelOf));
+        }
     }
 
-    private IEnumerable<(string Label, double Value)> Highest(Column column, Func<TopResponse, IEnumerable<UsageRow>> rowsOf)
+    /// <summary>A number says nothing about a name, unlike a hash. A caller keeps it for as long as the ledger knows the caller.</summary>
+    private string AliasOf(ByteString caller)
+    {
+        lock (_lock)
+        {
+            if (!_aliases.TryGetValue(caller, out string? alias))
+                _aliases[caller] = alias = $"hidden-{++_aliasCount}";
+            return alias;
+        }
+    }
+
+    private void ForgetAliasesOfGoneCallers()
+    {
+        foreach (ByteString gone in _aliases.Keys.Except(_report.Callers.Select(static row => row.Name)).ToArray())
+            _aliases.Remove(gone);
+    }
+
+    private IEnumerable<(string Label, double Value)> Highest(Column column, Func<TopResponse, IEnumerable<UsageRow>> rowsOf, Func<ByteString, string> labelOf)
     {
         (TopResponse previous, TopResponse report) = Reports();
         Dictionary<ByteString, double> before = column.Kind == MetricKind.Counter ? rowsOf(previous).ToDictionary(static row => row.Name, column.Value) : [];
@@ -74,7 +101,7 @@ internal sealed class UsageMetrics(UsageLedger usage)
             .OrderByDescending(row => column.Value(row) - before.GetValueOrDefault(row.Name))
             .ThenByDescending(column.Value)
             .Take(SeriesMax)
-            .Select(row => (LabelOf(row.Name), column.Value(row)));
+            .Select(row => (labelOf(row.Name), column.Value(row)));
     }
 
     private (TopResponse Previous, TopResponse Report) Reports()
@@ -85,6 +112,7 @@ internal sealed class UsageMetrics(UsageLedger usage)
             {
                 (_previous, _report) = (_report, usage.Report());
                 _reportedAt = Stopwatch.GetTimestamp();
+                ForgetAliasesOfGoneCallers();
             }
 
             return (_previous, _report);

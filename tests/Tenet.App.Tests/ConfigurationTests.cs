@@ -162,6 +162,7 @@ public sealed class ConfigurationTests
         // The first three are handled before options are built; the others are Tenet's own.
         string[] others =
         [
+            "metrics-names", "same-user-only",
             "config-file", "version", "help", "console", "quota-mode", "read-only", "backup-url", "backup-interval", "backup-retention", "backup-key-file", "self-heal", "enable-grpc-reflection", "client-cert-allowed-cn",
             "cluster-version", "memory-limit", "cluster-name",
             "client-cert-uri-identity", "peer-cert-uri-identity",
@@ -217,6 +218,8 @@ public sealed class ConfigurationTests
         Assert.True(options is { EnablePprof: true, SocketReusePort: true, SocketReuseAddress: false });
         Assert.True(options.Member is { MemoryLock: true, PriorityRequests: true, StopServingOnDefragmentation: true, FastLeaseKeepAlive: false });
         Assert.True(Configuration.Options(FlagParserTests.Parsed("--log-level", "debug")).EnablePprof);
+        Assert.True(Configuration.Options(FlagParserTests.Parsed("--metrics-names")) is { MetricsNames: true, SameUserOnly: false });
+        Assert.True(Configuration.Options(FlagParserTests.Parsed("--same-user-only")) is { MetricsNames: false, SameUserOnly: true });
     }
 
     [Theory]

@@ -97,6 +97,8 @@ internal static class Configuration
             SelfSignedCertValidity = flags.Unsigned("self-signed-cert-validity"),
             FeatureGates = [.. gates.Values.OrderBy(gate => gate.Name, StringComparer.Ordinal)],
             ExtensiveMetrics = flags.Text("metrics") == "extensive",
+            MetricsNames = flags.Switch("metrics-names"),
+            SameUserOnly = flags.Switch("same-user-only"),
             SetMemberLocalAddress = gates["SetMemberLocalAddr"].Enabled,
             SocketReusePort = flags.Switch("socket-reuse-port"),
             SocketReuseAddress = flags.Switch("socket-reuse-address"),

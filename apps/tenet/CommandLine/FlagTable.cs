@@ -159,6 +159,7 @@ internal static class FlagTable
         new("tls-max-version", Text, "", "Highest TLS version to accept: TLS1.2 or TLS1.3; empty means the highest available."),
         new("cors", Urls, "*", "Comma-separated origins whose web pages may call the HTTP API (CORS); * means all."),
         new("host-whitelist", Text, "*", "Comma-separated host names that HTTP requests without TLS may use in their Host header; * or empty means all."),
+        new("same-user-only", Switch, "false", "Accept at the client URLs only programs on this machine that run as the same Unix user. It needs Linux. This flag is Tenet's own."),
     ];
 
     private static Flag[] Auth() =>
@@ -173,6 +174,7 @@ internal static class FlagTable
         new("enable-pprof", Switch, "false",
             "Serve information on threads and memory at /debug/pprof/ of the client URLs, and let dotnet-trace and dotnet-counters attach. /debug/pprof/profile has the command for a CPU profile."),
         new("metrics", Text, "basic", "Level of detail of /metrics: basic, or extensive, which adds a histogram of the duration of calls (grpc_server_handling_seconds)."),
+        new("metrics-names", Switch, "false", "Name callers and key prefixes in /metrics to everybody who reaches it, also without a certificate or login. This flag is Tenet's own."),
         new("warning-apply-duration", Duration, "100ms", "Log a warning if applying a request takes longer than this."),
         new("warning-unary-request-duration", Duration, "300ms", "Log a warning if answering a request takes longer than this; 0 means 300ms."),
     ];

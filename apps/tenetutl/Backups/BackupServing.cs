@@ -14,21 +14,22 @@ namespace Tenet.Utl.Backups;
 internal static class BackupServing
 {
     private const string Program = "tenet";
+    private const string SameUserOnly = "--same-user-only";
 
     public static Command Create(BackupFlags flags)
     {
-        Command command = new("serve", "Serves a past state to any client of etcd, read-only, on loopback");
+        Command command = new("serve", "Serves a past state to any client of etcd, read-only, on loopback, and only to your Unix user");
         Flag<string> at = command.Flags.Text("at", "", BackupFlags.MomentHelp);
         Flag<string> url = command.Flags.Text("listen-client-urls", "http://127.0.0.1:22379", "Where clients find it");
+        Flag<bool> others = command.Flags.Switch("allow-other-users", false, "Serve every Unix user of this machine; needed on systems other than Linux");
         command.Run = invocation => flags.RunAsync(invocation, async (archive, ending) =>
         {
-            if (!Uri.TryCreate(url.Value, UriKind.Absolute, out Uri? address) || !address.IsLoopback)
-                throw new CommandException(ExitCode.BadArguments, $"--listen-client-urls is {url.Value}: a backup is served on loopback only, such as http://127.0.0.1:22379");
+            string[] guards = Guards(url.Value, others.Value);
             string directory = Directory.CreateTempSubdirectory("tenet-backup-").FullName;
             try
             {
                 ArchivePoint restored = await RestoreAsync(invocation, flags.Files, archive, ArchiveMoment.Target(at.Value), Path.Combine(directory, "data"));
-                return await ServeAsync(invocation, directory, url.Value, restored, ending);
+                return await ServeAsync(invocation, directory, url.Value, guards, restored, ending);
             }
             finally
             {
@@ -36,6 +37,30 @@ internal static class BackupServing
             }
         });
         return command;
+    }
+
+    /// <summary>The flags that keep other users and the pages of other sites from the decrypted data.</summary>
+    /// <exception cref="CommandException">The data cannot be protected at this address or on this system.</exception>
+    private static string[] Guards(string url, bool allowsOthers)
+    {
+        // The member reads a comma as the start of another address.
+        if (url.Contains(',', StringComparison.Ordinal) || !Uri.TryCreate(url, UriKind.Absolute, out Uri? address) || !address.IsLoopback)
+        {
+            throw new CommandException(
+                ExitCode.BadArguments,
+                $"--listen-client-urls is {url}: a backup is served on loopback only, such as http://127.0.0.1:22379. "
+                + "For other machines, use an SSH tunnel, or run \"backup restore\" and then \"tenet --read-only\" with client certificates");
+        }
+
+        if (!allowsOthers && !OperatingSystem.IsLinux())
+            throw new CommandException(ExitCode.BadArguments, "only Linux tells which user a connection is of. If all users of this machine may read the backup, add --allow-other-users");
+
+        // No browser reaches a socket file, and its clients invent a host name.
+        bool isSocketFile = address.Scheme.StartsWith("unix", StringComparison.Ordinal);
+        string[] pages = isSocketFile
+            ? ["--cors", "http://localhost:0"]
+            : ["--cors", $"http://{address.Host}:{address.Port}", "--host-whitelist", $"localhost,127.0.0.1,::1,{address.IdnHost}"];
+        return allowsOthers ? pages : [.. pages, SameUserOnly];
     }
 
     private static Task<ArchivePoint> RestoreAsync(Invocation invocation, IFileSystem files, ArchiveReader archive, ArchiveTarget target, string data) =>
@@ -49,12 +74,12 @@ internal static class BackupServing
         });
 
     /// <summary>Serves until the user ends the command.</summary>
-    private static async Task<int> ServeAsync(Invocation invocation, string directory, string url, ArchivePoint restored, CancellationToken ending)
+    private static async Task<int> ServeAsync(Invocation invocation, string directory, string url, string[] guards, ArchivePoint restored, CancellationToken ending)
     {
-        using Process member = Start(directory, url);
+        using Process member = Start(directory, url, guards);
         try
         {
-            invocation.Console.Out.Line($"{restored} is served at {url}, read-only; end with Ctrl+C");
+            invocation.Console.Out.Line($"{restored} is served at {url}, read-only{(guards.Contains(SameUserOnly) ? $", to the Unix user {Environment.UserName} only" : "")}; end with Ctrl+C");
             invocation.Console.Out.Flush();
             await member.WaitForExitAsync(ending).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return ending.IsCancellationRequested ? ExitCode.Success : ExitCode.Error;
@@ -67,12 +92,12 @@ internal static class BackupServing
         }
     }
 
-    private static Process Start(string directory, string url)
+    private static Process Start(string directory, string url, string[] guards)
     {
         string[] arguments =
         [
             "--data-dir", Path.Combine(directory, "data"), "--read-only", "--listen-client-urls", url, "--advertise-client-urls", url,
-            "--listen-peer-urls", $"unix://{directory}/peers:0", "--log-level", "error",
+            "--listen-peer-urls", $"unix://{directory}/peers:0", "--log-level", "error", .. guards,
         ];
         ProcessStartInfo start = new(Find(), arguments);
 

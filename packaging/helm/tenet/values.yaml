@@ -52,6 +52,7 @@ tls:
 
 monitoring:
   # The namespace of Prometheus. The network policy opens the metrics port only to it.
+  # Metrics number the callers. For their names, add --metrics-names to extraArgs.
   namespace: monitoring
   # For the Prometheus Operator: a PodMonitor, and the labels by which it is selected.
   podMonitor: false

@@ -9,6 +9,9 @@ internal sealed class ComputedFamily(string name, string help, MetricKind kind, 
 
     public MetricDescription Description => new(name, help, kind, [label]);
 
+    /// <summary>The family as a reader sees it who may not know the names in its labels; null if they are no secret.</summary>
+    public ComputedFamily? WithoutNames { get; init; }
+
     public void WriteText(ref ExpositionWriter writer)
     {
         (string Label, double Value)[] series = [.. read().OrderBy(static one => one.Label, StringComparer.Ordinal)];

@@ -68,7 +68,10 @@ public sealed class MetricRegistry
     }
 
     /// <summary>Writes the whole page: families ordered by name, series by label values. Thread-safe.</summary>
-    public void WriteText(IBufferWriter<byte> output)
+    public void WriteText(IBufferWriter<byte> output) => WritePage(output, hidesNames: false);
+
+    /// <summary>Writes the whole page, with or without the names of callers and keys.</summary>
+    internal void WritePage(IBufferWriter<byte> output, bool hidesNames)
     {
         Prepare();
         IMetricFamily[] families;
@@ -76,7 +79,7 @@ public sealed class MetricRegistry
             families = [.. _families.Values];
         ExpositionWriter writer = new(output);
         foreach (IMetricFamily family in families)
-            family.WriteText(ref writer);
+            (hidesNames && family is ComputedFamily { WithoutNames: { } hidden } ? hidden : family).WriteText(ref writer);
     }
 
     /// <summary>Writes only some families, and no series that <see cref="BeforeReading"/> would add. Thread-safe.</summary>
@@ -108,9 +111,10 @@ public sealed class MetricRegistry
         }
     }
 
-    /// <summary>Registers counters or gauges with one label, whose series come and go.</summary>
-    internal void Computed(string name, string help, MetricKind kind, string label, Func<IEnumerable<(string Label, double Value)>> read) =>
-        Add(name, new ComputedFamily(name, help, kind, label, read));
+    /// <summary>Registers counters or gauges with one label, whose series come and go. <paramref name="withoutNames"/> replaces them on a page that hides names.</summary>
+    internal void Computed(
+        string name, string help, MetricKind kind, string label, Func<IEnumerable<(string Label, double Value)>> read, Func<IEnumerable<(string Label, double Value)>>? withoutNames = null) =>
+        Add(name, new ComputedFamily(name, help, kind, label, read) { WithoutNames = withoutNames is null ? null : new ComputedFamily(name, help, kind, label, withoutNames) });
 
     /// <summary>Lists all families by name, also those that have no series yet.</summary>
     internal MetricDescription[] Describe()

@@ -1,4 +1,5 @@
 using System.Net;
+using Tenet.Transport.Tls;
 
 namespace Tenet.Rpc.Http;
 
@@ -14,6 +15,15 @@ public sealed record EndpointRequest(string Method, string Path, string Query, C
 {
     /// <summary>Whether the answer may be compressed with gzip.</summary>
     public bool TakesGzip { get; init; }
+
+    /// <summary>The connection's TLS; null without.</summary>
+    internal TlsSession? Tls { get; init; }
+
+    /// <summary>The Authorization header; empty for none.</summary>
+    internal string Authorization { get; init; } = "";
+
+    /// <summary>True if the answer must name neither callers nor keys.</summary>
+    internal bool HidesNames { get; init; }
 
     /// <summary>Whether a query parameter is given, with or without value.</summary>
     public bool QueryHas(string name) => QueryValues(name).Count > 0;

@@ -99,7 +99,7 @@ public sealed class MemberPages
     {
         _scraping.Add(1);
         PooledBody page = new();
-        _metrics.WriteText(page);
+        _metrics.WritePage(page, request.HidesNames);
         _scraping.Add(-1);
         _scrapes.With("200").Increment();
         EndpointReply reply = new(200, MetricRegistry.ContentType, default);

@@ -37,7 +37,7 @@ internal sealed class SharedPort
         _callsAndPages = new CallApplication(services, pages);
         _pages = pages;
         _port = port;
-        _port.Serve(PassOnAsync);
+        _port.Serve(connection => options.Admits?.Invoke(connection) == false ? Task.FromResult(false) : PassOnAsync(connection));
     }
 
     /// <summary>The address as bound.</summary>

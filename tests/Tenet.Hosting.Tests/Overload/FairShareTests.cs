@@ -132,7 +132,8 @@ public sealed class FairShareTests
         Assert.Equal(StatusCode.InvalidArgument, (await member.TryAsync("/tenetpb.Usage/Top", new TopRequest(), null)).Code);
         using HttpClient http = new();
         string metrics = await http.GetStringAsync(new Uri(member.Uri, "/metrics"));
-        Assert.Contains("tenet_caller_calls_total{caller=\"user:alice\"}", metrics);
+        Assert.Contains("tenet_caller_calls_total{caller=\"hidden-", metrics);
+        Assert.DoesNotContain("alice", metrics);
         Assert.DoesNotContain("/big/", metrics);
 
         async Task<UsageRow> RowAsync() => Assert.Single((await member.TopAsync()).Callers, row => row.Name == request.Caller);

@@ -15,7 +15,7 @@ spec:
       from:
         - podSelector:
             matchLabels: {{- include "tenet.memberLabels" . | nindent 14 }}
-    # Metrics need no login, and name the users.
+    # Metrics need no login. With --metrics-names they name the users.
     - ports: [{port: 2381}]
       from:
         - namespaceSelector:
