@@ -47,6 +47,12 @@ public sealed class GrpcProxy : IAsyncDisposable
     /// <summary>The number of watches on the servers, which all watchers share.</summary>
     public int WatchCount => _watches.WatchCount;
 
+    /// <summary>All calls that it serves.</summary>
+    internal IReadOnlyList<Method> Methods { get; private init; } = [];
+
+    /// <summary>All pages that it serves.</summary>
+    internal IReadOnlyList<HttpEndpoint> Pages { get; private init; } = [];
+
     /// <summary>Starts the proxy.</summary>
     /// <param name="options">The options.</param>
     /// <param name="servers">
@@ -101,11 +107,13 @@ public sealed class GrpcProxy : IAsyncDisposable
             .. new LeaseProxy(upstream, prefix, renewals, cache).Rows,
             .. new ClusterProxy(upstream, options.AdvertiseClientUrl, directory).Rows,
         ];
-        IReadOnlyList<HttpEndpoint> pages = new ProxyPages(upstream, options.ServerMetrics, options.AdvertiseClientUrl, registry, options.Log).All;
+        IReadOnlyList<HttpEndpoint> pages = new ProxyPages(upstream, options, registry, options.Log).All;
         IReadOnlyList<HttpEndpoint> forClients = [.. pages, .. options.MorePages];
-        List<RpcListener> listeners = [new RpcListener(options.ListenUrl) { Tls = options.ListenTls, Endpoints = forClients }];
+        // The pages are for scrapers and probes, so no origin is listed. Probes use any host name at the metrics URL.
+        HttpAccess access = new([], options.HostWhitelist) { Log = options.Log };
+        List<RpcListener> listeners = [new RpcListener(options.ListenUrl) { Tls = options.ListenTls, Endpoints = forClients, Access = access }];
         if (options.MetricsUrl.Length > 0)
-            listeners.Add(new RpcListener(options.MetricsUrl) { Tls = options.ListenTls, Endpoints = pages, Grpc = false });
+            listeners.Add(new RpcListener(options.MetricsUrl) { Tls = options.ListenTls, Endpoints = pages, Grpc = false, Access = access with { AllowedHosts = [] } });
         IReadOnlyList<Method> rows = MethodRows.Complete(own, upstream, () =>
         {
             cache?.Clear();
@@ -117,11 +125,12 @@ public sealed class GrpcProxy : IAsyncDisposable
             rows = [.. rows.Select(row => row.Observed(calls))];
         }
 
+        Method[] methods = [.. rows, .. new HealthService().Methods];
         GrpcServer server = await GrpcServer.StartAsync(
             new GrpcServerOptions
             {
                 Listeners = listeners,
-                Methods = [.. rows, .. new HealthService().Methods],
+                Methods = methods,
                 Metrics = registry,
                 Log = options.Log,
                 ReceiveBytesMax = options.ReceiveBytesMax,
@@ -135,7 +144,7 @@ public sealed class GrpcProxy : IAsyncDisposable
             directory?.RunAsync(stopping.Token) ?? Task.CompletedTask,
             endpoints?.RunAsync(stopping.Token) ?? Task.CompletedTask,
             session?.RunAsync(stopping.Token) ?? Task.CompletedTask);
-        return new GrpcProxy(server, stopping, background, watches, registry);
+        return new GrpcProxy(server, stopping, background, watches, registry) { Methods = methods, Pages = forClients };
     }
 
     /// <summary>

@@ -33,6 +33,12 @@ public sealed record GrpcProxyOptions
     public Func<CancellationToken, Task<ReadOnlyMemory<byte>>> ServerMetrics { get; init; } =
         static _ => Task.FromException<ReadOnlyMemory<byte>>(new IOException("no server is known by a URL"));
 
+    /// <summary>True to keep the series that name callers and keys in a server's metrics.</summary>
+    internal bool MetricsNames { get; init; }
+
+    /// <summary>The names that requests for pages at <see cref="ListenUrl"/> may use without TLS; empty or <c>*</c> is all.</summary>
+    internal IReadOnlyList<string> HostWhitelist { get; init; } = [];
+
     /// <summary>A prefix that is added to all keys.</summary>
     public string Namespace { get; init; } = "";
 

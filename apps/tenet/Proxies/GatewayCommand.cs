@@ -46,7 +46,7 @@ internal sealed class GatewayCommand
         {
             IReadOnlyList<GatewayEndpoint> servers = await ServersAsync(invocation, log);
             IPEndPoint listen = await ListenAddressAsync(invocation);
-            await RefuseLoopsAsync(invocation, servers, listen);
+            await CheckServersAsync(invocation, servers, listen, log);
             if (servers.Count == 0)
                 throw Refusal(invocation, "no endpoints found");
             await using TcpGateway gateway = TcpGateway.Start(listen, servers, _retryDelay.Value, log);
@@ -90,8 +90,8 @@ internal sealed class GatewayCommand
         return new IPEndPoint(address, parts.Port);
     }
 
-    /// <summary>Refuses an endpoint that is the gateway itself, which would forward connections in a loop.</summary>
-    private async Task RefuseLoopsAsync(Invocation invocation, IReadOnlyList<GatewayEndpoint> servers, IPEndPoint listen)
+    /// <summary>Refuses an endpoint that is the gateway itself, which would forward connections in a loop. Warns if the gateway opens a loopback address.</summary>
+    private async Task CheckServersAsync(Invocation invocation, IReadOnlyList<GatewayEndpoint> servers, IPEndPoint listen, ILog log)
     {
         foreach (GatewayEndpoint server in servers)
         {
@@ -103,6 +103,14 @@ internal sealed class GatewayCommand
                 throw Refusal(
                     invocation,
                     $"SRV or endpoint ({server.Host}:{server.Port}->{listen.Address}:{server.Port}) should not resolve to the gateway listen addr ({_listenAddr.Value})");
+            }
+
+            if (!IPAddress.IsLoopback(listen.Address) && addresses.Any(IPAddress.IsLoopback))
+            {
+                log.Warn(
+                    "this gateway opens a loopback address to the network: the member takes all its callers for local ones",
+                    new("endpoint", server.Address),
+                    new("advice", "let the member demand client certificates, or enable authentication"));
             }
         }
     }

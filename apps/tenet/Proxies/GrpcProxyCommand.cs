@@ -21,6 +21,8 @@ internal sealed class GrpcProxyCommand
 
     private readonly Flag<string> _listenAddr;
     private readonly Flag<string> _metricsAddr;
+    private readonly Flag<bool> _metricsNames;
+    private readonly Flag<IReadOnlyList<string>> _hostWhitelist;
     private readonly Flag<IReadOnlyList<string>> _endpoints;
     private readonly Flag<TimeSpan> _endpointsAutoSyncInterval;
     private readonly Flag<string> _discoverySrv;
@@ -63,6 +65,8 @@ internal sealed class GrpcProxyCommand
     {
         _listenAddr = flags.Text("listen-addr", "127.0.0.1:23790", "address (host:port) to listen on for clients");
         _metricsAddr = flags.Text("metrics-addr", "", "further URL to listen on for /metrics, /health and /proxy pages");
+        _metricsNames = flags.Switch("metrics-names", false, "keep the series that name callers and key prefixes in /metrics, for everybody who reaches it");
+        _hostWhitelist = flags.List("host-whitelist", ["*"], "comma-separated host names that requests for pages at --listen-addr may use without TLS; * means all");
         _endpoints = flags.List("endpoints", ["127.0.0.1:2379"], "comma-separated etcd endpoints to forward requests to; ignored if --discovery-srv finds any");
         _endpointsAutoSyncInterval = flags.Duration("endpoints-auto-sync-interval", TimeSpan.Zero, "time between two updates of the endpoints from the cluster's member list; 0 disables updates");
         _discoverySrv = flags.Text("discovery-srv", "", "DNS domain whose SRV records list the etcd endpoints");
@@ -133,6 +137,7 @@ internal sealed class GrpcProxyCommand
         TlsSettings? listenTls = ListenTls(log);
         if (listenTls is not null)
             log.Info("gRPC proxy server TLS", new LogField("tls-info", listenTls.ToString()));
+        WarnOfLentCertificate(log);
         ServerLink link = new(await EndpointsAsync(log, invocation.Cancellation), ServerTls(log), _endpointsAutoSyncInterval.Value > TimeSpan.Zero, log);
         await using ClientInvoker servers = new(link.Complete(new TenetClientOptions
         {
@@ -148,6 +153,8 @@ internal sealed class GrpcProxyCommand
             ListenUrl = await ListenUrlAsync(listenTls is not null, invocation.Cancellation),
             ListenTls = listenTls is null ? null : new TlsServer(listenTls, ListenerKind.Clients, log),
             MetricsUrl = _metricsAddr.Value,
+            MetricsNames = _metricsNames.Value,
+            HostWhitelist = _hostWhitelist.Value,
             EndpointCount = link.Count,
             EndpointsAutoSyncInterval = _endpointsAutoSyncInterval.Value,
             EndpointsFound = urls => servers.UseEndpoints(link.Replace(urls)),
@@ -180,6 +187,17 @@ internal sealed class GrpcProxyCommand
         await proxy.StopAsync();
         log.Info("stop listening gRPC proxy client requests", address);
         return exitCode;
+    }
+
+    /// <summary>etcd's proxy works this way and operators rely on it, so it is not refused.</summary>
+    private void WarnOfLentCertificate(ILog log)
+    {
+        if (_cert.Value.Length == 0 || _trustedCaFile.Value.Length > 0)
+            return;
+        log.Warn(
+            "this proxy has a client certificate and demands none: everybody who reaches it passes the members' certificate check",
+            new("address", _listenAddr.Value),
+            new("advice", "set --cert-file, --key-file and --trusted-ca-file, or enable authentication in the cluster"));
     }
 
     /// <summary>Gets a contradiction between the flags; null if there is none.</summary>

@@ -56,10 +56,10 @@ internal sealed class KvProxy(Upstream upstream, KeyPrefix prefix, RangeCache? c
 
         request.Serializable = serializable;
         KeyRange range = new(request.Key, request.RangeEnd);
-        long era = cache.Era;
+        (long, long) asked = cache.Now;
         Answer<RangeResponse> answer = await AskRangeAsync(request, caller, context);
         if (answer.Message is { } response)
-            cache.Add(era, name, range, response);
+            cache.Add(asked, name, range, response);
         return answer;
     }
 

@@ -10,7 +10,7 @@ namespace Tenet.Proxy.Keys;
 /// </summary>
 internal sealed class RangeCache(TimeProvider clock)
 {
-    /// <summary>The maximum age of a response.</summary>
+    /// <summary>The maximum age of a response, from its request on. It also bounds how long a withdrawn right is served.</summary>
     public static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(1);
 
     private const int EntriesMax = 2048;
@@ -23,7 +23,7 @@ internal sealed class RangeCache(TimeProvider clock)
     private readonly Dictionary<ByteString, List<Entry>> _ofOneKey = [];
     private readonly List<Entry> _ofRanges = [];
 
-    /// <summary>All entries in the order in which they were added, which is also that of their expiry. Removed ones are skipped.</summary>
+    /// <summary>All entries in the order in which they were added, which is nearly that of their expiry. Removed ones are skipped.</summary>
     private readonly Queue<Entry> _byAge = [];
     private long _bytes;
 
@@ -42,8 +42,8 @@ internal sealed class RangeCache(TimeProvider clock)
         }
     }
 
-    /// <summary>The current version of the cache. Read it before a request and pass it to <see cref="Add"/>.</summary>
-    public long Era => Volatile.Read(ref _era);
+    /// <summary>The current version of the cache, and the time. Read it before a request and pass it to <see cref="Add"/>.</summary>
+    public (long Era, long Time) Now => (Volatile.Read(ref _era), clock.GetTimestamp());
 
     /// <summary>Gets the cached response to a request; null if there is none.</summary>
     /// <param name="request">The encoded request.</param>
@@ -52,21 +52,21 @@ internal sealed class RangeCache(TimeProvider clock)
         lock (_lock)
         {
             DropOld();
-            return _byRequest.TryGetValue(request, out Entry? entry) ? entry.Response : null;
+            return _byRequest.TryGetValue(request, out Entry? entry) && !IsOld(entry) ? entry.Response : null;
         }
     }
 
     /// <summary>Caches a response, unless the cache was cleared after the request. The response must not be changed afterwards.</summary>
-    public void Add(long era, ByteString request, KeyRange range, RangeResponse response)
+    public void Add((long Era, long Time) asked, ByteString request, KeyRange range, RangeResponse response)
     {
         int bytes = request.Length + response.CalculateSize();
         lock (_lock)
         {
-            if (era != _era || bytes > BytesMax || (response.Header?.Revision ?? 0) < _written)
+            if (asked.Era != _era || bytes > BytesMax || (response.Header?.Revision ?? 0) < _written)
                 return;
             if (_byRequest.TryGetValue(request, out Entry? older))
                 Remove(older);
-            Entry entry = new(request, range, response, bytes, clock.GetTimestamp());
+            Entry entry = new(request, range, response, bytes, asked.Time);
             _byRequest[request] = entry;
             if (!range.IsSingle)
                 _ofRanges.Add(entry);
@@ -114,9 +114,11 @@ internal sealed class RangeCache(TimeProvider clock)
         }
     }
 
+    private bool IsOld(Entry entry) => clock.GetElapsedTime(entry.Since) >= MaxAge;
+
     private void DropOld()
     {
-        while (_byAge.TryPeek(out Entry? oldest) && (oldest.IsGone || _byRequest.Count > EntriesMax || _bytes > BytesMax || clock.GetElapsedTime(oldest.Since) >= MaxAge))
+        while (_byAge.TryPeek(out Entry? oldest) && (oldest.IsGone || _byRequest.Count > EntriesMax || _bytes > BytesMax || IsOld(oldest)))
         {
             _byAge.Dequeue();
             if (!oldest.IsGone)

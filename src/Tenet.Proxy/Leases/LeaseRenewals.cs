@@ -20,6 +20,9 @@ internal sealed class LeaseRenewals(Upstream upstream, TimeProvider clock, Cance
     /// <summary>The time limit for a renewal.</summary>
     private static readonly TimeSpan AnswerMax = TimeSpan.FromSeconds(10);
 
+    /// <summary>How long a renewal is shared among callers with credentials. The servers check those only when they are asked.</summary>
+    private static readonly TimeSpan CredentialsMax = TimeSpan.FromSeconds(1);
+
     private const int SweepMin = 1024;
 
     private readonly Lock _lock = new();
@@ -33,7 +36,7 @@ internal sealed class LeaseRenewals(Upstream upstream, TimeProvider clock, Cance
         TimeSpan age = TimeSpan.Zero;
         lock (_lock)
         {
-            if (!_renewals.TryGetValue((lease, caller), out Renewal? latest) || !IsFresh(latest))
+            if (!_renewals.TryGetValue((lease, caller), out Renewal? latest) || !IsFresh(latest, caller))
             {
                 if (_renewals.Count >= _sweepAt)
                     Sweep();
@@ -71,18 +74,20 @@ internal sealed class LeaseRenewals(Upstream upstream, TimeProvider clock, Cance
         }
     }
 
-    private bool IsFresh(Renewal renewal)
+    private bool IsFresh(Renewal renewal, Caller caller)
     {
         if (!renewal.Answer.IsCompleted)
             return true;
+        if (!caller.IsAnonymous && clock.GetElapsedTime(renewal.Since) >= CredentialsMax)
+            return false;
         return renewal.Answer.IsCompletedSuccessfully && clock.GetElapsedTime(renewal.Since) < TimeSpan.FromSeconds(renewal.Answer.Result.TTL) / Parts;
     }
 
     private void Sweep()
     {
-        foreach (((long, Caller) key, Renewal renewal) in _renewals.ToList())
+        foreach (((long Lease, Caller Caller) key, Renewal renewal) in _renewals.ToList())
         {
-            if (!IsFresh(renewal))
+            if (!IsFresh(renewal, key.Caller))
                 _renewals.Remove(key);
         }
 

@@ -19,8 +19,11 @@ internal sealed class LeasingSession(Upstream upstream, LeasingKeys keys, OwnedK
     /// <summary>How long keys stay owned after their proxy has failed, as with etcd's clients.</summary>
     private const int SecondsToLive = 60;
 
-    /// <summary>The pause after a failure, and between two checks of the authentication status.</summary>
+    /// <summary>The pause after a failure.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+
+    /// <summary>The pause between two checks of the authentication status. With the check itself, it must stay below a second.</summary>
+    private static readonly TimeSpan CheckPause = TimeSpan.FromMilliseconds(250);
 
     /// <summary>The time limit for a call.</summary>
     private static readonly TimeSpan AnswerMax = TimeSpan.FromSeconds(5);
@@ -110,7 +113,7 @@ internal sealed class LeasingSession(Upstream upstream, LeasingKeys keys, OwnedK
     {
         while (true)
         {
-            await Task.Delay(Pause, over);
+            await Task.Delay(CheckPause, over);
             owned.Sweep();
             if (!owned.IsLive)
                 throw EtcdErrors.LeaseNotFound.ToException();

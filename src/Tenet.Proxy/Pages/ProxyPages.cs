@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Net.Sockets;
 using Google.Protobuf;
 using Tenet.Client.Calls;
@@ -12,7 +13,7 @@ using Tenet.Rpc.Http;
 namespace Tenet.Proxy.Pages;
 
 /// <summary>Serves metrics and health of the servers, and those of the proxy itself.</summary>
-internal sealed class ProxyPages(Upstream upstream, Func<CancellationToken, Task<ReadOnlyMemory<byte>>> serverMetrics, string advertised, MetricRegistry metrics, ILog log)
+internal sealed class ProxyPages(Upstream upstream, GrpcProxyOptions options, MetricRegistry metrics, ILog log)
 {
     /// <summary>The time limit for a server's health check.</summary>
     private static readonly TimeSpan ReadMax = TimeSpan.FromSeconds(1);
@@ -31,11 +32,28 @@ internal sealed class ProxyPages(Upstream upstream, Func<CancellationToken, Task
         new("/proxy/health", request => AnswerHealthAsync(request, ProxyProblemAsync)),
     ];
 
+    /// <summary>A member names callers and keys to the proxy because of its certificate, which the reader of this page may lack.</summary>
+    private static ReadOnlyMemory<byte> WithoutNames(ReadOnlySpan<byte> page)
+    {
+        ArrayBufferWriter<byte> kept = new(page.Length + 1);
+        while (!page.IsEmpty)
+        {
+            int end = page.IndexOf((byte)'\n');
+            ReadOnlySpan<byte> line = end < 0 ? page : page[..(end + 1)];
+            if (!line.StartsWith("tenet_caller_"u8) && !line.StartsWith("tenet_prefix_"u8))
+                kept.Write(line);
+            page = page[line.Length..];
+        }
+
+        return kept.WrittenMemory;
+    }
+
     private async ValueTask<EndpointReply> ShowServerMetricsAsync(EndpointRequest request)
     {
         try
         {
-            return new EndpointReply(200, "text/plain; version=0.0.4", await serverMetrics(request.Cancellation));
+            ReadOnlyMemory<byte> page = await options.ServerMetrics(request.Cancellation);
+            return new EndpointReply(200, "text/plain; version=0.0.4", options.MetricsNames ? page : WithoutNames(page.Span));
         }
         catch (Exception failure) when (failure is HttpRequestException or SocketException or IOException || (failure is OperationCanceledException && !request.Cancellation.IsCancellationRequested))
         {
@@ -91,7 +109,7 @@ internal sealed class ProxyPages(Upstream upstream, Func<CancellationToken, Task
 
     private async Task<string?> ProxyProblemAsync(CancellationToken cancellation)
     {
-        if (advertised.Length == 0)
+        if (options.AdvertiseClientUrl.Length == 0)
             return "no connection to proxy";
         if (await ReadProblemAsync(cancellation) is { } problem)
             return problem;

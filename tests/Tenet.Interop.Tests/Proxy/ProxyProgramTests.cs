@@ -34,6 +34,20 @@ public sealed partial class ProxyProgramTests
         }
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_proxy_that_lends_its_certificate_warns_at_the_start(bool lends)
+    {
+        using Scratch scratch = new();
+        using TestAuthority authority = new(scratch.Path);
+        TestPair pair = authority.Issue("proxy", "", "127.0.0.1");
+        string[] towardsClients = lends ? [] : ["--cert-file", pair.CertFile, "--key-file", pair.KeyFile, "--trusted-ca-file", authority.File];
+        await using ProxyProgram proxy = await ProxyProgram.StartAsync(
+            Binaries.Built("tenet"), "grpc-proxy", ["--endpoints", $"127.0.0.1:{Ports.Next()}", "--cacert", authority.File, "--cert", pair.CertFile, "--key", pair.KeyFile, .. towardsClients]);
+        Assert.Equal(lends, proxy.Log.Contains("has a client certificate and demands none", StringComparison.Ordinal));
+    }
+
     [InteropFact]
     public async Task Tls_is_spoken_with_clients_and_with_servers()
     {
