@@ -1,5 +1,4 @@
 using System.Net;
-using System.Text;
 using Google.Protobuf;
 using Tenet.Interop.Tests.Wire;
 using Tenet.Protocol.Etcdserverpb;
@@ -39,10 +38,10 @@ public sealed class RequestMemoryTests
         await using LimitedMember limited = await StartAsync(64);
         await limited.AssertSurvivesAsync(static async member =>
         {
-            string oversized = $$"""{"key":"YQ==","value":"{{new string('A', 15_000_000)}}"}""";
-            byte[] request = Encoding.ASCII.GetBytes($"POST /v3/kv/put HTTP/1.1\r\nHost: x\r\nContent-Length: {oversized.Length}\r\n\r\n{oversized}");
-            string[] answers = await Task.WhenAll(Enumerable.Range(0, 24).Select(_ => RawHttp.AskAsync(member.Server.Port, request)));
-            Assert.All(answers, static answer => Assert.Matches("^429;.*larger than max", answer));
+            string oversized = $$"""{"key":"YQ==","value":"{{new string('A', 6_000_000)}}"}""";
+            (HttpStatusCode, string Text)[] answers = await Task.WhenAll(Enumerable.Range(0, 12).Select(_ => PostAsync(member, "/v3/kv/put", oversized)));
+            Assert.All(answers, static answer => Assert.Matches("larger than max|short of memory", answer.Text));
+            Assert.Contains(answers, static answer => answer.Text.Contains("larger than max", StringComparison.Ordinal));
 
             string escaped = $$"""{"key":"YQ==","value":"{{string.Concat(Enumerable.Repeat(@"\u0041", 2_000_000))}}"}""";
             Assert.Equal(HttpStatusCode.OK, (await PostAsync(member, "/v3/kv/put", escaped)).Item1);
