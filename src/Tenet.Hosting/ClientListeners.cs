@@ -3,6 +3,8 @@ using Tenet.Foundation.Metrics;
 using Tenet.Rpc;
 using Tenet.Rpc.Http;
 using Tenet.Server;
+using Tenet.Server.Audit;
+using Tenet.Server.Requests;
 using Tenet.Transport.Tls;
 
 namespace Tenet.Hosting;
@@ -11,12 +13,14 @@ namespace Tenet.Hosting;
 internal sealed class ClientListeners
 {
     private readonly TenetOptions _options;
+    private readonly AuditLog? _audit;
     private readonly TlsServer? _clients;
     private readonly TlsServer? _metrics;
     private readonly SameUserGuard? _sameUser;
 
-    private ClientListeners(TenetOptions options, TlsSettings settings, TlsServer? clients, TlsServer? metrics, ILog log)
+    private ClientListeners(TenetOptions options, TlsSettings settings, AuditLog? audit, TlsServer? clients, TlsServer? metrics, ILog log)
     {
+        _audit = audit;
         _sameUser = options.SameUserOnly ? new SameUserGuard(log) : null;
         _options = options;
         Tls = settings;
@@ -35,7 +39,7 @@ internal sealed class ClientListeners
 
     /// <summary>Checks the options before the member starts.</summary>
     /// <exception cref="MemberStartException">The options are invalid; the message is etcd's.</exception>
-    public static ClientListeners Plan(TenetOptions options, TrustMetrics trust, ILog log)
+    public static ClientListeners Plan(TenetOptions options, TrustMetrics trust, AuditLog? audit, ILog log)
     {
         TlsSettings settings = ListenerTls.OfClients(options, log);
         foreach (EtcdUrl url in options.ListenClientUrls.Concat(options.ListenClientHttpUrls))
@@ -57,14 +61,29 @@ internal sealed class ClientListeners
         bool clients = options.ListenClientUrls.Concat(options.ListenClientHttpUrls).Any(static url => url.IsSecure);
         bool metrics = options.ListenMetricsUrls.Any(static url => url.IsSecure);
         if (!clients && !metrics)
-            return new ClientListeners(options, settings, null, null, log);
+            return new ClientListeners(options, settings, audit, null, null, log);
         TrustWatch files = ListenerTls.Start(() => new TrustWatch(settings, log));
         trust.Add("client", files);
-        return new ClientListeners(options, settings, clients ? new TlsServer(files, ListenerKind.Clients) : null, metrics ? new TlsServer(files, ListenerKind.Metrics) : null, log);
+        return new ClientListeners(
+            options,
+            settings,
+            audit,
+            clients ? ListenerTls.Server(files, ListenerKind.Clients, audit) : null,
+            metrics ? ListenerTls.Server(files, ListenerKind.Metrics, audit) : null,
+            log);
     }
 
     /// <summary>Which hosts and origins the HTTP side of all addresses accepts.</summary>
-    public HttpAccess Access(ILog log) => new(_options.CorsOrigins, _options.HostWhitelist) { OwnUrls = _options.Member.AdvertiseClientUrls, Log = log };
+    public HttpAccess Access(ILog log) => new(_options.CorsOrigins, _options.HostWhitelist)
+    {
+        OwnUrls = _options.Member.AdvertiseClientUrls,
+        Log = log,
+        Refused = _audit is null ? null : (connection, path, reason) => _audit.Deny(path, connection.Peer, connection.CertificateName, reason),
+    };
+
+    /// <summary>Gives pages the limits of their rows in the table of routes.</summary>
+    public static IReadOnlyList<HttpEndpoint> Limited(IReadOnlyList<HttpEndpoint> pages) =>
+        [.. pages.Select(static page => page with { BodyBytesMax = Routes.Others.Require(page.Path).BodyBytesMax })];
 
     /// <summary>
     /// Serves metrics and health checks. They start before the member has a quorum: without one it is alive, and must not be restarted
@@ -82,7 +101,7 @@ internal sealed class ClientListeners
                 Listeners =
                 [
                     .. _options.ListenMetricsUrls.Select(url =>
-                        new RpcListener(url.Text) { Tls = _metrics, Kind = ListenerKind.Metrics, Grpc = false, Endpoints = names.AtMetricsUrl(pages.ForMetrics, url), Access = access }),
+                        new RpcListener(url.Text) { Tls = _metrics, Kind = ListenerKind.Metrics, Grpc = false, Endpoints = names.AtMetricsUrl(Limited(pages.ForMetrics), url), Access = access }),
                 ],
                 Methods = [],
                 // Requests for metrics are not counted themselves.

@@ -11,6 +11,7 @@ using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Errors;
 using Tenet.Rpc.Http;
 using Tenet.Server;
+using Tenet.Server.Requests;
 using Tenet.State.Members;
 using Tenet.Transport.Tls;
 using Tenet.WebConsole;
@@ -20,9 +21,6 @@ namespace Tenet.Hosting;
 /// <summary>The console on a member's client addresses.</summary>
 internal sealed class ConsoleAtMember : IDisposable
 {
-    /// <summary>The maximum size of a call that is forwarded to another member. Such calls are queries and commands, and carry no data.</summary>
-    private const int BodyBytesMax = 64 * 1024;
-
     private readonly ConsoleSite _site;
     private readonly string _name;
     private readonly Member _member;
@@ -109,20 +107,20 @@ internal sealed class ConsoleAtMember : IDisposable
         ClusterMember? member = _member.Members.FirstOrDefault(member => member.Id.ToString(CultureInfo.InvariantCulture) == id);
         if (member is null || !IsForwarded(call))
             return ConsoleReply.Refusal(404, 5, "There is no such member, or this call is not for other members.");
-        if (await ReadBodyAsync(features) is not { } json)
+        if (await ReadBodyAsync(features, Routes.Others.Require(path).BodyBytesMax) is not { } json)
             return ConsoleReply.Refusal(413, 8, "The request is too large.");
         CancellationToken gone = features.GetRequiredFeature<IHttpRequestLifetimeFeature>().RequestAborted;
         return await _calls.Value.SendAsync(member.ClientUrls, call, json, features.GetRequiredFeature<IHttpRequestFeature>().Headers.Authorization.ToString(), gone);
     }
 
     /// <returns>Null if it is too large.</returns>
-    private static async Task<byte[]?> ReadBodyAsync(IFeatureCollection features)
+    private static async Task<byte[]?> ReadBodyAsync(IFeatureCollection features, int bytesMax)
     {
-        if (features.GetRequiredFeature<IHttpRequestFeature>().Headers.ContentLength >= BodyBytesMax)
+        if (features.GetRequiredFeature<IHttpRequestFeature>().Headers.ContentLength >= bytesMax)
             return null;
         PipeReader body = features.GetRequiredFeature<IRequestBodyPipeFeature>().Reader;
-        ReadResult read = await body.ReadAtLeastAsync(BodyBytesMax);
-        byte[]? json = read.Buffer.Length < BodyBytesMax ? read.Buffer.ToArray() : null;
+        ReadResult read = await body.ReadAtLeastAsync(bytesMax);
+        byte[]? json = read.Buffer.Length < bytesMax ? read.Buffer.ToArray() : null;
         body.AdvanceTo(read.Buffer.End);
         return json;
     }

@@ -1,6 +1,7 @@
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Server;
+using Tenet.Server.Audit;
 using Tenet.Transport.Tls;
 
 namespace Tenet.Hosting;
@@ -34,6 +35,13 @@ internal static class ListenerTls
             return SelfSigned(options, given, "client", options.ListenClientUrls.Concat(options.ListenClientHttpUrls), log);
         log.Warn("ignoring client auto TLS since certs given");
         return given;
+    }
+
+    /// <summary>Creates the TLS side of a listener. The audit log gets each certificate that it refuses.</summary>
+    public static TlsServer Server(TrustWatch files, ListenerKind kind, AuditLog? audit)
+    {
+        string method = "tls/" + kind.ToString().ToLowerInvariant();
+        return new TlsServer(files, kind) { Refused = audit is null ? null : (address, name, reason) => audit.Deny(method, address, name, reason) };
     }
 
     /// <summary>Logs the TLS settings if TLS is used.</summary>

@@ -103,9 +103,9 @@ internal sealed class MemberRun : IAsyncDisposable
         ConsoleAtMember? console = null;
         try
         {
-            peers = await PeerNetwork.OpenAsync(options, metrics, trust, log, cancellation);
+            peers = await PeerNetwork.OpenAsync(options, metrics, trust, audit, log, cancellation);
             log.Info("configuring client listeners", new LogField("listen-client-urls", Texts(options.ListenClientUrls)));
-            ClientListeners plan = ClientListeners.Plan(options, trust, log);
+            ClientListeners plan = ClientListeners.Plan(options, trust, audit, log);
             foreach (EtcdUrl url in options.ListenClientUrls.Concat(options.ListenClientHttpUrls).Concat(options.ListenMetricsUrls))
                 RefuseTakenAddress(url, options.SocketReuse);
             StartLines.Announce(options, files, peers.LocalAddress, log);
@@ -214,7 +214,7 @@ internal sealed class MemberRun : IAsyncDisposable
         {
             NamesAreUsers = options.Member.ClientCertAuth && options.JsonGateway ? () => member.AuthenticationIsOn : null,
         };
-        IReadOnlyList<HttpEndpoint> forClients = names.AtClientUrl(options.EnablePprof ? [.. pages.ForClients, .. ProfilePages.All] : pages.ForClients);
+        IReadOnlyList<HttpEndpoint> forClients = names.AtClientUrl(ClientListeners.Limited(options.EnablePprof ? [.. pages.ForClients, .. ProfilePages.All] : pages.ForClients));
         return new GrpcServerOptions
         {
             Listeners =

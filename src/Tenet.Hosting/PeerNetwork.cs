@@ -5,6 +5,7 @@ using Tenet.Foundation.Metrics;
 using Tenet.Peer;
 using Tenet.Rpc;
 using Tenet.Server;
+using Tenet.Server.Audit;
 using Tenet.Transport.Tls;
 
 namespace Tenet.Hosting;
@@ -35,7 +36,7 @@ internal sealed class PeerNetwork : IAsyncDisposable
     /// </summary>
     /// <exception cref="IOException">A listen address is in use.</exception>
     /// <exception cref="MemberStartException">The URLs or TLS settings are invalid.</exception>
-    public static async Task<PeerNetwork> OpenAsync(TenetOptions options, MetricRegistry metrics, TrustMetrics trust, ILog log, CancellationToken cancellation)
+    public static async Task<PeerNetwork> OpenAsync(TenetOptions options, MetricRegistry metrics, TrustMetrics trust, AuditLog? audit, ILog log, CancellationToken cancellation)
     {
         TlsSettings tls = ListenerTls.OfPeers(options, log);
         TrustWatch files = ListenerTls.Start(() => new TrustWatch(tls, log));
@@ -58,7 +59,7 @@ internal sealed class PeerNetwork : IAsyncDisposable
         PeerNetwork network = new(transport, localAddress);
         if (options.ListenPeerUrls.Count == 0)
             return network;
-        TlsServer? server = Server(options.ListenPeerUrls, files, log);
+        TlsServer? server = Server(options.ListenPeerUrls, files, audit, log);
 
         // etcd 3.5 answers gRPC at its peer URLs, but at none of them once it has a peer certificate. So that certificate never names a user.
         Func<ConnectionContext, bool>? grpc = tls.IsEmpty ? network.TryServeGrpc : null;
@@ -86,7 +87,7 @@ internal sealed class PeerNetwork : IAsyncDisposable
 
     private bool TryServeGrpc(ConnectionContext connection) => _grpc?.TryServe(connection) ?? false;
 
-    private static TlsServer? Server(IReadOnlyList<EtcdUrl> urls, TrustWatch files, ILog log)
+    private static TlsServer? Server(IReadOnlyList<EtcdUrl> urls, TrustWatch files, AuditLog? audit, ILog log)
     {
         TlsSettings tls = files.Settings;
         foreach (EtcdUrl url in urls.Where(static url => url.Scheme == "http"))
@@ -101,6 +102,6 @@ internal sealed class PeerNetwork : IAsyncDisposable
             return null;
         if (tls.IsEmpty)
             throw new MemberStartException($"cannot listen on TLS for {secure.Address}: KeyFile and CertFile are not presented");
-        return new TlsServer(files, ListenerKind.Peers);
+        return ListenerTls.Server(files, ListenerKind.Peers, audit);
     }
 }

@@ -15,8 +15,6 @@ namespace Tenet.Peer.Serving;
 /// </summary>
 internal static class HashPage
 {
-    private const int BodyBytesMax = 64 * 1024;
-
     public static async Task AnswerAsync(HttpContext http, PeerContext peers)
     {
         if (!HttpMethods.IsGet(http.Request.Method))
@@ -33,7 +31,7 @@ internal static class HashPage
         }
 
         await using RequestBody body = new(http, peers.Options);
-        if (await body.ReadAllAsync(BodyBytesMax) is not { } bytes)
+        if (await body.ReadAllAsync() is not { } bytes)
         {
             await Replies.ErrorAsync(http, StatusCodes.Status413PayloadTooLarge, "request body too large");
             return;

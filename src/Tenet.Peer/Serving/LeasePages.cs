@@ -11,8 +11,6 @@ namespace Tenet.Peer.Serving;
 /// <summary>Serves requests about leases that followers send to the leader for their clients (docs/spec/consensus.md, 4.9).</summary>
 internal static class LeasePages
 {
-    private const int BodyBytesMax = 64 * 1024;
-
     public static async Task RenewAsync(HttpContext http, PeerContext peers)
     {
         if (await ReadAsync(http, peers, LeaseKeepAliveRequest.Parser) is not { } request)
@@ -65,7 +63,7 @@ internal static class LeasePages
         }
 
         await using RequestBody body = new(http, peers.Options);
-        if (await body.ReadAllAsync(BodyBytesMax) is not { } bytes)
+        if (await body.ReadAllAsync() is not { } bytes)
         {
             await Replies.ErrorAsync(http, StatusCodes.Status413PayloadTooLarge, "request body too large");
             return null;

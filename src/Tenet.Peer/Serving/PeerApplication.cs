@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Tenet.Foundation.Logging;
+using Tenet.Server.Requests;
 
 namespace Tenet.Peer.Serving;
 
@@ -38,6 +39,9 @@ internal sealed class PeerApplication(PeerTransport transport) : IHttpApplicatio
 
     private Task AnswerAsync(HttpContext http, string path)
     {
+        // Only browsers send this header, and no web page has business here.
+        if (http.Request.Headers.Origin.Count > 0)
+            return Replies.ErrorAsync(http, StatusCodes.Status403Forbidden, "web pages may not call a peer URL");
         if (path == "/raft/probing")
             return Probing.AnswerAsync(http, transport.Options.Clock);
         if (path == StandingPages.StandingPath)
@@ -50,6 +54,7 @@ internal sealed class PeerApplication(PeerTransport transport) : IHttpApplicatio
 
         return path switch
         {
+            _ when Routes.Peers.Find(path) is null => Replies.NotFoundAsync(http),
             "/raft" => new MessagePost(transport, peers).AnswerAsync(http),
             "/raft/snapshot" => new SnapshotPost(transport, peers).AnswerAsync(http),
             "/members" => MembershipPages.MembersAsync(http, peers),

@@ -18,8 +18,6 @@ internal static class ReplacementPage
     public const string Path = "/members/replace";
     public const string NotFound = "membership: ID not found";
 
-    private const int BodyBytesMax = 64 * 1024;
-
     public static async Task AnswerAsync(HttpContext http, PeerContext peers)
     {
         if (!HttpMethods.IsPost(http.Request.Method))
@@ -30,7 +28,7 @@ internal static class ReplacementPage
 
         Replies.NameCluster(http, peers);
         await using RequestBody body = new(http, peers.Options);
-        if (await body.ReadAllAsync(BodyBytesMax) is not { } bytes || Read(bytes) is not { } lost)
+        if (await body.ReadAllAsync() is not { } bytes || Read(bytes) is not { } lost)
         {
             await Replies.ErrorAsync(http, StatusCodes.Status400BadRequest, "error unmarshalling request");
             return;

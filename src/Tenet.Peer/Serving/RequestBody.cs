@@ -1,11 +1,13 @@
 using Microsoft.AspNetCore.Http;
 using Tenet.Foundation;
+using Tenet.Server.Requests;
 
 namespace Tenet.Peer.Serving;
 
 /// <summary>The body of a request. Reading fails if the caller sends nothing for too long.</summary>
 internal sealed class RequestBody : SequentialStream
 {
+    private readonly string _path;
     private readonly Stream _body;
     private readonly long? _declaredBytes;
     private readonly TimeSpan _timeout;
@@ -13,6 +15,7 @@ internal sealed class RequestBody : SequentialStream
 
     public RequestBody(HttpContext http, PeerTransportOptions options)
     {
+        _path = http.Request.Path.Value ?? "";
         _body = http.Request.Body;
         _declaredBytes = http.Request.ContentLength;
         _timeout = options.ReadTimeout;
@@ -21,11 +24,15 @@ internal sealed class RequestBody : SequentialStream
 
     public override bool CanRead => true;
 
+    /// <summary>Reads the whole body, up to the limit of its route.</summary>
+    /// <inheritdoc cref="ReadAllAsync(long, BodyMemory.Share)"/>
+    public ValueTask<byte[]?> ReadAllAsync() => ReadAllAsync(Routes.Peers.Require(_path).BodyBytesMax, memory: null);
+
     /// <summary>Reads the whole body; null as soon as it is known to be too large.</summary>
     /// <param name="max">The limit in bytes.</param>
     /// <param name="memory">Must have room for the body too; null for a body that is always small.</param>
     /// <exception cref="IOException">The body is incomplete, or the caller stopped sending.</exception>
-    public async ValueTask<byte[]?> ReadAllAsync(long max, BodyMemory.Share? memory = null)
+    public async ValueTask<byte[]?> ReadAllAsync(long max, BodyMemory.Share? memory)
     {
         if (_declaredBytes > max)
             return null;

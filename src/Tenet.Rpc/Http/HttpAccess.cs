@@ -25,8 +25,8 @@ public sealed record HttpAccess(IReadOnlyList<string> AllowedOrigins, IReadOnlyL
     /// <summary>Receives a line for each refused host or origin.</summary>
     public ILog Log { get; init; } = NoLog.Instance;
 
-    /// <summary>Gets the caller's address, the path and the reason of each request that is refused for its host or origin. It must not block.</summary>
-    internal Action<string, string, string>? Refused { get; init; }
+    /// <summary>Gets the connection, the path and the reason of each request that is refused here. It must not block.</summary>
+    internal Action<ConnectionAccount, string, string>? Refused { get; init; }
 
     /// <summary>The member's advertised client URLs. A page at one of their names is the member's own.</summary>
     internal IReadOnlyList<string> OwnUrls { get; init; } = [];
@@ -58,9 +58,10 @@ public sealed record HttpAccess(IReadOnlyList<string> AllowedOrigins, IReadOnlyL
             return EndpointReply.Error(403, "Web pages of this origin may not call the member. To allow them, add the origin to --cors.");
         }
 
-        return tls?.CommonName is { Length: > 0 } && path.StartsWith(JsonGateway.Root, StringComparison.Ordinal) && NamesAreUsers?.Invoke() == true
-            ? EndpointReply.Error(400, "CommonName of client sending a request against gateway will be ignored and not used as expected")
-            : null;
+        if (tls?.CommonName is not { Length: > 0 } || !path.StartsWith(JsonGateway.Root, StringComparison.Ordinal) || NamesAreUsers?.Invoke() != true)
+            return null;
+        Report(features, path, "the gateway takes no certificate that names a user");
+        return EndpointReply.Error(400, "CommonName of client sending a request against gateway will be ignored and not used as expected");
     }
 
     internal void AddHeaders(IHeaderDictionary request, IHeaderDictionary response)
@@ -75,7 +76,7 @@ public sealed record HttpAccess(IReadOnlyList<string> AllowedOrigins, IReadOnlyL
         response.AccessControlAllowHeaders = "accept, content-type, authorization";
     }
 
-    private void Report(IFeatureCollection features, string path, string reason) => Refused?.Invoke(features.GetRequiredFeature<ConnectionAccount>().Peer, path, reason);
+    private void Report(IFeatureCollection features, string path, string reason) => Refused?.Invoke(features.GetRequiredFeature<ConnectionAccount>(), path, reason);
 
     private bool IsListed(string origin) => AllowedOrigins.Any(listed => listed == "*" || Origins.AreSame(listed, origin));
 

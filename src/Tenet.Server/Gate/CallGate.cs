@@ -34,7 +34,7 @@ internal sealed class CallGate(
     public IRoute LimitsOf(Route route) => new BodyLimit(route, requests.Access, audit);
 
     /// <summary>Gives a method that is not the member's own, such as gRPC's health check, the limits of its row.</summary>
-    public Method Limited(Method method) => method with { Route = LimitsOf(Routes.OfOther(method.Path) ?? throw new InvariantException($"{method.Path} has no row in the table of routes")) };
+    public Method Limited(Method method) => method with { Route = LimitsOf(Routes.Others.Require(method.Path)) };
 
     /// <summary>A unary handler behind the checks.</summary>
     public Func<TRequest, CallContext, ValueTask<TResponse>> Unary<TRequest, TResponse>(Route route, Func<TRequest, CallContext, ValueTask<TResponse>> handler)
@@ -83,7 +83,7 @@ internal sealed class CallGate(
     /// <returns>The refusal; null if the page may be served.</returns>
     public async ValueTask<EtcdError?> AdmitPageAsync(string path, bool isQuery, string? token, ConnectionAccount connection, CancellationToken cancellation)
     {
-        if (Routes.OfOther(path) is not { } route)
+        if (Routes.Others.Find(path) is not { } route)
             return null;
         try
         {

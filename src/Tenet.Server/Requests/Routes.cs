@@ -1,3 +1,4 @@
+using Tenet.Foundation;
 using static Tenet.Server.Requests.Right;
 
 namespace Tenet.Server.Requests;
@@ -5,6 +6,9 @@ namespace Tenet.Server.Requests;
 /// <summary>The table of routes: for each its right, its largest body and its audit class. docs/threat-model.md explains it to operators.</summary>
 internal static class Routes
 {
+    /// <summary>For pages, which read no body or a short one.</summary>
+    private const int Tiny = 64 * 1024;
+
     /// <summary>For requests without keys. It holds two names of the greatest length, or 10,000 revisions.</summary>
     private const int Small = 128 * 1024;
 
@@ -76,22 +80,44 @@ internal static class Routes
     public static readonly Route BackupStatus = new("/tenetpb.Backup/Status", Root, Small, AuditClass.Admin);
     public static readonly Route BackupCopy = new("/tenetpb.Backup/Copy", Root, Small, AuditClass.Admin);
 
-    /// <summary>The routes that are not calls of the member's services. A page's own row in its server says how much of a body it reads.</summary>
+    /// <summary>The other routes of client and metrics addresses: gRPC's own services, pages, and the console.</summary>
     public static readonly IReadOnlyList<Route> Others =
     [
-        Open("/grpc.health.v1.Health/"), Open("/grpc.reflection.v1.ServerReflection/"), Open("/grpc.reflection.v1alpha.ServerReflection/"),
-        Open("/health"), Open("/livez"), Open("/livez/"), Open("/readyz"), Open("/readyz/"),
-        Open("/version"), Open("/metrics"), Open("/debug/vars"), Open("/debug/pprof/"), Open("/openapi.json"),
+        .. Open(Small, "/grpc.health.v1.Health/", "/grpc.reflection.v1.ServerReflection/", "/grpc.reflection.v1alpha.ServerReflection/"),
+        .. Open(Tiny, "/health", "/livez", "/livez/", "/readyz", "/readyz/", "/version", "/metrics", "/debug/vars", "/debug/pprof/", "/openapi.json"),
+
+        // The member's memory limits a file.
         new("/console/files/", User, Any, AuditClass.None),
 
-        // The other member checks the right of the call that is passed on.
-        new("/console/at/", Anyone, Small, AuditClass.Admin),
-        Open("/console/"),
+        // The other member checks the right to the call that is passed on.
+        new("/console/at/", Anyone, Tiny, AuditClass.Admin),
+        .. Open(Tiny, "/console/"),
     ];
 
-    /// <summary>The first of <see cref="Others"/> that has this path; null if none has.</summary>
-    public static Route? OfOther(string path) =>
-        Others.FirstOrDefault(route => route.Path.EndsWith('/') ? path.StartsWith(route.Path, StringComparison.Ordinal) : path == route.Path);
+    /// <summary>The routes of peer addresses. Only the port's certificates guard them. Raft's messages and snapshots have the limits of their framing.</summary>
+    public static readonly IReadOnlyList<Route> Peers =
+    [
+        .. Open(Any, "/raft", "/raft/snapshot", "/raft/stream/"),
+        .. Open(Tiny, "/raft/probing", "/version", "/downgrade/enabled", "/leases", "/leases/internal"),
+        .. Open(Tiny, "/members", "/members/hashkv", "/members/standing", "/members/database", "/members/replace"),
+        new("/members/promote/", Root, Tiny, AuditClass.None) { IsCheckedLate = true },
+    ];
 
-    private static Route Open(string path) => new(path, Anyone, Small, AuditClass.None);
+    /// <summary>The first of the rows that has this path; null if none has.</summary>
+    public static Route? Find(this IReadOnlyList<Route> rows, string path)
+    {
+        for (int i = 0; i < rows.Count; i++)
+        {
+            if (rows[i].Path.EndsWith('/') ? path.StartsWith(rows[i].Path, StringComparison.Ordinal) : path == rows[i].Path)
+                return rows[i];
+        }
+
+        return null;
+    }
+
+    /// <summary>The row of something that is about to be served. Nothing is served without one.</summary>
+    public static Route Require(this IReadOnlyList<Route> rows, string path) =>
+        rows.Find(path) ?? throw new InvariantException($"{path} has no row in the table of routes");
+
+    private static IEnumerable<Route> Open(int bodyBytesMax, params string[] paths) => paths.Select(path => new Route(path, Anyone, bodyBytesMax, AuditClass.None));
 }

@@ -70,7 +70,7 @@ public sealed class OriginTests
     {
         ConcurrentQueue<string> reports = new();
         await using GatewayServer server = await GatewayServer.StartAsync(
-            Access with { AllowedHosts = ["allowed.example"], Refused = (address, path, reason) => reports.Enqueue($"{address.Split(':')[0]} {path} {reason}") });
+            Access with { AllowedHosts = ["allowed.example"], Refused = (connection, path, reason) => reports.Enqueue($"{connection.Peer.Split(':')[0]} {path} {reason}") });
         await StatusAsync(server, "GET /page HTTP/1.1\r\nHost: allowed.example\r\n\r\n");
         await StatusAsync(server, "GET /page HTTP/1.1\r\nHost: other.example\r\n\r\n");
         await StatusAsync(server, "GET /page HTTP/1.1\r\nHost: allowed.example\r\nOrigin: http://other.example\r\n\r\n");
