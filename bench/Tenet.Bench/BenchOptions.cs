@@ -11,11 +11,12 @@ internal sealed record Scale(
 internal sealed class BenchOptions
 {
     public const string Usage = """
-        usage: ./dev bench [footprint|kubernetes|rotation|single|cluster|restart|defrag|size|logins|archive|client|overload] [options]
+        usage: ./dev bench [footprint|kubernetes|rotation|audit|single|cluster|restart|defrag|size|logins|archive|client|overload] [options]
 
           footprint        the sizes of the programs, a start, an idle member, a get on the command line; under a minute
           kubernetes       the load of a Kubernetes API server with TLS, on three members and on one; its options are at the end
           rotation         a change of CA on three members of Tenet under that load; it fails if a call does
+          audit            that load on three members with an audit log beside three without; --only 200, 1000, full or strict
           single, cluster  one server alone, or three members; footprint and these two unless told
           restart          one server: 3,000,000 keys are stored, it is killed and started again
           defrag           one server: a large database is defragmented while puts come in
@@ -130,7 +131,7 @@ internal sealed class BenchOptions
         for (int i = 0; i < arguments.Length; i++)
         {
             string name = arguments[i].TrimStart('-');
-            if (arguments[i] is "footprint" or "kubernetes" or "rotation" or "single" or "cluster" or "restart" or "defrag" or "size" or "logins" or "archive" or "client" or "overload")
+            if (arguments[i] is "footprint" or "kubernetes" or "rotation" or "audit" or "single" or "cluster" or "restart" or "defrag" or "size" or "logins" or "archive" or "client" or "overload")
                 options._group = arguments[i];
             else if (name is "quick" or "help" or "heap-limit")
                 options._values[name] = "";

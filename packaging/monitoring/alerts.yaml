@@ -142,6 +142,19 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot use its new {{ $labels.files }} TLS files. Revocations have no effect, and a restart may fail. The log says why."
+  - name: tenet-audit
+    rules:
+      - alert: TenetAuditLogBlocked
+        expr: tenet_audit_blocked == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot write its audit log. It will drop lines, or in strict mode refuse writes. Its log says why."
+      - alert: TenetAuditLinesLost
+        expr: increase(tenet_audit_lost_lines_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has dropped lines of its audit log. The line with the event lost says how many, and since when."
   - name: tenet-versions
     rules:
       - alert: TenetVersionsDiffer

@@ -57,6 +57,9 @@ internal sealed class ApiServer : IDisposable
 
     public Latencies Lists { get; } = new();
 
+    /// <summary>The revisions of all acknowledged writes. Read it after <see cref="StopAsync"/>.</summary>
+    public List<long> Written { get; } = [];
+
     /// <summary>How many connections were replaced after a GOAWAY.</summary>
     public int Reconnections => _reconnections.Count;
 
@@ -128,7 +131,7 @@ internal sealed class ApiServer : IDisposable
     private void Store()
     {
         for (; _sent < _shape.Objects && _inFlight < Workers; _sent++, _inFlight++)
-            _kinds[_sent % Kinds].Update((int)(_sent / Kinds), 0, response => OnAnswer(response.Header.Revision));
+            _kinds[_sent % Kinds].Update((int)(_sent / Kinds), 0, OnAnswer);
         if (_inFlight > 0)
             return;
         for (int i = 0; i < _watches.Length; i++)
@@ -163,14 +166,16 @@ internal sealed class ApiServer : IDisposable
         {
             Updates.Add(dueAt);
             _missingEvents += response.Succeeded ? WatchesPerKind : 0;
-            OnAnswer(response.Header.Revision);
+            OnAnswer(response);
         });
     }
 
-    private void OnAnswer(long revision)
+    private void OnAnswer(TxnResponse response)
     {
         _inFlight--;
-        _revision = Math.Max(_revision, revision);
+        _revision = Math.Max(_revision, response.Header.Revision);
+        if (response.Succeeded)
+            Written.Add(response.Header.Revision);
     }
 
     private void OnEvent(long dueAt)

@@ -35,7 +35,11 @@ internal sealed class TlsCluster : IDisposable
     public IEnumerable<int> ProcessIds => _processes.Select(static process => process.Id);
 
     /// <summary>Starts the members and waits until each is healthy.</summary>
-    public static async Task<TlsCluster> StartAsync(ServerProgram program, int size, string directory)
+    /// <param name="program">The server.</param>
+    /// <param name="size">The number of members.</param>
+    /// <param name="directory">Gets their data and certificates.</param>
+    /// <param name="flags">Gives further flags for a member's name.</param>
+    public static async Task<TlsCluster> StartAsync(ServerProgram program, int size, string directory, Func<string, string[]>? flags = null)
     {
         TlsCluster cluster = new(directory);
         try
@@ -43,7 +47,7 @@ internal sealed class TlsCluster : IDisposable
             string[] peers = [.. Enumerable.Range(0, size).Select(static _ => TlsUrl())];
             cluster.PeerUrls = peers;
             for (int number = 0; number < size; number++)
-                cluster.Start(program, number, peers);
+                cluster.Start(program, number, peers, flags?.Invoke(Name(number)) ?? []);
             foreach (string url in cluster._metricsUrls)
                 await cluster.WaitHealthyAsync(url);
 
@@ -102,7 +106,7 @@ internal sealed class TlsCluster : IDisposable
     private static double Metric(string[] lines, string name) =>
         double.Parse(lines.First(line => line.StartsWith(name, StringComparison.Ordinal)).AsSpan(name.Length), CultureInfo.InvariantCulture);
 
-    private void Start(ServerProgram program, int number, string[] peers)
+    private void Start(ServerProgram program, int number, string[] peers, string[] flags)
     {
         _endpoints.Add(TlsUrl());
         _metricsUrls.Add(BenchServer.Url(BenchServer.FreePort()));
@@ -116,7 +120,7 @@ internal sealed class TlsCluster : IDisposable
             "--initial-cluster", string.Join(',', peers.Select(static (url, other) => $"{Name(other)}={url}")),
             "--client-cert-auth", "--trusted-ca-file", ca, "--cert-file", cert, "--key-file", key,
             "--peer-client-cert-auth", "--peer-trusted-ca-file", ca, "--peer-cert-file", cert, "--peer-key-file", key,
-            "--snapshot-count", "10000", "--quota-backend-bytes", "8000000000",
+            "--snapshot-count", "10000", "--quota-backend-bytes", "8000000000", .. flags,
         ]));
     }
 

@@ -14,6 +14,9 @@ internal sealed class AuditLog : IDisposable
     /// <summary>The outcome of a call whose caller lacks the right to it.</summary>
     public const string Denied = "denied";
 
+    /// <summary>The version of the lines (docs/operations/audit.md, fields).</summary>
+    private const int FormatVersion = 1;
+
     /// <summary>After a write, lines gather for so long. A wake-up for each line would cost more CPU time than the line.</summary>
     private static readonly TimeSpan GatherTime = TimeSpan.FromMilliseconds(100);
 
@@ -155,6 +158,7 @@ internal sealed class AuditLog : IDisposable
     {
         AuditLine line = Begin();
         line.Json.WriteString("event"u8, name);
+        line.Json.WriteNumber("format"u8, FormatVersion);
         if (_gap.Lines > 0)
         {
             line.Json.WriteNumber("lines"u8, _gap.Lines);
