@@ -203,6 +203,22 @@ tests:
     promql_expr_test:
       - {expr: 'count by (job) (ALERTS{alertname="TenetCertificateReloadFailing",alertstate="firing"})', eval_time: 4m}
       - {expr: 'count by (job) (ALERTS{alertname="TenetCertificateReloadFailing",alertstate="firing"})', eval_time: 5m, exp_samples: [{labels: '{job="bad"}', value: 1}]}
+  - name: TenetAuditLogBlocked
+    interval: 1m
+    input_series:
+      - {series: 'tenet_audit_blocked{job="bad",instance="m1"}', values: '1x10'}
+      - {series: 'tenet_audit_blocked{job="good",instance="m2"}', values: '1 0x9'}
+    promql_expr_test:
+      - {expr: 'count by (job) (ALERTS{alertname="TenetAuditLogBlocked",alertstate="firing"})', eval_time: 0m}
+      - {expr: 'count by (job) (ALERTS{alertname="TenetAuditLogBlocked",alertstate="firing"})', eval_time: 1m, exp_samples: [{labels: '{job="bad"}', value: 1}]}
+  - name: TenetAuditLinesLost
+    interval: 1m
+    input_series:
+      - {series: 'tenet_audit_lost_lines_total{job="bad",instance="m1"}', values: '0x4 7x70'}
+      - {series: 'tenet_audit_lost_lines_total{job="good",instance="m2"}', values: '3x75'}
+    promql_expr_test:
+      - {expr: 'count by (job) (ALERTS{alertname="TenetAuditLinesLost",alertstate="firing"})', eval_time: 5m, exp_samples: [{labels: '{job="bad"}', value: 1}]}
+      - {expr: 'count by (job) (ALERTS{alertname="TenetAuditLinesLost",alertstate="firing"})', eval_time: 70m}
   - name: TenetVersionsDiffer
     interval: 1m
     input_series:
