@@ -38,6 +38,7 @@ public sealed class RouteWalkTests
     private static IEnumerable<string> Paths => Calls.Concat(Routes.Others).Concat(Routes.Peers).Select(static route => route.Path).Concat(GatewayBindings.ByPath.Keys).Append("/").Distinct();
 
     [LinuxTheory]
+    [Trait("Run", "Long")]
     [InlineData(false)]
     [InlineData(true)]
     public async Task No_route_of_any_port_serves_a_stranger_a_foreign_page_or_a_withdrawn_user(bool onlyCertificates)
@@ -49,7 +50,8 @@ public sealed class RouteWalkTests
         using HttpClient valid = doors.Client(doors.Valid);
         string client = doors.Urls["client"];
         await JsonAsync(valid, client + "/v3/kv/put", """{"key":"aw==","value":"c2VjcmV0"}""");
-        await JsonAsync(valid, client + "/v3/election/campaign", """{"name":"aw==","value":"c2VjcmV0"}""");
+        await JsonAsync(valid, client + "/v3/lease/grant", """{"ID":5,"TTL":3600}""");
+        await JsonAsync(valid, client + "/v3/election/campaign", """{"name":"aw==","lease":5,"value":"c2VjcmV0"}""");
 
         string? root = onlyCertificates ? await WalkCertificatesAsync(doors) : await WalkUsersAsync(doors, valid);
         foreach ((string door, string url) in doors.Urls)
@@ -135,7 +137,8 @@ public sealed class RouteWalkTests
         {
             foreach (Route route in Guarded)
             {
-                foreach (string door in (string[])["client", "peer", "proxy", "gateway"])
+                // The proxy has none of Tenet's own services.
+                foreach (string door in route.Path.StartsWith("/tenetpb.", StringComparison.Ordinal) ? ["client", "peer", "gateway"] : (string[])["client", "peer", "proxy", "gateway"])
                     await DeniedAsync(caller, route, http, Grpc(doors.Urls[door], route, token));
                 foreach (string path in GatewayBindings.ByPath.Where(binding => binding.Value == route.Path).Select(static binding => binding.Key))
                     await DeniedAsync(caller, route, http, Http(HttpMethod.Post, client + path, Request, token));
