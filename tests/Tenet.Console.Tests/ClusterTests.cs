@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using Microsoft.Playwright;
 using Tenet.Client;
 using Tenet.Hosting;
+using Tenet.Transport.Tls;
 using static Microsoft.Playwright.Assertions;
 
 namespace Tenet.WebConsole.Tests;
@@ -10,6 +11,26 @@ namespace Tenet.WebConsole.Tests;
 [Trait("Run", "Long")]
 public sealed class ClusterTests(Browser browser)
 {
+    [BrowserFact]
+    public async Task A_line_says_when_certificates_expire_and_marks_the_one_to_renew()
+    {
+        using TemporaryDirectory directory = new();
+        using TestAuthority authority = new(directory.Path);
+        DateTimeOffset end = DateTimeOffset.UtcNow.AddDays(1);
+        (TestPair clients, TestPair peers) = (authority.Issue("server", "server", end.AddDays(-9), end, "127.0.0.1"), authority.Issue("peer", "peer"));
+        await using TenetMember member = await TenetMember.StartAsync(TenetOptions.InMemory() with
+        {
+            ListenClientUrls = [Server.EtcdUrl.Parse("https://127.0.0.1:0")],
+            ClientTls = new TlsSettings { CertFile = clients.CertFile, KeyFile = clients.KeyFile },
+            PeerTls = new TlsSettings { CertFile = peers.CertFile, KeyFile = peers.KeyFile },
+            Console = ConsoleMode.Read,
+        });
+        await using Window window = await browser.OpenAsync(member.Urls[0], "cluster");
+        await Expect(window.Page.Locator(".certificates .bad")).ToHaveTextAsync(FormattableString.Invariant($"client until {end:yyyy-MM-dd HH:mm} UTC: renew it"));
+        await Expect(window.Page.Locator(".certificates .plain")).ToContainTextAsync("peer until");
+        await window.PictureAsync("certificates");
+    }
+
     [BrowserFact]
     public async Task All_members_are_shown_and_maintained_from_one_members_console()
     {

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Diagnostics;
 using System.Net.Sockets;
 using Google.Protobuf;
 using Tenet.Bench.Http2;
@@ -15,6 +16,7 @@ internal sealed class GrpcConnection(string path) : Http2Connection(path)
     private readonly Dictionary<int, OpenCall> _calls = [];
     private readonly Queue<(string? Path, byte[] Frame, OpenCall Call)> _unsent = new();
     private GrpcConnection? _successor;
+    private long _toldAt;
     private bool _isInLoop;
 
     /// <summary>Begins to open the connection that takes the new calls after a GOAWAY.</summary>
@@ -39,8 +41,10 @@ internal sealed class GrpcConnection(string path) : Http2Connection(path)
         {
             base.Turn(readable);
         }
-        catch (Exception failure) when (failure is IOException or SocketException && _successor is not null && _calls.Values.All(static call => call.IsStream))
+        catch (Exception failure) when (failure is IOException or SocketException && _successor is not null)
         {
+            if (_calls.Values.Count(static call => !call.IsStream) is > 0 and var failed)
+                throw new IOException($"{failed} calls had no answer when the member closed their connection, {Stopwatch.GetElapsedTime(_toldAt)} after its GOAWAY", failure);
             IsClosed = true;
             foreach (OpenCall stream in _calls.Values)
                 stream.Broken!();
@@ -52,7 +56,10 @@ internal sealed class GrpcConnection(string path) : Http2Connection(path)
     {
         if (code != 0)
             base.OnGoAway(code);
-        _successor ??= Reconnect();
+        if (_successor is not null)
+            return;
+        _toldAt = Stopwatch.GetTimestamp();
+        _successor = Reconnect();
         while (_unsent.TryDequeue(out (string? Path, byte[] Frame, OpenCall Call) next))
             _successor._unsent.Enqueue(next);
     }

@@ -10,10 +10,7 @@ namespace Tenet.Transport.Tls;
 /// </summary>
 internal sealed class TrustWatch
 {
-    /// <summary>
-    /// The time between two looks at the files. Connections are judged only by files that two looks have found, because a CA file that is being
-    /// written can look complete. Two looks and <see cref="TrustedConnections.Grace"/> take less than a second.
-    /// </summary>
+    /// <summary>The time between two looks at the files. With <see cref="TrustedConnections.Grace"/> it is less than a second.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
     private static readonly TimeSpan WarningPause = TimeSpan.FromDays(1);
@@ -22,7 +19,6 @@ internal sealed class TrustWatch
     private readonly TrustedConnections _connections;
     private readonly Lock _lock = new();
     private readonly Dictionary<(Expiry Expiry, bool IsOver), DateTimeOffset> _warned = [];
-    private TrustState _lastSeen;
     private ITimer? _timer;
     private bool _isKept;
     private bool _isStopped;
@@ -37,7 +33,6 @@ internal sealed class TrustWatch
         if (!settings.IsEmpty)
             TlsChecks.Check(settings);
         (Settings, Log, Clock, _onlyDials) = (settings, log, clock ?? TimeProvider.System, onlyDials);
-        _connections = new TrustedConnections(Clock);
         try
         {
             Trust = new Trust(FilesOf(settings), Reloaded);
@@ -47,8 +42,8 @@ internal sealed class TrustWatch
             throw new TlsSettingsException(failure.Message, failure);
         }
 
-        _lastSeen = Trust.Current;
-        WarnOfExpiry(_lastSeen);
+        _connections = new TrustedConnections(Trust, Clock);
+        WarnOfExpiry(Trust.Current);
     }
 
     public TlsSettings Settings { get; }
@@ -116,9 +111,7 @@ internal sealed class TrustWatch
         try
         {
             TrustState state = Trust.Refresh();
-            if (state == _lastSeen)
-                _connections.Judge(state);
-            _lastSeen = state;
+            _connections.Judge(state);
             WarnOfExpiry(state);
         }
         catch (Exception failure)

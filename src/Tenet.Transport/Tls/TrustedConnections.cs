@@ -6,13 +6,13 @@ using Tenet.Foundation.Certificates.Verification;
 namespace Tenet.Transport.Tls;
 
 /// <summary>The open connections whose other side has shown a certificate.</summary>
-internal sealed class TrustedConnections(TimeProvider clock)
+internal sealed class TrustedConnections(Trust trust, TimeProvider clock)
 {
     /// <summary>
     /// The time that calls in flight get when their CA is dropped. In a change of CA, the other side has a new certificate by then, and only has to
     /// connect again. A revoked certificate gets no such time.
     /// </summary>
-    public static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(450);
+    public static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(700);
 
     private readonly ConcurrentDictionary<TrustedConnection, bool> _open = new();
     private TrustState? _judgedBy;
@@ -39,15 +39,19 @@ internal sealed class TrustedConnections(TimeProvider clock)
 
         // Thousands of connections may share one certificate, and signatures are slow to check.
         Dictionary<string, string?> problems = [];
+        List<TrustedConnection> leaving = [];
         foreach (TrustedConnection connection in _open.Keys.Where(connection => connection.AdmittedBy != state))
         {
             if (state.Revocation(connection.Verdict) is { } revocation)
-                _ = EndAsync(connection, revocation, isAtOnce: true);
-            else if (CaProblem(state, connection, problems) is { } problem)
-                _ = EndAsync(connection, problem, isAtOnce: false);
+                End(connection, revocation);
+            else if (CaProblem(state, connection, problems) is not null)
+                leaving.Add(connection);
             else
                 connection.AdmittedBy = state;
         }
+
+        if (leaving.Count > 0)
+            _ = DrainAsync(leaving, state, problems);
     }
 
     private static string? CaProblem(TrustState state, TrustedConnection connection, Dictionary<string, string?> known)
@@ -60,21 +64,31 @@ internal sealed class TrustedConnections(TimeProvider clock)
         return problem;
     }
 
-    private async Task EndAsync(TrustedConnection connection, string reason, bool isAtOnce)
+    /// <summary>A connection stays if its CA is back in time, because a CA file that is being written can look complete.</summary>
+    private async Task DrainAsync(List<TrustedConnection> leaving, TrustState state, Dictionary<string, string?> problems)
     {
-        if (!_open.TryRemove(connection, out _))
-            return;
+        Task grace = Task.Delay(Grace, clock);
         try
         {
-            if (isAtOnce)
-                return;
-            connection.Drain?.Invoke();
-            await Task.Delay(Grace, clock);
+            leaving.ForEach(static connection => connection.Drain?.Invoke());
         }
         finally
         {
-            connection.Abort(reason);
+            await grace;
+            TrustState latest = trust.Current;
+            Dictionary<string, string?> known = latest == state ? problems : [];
+            foreach (TrustedConnection connection in leaving)
+            {
+                if (CaProblem(latest, connection, known) is { } problem)
+                    End(connection, problem);
+            }
         }
+    }
+
+    private void End(TrustedConnection connection, string reason)
+    {
+        if (_open.TryRemove(connection, out _))
+            connection.Abort(reason);
     }
 }
 
