@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 using System.Text;
 
@@ -9,6 +10,8 @@ namespace Tenet.Json;
 /// </summary>
 internal sealed class JsonTokens
 {
+    private static readonly SearchValues<byte> EndsWord = SearchValues.Create(",]} \t\r\n"u8);
+
     private readonly JsonStringReader _string = new();
     private bool _isInWord;
     private bool _isInBracket;
@@ -74,7 +77,7 @@ internal sealed class JsonTokens
 
     private JsonStep ContinueWord(ref ReadOnlySpan<byte> text)
     {
-        int end = text.IndexOfAny(",]} \t\r\n"u8);
+        int end = text.IndexOfAny(EndsWord);
         _isInWord = end < 0;
         Take(ref text, _isInWord ? text.Length : end);
         return _isInWord ? JsonStep.NeedsMore : JsonStep.End;
