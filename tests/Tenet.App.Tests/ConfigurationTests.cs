@@ -162,7 +162,7 @@ public sealed class ConfigurationTests
         // The first three are handled before options are built; the others are Tenet's own.
         string[] others =
         [
-            "metrics-names", "same-user-only",
+            "metrics-names", "same-user-only", "audit-log", "audit-log-reads", "audit-log-strict", "audit-log-rotation-config-json",
             "config-file", "version", "help", "console", "quota-mode", "read-only", "backup-url", "backup-interval", "backup-retention", "backup-key-file", "self-heal", "enable-grpc-reflection", "client-cert-allowed-cn",
             "cluster-version", "memory-limit", "cluster-name",
             "client-cert-uri-identity", "peer-cert-uri-identity",

@@ -18,9 +18,9 @@ internal static class AuditFlags
         string target = flags.Text(Target);
         if (target.Length == 0 && (flags.Switch(Strict) || flags.Text(Reads).Length > 0))
             throw new FlagsRefusedException($"--{(flags.Switch(Strict) ? Strict : Reads)} needs --{Target}: without it nothing is recorded");
-        if (target is "stderr" or "default" or "systemd/journal")
-            throw new FlagsRefusedException($"--{Target} must be the path of a file, or stdout; for a file with this name, write ./{target}");
-        if (target is not ("" or "stdout") && flags.Text("log-outputs").Split(',').Any(output => output.Length > 0 && Path.GetFullPath(output) == Path.GetFullPath(target)))
+        if (target is "stderr" or "/dev/stderr" or "default" or "systemd/journal")
+            throw new FlagsRefusedException($"--{Target} must be the path of a file, or stdout, and not {target}");
+        if (target.Length > 0 && !IsStandardOutput(target) && flags.Text("log-outputs").Split(',').Any(output => output.Length > 0 && Path.GetFullPath(output) == Path.GetFullPath(target)))
             throw new FlagsRefusedException($"--{Target} and --log-outputs name the same file; give the audit log its own");
         _ = RotationOf(flags);
     }
@@ -29,11 +29,14 @@ internal static class AuditFlags
     /// <exception cref="IOException">The file cannot be opened.</exception>
     public static AuditOptions? Open(FlagValues flags) => flags.Text(Target) is not { Length: > 0 } target
         ? null
-        : new AuditOptions(target == "stdout" ? AuditOutputs.OpenStandard() : AuditOutputs.OpenFile(target, RotationOf(flags)))
+        : new AuditOptions(IsStandardOutput(target) ? AuditOutputs.OpenStandard() : AuditOutputs.OpenFile(target, RotationOf(flags)))
         {
             IsStrict = flags.Switch(Strict),
             ReadPrefixes = [.. flags.Text(Reads).Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(PrefixOf)],
         };
+
+    /// <summary>Kubernetes names it <c>-</c>. As a file, <c>/dev/stdout</c> would be renamed when it is full.</summary>
+    private static bool IsStandardOutput(string target) => target is "stdout" or "-" or "/dev/stdout";
 
     private static byte[] PrefixOf(string text) => Encoding.UTF8.GetBytes(text.TrimEnd('*'));
 
