@@ -81,7 +81,12 @@ internal sealed class PageTable(RpcListener options, Lazy<JsonGateway>? gateway)
             return EndpointReply.TooLarge;
         CancellationToken gone = features.GetRequiredFeature<IHttpRequestLifetimeFeature>().RequestAborted;
         string query = request.QueryString.Length > 0 ? request.QueryString[1..] : "";
-        return await page.Answer(new EndpointRequest(request.Method, request.Path, query, gone) { TakesGzip = TakesGzip(request.Headers), Tls = features.Get<TlsSession>(), Authorization = request.Headers.Authorization.ToString() });
+        return await page.Answer(new EndpointRequest(request.Method, request.Path, query, gone)
+        {
+            TakesGzip = TakesGzip(request.Headers),
+            Tls = features.Get<TlsSession>(),
+            Authorization = request.Headers.Authorization.ToString(),
+        });
     }
 
     private static bool TakesGzip(IHeaderDictionary headers) =>
