@@ -54,7 +54,7 @@ internal sealed class Authorization(
     public string? CertifiedUserOf(CallContext context) =>
         member.Options.ClientCertAuth && TokenOf(context) is null && context.RequestHeader(GatewayHeader) is null ? context.CommonName : null;
 
-    /// <summary>Identifies the caller without waiting, and without a log line.</summary>
+    /// <summary>Identifies the caller without waiting.</summary>
     /// <param name="context">The call.</param>
     /// <param name="who">Empty if the caller has no valid credentials.</param>
     /// <returns>False if this member cannot tell yet, because it may not have applied the login.</returns>
@@ -65,7 +65,10 @@ internal sealed class Authorization(
         if (TokenOf(context) is not { } sent)
             return true;
         string token = WithoutScheme(sent);
-        if (tokens.IndexOf(token) > state.AppliedIndex || tokens.IdentifyAsync(token, users) is not { IsCompletedSuccessfully: true } known)
+        if (tokens.IndexOf(token) > state.AppliedIndex)
+            return false;
+        ValueTask<AuthIdentity> known = tokens.IdentifyAsync(token, users);
+        if (!known.IsCompletedSuccessfully)
             return false;
         who = known.Result;
         return true;

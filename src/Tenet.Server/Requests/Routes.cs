@@ -48,7 +48,7 @@ internal static class Routes
     public static readonly Route AuthStatus = new("/etcdserverpb.Auth/AuthStatus", Anyone, Small, AuditClass.None);
     public static readonly Route AuthEnable = new("/etcdserverpb.Auth/AuthEnable", Root, Small, AuditClass.Admin) { IsCheckedLate = true };
     public static readonly Route AuthDisable = new("/etcdserverpb.Auth/AuthDisable", Root, Small, AuditClass.Admin) { IsCheckedLate = true };
-    public static readonly Route UserAdd = new("/etcdserverpb.Auth/UserAdd", Root, Small, AuditClass.Admin) { IsCheckedLate = true };
+    public static readonly Route UserAdd = new("/etcdserverpb.Auth/UserAdd", Root, Any, AuditClass.Admin) { IsCheckedLate = true };
     public static readonly Route UserGet = new("/etcdserverpb.Auth/UserGet", Named, Small, AuditClass.Admin);
     public static readonly Route UserList = new("/etcdserverpb.Auth/UserList", Root, Small, AuditClass.Admin) { IsCheckedLate = true };
     public static readonly Route UserDelete = new("/etcdserverpb.Auth/UserDelete", Root, Small, AuditClass.Admin) { IsCheckedLate = true };

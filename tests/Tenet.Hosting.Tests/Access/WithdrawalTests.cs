@@ -145,10 +145,12 @@ public sealed class WithdrawalTests
         Assert.True(await events.MoveNextAsync());
     }
 
-    [Fact]
-    public async Task A_large_message_needs_a_login_and_a_route_that_takes_keys()
+    [Theory]
+    [InlineData(null)]
+    [InlineData("1h")]
+    public async Task A_large_message_needs_a_login_and_a_route_that_takes_keys(string? jwt)
     {
-        await using GuardedMember member = await WithUsersAsync(jwt: null);
+        await using GuardedMember member = await WithUsersAsync(jwt);
         PutRequest large = new() { Key = Bytes("app/key"), Value = ByteString.CopyFrom(new byte[1_000_000]) };
 
         // Only the head of the message is sent, so the answer cannot have waited for its body.

@@ -12,6 +12,7 @@ public sealed class LimitsPageTests
         ("gRPC", "size of a request as it is replicated", "RequestLimitTests.Requests_and_messages_have_a_largest_size"),
         ("gRPC", "size of a message, also after decompression", "RequestLimitTests.Requests_and_messages_have_a_largest_size"),
         ("gRPC", "message of a caller without a login, while authentication is on", "OversizedTests.A_gRPC_message_is_refused_by_its_header"),
+        ("gRPC", "message for a method without keys, such as a login", "WithdrawalTests.A_large_message_needs_a_login_and_a_route_that_takes_keys"),
         ("gRPC", "operations in each list of a transaction", "RequestLimitTests.Transactions_and_leases_have_a_largest_size"),
         ("gRPC", "lease TTL", "RequestLimitTests.Transactions_and_leases_have_a_largest_size"),
         ("gRPC", "entries that are committed and not applied", "RefusalTests.A_member_that_cannot_keep_up_refuses_new_requests_and_reads_on"),
