@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Tenet.Client;
+using Tenet.Foundation.Certificates.Verification;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Net;
 using Tenet.Transport.Tls;
@@ -15,8 +16,6 @@ namespace Tenet.App.Proxies;
 /// </summary>
 internal sealed class ServerLink
 {
-    private const string CommonNameOid = "2.5.4.3";
-
     private static readonly TimeSpan MetricsMax = TimeSpan.FromSeconds(10);
 
     private readonly TlsClient? _tls;
@@ -40,7 +39,7 @@ internal sealed class ServerLink
     {
         _secureIfUnsaid = tls is not null;
         if (tls is { CertFile.Length: > 0, KeyFile.Length: > 0 })
-            RefuseCommonName(tls.CertFile);
+            CheckNames(tls.CertFile, log);
         Replace(endpoints);
         if (tls is not null || othersMayCome || _servers.Any(static server => server.IsSecure))
             _tls = new TlsClient(tls ?? TlsSettings.None, log);
@@ -125,28 +124,41 @@ internal sealed class ServerLink
         }
 
         NetworkStream stream = new(socket, ownsSocket: true);
-        return server.IsSecure ? await _tls!.OpenAsync(stream, server.Host, protocol, cancellation) : stream;
+        if (!server.IsSecure)
+            return stream;
+        Stream secure = await _tls!.OpenAsync(stream, server.Host, protocol, cancellation);
+        if (secure is not SslStream { LocalCertificate: X509Certificate2 shown } || DistinguishedName.CommonNameOf(shown.SubjectName.RawData) is not { Length: > 0 } name)
+            return secure;
+        await secure.DisposeAsync();
+        throw new IOException($"the renewed --cert has the common name {name}, so every client of the proxy would be that user. Issue one without a common name");
     }
 
-    /// <summary>Refuses a certificate with a common name: the servers would treat all clients of the proxy as that user.</summary>
-    private static void RefuseCommonName(string certFile)
+    /// <summary>
+    /// Refuses a certificate with a common name: the servers would treat all clients of the proxy as that user. A URI gets only a warning, because
+    /// the proxy cannot know whether the servers take it for a name.
+    /// </summary>
+    private static void CheckNames(string certFile, ILog log)
     {
-        string name;
+        Certificate certificate;
         try
         {
-            using X509Certificate2 certificate = X509Certificate2.CreateFromPem(File.ReadAllText(certFile));
-            name = certificate.SubjectName.EnumerateRelativeDistinguishedNames()
-                .Where(static part => !part.HasMultipleElements && part.GetSingleElementType().Value == CommonNameOid)
-                .Select(static part => part.GetSingleElementValue())
-                .FirstOrDefault() ?? "";
+            using X509Certificate2 read = X509Certificate2.CreateFromPem(File.ReadAllText(certFile));
+            certificate = Certificate.Parse(read.RawData);
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or CryptographicException)
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or CryptographicException or FormatException)
         {
             throw new TlsSettingsException(failure.Message, failure);
         }
 
-        if (name.Length > 0)
-            throw new TlsSettingsException($"cert has non empty Common Name ({name}): {certFile}");
+        if (certificate.CommonName.Length > 0)
+            throw new TlsSettingsException($"cert has non empty Common Name ({certificate.CommonName}): {certFile}");
+        if (certificate.Names.Uris is [var uri, ..])
+        {
+            log.Warn(
+                "the proxy's certificate has a URI: members with --client-cert-uri-identity take every client without a token for that user",
+                new("uri", uri),
+                new("advice", "give that user no role, or issue a certificate without a URI"));
+        }
     }
 
     /// <summary>An etcd server.</summary>

@@ -48,6 +48,17 @@ public sealed partial class ProxyProgramTests
         Assert.Equal(lends, proxy.Log.Contains("has a client certificate and demands none", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("0.0.0.0", true)]
+    [InlineData("127.0.0.1", false)]
+    public async Task A_gateway_that_opens_a_loopback_address_warns_at_the_start(string host, bool warns)
+    {
+        await using RunningProgram gateway = RunningProgram.Start(
+            Binaries.Built("tenet"), ["gateway", "start", "--listen-addr", $"{host}:{Ports.Next()}", "--endpoints", $"127.0.0.1:{Ports.Next()}"]);
+        await gateway.ServesAsync();
+        Assert.Equal(warns, gateway.Log.Contains("opens a loopback address", StringComparison.Ordinal));
+    }
+
     [InteropFact]
     public async Task Tls_is_spoken_with_clients_and_with_servers()
     {
