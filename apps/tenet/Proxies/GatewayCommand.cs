@@ -117,6 +117,9 @@ internal sealed class GatewayCommand
 
     private static async Task<IPAddress[]> AddressesAsync(string host, CancellationToken cancellation)
     {
+        // The resolver throws for 0.0.0.0 and ::.
+        if (IPAddress.TryParse(host, out IPAddress? address))
+            return [address];
         try
         {
             return host.Length == 0 ? [] : await Dns.GetHostAddressesAsync(host, cancellation);
