@@ -110,8 +110,9 @@ internal sealed class TrustWatch
     {
         try
         {
+            long began = Clock.GetTimestamp();
             TrustState state = Trust.Refresh();
-            _connections.Judge(state);
+            _connections.Judge(state, began);
             WarnOfExpiry(state);
         }
         catch (Exception failure)

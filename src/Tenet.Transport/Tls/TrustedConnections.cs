@@ -12,7 +12,7 @@ internal sealed class TrustedConnections(Trust trust, TimeProvider clock)
     /// The time that calls in flight get when their CA is dropped. In a change of CA, the other side has a new certificate by then, and only has to
     /// connect again. A revoked certificate gets no such time.
     /// </summary>
-    public static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(700);
+    public static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(600);
 
     private readonly ConcurrentDictionary<TrustedConnection, bool> _open = new();
     private TrustState? _judgedBy;
@@ -31,7 +31,9 @@ internal sealed class TrustedConnections(Trust trust, TimeProvider clock)
     public void Remove(TrustedConnection connection) => _open.TryRemove(connection, out _);
 
     /// <summary>Ends the connections whose certificate is revoked, or has no trusted CA. Expiry ends none, as in etcd. One thread at a time.</summary>
-    public void Judge(TrustState state)
+    /// <param name="state">The files.</param>
+    /// <param name="readAt">When their reading began. The grace counts from then, however long the judging takes.</param>
+    public void Judge(TrustState state, long readAt)
     {
         if (Interlocked.Exchange(ref _judgedBy, state) == state && !_hasLatecomers)
             return;
@@ -51,7 +53,7 @@ internal sealed class TrustedConnections(Trust trust, TimeProvider clock)
         }
 
         if (leaving.Count > 0)
-            _ = DrainAsync(leaving, state, problems);
+            _ = DrainAsync(leaving, state, problems, Grace - clock.GetElapsedTime(readAt));
     }
 
     private static string? CaProblem(TrustState state, TrustedConnection connection, Dictionary<string, string?> known)
@@ -65,9 +67,9 @@ internal sealed class TrustedConnections(Trust trust, TimeProvider clock)
     }
 
     /// <summary>A connection stays if its CA is back in time, because a CA file that is being written can look complete.</summary>
-    private async Task DrainAsync(List<TrustedConnection> leaving, TrustState state, Dictionary<string, string?> problems)
+    private async Task DrainAsync(List<TrustedConnection> leaving, TrustState state, Dictionary<string, string?> problems, TimeSpan left)
     {
-        Task grace = Task.Delay(Grace, clock);
+        Task grace = Task.Delay(left > TimeSpan.Zero ? left : TimeSpan.Zero, clock);
         try
         {
             leaving.ForEach(static connection => connection.Drain?.Invoke());
