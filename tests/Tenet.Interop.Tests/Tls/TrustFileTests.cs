@@ -91,7 +91,8 @@ public sealed class TrustFileTests : IDisposable
         File.Copy(_authority.File, roots);
         await File.WriteAllTextAsync(last, "The watcher reports reads in order.");
         Dictionary<string, string> system = new() { ["SSL_CERT_FILE"] = roots, ["SSL_CERT_DIR"] = store };
-        Task<ToolResult> RunAsync(params string[] words) => Tool.RunAsync(Ctl.FileName, [.. Ctl.Prefix, "--endpoints", url, "--dial-timeout", "30s", "--command-timeout", "30s", .. words], null, system);
+        Task<ToolResult> RunAsync(params string[] words) =>
+            Tool.RunAsync(Ctl.FileName, [.. Ctl.Prefix, "--endpoints", url, "--dial-timeout", "30s", "--command-timeout", "30s", .. words], null, system);
         ConcurrentQueue<string> read = new();
         using FileSystemWatcher watcher = new(store) { NotifyFilter = NotifyFilters.LastAccess };
         watcher.Changed += (_, access) => read.Enqueue(access.FullPath);
