@@ -110,18 +110,7 @@ public sealed class LimitsPageTests
     }
 
     [Fact]
-    public void Every_entry_names_a_test_that_exists()
-    {
-        ILookup<string, string> files = Directory.EnumerateFiles(Path.Combine(SourceTree.Root, "tests"), "*.cs", SearchOption.AllDirectories)
-            .ToLookup(static path => Path.GetFileName(path).Split('.')[0]);
-        Assert.All(Entries, entry =>
-        {
-            string[] name = entry.Test.Split('.');
-            Assert.True(files[name[0]].SelectMany(File.ReadLines).Any(line => Declares(line, name[1])), $"there is no test {entry.Test}");
-        });
-    }
-
-    private static bool Declares(string line, string method) => line.StartsWith("    public ", StringComparison.Ordinal) && line.Contains($" {method}(", StringComparison.Ordinal);
+    public void Every_entry_names_a_test_that_exists() => Assert.All(Entries, static entry => Assert.True(SourceTree.HasTest(entry.Test), $"there is no test {entry.Test}"));
 
     private static IEnumerable<(string Section, string Row)> Rows()
     {
