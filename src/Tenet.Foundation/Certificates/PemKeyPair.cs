@@ -25,10 +25,10 @@ public static class PemKeyPair
             throw new FormatException("tls: failed to find any PEM data in certificate input");
         if (!PemEncoding.TryFind(key, out _))
             throw new FormatException("tls: failed to find any PEM data in key input");
-        X509Certificate2Collection chain = ReadCertificates(certificates);
-        string algorithm = chain[0].GetKeyAlgorithm();
-        if (algorithm is Ed25519 or Ed448)
-            throw new FormatException($"tls: {(algorithm == Ed25519 ? nameof(Ed25519) : nameof(Ed448))} keys are not supported: use a certificate with an ECDSA or RSA key");
+        List<byte[]> chain = PemBlocks.Decode(certificates, "CERTIFICATE");
+        if (chain.Count == 0)
+            throw new FormatException("tls: failed to find \"CERTIFICATE\" PEM block in certificate input");
+        X509Certificate2Collection intermediates = [.. chain.Skip(1).Select(Load)];
         X509Certificate2 leaf;
         try
         {
@@ -36,26 +36,26 @@ public static class PemKeyPair
         }
         catch (Exception failure) when (failure is ArgumentException or CryptographicException)
         {
+            using X509Certificate2 alone = Load(chain[0]);
+            string algorithm = alone.GetKeyAlgorithm();
+            if (algorithm is Ed25519 or Ed448)
+                throw new FormatException($"tls: {(algorithm == Ed25519 ? nameof(Ed25519) : nameof(Ed448))} keys are not supported: use a certificate with an ECDSA or RSA key");
             throw new FormatException(ProblemOf(key, algorithm == Rsa), failure);
         }
 
-        chain.RemoveAt(0);
-        return SslStreamCertificateContext.Create(Usable(leaf), chain, offline: true, caNames);
+        return SslStreamCertificateContext.Create(Usable(leaf), intermediates, offline: true, caNames);
     }
 
-    private static X509Certificate2Collection ReadCertificates(string text)
+    private static X509Certificate2 Load(byte[] certificate)
     {
-        X509Certificate2Collection chain = new();
         try
         {
-            chain.ImportFromPem(text);
+            return X509CertificateLoader.LoadCertificate(certificate);
         }
         catch (CryptographicException failure)
         {
             throw new FormatException("x509: malformed certificate", failure);
         }
-
-        return chain.Count > 0 ? chain : throw new FormatException("tls: failed to find \"CERTIFICATE\" PEM block in certificate input");
     }
 
     /// <summary>Finds the reason, because the runtime has the same exception for every mistake.</summary>

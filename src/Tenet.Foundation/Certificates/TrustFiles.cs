@@ -14,6 +14,9 @@ internal sealed record TrustFiles(string Cert, string Key, string Ca)
     /// <summary>The revocation lists.</summary>
     public string Crl { get; init; } = "";
 
+    /// <summary>True if the pair is a server's, whose handshakes name the CAs.</summary>
+    public bool Serves { get; init; }
+
     /// <summary>Each file once, with the first part that needs it. A certificate and its key may share a file.</summary>
     public IEnumerable<(string Path, TrustPart Part)> All => new (string Path, TrustPart Part)[]
     {

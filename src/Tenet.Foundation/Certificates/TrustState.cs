@@ -24,7 +24,7 @@ internal sealed class TrustState
         _readings = readings;
         if (readings.Count > 0 && OpenSsl.Problem("TLS") is { } missing)
             throw new TrustException(TrustPart.Pair, missing);
-        X509Certificate2Collection caNames = [];
+        X509Certificate2Collection? caNames = files.Serves ? [] : null;
         Pair = ReadPair(TrustPart.Pair, files.Cert, files.Key, caNames);
         OutgoingPair = ReadPair(TrustPart.OutgoingPair, files.OutgoingCert, files.OutgoingKey, caNames: null) ?? Pair;
         if (files.Crl.Length > 0)
@@ -33,7 +33,9 @@ internal sealed class TrustState
         {
             Verifier = Parse(TrustPart.Cas, files.Ca, file => CertificateVerifier.OfPem(file.Text).Without(IsRevokedCa));
             _expiries.AddRange(Expiry.FirstOf(TrustPart.Cas, files.Ca, Verifier.Cas));
-            NameCas(caNames);
+
+            // After the pair is made. Otherwise the runtime would add CAs of the CA file to the chain that it sends.
+            caNames?.AddRange(Parse(TrustPart.Cas, files.Ca, _ => CasToName()));
         }
 
         if (earlier is null)
@@ -113,15 +115,10 @@ internal sealed class TrustState
         }
     }
 
-    /// <summary>The list is filled after the pair is made. Otherwise the runtime would add CAs of the CA file to the chain that it sends.</summary>
-    private void NameCas(X509Certificate2Collection caNames)
+    private X509Certificate2[] CasToName()
     {
-        if (Pair is null)
-            return;
         Certificate[] cas = [.. Verifier.Cas.DistinctBy(static ca => Convert.ToHexString(ca.Subject.Span))];
-        if (cas.Sum(static ca => ca.Subject.Length + sizeof(ushort)) > CaNamesBytesMax)
-            return;
-        foreach (Certificate ca in cas)
-            caNames.Add(X509CertificateLoader.LoadCertificate(ca.Raw.ToArray()));
+        bool areTooMany = cas.Sum(static ca => ca.Subject.Length + sizeof(ushort)) > CaNamesBytesMax;
+        return areTooMany ? [] : Array.ConvertAll(cas, static ca => X509CertificateLoader.LoadCertificate(ca.Raw.ToArray()));
     }
 }

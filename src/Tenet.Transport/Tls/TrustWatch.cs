@@ -35,7 +35,7 @@ internal sealed class TrustWatch
         (Settings, Log, Clock, _onlyDials) = (settings, log, clock ?? TimeProvider.System, onlyDials);
         try
         {
-            Trust = new Trust(FilesOf(settings), Reloaded);
+            Trust = new Trust(FilesOf(settings) with { Serves = !onlyDials }, Reloaded);
         }
         catch (TrustException failure)
         {

@@ -29,12 +29,7 @@ internal sealed class CertificateVerifier
 
     /// <summary>Trusts every certificate of a CA file.</summary>
     /// <exception cref="CryptographicException">A certificate is malformed.</exception>
-    public static CertificateVerifier OfPem(string text)
-    {
-        X509Certificate2Collection certificates = [];
-        certificates.ImportFromPem(text);
-        return new CertificateVerifier(new Lazy<Trusted>(Read(certificates)), asksPlatform: false);
-    }
+    public static CertificateVerifier OfPem(string text) => new(new Lazy<Trusted>(ReadPem(text)), asksPlatform: false);
 
     /// <summary>
     /// Gets the policy for the chain that the runtime builds in each handshake. That chain only delivers what the other side sent, so the policy
@@ -116,6 +111,21 @@ internal sealed class CertificateVerifier
         chain.ChainPolicy.ApplicationPolicy.Add(new Oid(usage));
         chain.ChainPolicy.ExtraStore.AddRange(handshake.ChainPolicy.ExtraStore);
         return chain.Build(leaf) ? null : ChainProblem.Text(ChainProblem.FlagsOf(chain), leaf, now) ?? PathSearch.UnknownAuthority;
+    }
+
+    /// <summary>OpenSSL takes a millisecond for each certificate. So it only tells a malformed file from one that has certificates to leave out.</summary>
+    private static Trusted ReadPem(string text)
+    {
+        try
+        {
+            return new Trusted(PemBlocks.Decode(text, "CERTIFICATE").ConvertAll(Certificate.Parse), FirstDefect: null);
+        }
+        catch (FormatException)
+        {
+            X509Certificate2Collection certificates = [];
+            certificates.ImportFromPem(text);
+            return Read(certificates);
+        }
     }
 
     private static Trusted ReadSystem()
