@@ -245,7 +245,7 @@ public sealed class TenetClientOptions
         }
         catch (TrustException failure)
         {
-            return $"CertFile, KeyFile or TrustedCaFile cannot be used: {failure.Message}";
+            return $"CertFile, KeyFile or TrustedCaFile cannot be used: {(failure.IsMissingFile ? failure.InnerException! : failure).Message}";
         }
     }
 }
