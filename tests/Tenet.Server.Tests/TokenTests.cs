@@ -148,7 +148,8 @@ public sealed class TokenTests
         Assert.Equal(0, tokens.Count);
     }
 
-    private static AuthView At(ulong revision) => new() { Revision = revision };
+    private static AuthView At(ulong revision) =>
+        new() { Revision = revision, Users = AuthView.NoUsers.Add("alice", new()).Add("u", new()) };
 
     private TokenIssuer Open(string options)
     {

@@ -17,7 +17,7 @@ namespace Tenet.Server.Auth;
 internal sealed class JwtTokens : TokenIssuer
 {
     /// <summary>Names the password of the login. etcd ignores this claim, and does not write it.</summary>
-    private const string LoginClaim = "login";
+    private const string LoginClaim = "tenet_login";
 
     private readonly JsonWebTokenHandler _handler = new() { SetDefaultTimesOnTokenCreation = false };
     private readonly TokenValidationParameters _rules;
@@ -84,14 +84,15 @@ internal sealed class JwtTokens : TokenIssuer
     private static string LoginOf(AuthView users, string user) =>
         users.FindUser(user) is { } found ? Convert.ToHexStringLower(Sha256.Of(found.Password.Span).AsSpan(0, 8)) : "";
 
-    /// <summary>A member knows only the changes of passwords since its start. For an older login the claim decides, and without it the token is refused.</summary>
+    /// <summary>
+    /// The claim holds across restarts and restores. A token without it is judged by its revision. That is refused if it is older than the member's start,
+    /// because the member knows only the changes of passwords since then.
+    /// </summary>
     private static bool IsWithdrawn(string user, ulong revision, JsonElement claims, AuthView users)
     {
-        if (users.HasPasswordOf(user, revision))
-            return false;
-        if (users.FindUser(user) is null)
-            return true;
-        return !(claims.TryGetProperty(LoginClaim, out JsonElement login) && login.ValueKind == JsonValueKind.String && login.ValueEquals(LoginOf(users, user)));
+        if (!claims.TryGetProperty(LoginClaim, out JsonElement login) || login.ValueKind != JsonValueKind.String)
+            return !users.HasPasswordOf(user, revision);
+        return users.FindUser(user) is null || !login.ValueEquals(LoginOf(users, user));
     }
 
     private AuthIdentity Read(string payload, AuthView users)

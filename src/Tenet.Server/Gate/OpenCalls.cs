@@ -62,9 +62,9 @@ internal sealed class OpenCalls(Authorization access, CallAudit? audit)
         foreach (Call call in calls)
         {
             string? user = call.Account.User ?? call.CertifiedUser;
-            if (user is not null)
+            if (user is not null && !users.HasSameRights(user, before))
                 Review(call, users, user);
-            else if (!before.Enabled)
+            else if (user is null && !before.Enabled)
                 call.Account.Withdraw(MemberErrors.LoginNeeded);
         }
     }

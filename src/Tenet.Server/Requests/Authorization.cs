@@ -71,7 +71,7 @@ internal sealed class Authorization(
         if (!known.IsCompletedSuccessfully)
             return false;
         who = known.Result;
-        return true;
+        return !MayBeAhead(who, users);
     }
 
     /// <summary>The identity of a token's user.</summary>
@@ -85,10 +85,18 @@ internal sealed class Authorization(
             return default;
         string bare = WithoutScheme(token);
         bool isApplied = await IsLoginAppliedAsync(tokens.IndexOf(bare), cancellation);
+        bool hasCaughtUp = false;
         while (isApplied && store.Current is var users && await tokens.IdentifyAsync(bare, users) is { IsNobody: false } who)
         {
+            if (MayBeAhead(who, users) && !hasCaughtUp)
+            {
+                await reads.WaitAsync(cancellation);
+                hasCaughtUp = true;
+                continue;
+            }
+
             if (who.User is { Length: > 0 } user)
-                account?.Identify(user, token, who.IsWithdrawn ? 0 : Math.Max(who.Revision, users.Revision));
+                account?.Identify(user, token, who.IsWithdrawn ? 0 : users.Revision);
 
             // A change of users ends only calls whose user is known. One that came before that must be seen here.
             if (ReferenceEquals(users, store.Current))
@@ -159,6 +167,9 @@ internal sealed class Authorization(
         if (who.Revision != 0 && who.Revision != store.Current.Revision)
             throw EtcdErrors.AuthOldRevision.ToException();
     }
+
+    /// <summary>A token with an unknown password and a later auth revision: either this member is behind, or the cluster was restored to an earlier state.</summary>
+    private static bool MayBeAhead(AuthIdentity who, AuthView users) => who.IsWithdrawn && who.Revision > users.Revision;
 
     private static string WithoutScheme(string token) => token.StartsWith(Bearer, StringComparison.Ordinal) ? token[Bearer.Length..] : token;
 

@@ -69,6 +69,13 @@ public sealed class AuthView
     internal bool HasPasswordOf(string user, ulong revision) =>
         revision >= Revision || (PasswordRevisions.TryGetValue(user, out ulong since) && since <= revision);
 
+    /// <summary>True if neither the user nor one of its roles has changed since the earlier view. Unchanged records are shared between views.</summary>
+    internal bool HasSameRights(string user, AuthView earlier) =>
+        Enabled == earlier.Enabled
+        && FindUser(user) is { } found
+        && ReferenceEquals(found, earlier.FindUser(user))
+        && found.Roles.All(role => ReferenceEquals(FindRole(role), earlier.FindRole(role)));
+
     /// <summary>This check comes last, so that a call which etcd refuses too gets etcd's error.</summary>
     internal static EtcdError? CheckLogin(AuthIdentity who) => who.IsWithdrawn ? EtcdErrors.AuthOldRevision : null;
 
@@ -94,7 +101,7 @@ public sealed class AuthView
             return null;
         if (who.Revision == 0)
             return EtcdErrors.UserNameIsEmpty;
-        if (who.Revision < Revision)
+        if (who.Revision < Revision || who.IsWithdrawn)
             return EtcdErrors.AuthOldRevision;
         if (FindUser(who.User) is not { } user)
             return EtcdErrors.PermissionDenied;

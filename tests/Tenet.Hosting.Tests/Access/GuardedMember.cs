@@ -12,6 +12,8 @@ namespace Tenet.Hosting.Tests.Access;
 /// <summary>A member with real ports and an audit log in memory. With users, <c>app</c> may read and write <c>app/*</c> and <c>shared/*</c>.</summary>
 internal sealed class GuardedMember : IAsyncDisposable
 {
+    public const string JwtKey = "a key for tests";
+
     private readonly TemporaryDirectory _scratch = new();
     private readonly StringBuilder _audit = new();
     private TenetOptions _options = null!;
@@ -48,7 +50,7 @@ internal sealed class GuardedMember : IAsyncDisposable
     public static async Task<GuardedMember> StartAsync(string? jwt = null, Func<TenetOptions, TenetOptions>? configure = null)
     {
         GuardedMember member = new();
-        await File.WriteAllTextAsync(member._scratch["jwt"], "a key for tests");
+        await File.WriteAllTextAsync(member._scratch["jwt"], JwtKey);
         TenetOptions options = TenetOptions.InProcess(member._scratch["data"]);
         options = options with
         {
@@ -66,9 +68,11 @@ internal sealed class GuardedMember : IAsyncDisposable
         return member;
     }
 
-    public async Task RestartAsync()
+    /// <param name="meanwhile">Gets the data directory while the member is stopped.</param>
+    public async Task RestartAsync(Action<string>? meanwhile = null)
     {
         await Running.StopAsync();
+        meanwhile?.Invoke(_options.DataDirectory);
         Grpc.Dispose();
         await OpenAsync();
     }

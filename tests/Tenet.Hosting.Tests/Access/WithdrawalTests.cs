@@ -1,3 +1,6 @@
+using System.Buffers.Text;
+using System.Security.Cryptography;
+using System.Text;
 using Google.Protobuf;
 using Tenet.Client;
 using Tenet.Protocol.Errors;
@@ -126,6 +129,46 @@ public sealed class WithdrawalTests
     }
 
     [Fact]
+    public async Task A_token_from_before_a_restore_ends_with_its_password_although_its_revision_is_higher()
+    {
+        await using GuardedMember member = await WithUsersAsync(jwt: "1h");
+        await member.RestartAsync(meanwhile: static data => CopyFiles(data, data + ".backup"));
+        for (int i = 0; i < 5; i++)
+            await member.AdminAsync(Routes.RoleAdd, new AuthRoleAddRequest { Name = $"role {i}" });
+        string app = await member.LogInAsync("app");
+        await member.RestartAsync(meanwhile: static data =>
+        {
+            Directory.Delete(data, recursive: true);
+            Directory.Move(data + ".backup", data);
+        });
+        using GrpcStream watch = await member.WatchAsync(app, "app/key");
+
+        await member.AdminAsync(Routes.UserChangePassword, new AuthUserChangePasswordRequest { Name = "app", Password = "new" });
+
+        Assert.Equal(StatusCode.Unauthenticated, (await watch.EndAsync()).Code);
+        (await member.CallAsync(Routes.Range, new RangeRequest { Key = Bytes("app/key") }, app)).IsRefusal(StatusCode.InvalidArgument, "etcdserver: revision of auth store is old");
+        (await member.CallAsync(Routes.Put, new PutRequest { Key = Bytes("app/key") }, app)).IsRefusal(StatusCode.InvalidArgument, "etcdserver: revision of auth store is old");
+    }
+
+    [Fact]
+    public async Task A_token_that_etcd_has_signed_outlasts_other_changes_but_not_its_password()
+    {
+        await using GuardedMember member = await WithUsersAsync(jwt: "1h");
+        await member.AddUserAsync("backup", "root");
+        ulong revision = (await member.AdminAsync(Routes.AuthStatus, new AuthStatusRequest())).Messages<AuthStatusResponse>()[0].AuthRevision;
+        string token = SignedAsByEtcd($$"""{"username":"backup","revision":{{revision}}}""");
+
+        await member.AddUserAsync("other", "app");
+        (await member.CallAsync(Routes.UserList, new AuthUserListRequest(), token)).IsOk();
+        await member.AdminAsync(Routes.UserChangePassword, new AuthUserChangePasswordRequest { Name = "backup", Password = "new" });
+        for (int start = 0; start < 2; start++)
+        {
+            (await member.CallAsync(Routes.UserList, new AuthUserListRequest(), token)).IsRefusal(StatusCode.InvalidArgument, "etcdserver: revision of auth store is old");
+            await member.RestartAsync();
+        }
+    }
+
+    [Fact]
     public async Task Enabling_authentication_ends_the_watch_of_a_stranger_and_a_client_with_a_password_goes_on()
     {
         await using GuardedMember member = await StartAsync();
@@ -175,6 +218,22 @@ public sealed class WithdrawalTests
         await member.AddUsersAsync();
         await member.EnableAsync();
         return member;
+    }
+
+    private static string SignedAsByEtcd(string claims)
+    {
+        string signed = Base64Url.EncodeToString("""{"alg":"HS256","typ":"JWT"}"""u8) + "." + Base64Url.EncodeToString(Encoding.UTF8.GetBytes(claims));
+        return signed + "." + Base64Url.EncodeToString(HMACSHA256.HashData(Encoding.UTF8.GetBytes(JwtKey), Encoding.UTF8.GetBytes(signed)));
+    }
+
+    private static void CopyFiles(string from, string to)
+    {
+        foreach (string file in Directory.GetFiles(from, "*", SearchOption.AllDirectories))
+        {
+            string copy = Path.Combine(to, Path.GetRelativePath(from, file));
+            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
+            File.Copy(file, copy);
+        }
     }
 
     private static async Task<string> NextKeyAsync(GrpcStream watch) => Assert.Single((await watch.ReadAsync<WatchResponse>())!.Events).Kv.Key.ToStringUtf8();
