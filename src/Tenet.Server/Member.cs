@@ -43,7 +43,7 @@ public sealed class Member : IAsyncDisposable
         Lease = new LeaseService(local, engine.State, engine.LeaderChanges, engine.Environment.Peers, data.Lessor, requests);
         Cluster = new ClusterService(local, engine.State, engine.LeaderChanges, engine.Environment.Peers, data, requests);
         Auth = new AuthService(local, engine.Environment.Completions, engine.Environment.Scheduler, engine.Environment.Secrets, requests);
-        Maintenance = new MaintenanceService(local, engine.State, engine.Healing, data, requests, tasks.Defragmentation);
+        Maintenance = new MaintenanceService(local, engine.State, engine.Healing, data, requests, tasks.Defragmentation, audit);
         Lock = new LockService(BeginRecipe);
         Election = new ElectionService(BeginRecipe);
         DatabaseDonor donor = new(local, engine.State, engine.Healing, data, engine.Applying);

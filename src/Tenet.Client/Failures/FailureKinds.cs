@@ -9,6 +9,7 @@ internal static class FailureKinds
     /// <summary>Temporary refusals that a member gives before it proposes anything.</summary>
     private static readonly HashSet<string> s_notStarted =
     [
+        LimitErrors.NotAudited.Message,
         EtcdErrors.NoLeader.Message, EtcdErrors.TooManyRequests.Message, EtcdErrors.NotCapable.Message, EtcdErrors.UnhealthyCluster.Message,
         EtcdErrors.NotSupportedForLearner.Message, "raft proposal dropped",
     ];

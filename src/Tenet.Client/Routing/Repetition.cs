@@ -112,6 +112,7 @@ internal sealed class Repetition(ClientInvoker invoker, string path, object? req
     private bool IsObstacle(CallException failure) =>
         failure is { Code: StatusCode.Unavailable, NeverSent: true }
         || IsLearner(failure)
+        || (failure.Message == LimitErrors.NotAudited.Message && invoker.Pool.Count > 1)
         || (options.RequiresLeader && failure.Message == EtcdErrors.NoLeader.Message)
         || (options.Waits && FailureKinds.IsNotStarted(failure) && failure.Message != EtcdErrors.NotSupportedForLearner.Message);
 

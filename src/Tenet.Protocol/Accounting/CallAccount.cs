@@ -52,7 +52,10 @@ internal sealed class CallAccount(ConnectionAccount connection, ICallOwner owner
     public long Revision { get; set; }
 
     /// <summary>The response of the call's last write of keys that was applied; null for none.</summary>
-    public Google.Protobuf.IMessage? Written { get; set; }
+    public Google.Protobuf.IMessage? Written { get; private set; }
+
+    /// <summary>The same for its first write. A lock that is given up has written twice.</summary>
+    public Google.Protobuf.IMessage? FirstWritten { get; private set; }
 
     /// <summary>The error that the call ends with.</summary>
     public EtcdError? Failure { get; set; }
@@ -82,6 +85,9 @@ internal sealed class CallAccount(ConnectionAccount connection, ICallOwner owner
     public void AddReceived(long bytes) => _received += bytes;
 
     public void AddSent(long bytes) => _sent += bytes;
+
+    /// <summary>Notes that a write of keys was applied.</summary>
+    public void AddWritten(Google.Protobuf.IMessage response) => (Written, FirstWritten) = (response, FirstWritten ?? response);
 
     /// <summary>Adds time on a thread, in ticks of <see cref="UsageLedger.Clock"/>.</summary>
     public void AddWork(long ticks) => Interlocked.Add(ref _work, ticks);

@@ -33,6 +33,7 @@ internal sealed class AuditLog : IDisposable
     private long _queuedLines;
     private long _written;
     private long _lost;
+    private long _unwritten;
     private long _writingSince;
     private bool _isIdle;
     private bool _isClosed;
@@ -116,10 +117,12 @@ internal sealed class AuditLog : IDisposable
     /// <summary>Writes what waits, and a last line. A log that lacks this line before the next start may have lost its end.</summary>
     public void Dispose()
     {
+        long dropped;
         lock (_lock)
         {
             if (_isClosed)
                 return;
+            dropped = _gap.Lines;
             MarkGapNeedsLock();
             Mark("stop");
             _isClosed = true;
@@ -127,7 +130,7 @@ internal sealed class AuditLog : IDisposable
         }
 
         if (!_thread.Join(Options.WaitMax))
-            _log.Warn("the audit log cannot be written, so its last lines are lost");
+            _log.Warn("the audit log cannot be written, so its last lines are lost", new LogField("lines", Volatile.Read(ref _unwritten) + dropped));
     }
 
     private async ValueTask<bool> WaitAsync(Task<bool> written)
@@ -142,6 +145,7 @@ internal sealed class AuditLog : IDisposable
             return false;
         _queue.Write(line);
         _queuedLines++;
+        Interlocked.Increment(ref _unwritten);
         if (_isIdle || IsUrgent)
             Monitor.Pulse(_lock);
         return true;
@@ -183,6 +187,7 @@ internal sealed class AuditLog : IDisposable
             for (ReadOnlySpan<byte> rest = batch.WrittenSpan; !TryOutput(ref rest); Thread.Sleep(RetryTime))
                 written?.TrySetResult(false);
             Volatile.Write(ref _written, _written + lines);
+            Interlocked.Add(ref _unwritten, -lines);
             written?.TrySetResult(true);
 
             // Buffers that grew while the output was blocked are given back.

@@ -9,13 +9,10 @@ internal static class MemberErrors
     public static EtcdError ReadOnly { get; } = new(StatusCode.FailedPrecondition, "tenet: this member is read-only");
 
     /// <summary>
-    /// The member runs with <c>--audit-log-strict</c>, and its audit log is full or stalled. Nothing was done. Clients try another member after this code.
-    /// The member's log names the cause.
+    /// Authentication was enabled while a stream without a user was open. etcd's clients open it again after this code, and Tenet's log in after this
+    /// text. Give the client a user.
     /// </summary>
-    public static EtcdError NotAudited { get; } = new(StatusCode.Unavailable, "tenet: this member cannot write its audit log; use another member");
-
-    /// <summary>Authentication was enabled while a stream without a user was open. Clients open it again after this code, and need a login for that.</summary>
-    public static EtcdError LoginNeeded { get; } = new(StatusCode.Unavailable, "tenet: authentication was enabled; log in and call again");
+    public static EtcdError LoginNeeded { get; } = new(StatusCode.Unavailable, EtcdErrors.UserNameIsEmpty.Message);
 
     /// <summary>bcrypt hashes at most 72 bytes. Choose a shorter password.</summary>
     public static EtcdError PasswordTooLong { get; } = new(StatusCode.Unknown, "bcrypt: password length exceeds 72 bytes");

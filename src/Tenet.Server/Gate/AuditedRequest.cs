@@ -64,14 +64,19 @@ internal static class AuditedRequest
             case PutRequest put:
                 WriteRange(line, put.Key, ByteString.Empty);
                 WriteLease(line, put.Lease);
+                WritePrevious(line, put.PrevKv);
                 break;
             case DeleteRangeRequest deletion:
                 WriteRange(line, deletion.Key, deletion.RangeEnd);
+                WritePrevious(line, deletion.PrevKv);
                 if (response is DeleteRangeResponse done)
                     line.Json.WriteNumber("deleted"u8, done.Deleted);
                 break;
             case RangeRequest range:
                 WriteRange(line, range.Key, range.RangeEnd, range.Revision);
+                break;
+            case Compare compare:
+                WriteRange(line, compare.Key, compare.RangeEnd);
                 break;
             case WatchCreateRequest watch:
                 WriteRange(line, watch.Key, watch.RangeEnd, watch.StartRevision);
@@ -170,14 +175,16 @@ internal static class AuditedRequest
             line.Json.WriteNumber("omitted"u8, omitted);
     }
 
-    /// <summary>Lists the operations that ran. Without a response it lists both branches, and the comparisons.</summary>
+    /// <summary>Lists the operations that ran, or both branches if that is not known. The comparisons follow, because their result tells about values.</summary>
     /// <returns>The number of those that did not fit into the line.</returns>
     private static int WriteOperations(AuditLine line, TxnRequest request, TxnResponse? response)
     {
-        if (response is not null)
-            return WriteOperations(line, response.Succeeded ? request.Success : request.Failure, response.Responses);
-        int omitted = WriteOperations(line, request.Success, null) + WriteOperations(line, request.Failure, null);
-        return omitted + request.Compare.Sum(compare => WriteOperation(line, "compare"u8, new RangeRequest { Key = compare.Key, RangeEnd = compare.RangeEnd }, null));
+        int omitted = response is null
+            ? WriteOperations(line, request.Success, null) + WriteOperations(line, request.Failure, null)
+            : WriteOperations(line, response.Succeeded ? request.Success : request.Failure, response.Responses);
+        for (int i = 0; i < request.Compare.Count; i++)
+            omitted += WriteOperation(line, "compare"u8, request.Compare[i], null);
+        return omitted;
     }
 
     private static int WriteOperations(AuditLine line, RepeatedField<RequestOp> operations, RepeatedField<ResponseOp>? responses)
@@ -218,6 +225,13 @@ internal static class AuditedRequest
             line.Text("range_end"u8, rangeEnd.Span);
         if (revision > 0)
             line.Json.WriteNumber("at_revision"u8, revision);
+    }
+
+    /// <summary>Such a write reads the old values too.</summary>
+    private static void WritePrevious(AuditLine line, bool asksForPrevious)
+    {
+        if (asksForPrevious)
+            line.Json.WriteBoolean("prev_kv"u8, true);
     }
 
     /// <summary>In hexadecimal, as <c>tenetctl</c> shows it. A number of 64 bits would lose digits in many readers of JSON.</summary>

@@ -21,8 +21,11 @@ internal sealed class CallAudit(AuditLog log, Authorization access, MvccStore st
     private static readonly string[] Denials =
     [
         EtcdErrors.PermissionDenied.Message, EtcdErrors.UserNameIsEmpty.Message, EtcdErrors.InvalidAuthToken.Message, EtcdErrors.AuthOldRevision.Message,
-        EtcdErrors.AuthFailed.Message, EtcdErrors.NoPasswordUser.Message, MemberErrors.LoginNeeded.Message,
+        EtcdErrors.AuthFailed.Message, EtcdErrors.NoPasswordUser.Message,
     ];
+
+    /// <summary>True while calls are refused because they cannot be recorded.</summary>
+    public bool Refuses => log.Options.IsStrict && log.IsBlocked;
 
     /// <summary>What a handler's exception tells the caller, as far as the audit log needs it.</summary>
     public static EtcdError ErrorOf(Exception failure) => failure switch
@@ -40,8 +43,9 @@ internal sealed class CallAudit(AuditLog log, Authorization access, MvccStore st
         _ => true,
     };
 
-    /// <summary>True if an audited call of this route must be recorded before it runs.</summary>
-    public bool IsStrictFor(Route route) => log.Options.IsStrict && route.Audit != AuditClass.Login;
+    /// <summary>True if an audited call must be recorded before it runs. <c>endpoint health</c> reads the key <c>health</c>.</summary>
+    public bool IsStrictFor(Route route, IMessage? request) =>
+        log.Options.IsStrict && route.Audit != AuditClass.Login && !(request is RangeRequest { RangeEnd.IsEmpty: true } range && range.Key.Span.SequenceEqual("health"u8));
 
     /// <summary>Completes when the line that announces the call has been written.</summary>
     /// <exception cref="RefusalException">It cannot be written.</exception>
@@ -50,7 +54,7 @@ internal sealed class CallAudit(AuditLog log, Authorization access, MvccStore st
         AuditLine line = Begin(route, request, context.Account, UserOf(context), "pending");
         AuditedRequest.Write(line, request, response: null);
         if (!await log.WriteAsync(line.End()))
-            throw MemberErrors.NotAudited.ToException();
+            throw LimitErrors.NotAudited.ToException();
     }
 
     /// <summary>Records the end of a call, if it is audited or was denied. It never waits.</summary>
@@ -65,6 +69,8 @@ internal sealed class CallAudit(AuditLog log, Authorization access, MvccStore st
             line.Text("error"u8, failure.Message);
         if (RevisionOf(account, failure) is > 0 and var revision)
             line.Json.WriteNumber("revision"u8, revision);
+        if (account.FirstWritten != account.Written && RevisionOf(account.FirstWritten) is { } first)
+            line.Json.WriteNumber("first_revision"u8, first);
         AuditedRequest.Write(line, request, route.Path == Routes.Txn.Path || route.Path == Routes.DeleteRange.Path ? account.Written : response);
         log.Write(line.End(), isRefusal: outcome == Denied);
     }
@@ -80,7 +86,7 @@ internal sealed class CallAudit(AuditLog log, Authorization access, MvccStore st
             line.Text("error"u8, refusal.Message);
         AuditedRequest.Write(line, request, response: null);
         if (refusal is null && log.Options.IsStrict)
-            return await log.WriteAsync(line.End()) ? null : MemberErrors.NotAudited;
+            return await log.WriteAsync(line.End()) ? null : LimitErrors.NotAudited;
         log.Write(line.End(), isRefusal: refusal is not null);
         return refusal;
     }
@@ -119,7 +125,7 @@ internal sealed class CallAudit(AuditLog log, Authorization access, MvccStore st
             return Denied;
         bool changes = request is not null && ClassOf(route, request) is AuditClass.Write or AuditClass.Admin;
         bool isCertain = failure.Code is StatusCode.InvalidArgument or StatusCode.NotFound or StatusCode.FailedPrecondition or StatusCode.OutOfRange
-            || failure == EtcdErrors.TooManyRequests || failure == MemberErrors.NotAudited || failure == MemberErrors.ProposalDropped;
+            || failure == EtcdErrors.TooManyRequests || failure == LimitErrors.NotAudited || failure == MemberErrors.ProposalDropped;
         return changes && (!isCertain || account.Written is not null) ? "unknown" : "failed";
     }
 
@@ -128,13 +134,16 @@ internal sealed class CallAudit(AuditLog log, Authorization access, MvccStore st
         Denials.Any(denial => failure.Message.EndsWith(denial, StringComparison.Ordinal))
         || (failure == EtcdErrors.UserNameNotFound && account.User is { } user && access.View.FindUser(user) is null);
 
-    private long RevisionOf(CallAccount account, EtcdError? failure) => account.Written switch
+    private static long? RevisionOf(IMessage? written) => written switch
     {
         PutResponse put => put.Header.Revision,
         DeleteRangeResponse deletion => deletion.Header.Revision,
         TxnResponse txn => txn.Header.Revision,
-        _ => account.Revision > 0 || failure is not null ? account.Revision : store.CurrentRevision,
+        _ => null,
     };
+
+    private long RevisionOf(CallAccount account, EtcdError? failure) =>
+        RevisionOf(account.Written) ?? (account.Revision > 0 || failure is not null ? account.Revision : store.CurrentRevision);
 
     /// <summary>A call may end, or be announced, before its service has asked who the caller is.</summary>
     private string? UserOf(CallContext context) =>

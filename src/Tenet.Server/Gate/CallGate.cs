@@ -60,7 +60,7 @@ internal sealed class CallGate(
         {
             Enter(context, "stream", allowedForLearner: request is SnapshotRequest);
             bool needsLeader = RequireLeader(context);
-            if (isAudited && audit!.IsStrictFor(route))
+            if (isAudited && audit!.IsStrictFor(route, request))
                 await audit.RecordBeforeAsync(route, request, context);
             if (route.IsCheckedAtGate)
                 await requests.Access.RequireAsync(route.Right, context);
@@ -128,7 +128,7 @@ internal sealed class CallGate(
             {
                 Enter(context, "unary", request is StatusRequest or RangeRequest { Serializable: true } or TopRequest or SpaceRequest or EventsRequest or DisconnectRequest);
                 RequireLeader(context);
-                if (isAudited && audit!.IsStrictFor(route))
+                if (isAudited && audit!.IsStrictFor(route, request))
                     await audit.RecordBeforeAsync(route, request, context);
                 result = await (route.IsCheckedAtGate ? requests.Access.CallAsync(route, handler, request, context) : handler(request, context));
             }

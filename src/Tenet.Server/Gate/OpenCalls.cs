@@ -61,11 +61,10 @@ internal sealed class OpenCalls(Authorization access, CallAudit? audit)
             calls = [.. _calls];
         foreach (Call call in calls)
         {
-            string? user = call.Account.User ?? call.CertifiedUser;
-            if (user is not null && !users.HasSameRights(user, before))
+            if (call.Account.User is null && !before.Enabled)
+                Admit(call, users);
+            else if ((call.Account.User ?? call.CertifiedUser) is { } user && !users.HasSameRights(user, before))
                 Review(call, users, user);
-            else if (user is null && !before.Enabled)
-                call.Account.Withdraw(MemberErrors.LoginNeeded);
         }
     }
 
@@ -79,6 +78,23 @@ internal sealed class OpenCalls(Authorization access, CallAudit? audit)
         { Request: ArchivedRangeRequest range } => users.CheckRead(who, range.Key.Span, range.RangeEnd.Span),
         _ => null,
     };
+
+    /// <summary>
+    /// Judges a call from before authentication was enabled. It goes on if its certificate has the right to all of it. Otherwise the whole call ends,
+    /// because its client may have a password, and resumes with that.
+    /// </summary>
+    private static void Admit(Call call, AuthView users)
+    {
+        AuthIdentity who = IdentityOf(call.CertifiedUser, users);
+        bool isAllowed = users.FindUser(who.User) is not null && RefusalOf(call, users, who) is null;
+        (call.Account.Watches as WatchStream)?.Cancel((key, end) =>
+        {
+            isAllowed &= users.CheckRead(who, key, end) is null;
+            return null;
+        });
+        if (!isAllowed)
+            call.Account.Withdraw(MemberErrors.LoginNeeded);
+    }
 
     private void Review(Call call, AuthView users, string user)
     {

@@ -178,7 +178,7 @@ public sealed partial class KvService
     {
         if (result.Error is not { } refusal)
         {
-            pending.Account?.Written = result.Response;
+            pending.Account?.AddWritten(result.Response!);
             return (T)result.Response!;
         }
 

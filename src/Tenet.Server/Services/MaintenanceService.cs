@@ -8,6 +8,7 @@ using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Membershippb;
 using Tenet.Server.Apply;
 using Tenet.Server.Errors;
+using Tenet.Server.Gate;
 using Tenet.Server.Messages;
 using Tenet.Server.Requests;
 using Tenet.Server.Tasks;
@@ -32,11 +33,13 @@ public sealed class MaintenanceService
     private readonly IHealingPermits _healing;
     private readonly MemberData _data;
     private readonly MemberRequests _requests;
+    private readonly CallAudit? _audit;
     private readonly DefragmentationLoop _defragmentation;
 
     internal MaintenanceService(
-        LocalMember member, EngineState state, IHealingPermits healing, MemberData data, MemberRequests requests, DefragmentationLoop defragmentation)
+        LocalMember member, EngineState state, IHealingPermits healing, MemberData data, MemberRequests requests, DefragmentationLoop defragmentation, CallAudit? audit)
     {
+        _audit = audit;
         _member = member;
         _state = state;
         _healing = healing;
@@ -77,6 +80,8 @@ public sealed class MaintenanceService
             response.Errors.Add(EtcdErrors.NoLeader.Message);
         foreach (Alarm alarm in _data.Alarms.All)
             response.Errors.Add($"memberID:{alarm.MemberId} alarm:{AlarmNames.Of(alarm.Type)} ");
+        if (_audit is { Refuses: true })
+            response.Errors.Add(LimitErrors.NotAudited.Message);
         response.Errors.AddRange(_state.Forks.Lines);
         response.Errors.AddRange(_healing.StatusLines());
         return new(response);

@@ -60,7 +60,7 @@ public sealed class AuditTests
         });
 
         Assert.Equal(
-            $$"""ok {{result.Messages<TxnResponse>()[0].Header.Revision}} True [{"op":"put","key":"run"},{"op":"delete","key":"old","deleted":1}]""",
+            $$"""ok {{result.Messages<TxnResponse>()[0].Header.Revision}} True [{"op":"put","key":"run"},{"op":"compare","key":"old"},{"op":"delete","key":"old","prev_kv":true,"deleted":1}]""",
             Fields(await member.LineAsync("KV/Txn"), "outcome revision succeeded ops"));
     }
 
@@ -129,7 +129,7 @@ public sealed class AuditTests
     [InlineData(true)]
     public async Task Strict_mode_refuses_what_it_cannot_record_but_no_login_renewal_or_health_check(bool stalls)
     {
-        await using GuardedMember member = await WithAsync(static audit => audit with { IsStrict = true, WaitMax = TimeSpan.FromSeconds(1) });
+        await using GuardedMember member = await WithAsync(static audit => audit with { IsStrict = true, ReadPrefixes = ["h"u8.ToArray()], WaitMax = TimeSpan.FromSeconds(1) });
         await member.AddUsersAsync();
         await member.EnableAsync();
         await member.AdminAsync(Routes.LeaseGrant, new LeaseGrantRequest { ID = 7, TTL = 600 });
@@ -143,7 +143,10 @@ public sealed class AuditTests
             await renewals.SendAsync(new LeaseKeepAliveRequest { ID = 7 });
             Assert.Equal(600, (await renewals.ReadAsync<LeaseKeepAliveResponse>())!.TTL);
             Assert.Empty((await member.AdminAsync(Routes.Range, new RangeRequest { Key = put.Key })).Messages<RangeResponse>()[0].Kvs);
+            await member.AdminAsync(Routes.Range, new RangeRequest { Key = Bytes("health") });
             await member.AdminAsync(Routes.Alarm, new AlarmRequest());
+            await Eventually.TrueAsync("the status says why", async _ =>
+                (await member.AdminAsync(Routes.Status, new StatusRequest())).Messages<StatusResponse>()[0].Errors.Contains(LimitErrors.NotAudited.Message));
             Assert.Null(await member.Running.CheckReadyAsync());
         }
 
@@ -151,6 +154,43 @@ public sealed class AuditTests
         await member.AdminAsync(Routes.Put, new PutRequest { Key = Bytes("announced") });
         Assert.Equal("root pending", Fields(member.Lines.First(static line => line.GetRawText().Contains("announced", StringComparison.Ordinal)), "user outcome"));
         await member.LineAsync("announced", "\"ok\"");
+    }
+
+    [Fact]
+    public async Task A_client_with_several_endpoints_repeats_a_write_that_could_not_be_recorded()
+    {
+        await using GuardedMember member = await WithAsync(static audit => audit with { IsStrict = true });
+        string url = member.Running.Urls[0];
+        await using Client.TenetClient client = new(new Client.TenetClientOptions { Endpoints = [url, url.Replace("127.0.0.1", "localhost", StringComparison.Ordinal)] });
+        await member.LineAsync("start");
+        Task put;
+        using (Break(member, stalls: false))
+        {
+            put = client.PutAsync("key", "v");
+            await Eventually.TrueAsync("it is refused", () => Metric(member, "tenet_audit_blocked") == 1);
+        }
+
+        await put;
+        await member.LineAsync("KV/Put", "\"ok\"");
+        await member.LineAsync("KV/Put", "\"failed\"");
+    }
+
+    [Fact]
+    public async Task A_lock_that_is_given_up_names_both_of_its_writes()
+    {
+        await using GuardedMember member = await StartAsync();
+        await member.AdminAsync(Routes.Lock, new LockRequest { Name = Bytes("held") });
+        await member.AdminAsync(Routes.LeaseGrant, new LeaseGrantRequest { ID = 7, TTL = 600 });
+        using GrpcStream contenders = await member.WatchAsync(token: null, "held/7");
+        using (GrpcStream waiting = await member.Grpc.OpenAsync(Routes.Lock.Path))
+        {
+            await waiting.SendAsync(new LockRequest { Name = Bytes("held"), Lease = 7 });
+            waiting.CloseRequests();
+            await contenders.ReadAsync<WatchResponse>();
+            member.Grpc.Http.CancelPendingRequests();
+        }
+
+        Assert.Equal("3 4", Fields(await member.LineAsync("Lock/Lock", "unknown"), "first_revision revision"));
     }
 
     [Fact]

@@ -189,6 +189,44 @@ public sealed class WithdrawalTests
     }
 
     [Theory]
+    [InlineData("")]
+    [InlineData("no user")]
+    [InlineData("roleless")]
+    [InlineData("app")]
+    public async Task Enabling_authentication_keeps_the_watch_of_a_client_with_a_certificate_and_a_password(string commonName)
+    {
+        using TemporaryDirectory files = new();
+        using TestAuthority authority = new(files.Path);
+        (TestPair own, TestPair pair) = (authority.Issue("member", "member", "127.0.0.1"), authority.Issue("client", commonName));
+        await using GuardedMember member = await StartAsync(configure: options => options with
+        {
+            Member = options.Member with { ClientCertAuth = true },
+            ListenClientUrls = [.. options.ListenClientUrls, Server.EtcdUrl.Parse("https://127.0.0.1:0")],
+            ClientTls = new() { CertFile = own.CertFile, KeyFile = own.KeyFile, TrustedCaFile = authority.File, ClientCertAuth = true },
+        });
+        await member.AddUsersAsync();
+        await member.AdminAsync(Routes.UserAdd, new AuthUserAddRequest { Name = "roleless", Password = "p" });
+        long first = await member.PutAsync("app/key", "before");
+        await using TenetClient client = new(new TenetClientOptions
+        {
+            Endpoints = [member.Running.Urls[1]],
+            TrustedCaFile = authority.File,
+            CertFile = pair.CertFile,
+            KeyFile = pair.KeyFile,
+            User = "app",
+            Password = "app-secret",
+        });
+        using CancellationTokenSource limit = new(Eventually.Limit);
+        await using var events = client.Watch.EventsAsync(KeyRange.Prefix("app/"), new WatchOptions { StartRevision = first }, limit.Token).GetAsyncEnumerator();
+        Assert.True(await events.MoveNextAsync());
+
+        await member.EnableAsync();
+        await member.PutAsync("app/key", "after");
+
+        Assert.True(await events.MoveNextAsync());
+    }
+
+    [Theory]
     [InlineData(null)]
     [InlineData("1h")]
     public async Task A_large_message_needs_a_login_and_a_route_that_takes_keys(string? jwt)
