@@ -31,7 +31,6 @@ internal sealed class AuditLog : IDisposable
     private TaskCompletionSource<bool>? _queueWritten;
     private (long Lines, DateTimeOffset Since) _gap;
     private long _queuedLines;
-    private long _written;
     private long _lost;
     private long _unwritten;
     private long _writingSince;
@@ -59,7 +58,6 @@ internal sealed class AuditLog : IDisposable
     /// <summary>Adds the metrics of an audit log; without one they stay 0.</summary>
     public static void Register(MetricRegistry metrics, AuditLog? audit)
     {
-        metrics.Counter("tenet_audit_lines_total", "Lines written to the audit log.", () => audit is null ? 0 : Volatile.Read(ref audit._written));
         metrics.Counter("tenet_audit_lost_lines_total", "Lines of the audit log that were dropped because its queue was full.", () => audit is null ? 0 : Volatile.Read(ref audit._lost));
         metrics.Gauge("tenet_audit_blocked", "1 while writes to the audit log fail or stall.", () => audit is { IsBlocked: true } ? 1 : 0);
     }
@@ -186,7 +184,6 @@ internal sealed class AuditLog : IDisposable
         {
             for (ReadOnlySpan<byte> rest = batch.WrittenSpan; !TryOutput(ref rest); Thread.Sleep(RetryTime))
                 written?.TrySetResult(false);
-            Volatile.Write(ref _written, _written + lines);
             Interlocked.Add(ref _unwritten, -lines);
             written?.TrySetResult(true);
 
@@ -202,7 +199,7 @@ internal sealed class AuditLog : IDisposable
         long lost;
         lock (_lock)
         {
-            if (!IsUrgent && _written > 0)
+            if (!IsUrgent)
                 Monitor.Wait(_lock, GatherTime);
             for (_isIdle = true; _queuedLines == 0 && _gap.Lines == 0 && !_isClosed;)
                 Monitor.Wait(_lock);
