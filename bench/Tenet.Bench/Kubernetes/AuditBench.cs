@@ -14,9 +14,12 @@ internal sealed class AuditBench(BenchOptions options, ServerProgram tenet, Resu
     /// <summary>Lines reach the file within a tenth of this.</summary>
     private static readonly TimeSpan FlushTime = TimeSpan.FromSeconds(1);
 
+    /// <summary>Two clusters at full load share the cores. A paged list then takes longer, and a compaction must not overtake it.</summary>
+    private static readonly LoadShape Full = LoadShape.Full with { CompactionInterval = LoadShape.Quiet.CompactionInterval };
+
     public async Task<Report> RunAsync()
     {
-        foreach (LoadShape shape in ((LoadShape[])[LoadShape.Quiet, LoadShape.Busy, LoadShape.Full]).Where(shape => options.WantsScenario(shape.Name)))
+        foreach (LoadShape shape in ((LoadShape[])[LoadShape.Quiet, LoadShape.Busy, Full]).Where(shape => options.WantsScenario(shape.Name)))
             await MeasureAsync(shape.Rate == 0 ? "no fixed rate" : shape.Name + "/s", shape, isStrict: false);
         if (options.WantsScenario("strict"))
             await MeasureAsync("1000/s, strict", LoadShape.Busy, isStrict: true);
