@@ -107,7 +107,7 @@ public sealed class UpkeepTests(Browser browser) : IDisposable
     {
         const string Joined = "another";
         // The member that serves the page knows of them when it has answered.
-        string pageUrl = new Uri(window.Page.Url).GetLeftPart(UriPartial.Authority);
+        string pageUrl = new Uri(window.Page.Url).GetLeftPart(UriPartial.Path).TrimEnd('/');
         for (int i = 0; i < 3; i++)
             await CallAsync(pageUrl, "kv/put", new { key = "YQ==", value = "YQ==" });
         await window.Button("Compact…").ClickAsync();
