@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Options;
+using Tenet.Foundation.Logging;
 using Tenet.Server;
 
 namespace Tenet.Hosting.Services;
@@ -43,8 +44,9 @@ internal sealed class ServerOptionsReader : IValidateOptions<TenetServerOptions>
         return problems.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(problems);
     }
 
-    public static TenetOptions Read(TenetServerOptions options)
+    public static TenetOptions Read(TenetServerOptions options, ILog log)
     {
+        _ = log;
         bool alone = options.InitialCluster is not { Count: > 1 } && !options.JoinExisting;
         TenetOptions standard = options.InMemory ? TenetOptions.InMemory(options.Name) : new TenetOptions
         {

@@ -11,7 +11,7 @@ namespace Tenet.Hosting;
 /// </summary>
 public sealed class TenetServer : IHostedService, IAsyncDisposable
 {
-    private readonly Func<TenetOptions> _options;
+    private readonly Func<ILog, TenetOptions> _options;
     private readonly ILoggerFactory _loggers;
     private readonly TaskCompletionSource<string> _failure = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _stopping = new();
@@ -19,7 +19,7 @@ public sealed class TenetServer : IHostedService, IAsyncDisposable
     private Task _running = Task.CompletedTask;
     private int _disposed;
 
-    internal TenetServer(Func<TenetOptions> options, ILoggerFactory loggers)
+    internal TenetServer(Func<ILog, TenetOptions> options, ILoggerFactory loggers)
     {
         _options = options;
         _loggers = loggers;
@@ -79,7 +79,7 @@ public sealed class TenetServer : IHostedService, IAsyncDisposable
         LoggerLog log = new(_loggers);
         try
         {
-            await using TenetMember member = await TenetMember.StartAsync(_options(), log, _stopping.Token);
+            await using TenetMember member = await TenetMember.StartAsync(_options(log), log, _stopping.Token);
             _started.TrySetResult(member);
             Fail(await member.Failure.WaitAsync(_stopping.Token), log);
         }

@@ -67,19 +67,16 @@ public static class TenetServerExtensions
             services.AddSingleton(static provider => provider.GetRequiredKeyedService<TenetServer>(Options.DefaultName));
         if (section is not null)
         {
-            options.BindConfiguration(section);
-            options.Configure<IConfiguration>((bound, configuration) =>
-            {
-                bound.ClientTls = TlsSection.Read(configuration.GetSection($"{section}:{nameof(bound.ClientTls)}"));
-                bound.PeerTls = TlsSection.Read(configuration.GetSection($"{section}:{nameof(bound.PeerTls)}"));
-            });
+            options.Configure<IConfiguration>((bound, configuration) => ServerSection.Bind(configuration.GetSection(section), bound, MemberKeys(services)));
+            services.AddSingleton<IOptionsChangeTokenSource<TenetServerOptions>>(
+                provider => new ConfigurationChangeTokenSource<TenetServerOptions>(key, provider.GetRequiredService<IConfiguration>()));
         }
 
         if (configure is not null)
             options.Configure(configure);
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<TenetServerOptions>, ServerOptionsReader>());
         services.AddKeyedSingleton(key, static (provider, name) => new TenetServer(
-            () => ServerOptionsReader.Read(provider.GetRequiredService<IOptionsMonitor<TenetServerOptions>>().Get((string)name!)),
+            log => ServerOptionsReader.Read(provider.GetRequiredService<IOptionsMonitor<TenetServerOptions>>().Get((string)name!), log),
             provider.GetRequiredService<ILoggerFactory>()));
         services.AddSingleton<IHostedService>(provider => provider.GetRequiredKeyedService<TenetServer>(key));
         string suffix = key.Length == 0 ? "" : ":" + key;
@@ -87,6 +84,9 @@ public static class TenetServerExtensions
             .Add(Check($"tenet-live{suffix}", key, ready: false))
             .Add(Check($"tenet-ready{suffix}", key, ready: true));
     }
+
+    private static string[] MemberKeys(IServiceCollection services) =>
+        [.. services.Where(static service => service.ServiceType == typeof(TenetServer)).Select(static service => service.ServiceKey).OfType<string>()];
 
     private static HealthCheckRegistration Check(string name, string key, bool ready) => new(
         name,
