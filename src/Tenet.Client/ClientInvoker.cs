@@ -39,7 +39,7 @@ public sealed partial class ClientInvoker : ICallInvoker, IAsyncDisposable
         options.Check();
         _log = log ?? NullLogger.Instance;
         _channels = options.ToChannelOptions(_log);
-        Credentials = new Credentials(options.User, options.Password, options.Token, options.LimitsFirstLogin);
+        Credentials = new Credentials(options.User, options.Password, options.Token, options.LimitsFirstLogin, Time);
         Service = new ServiceCheck(Credentials, options);
         _probes = new EndpointProbes(Service, Time);
         Pool = new EndpointPool([.. options.Endpoints.Select(endpoint => new RoutedEndpoint(new Channel(endpoint, _channels), _log))], _probes, _channels, _log);
@@ -207,23 +207,29 @@ public sealed partial class ClientInvoker : ICallInvoker, IAsyncDisposable
     private async Task<string?> AskForTokenAsync(TimeSpan limit, CancellationToken cancellation)
     {
         using CancellationTokenSource waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        bool hasDeadline = limit != Timeout.InfiniteTimeSpan;
+        RefusedLogin? refusedBefore = Credentials.Refused;
         for (int failures = 0; ; failures++)
         {
             try
             {
-                return await Credentials.AskAsync(_authenticate, waiting.Token, cancellation).WaitAsync(limit, Time, CancellationToken.None).ConfigureAwait(false);
+                return await Credentials.AskAsync(_authenticate, hasDeadline, waiting.Token, cancellation).WaitAsync(limit, Time, CancellationToken.None).ConfigureAwait(false);
             }
             catch (TimeoutException failure)
             {
                 // Otherwise the queue would grow by each call of an outage. A login that has begun goes on, for later calls.
                 await waiting.CancelAsync().ConfigureAwait(false);
+
+                // This is no outage: the call has waited behind logins that were refused.
+                if (Credentials.Refused is { } refused && refused != refusedBefore)
+                    throw refused.ToException();
                 throw CallStatus.DeadlineExceeded((Exception?)Pool.Problem ?? failure);
             }
             catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
             {
                 throw new OperationCanceledException(cancellation);
             }
-            catch (UnavailableException failure) when (limit == Timeout.InfiniteTimeSpan && Credentials.WaitsThroughOutages)
+            catch (UnavailableException failure) when (!hasDeadline && Credentials.WaitsThroughOutages)
             {
                 if (failure.Code != StatusCode.DeadlineExceeded)
                     await StreamEnds.PauseAsync(failures, Time, cancellation).ConfigureAwait(false);
