@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Tenet.Client.Calls;
 using Tenet.Client.Observability;
 using Tenet.Client.Routing;
+using Tenet.Protocol.Errors;
 
 namespace Tenet.Client;
 
@@ -27,7 +28,7 @@ public sealed class KeptLease : IAsyncDisposable
     private long _sentAt;
     private long _repeatAt;
     private int _failures;
-    private string? _lastFailure;
+    private volatile Exception? _lastFailure;
     private int _released;
     private int _ended;
 
@@ -71,7 +72,10 @@ public sealed class KeptLease : IAsyncDisposable
     internal RoutedEndpoint? UnansweredAt { get; private set; }
 
     /// <summary>True if the user has lacked the permission to renew it since the last answer.</summary>
-    internal bool WasRefused { get; private set; }
+    internal bool WasRefused => Denial?.Message == EtcdErrors.PermissionDenied.Message;
+
+    /// <summary>How the cluster has refused the user or its permission since the last answer; null if it has not.</summary>
+    internal AccessDeniedException? Denial => _lastFailure as AccessDeniedException;
 
     /// <summary>Why the lease was lost; null while it is held, and if it was released.</summary>
     internal string? LossReason { get; private set; }
@@ -125,17 +129,29 @@ public sealed class KeptLease : IAsyncDisposable
     }
 
     /// <summary>Records that the renewal of this time has failed. If it was the last one, the next follows after a short pause.</summary>
-    internal void Failed(long sentAt, string reason, bool wasRefused)
+    internal void Failed(long sentAt, Exception failure, TimeSpan pauseMin)
     {
         lock (_lock)
         {
             if (sentAt != _sentAt || UnansweredAt is null)
                 return;
 
-            // A missing permission stays the reason, even if a later renewal meets a member that is down.
-            if (!WasRefused)
-                (_lastFailure, WasRefused) = (reason, wasRefused);
-            _repeatAt = Math.Min(_repeatAt, _time.Milliseconds() + (long)StreamEnds.Pause(_failures++).TotalMilliseconds);
+            // A denial stays the cause, even if a later renewal meets a member that is down.
+            if (Denial is null || failure is AccessDeniedException)
+                _lastFailure = failure;
+            TimeSpan pause = StreamEnds.Pause(_failures++);
+            RepeatAfter(pause > pauseMin ? pause : pauseMin);
+        }
+    }
+
+    /// <summary>Records that the refusal of another lease has ended the stream before the renewal of this time had its turn.</summary>
+    internal void Skipped(long sentAt)
+    {
+        lock (_lock)
+        {
+            // A stream shows only one refusal. With a pause for each, most of many leases would end without an answer of their own.
+            if (sentAt == _sentAt && UnansweredAt is not null)
+                RepeatAfter(WasRefused ? StreamEnds.Pause(_failures++) : TimeSpan.Zero);
         }
     }
 
@@ -144,6 +160,7 @@ public sealed class KeptLease : IAsyncDisposable
     {
         if (timeToLiveSeconds <= 0)
         {
+            _lastFailure = null;
             Lose("the server knows it no more");
             return;
         }
@@ -153,7 +170,7 @@ public sealed class KeptLease : IAsyncDisposable
             // Answers of different endpoints come in any order.
             if (sentAt + Third <= NextRenewal)
                 return;
-            (UnansweredAt, _lastFailure, WasRefused, _failures) = (null, null, false, 0);
+            (UnansweredAt, _lastFailure, _failures) = (null, null, 0);
             Renew(sentAt, TimeSpan.FromSeconds(timeToLiveSeconds));
         }
     }
@@ -183,7 +200,7 @@ public sealed class KeptLease : IAsyncDisposable
     internal void Expire()
     {
         if (TryEnd())
-            ReportLoss("no renewal was answered in time" + (_lastFailure is { } reason ? $": {reason}" : ""));
+            ReportLoss("no renewal was answered in time" + (_lastFailure is { } failure ? $": {failure.Message}" : ""));
     }
 
     /// <summary>Runs the callbacks of <see cref="Lost"/> on this thread, because linked tokens are cancelled by them.</summary>
@@ -231,6 +248,8 @@ public sealed class KeptLease : IAsyncDisposable
             return failure is CallException refusal && !FailureKinds.IsTemporary(refusal);
         }
     }
+
+    private void RepeatAfter(TimeSpan pause) => _repeatAt = Math.Min(_repeatAt, _time.Milliseconds() + (long)pause.TotalMilliseconds);
 
     private void Renew(long sentAt, TimeSpan timeToLive)
     {

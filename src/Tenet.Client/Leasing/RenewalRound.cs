@@ -56,7 +56,7 @@ internal sealed class RenewalRound(ClientInvoker invoker, RoutedEndpoint endpoin
         catch (Exception failure)
         {
             // The application's logger may throw, and an exception on this thread would end the process.
-            Reschedule(failure.Message, refused: null);
+            Reschedule(failure);
         }
 
         _hasEnded = true;
@@ -78,20 +78,34 @@ internal sealed class RenewalRound(ClientInvoker invoker, RoutedEndpoint endpoin
         {
             if (invoker.Credentials.IsRefusal(failure.Message))
                 invoker.Credentials.Forget(token);
-
-            // Members answer in order, so a refusal is for the first lease without an answer.
-            KeptLease? refused = failure.Message == EtcdErrors.PermissionDenied.Message ? Array.Find(leases, lease => _unanswered.ContainsKey(lease.Id)) : null;
-            Reschedule(failure.Message, refused);
+            if (failure.Message == EtcdErrors.PermissionDenied.Message && !invoker.Pool.IsForeign(endpoint))
+                RefuseFirst(failure);
+            else
+                Reschedule(DeniesUser(failure) ? FailureKinds.Typed(failure) : failure);
             if (failure.Code == StatusCode.Unavailable && !invoker.IsDisposed)
                 invoker.Pool.Failed(endpoint, failure);
             log.LogDebug("the stream of lease renewals ended: {Reason}", failure.Message);
         }
     }
 
-    private void Reschedule(string reason, KeptLease? refused)
+    /// <summary>True if the leases' own cluster refuses the user, and no new token can help. Renewals also try endpoints of unknown clusters.</summary>
+    private bool DeniesUser(CallException failure) =>
+        FailureKinds.IsDenied(failure) && !invoker.Credentials.IsRefusal(failure.Message) && endpoint.ClusterId == leases[0].Epoch.ClusterId;
+
+    private void Reschedule(Exception failure)
     {
+        TimeSpan loginPause = invoker.Credentials.Refused?.PauseLeft ?? TimeSpan.Zero;
         foreach (KeptLease lease in _unanswered.Values)
-            lease.Failed(SentAt, reason, wasRefused: lease == refused);
+            lease.Failed(SentAt, failure, loginPause);
+    }
+
+    /// <summary>Members answer in order, so a missing permission is that of the first lease without an answer.</summary>
+    private void RefuseFirst(CallException refusal)
+    {
+        KeptLease[] open = Array.FindAll(leases, lease => _unanswered.ContainsKey(lease.Id));
+        open.FirstOrDefault()?.Failed(SentAt, FailureKinds.Typed(refusal), TimeSpan.Zero);
+        foreach (KeptLease lease in open.Skip(1))
+            lease.Skipped(SentAt);
     }
 
     /// <summary>Does not wait for the login of another call, which may be stuck in the thread pool.</summary>
@@ -99,6 +113,7 @@ internal sealed class RenewalRound(ClientInvoker invoker, RoutedEndpoint endpoin
     {
         if (invoker.Credentials.TryGet(out string? token))
             return token;
+        long login = invoker.Credentials.BeginLogin();
         try
         {
             token = channel.Unary(AuthMethods.Authenticate, invoker.Credentials.Login, _limit.Token).Token;
@@ -107,8 +122,15 @@ internal sealed class RenewalRound(ClientInvoker invoker, RoutedEndpoint endpoin
         {
             token = null;
         }
+        catch (CallException refusal) when (DeniesUser(refusal))
+        {
+            invoker.Credentials.Refuse(login, refusal);
+            throw;
+        }
 
-        invoker.Credentials.Accept(token);
+        // The token of a call that has logged in meanwhile is better: calls avoid the endpoints of other clusters.
+        if (!invoker.Credentials.TryGet(out _))
+            invoker.Credentials.Accept(token);
         return token;
     }
 

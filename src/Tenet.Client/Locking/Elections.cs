@@ -22,6 +22,7 @@ public sealed class Elections
     /// <param name="options">Settings of the lease behind the leadership; null for the defaults.</param>
     /// <param name="cancellation">Withdraws the candidate.</param>
     /// <exception cref="OwnershipLostException">The candidate's lease or key was lost while it waited.</exception>
+    /// <exception cref="AccessDeniedException">The cluster refused the user or its permission, at the start or while waiting.</exception>
     public Task<Leadership> CampaignAsync(string name, string value, LockOptions? options = null, CancellationToken cancellation = default) =>
         CampaignAsync(name, Bytes.Of(value), options, cancellation);
 

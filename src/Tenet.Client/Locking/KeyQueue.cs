@@ -108,6 +108,10 @@ internal sealed class KeyQueue(TenetClient client, TimeSpan callTimeout, ILogger
     {
         if (client.Invoker.IsDisposed)
             return FailureKinds.Disposed(cause);
+
+        // Acquiring again would not help.
+        if (lease is { Epoch.End: null, Denial: { } denial })
+            return new AccessDeniedException(denial.Code, denial.Message, cause);
         string reason = lease.Epoch.End?.ToString() ?? lease.LossReason ?? "it has expired";
         return new OwnershipLostException($"the lease was lost while waiting for {rule.Name}: {reason}", cause);
     }

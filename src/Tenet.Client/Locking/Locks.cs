@@ -15,6 +15,7 @@ public sealed class Locks
 
     /// <summary>Waits for a lock and takes it. Cancelling leaves the queue.</summary>
     /// <exception cref="OwnershipLostException">The lease or the key was lost while waiting.</exception>
+    /// <exception cref="AccessDeniedException">The cluster refused the user or its permission, at the start or while waiting.</exception>
     public Task<HeldLock> AcquireAsync(string name, LockOptions? options = null, CancellationToken cancellation = default) =>
         EnterAsync(QueueRule.Exclusive(name), options, cancellation);
 
@@ -49,6 +50,7 @@ public sealed class Locks
     /// <param name="options">Settings of the lease behind it; null for the defaults.</param>
     /// <param name="cancellation">Leaves the queue.</param>
     /// <exception cref="OwnershipLostException">The lease or the key was lost while waiting.</exception>
+    /// <exception cref="AccessDeniedException">The cluster refused the user or its permission, at the start or while waiting.</exception>
     public Task<HeldLock> AcquireSemaphoreAsync(string name, int maxCount, LockOptions? options = null, CancellationToken cancellation = default) =>
         EnterAsync(Semaphore(name, maxCount), options, cancellation);
 
