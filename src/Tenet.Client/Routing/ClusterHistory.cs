@@ -12,6 +12,9 @@ namespace Tenet.Client.Routing;
 /// </summary>
 internal sealed class ClusterHistory : IDisposable
 {
+    /// <summary>How often open votes are counted again. A silent endpoint has this long to show that it is back.</summary>
+    private static readonly TimeSpan s_recount = TimeSpan.FromMilliseconds(100);
+
     private readonly EndpointPool _pool;
     private readonly ServiceCheck _service;
     private readonly TimeProvider _time;
@@ -162,24 +165,42 @@ internal sealed class ClusterHistory : IDisposable
         }
     }
 
-    /// <summary>
-    /// True if more endpoints serve the new cluster than the old one. Members that speak but cannot serve count for the old one, unless that
-    /// makes a tie: an election must not hand the client to a stray member, and one member left over must not keep it from a restored cluster.
-    /// </summary>
+    /// <summary>Asks the other endpoints for their cluster. Void locks count as held meanwhile, so it waits only for answers that matter.</summary>
     private async Task<bool> HasTakenOverAsync(RoutedEndpoint first, ulong clusterId, Epoch epoch)
     {
-        RoutedEndpoint[] others = [.. _pool.InUse.Where(other => other != first)];
-        ulong?[] served = await Task.WhenAll(others.Select(ServedClusterAsync)).ConfigureAwait(false);
-        int forNew = 1 + served.Count(id => id == clusterId);
-        int forOld = served.Count(id => id == epoch.ClusterId);
-        int undecided = others.Where((other, i) => served[i] is null && other.Channel.IsConnected).Count();
-        if (forOld >= forNew)
-            first.StrayClusterId = clusterId;
+        long askedAt = _time.Milliseconds();
+        Dictionary<RoutedEndpoint, Task<ulong?>> open = _pool.InUse.Where(other => other != first).ToDictionary(static other => other, ServedClusterAsync);
+        Votes votes = new(Endpoints: open.Count + 1, ForNew: 1, ForOld: 0, Undecided: 0);
+        while (true)
+        {
+            if (votes.ForOld >= votes.ForNew + open.Count)
+            {
+                first.StrayClusterId = clusterId;
+                return false;
+            }
 
-        // A cluster that has run beside the followed one is no restore of it. It does not win because the others are down.
-        if (first.StrayClusterId == clusterId)
-            return 2 * forNew > others.Length + 1;
-        return forNew > forOld && forNew >= forOld + undecided;
+            // Only an endpoint that has changed its cluster suggests a restore. Any other may be a stray that is the first to be reached after an outage.
+            bool skipsSilent = first.FormerClusterId == epoch.ClusterId && _time.Milliseconds() - askedAt >= s_recount.TotalMilliseconds;
+            int silent = skipsSilent ? open.Keys.Count(other => other.IgnoresProbes(_service.Patience)) : 0;
+            Votes atWorst = votes with { ForOld = votes.ForOld + open.Count - silent, Undecided = votes.Undecided + silent };
+            if (atWorst.ElectNew(isStray: first.StrayClusterId == clusterId))
+                return true;
+            if (open.Count == 0)
+                return false;
+
+            await ((Task)Task.WhenAny(open.Values).WaitAsync(s_recount, _time)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            foreach ((RoutedEndpoint other, Task<ulong?> answer) in open.Where(static one => one.Value.IsCompleted).ToArray())
+            {
+                open.Remove(other);
+                votes = await answer.ConfigureAwait(false) switch
+                {
+                    null when other.Channel.IsConnected => votes with { Undecided = votes.Undecided + 1 },
+                    { } id when id == clusterId => votes with { ForNew = votes.ForNew + 1 },
+                    { } id when id == epoch.ClusterId => votes with { ForOld = votes.ForOld + 1 },
+                    _ => votes,
+                };
+            }
+        }
     }
 
     private async Task<ulong?> ServedClusterAsync(RoutedEndpoint endpoint)
@@ -207,6 +228,22 @@ internal sealed class ClusterHistory : IDisposable
         {
             // Not the failure itself: it could make a caller repeat a write that was answered.
             throw new CallException(StatusCode.Unavailable, $"cannot tell which cluster answers at {endpoint.Channel.Endpoint}: {failure.Message}", failure);
+        }
+    }
+
+    /// <summary>How many endpoints serve the new cluster, the old one, or cannot tell.</summary>
+    private readonly record struct Votes(int Endpoints, int ForNew, int ForOld, int Undecided)
+    {
+        /// <summary>
+        /// True if more endpoints serve the new cluster than the old one. The undecided count for the old one, unless that makes a tie: an
+        /// election must not hand the client to a stray member, and one member left over must not keep it from a restored cluster.
+        /// </summary>
+        public bool ElectNew(bool isStray)
+        {
+            // A cluster that has run beside the followed one is no restore of it. It does not win because the others are down.
+            if (isStray)
+                return 2 * ForNew > Endpoints;
+            return ForNew > ForOld && ForNew >= ForOld + Undecided;
         }
     }
 }

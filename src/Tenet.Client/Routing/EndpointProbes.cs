@@ -68,7 +68,7 @@ internal sealed class EndpointProbes(ServiceCheck service, TimeProvider time)
         }
         finally
         {
-            endpoint.EndProbe();
+            endpoint.EndProbe(service.Patience);
             WakeCallers();
         }
     }

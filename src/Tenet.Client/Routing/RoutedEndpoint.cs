@@ -25,6 +25,8 @@ internal sealed class RoutedEndpoint(Channel channel, ILogger log) : IAsyncDispo
     private int _failures;
     private long _restsUntil = long.MinValue;
     private long _silentAfter = long.MinValue;
+    private long _probedAt;
+    private long _ignoredProbeAt = long.MinValue;
     private ulong _clusterId;
     private int _probe = NoProbe;
 
@@ -44,8 +46,16 @@ internal sealed class RoutedEndpoint(Channel channel, ILogger log) : IAsyncDispo
     public ulong ClusterId
     {
         get => Volatile.Read(ref _clusterId);
-        set => Volatile.Write(ref _clusterId, value);
+        set
+        {
+            if (ClusterId is not 0 and var former && former != value)
+                FormerClusterId = former;
+            Volatile.Write(ref _clusterId, value);
+        }
     }
+
+    /// <summary>The ID of the cluster that it has served before that one; 0 for none.</summary>
+    public ulong FormerClusterId { get; private set; }
 
     /// <summary>The ID of a cluster that it has served while other endpoints served the followed one; 0 for none.</summary>
     public ulong StrayClusterId { get; set; }
@@ -66,9 +76,24 @@ internal sealed class RoutedEndpoint(Channel channel, ILogger log) : IAsyncDispo
     /// <summary>True if it has no failure, and has sent something since this time.</summary>
     public bool IsSound(long heardSince) => !IsFailing && _channel.LastHeard >= heardSince;
 
-    public bool TryBeginProbe(bool connects) => Interlocked.CompareExchange(ref _probe, connects ? Connecting : Checking, NoProbe) == NoProbe;
+    /// <summary>True if the last probe or the running one has waited this long, and nothing has arrived since. Unlike <see cref="IsSilent"/>, it needs no connection.</summary>
+    public bool IgnoresProbes(TimeSpan patience) => _channel.LastHeard < Volatile.Read(ref _ignoredProbeAt) || (IsProbed && HasIgnoredProbe(patience));
 
-    public void EndProbe() => Volatile.Write(ref _probe, NoProbe);
+    public bool TryBeginProbe(bool connects)
+    {
+        if (IsProbed)
+            return false;
+
+        // Written first, so that nobody sees the new probe with the time of the one before.
+        Volatile.Write(ref _probedAt, Now);
+        return Interlocked.CompareExchange(ref _probe, connects ? Connecting : Checking, NoProbe) == NoProbe;
+    }
+
+    public void EndProbe(TimeSpan patience)
+    {
+        Volatile.Write(ref _ignoredProbeAt, HasIgnoredProbe(patience) ? Volatile.Read(ref _probedAt) : long.MinValue);
+        Volatile.Write(ref _probe, NoProbe);
+    }
 
     /// <summary>Records that nothing has arrived after this value of <see cref="Channel.LastHeard"/>.</summary>
     public void RecordSilence(long lastHeard) => Volatile.Write(ref _silentAfter, lastHeard);
@@ -100,6 +125,12 @@ internal sealed class RoutedEndpoint(Channel channel, ILogger log) : IAsyncDispo
             _disposed = true;
         foreach (Channel channel in _channels)
             await channel.DisposeAsync().ConfigureAwait(false);
+    }
+
+    private bool HasIgnoredProbe(TimeSpan patience)
+    {
+        long probedAt = Volatile.Read(ref _probedAt);
+        return _channel.LastHeard < probedAt && Now - probedAt >= patience.TotalMilliseconds;
     }
 
     /// <summary>Doubles the time between pings, as gRPC requires of clients (proposal A8). Calls on earlier connections continue.</summary>

@@ -17,6 +17,9 @@ internal sealed class ServiceCheck(Credentials credentials, TenetClientOptions o
     /// <summary>The time limit for one probe.</summary>
     public TimeSpan Limit { get; } = Finite(options.DialTimeout);
 
+    /// <summary>An endpoint that sends nothing to a probe for this long is probably silent.</summary>
+    public TimeSpan Patience => Limit / 4;
+
     /// <summary>The key to read, with the client's prefix. Watches replace it with one that the user is known to have a permission for.</summary>
     public ByteString Key { get; set; } = Bytes.Of(options.Prefix + "health");
 
