@@ -29,6 +29,7 @@ public sealed class BlockedPoolTests
                     link.Block();
                     bool wasHeld = held.IsHeld;
                     Assert.True(!wasHeld || held.Lost.WaitHandle.WaitOne(Eventually.Limit), "the holder was not notified");
+                    Assert.False(held.IsHeld);
                     link.Unblock();
                     return wasHeld;
                 });
