@@ -6,6 +6,7 @@ using Tenet.App.Proxies;
 using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Hosting;
+using Tenet.Hosting.Settings;
 using Tenet.Server;
 
 namespace Tenet.App;

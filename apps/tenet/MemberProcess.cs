@@ -17,7 +17,7 @@ internal static class MemberProcess
 
     public static async Task<int> RunAsync(TenetOptions options, TracingSettings? tracing, ILog log, CancellationToken stop)
     {
-        CommandLine.MemoryLimit.Enforce(options.Member.MemoryLimit);
+        HeapLimit.Enforce(options.Member.MemoryLimit);
         using TracerProvider? spans = Tracing.Start(tracing, log);
         using StopSignals signals = new();
         using CancellationTokenRegistration stopped = stop.Register(signals.Stop);

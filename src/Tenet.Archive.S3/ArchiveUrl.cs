@@ -11,23 +11,7 @@ public static class ArchiveUrl
     /// <exception cref="FormatException">The URL is malformed.</exception>
     public static IArchiveStore Open(string text, IFileSystem files)
     {
-        if (!Uri.TryCreate(text, UriKind.Absolute, out Uri? url) || url.Fragment.Length > 0)
-            throw Malformed();
-        if (url.IsFile && url.Host.Length == 0 && url.Query.Length == 0)
-            return new DirectoryStore(files, Uri.UnescapeDataString(url.AbsolutePath));
-        if (url.Scheme != "s3" || url.Host.Length == 0 || url.UserInfo.Length > 0 || !url.IsDefaultPort)
-            throw Malformed();
-        const string Endpoint = "?endpoint=";
-        if (url.Query.Length == 0)
-            return new S3Store(url.Host, Uri.UnescapeDataString(url.AbsolutePath));
-        return url.Query.StartsWith(Endpoint, StringComparison.Ordinal) && !url.Query.Contains('&', StringComparison.Ordinal)
-            && Uri.TryCreate(Uri.UnescapeDataString(url.Query[Endpoint.Length..]), UriKind.Absolute, out Uri? endpoint) && endpoint is { Scheme: "http" or "https", UserInfo: "" }
-                ? new S3Store(url.Host, Uri.UnescapeDataString(url.AbsolutePath), endpoint)
-                : throw Malformed();
+        ArchiveAddress address = ArchiveAddress.Parse(text);
+        return address.Bucket is null ? new DirectoryStore(files, address.Path) : new S3Store(address.Bucket, address.Path, address.Endpoint);
     }
-
-    // The message does not contain the address, because any part of it might be a secret.
-    private static FormatException Malformed() =>
-        new("this is not the address of an archive: use file:///DIRECTORY or s3://BUCKET/PREFIX?endpoint=http://HOST:PORT. "
-            + "Credentials and region belong in the AWS_* variables or in ~/.aws");
 }

@@ -1,5 +1,6 @@
 using System.Text;
 using Tenet.App.CommandLine;
+using Tenet.Hosting.Settings;
 using Tenet.Server.Audit;
 
 namespace Tenet.App.Tests;

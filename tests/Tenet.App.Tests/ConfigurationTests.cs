@@ -1,5 +1,6 @@
 using Tenet.App.CommandLine;
 using Tenet.Hosting;
+using Tenet.Hosting.Settings;
 using Tenet.Server;
 using Tenet.State.Apply;
 using Tenet.WebConsole;

@@ -1,4 +1,5 @@
 using Tenet.App.CommandLine;
+using Tenet.Hosting.Settings;
 
 namespace Tenet.App.Tests;
 

@@ -1,5 +1,5 @@
-using Tenet.App.CommandLine;
 using Tenet.Hosting;
+using Tenet.Hosting.Settings;
 
 namespace Tenet.App.Tests;
 

@@ -1,5 +1,6 @@
 using Tenet.App.CommandLine;
 using Tenet.Foundation.Logging;
+using Tenet.Hosting.Settings;
 
 namespace Tenet.App.Tests;
 

@@ -1,7 +1,7 @@
 using System.IO.Compression;
 using System.Text;
-using Tenet.App.CommandLine;
-using Tenet.App.Logging;
+using Tenet.Hosting.LogFiles;
+using Tenet.Hosting.Settings;
 
 namespace Tenet.App.Tests;
 

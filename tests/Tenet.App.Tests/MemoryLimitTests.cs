@@ -1,4 +1,4 @@
-using Tenet.App.CommandLine;
+using Tenet.Hosting.Settings;
 
 namespace Tenet.App.Tests;
 

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Tenet.App.CommandLine;
+using Tenet.Hosting.Settings;
 
 namespace Tenet.App.Tests;
 

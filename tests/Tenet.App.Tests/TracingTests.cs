@@ -7,6 +7,7 @@ using Tenet.App.CommandLine;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
 using Tenet.Hosting;
+using Tenet.Hosting.Settings;
 using Tenet.Protocol.Calls;
 using Tenet.Rpc;
 using Tenet.Server;

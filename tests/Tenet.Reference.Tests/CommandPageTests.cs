@@ -1,9 +1,9 @@
-using Tenet.App.CommandLine;
 using Tenet.App.Proxies;
 using Tenet.CommandLine;
 using Tenet.Foundation.Files.Simulation;
+using Tenet.Hosting.Settings;
 using static Tenet.Reference.Tests.Page;
-using MemberFlag = Tenet.App.CommandLine.Flag;
+using MemberFlag = Tenet.Hosting.Settings.Flag;
 using ToolFlag = Tenet.CommandLine.Flag;
 
 namespace Tenet.Reference.Tests;

@@ -1,5 +1,6 @@
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
+using Tenet.Hosting.Settings;
 
 namespace Tenet.App.CommandLine;
 
@@ -38,8 +39,8 @@ internal static class AdvertisedHost
     private static bool IsListedAsLocalhost(FlagValues flags)
     {
         string name = flags.Text("name");
-        bool isNamedInList = flags.Text("initial-cluster").Length > 0 || name == Configuration.DefaultName;
-        return isNamedInList && !Configuration.IsDiscovered(flags) && Configuration.InitialCluster(flags).Any(
+        bool isNamedInList = flags.Text("initial-cluster").Length > 0 || name == FlagOptions.DefaultName;
+        return isNamedInList && !FlagOptions.IsDiscovered(flags) && FlagOptions.InitialCluster(flags).Any(
             founder => founder.Name == name && founder.PeerUrls.Contains(FlagTable.Find("initial-advertise-peer-urls")!.Default));
     }
 }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Text;
+using Tenet.Hosting.Settings;
 using YamlDotNet.Core;
 
 namespace Tenet.App.CommandLine;

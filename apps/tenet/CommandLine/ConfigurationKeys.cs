@@ -1,3 +1,5 @@
+using Tenet.Hosting.Settings;
+
 namespace Tenet.App.CommandLine;
 
 /// <summary>A key of the configuration file: the value of a flag, or a map with its own keys.</summary>

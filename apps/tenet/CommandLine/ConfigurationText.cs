@@ -1,4 +1,5 @@
 using System.Text;
+using Tenet.Hosting.Settings;
 
 namespace Tenet.App.CommandLine;
 

@@ -1,5 +1,6 @@
 using Tenet.Foundation.Logging;
 using Tenet.Hosting;
+using Tenet.Hosting.Settings;
 
 namespace Tenet.App.CommandLine;
 
@@ -52,7 +53,7 @@ internal static class EnvironmentVariables
         if (conflicts.Count == 0)
             return null;
         // It is unclear which of the two is meant, and etcd refuses this as well.
-        if (StartChecks.Refusal(values) is { } refused)
+        if (Configuration.Refusal(values) is { } refused)
             log.Warn("failed to verify flags", new LogField("error", refused.Message));
         foreach (string variable in conflicts)
         {

@@ -1,3 +1,5 @@
+using Tenet.Hosting.Settings;
+
 namespace Tenet.App.CommandLine;
 
 /// <summary>The result of parsing the command line.</summary>

@@ -1,5 +1,7 @@
 using Tenet.App.Logging;
 using Tenet.Foundation.Logging;
+using Tenet.Hosting.LogFiles;
+using Tenet.Hosting.Settings;
 
 namespace Tenet.App.CommandLine;
 

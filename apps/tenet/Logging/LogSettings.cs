@@ -1,5 +1,6 @@
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Processes;
+using Tenet.Hosting.LogFiles;
 
 namespace Tenet.App.Logging;
 

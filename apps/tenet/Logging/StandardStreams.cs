@@ -12,19 +12,6 @@ internal static class StandardStreams
     /// <summary>Standard output.</summary>
     public static Stream OpenOutput() => Open(Output, Console.IsOutputRedirected, Console.OpenStandardOutput);
 
-    /// <summary>Standard output that throws when its reader has gone; null if it is closed. The runtime's own stream drops such output silently.</summary>
-    public static Stream? OpenCheckedOutput()
-    {
-        if (!PosixProcess.IsInherited(Output))
-            return null;
-        if (OperatingSystem.IsWindows())
-            return Console.OpenStandardOutput();
-        FileStream direct = new(new SafeFileHandle(Output, ownsHandle: false), FileAccess.Write, bufferSize: 0);
-
-        // In a file this stream would keep its own position, and overwrite the lines of others.
-        return direct.CanSeek ? Console.OpenStandardOutput() : direct;
-    }
-
     /// <summary>Standard error.</summary>
     public static Stream OpenError() => Open(Error, Console.IsErrorRedirected, Console.OpenStandardError);
 

@@ -41,7 +41,7 @@ internal sealed class AuditLog : IDisposable
     public AuditLog(AuditOptions options, string member, ILog log)
     {
         _member = member;
-        Options = options;
+        Options = options.Opened();
         _log = log;
         Mark("start");
         _thread = new Thread(Run) { Name = "tenet audit", IsBackground = true };
@@ -129,6 +129,7 @@ internal sealed class AuditLog : IDisposable
 
         if (!_thread.Join(Options.WaitMax))
             _log.Warn("the audit log cannot be written, so its last lines are lost", new LogField("lines", Volatile.Read(ref _unwritten) + dropped));
+        Options.Close?.Invoke();
     }
 
     private async ValueTask<bool> WaitAsync(Task<bool> written)

@@ -5,6 +5,7 @@ using Tenet.App.Logging;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Hosting;
+using Tenet.Hosting.Settings;
 
 namespace Tenet.App.Tests.Starts;
 

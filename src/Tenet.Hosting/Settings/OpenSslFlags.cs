@@ -1,6 +1,6 @@
 using Tenet.Foundation.Certificates;
 
-namespace Tenet.App.CommandLine;
+namespace Tenet.Hosting.Settings;
 
 /// <summary>Refuses the flags that need OpenSSL on a machine without it.</summary>
 internal static class OpenSslFlags

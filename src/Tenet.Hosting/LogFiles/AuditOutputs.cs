@@ -1,6 +1,8 @@
+using Microsoft.Win32.SafeHandles;
+using Tenet.Foundation.Processes;
 using Tenet.Server.Audit;
 
-namespace Tenet.App.Logging;
+namespace Tenet.Hosting.LogFiles;
 
 /// <summary>The places that the audit log is written to.</summary>
 internal static class AuditOutputs
@@ -8,6 +10,7 @@ internal static class AuditOutputs
     /// <summary>A write of this size to a pipe is not mixed with those of others (PIPE_BUF), such as the ordinary log's.</summary>
     private const int AtomicBytes = 4096;
 
+    private const int StandardOutput = 1;
     private const int NoSpace = 28;
     private const int QuotaExceeded = 122;
     private const int DiskFullOnWindows = unchecked((int)0x80070070);
@@ -17,10 +20,10 @@ internal static class AuditOutputs
 
     /// <summary>Standard output.</summary>
     /// <exception cref="IOException">It is closed.</exception>
-    public static AuditOutput OpenStandard()
+    public static OpenAuditOutput OpenStandard(string setting)
     {
-        Stream output = StandardStreams.OpenCheckedOutput() ?? throw new IOException("--audit-log: standard output is closed; name a file");
-        return lines => WriteToPipe(output, lines);
+        Stream output = OpenCheckedOutput() ?? throw new IOException($"{setting}: standard output is closed; name a file");
+        return new(lines => WriteToPipe(output, lines), output.Dispose);
     }
 
     /// <summary>
@@ -28,13 +31,22 @@ internal static class AuditOutputs
     /// it. A pipe stays open, or its reader would see an end.
     /// </summary>
     /// <exception cref="IOException">The path cannot be used. A full disk is no such case.</exception>
-    public static AuditOutput OpenFile(string path, LogRotation rotation)
+    public static OpenAuditOutput OpenFile(string setting, string path, LogRotation rotation)
     {
         Task<RotatingFile?> first = Task.Factory.StartNew(() => OpenFirst(path, rotation), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         Task.WaitAny([first], OpenTimeMax);
         if (first.Exception?.InnerException is { } problem)
-            throw new IOException($"--audit-log: cannot open \"{path}\": {problem.Message}", problem);
-        return lines =>
+            throw new IOException($"{setting}: cannot open \"{path}\": {problem.Message}", problem);
+        return new(Write, Close);
+
+        // A pipe opens only when it has a reader, which may be after the stop.
+        void Close() => _ = first.ContinueWith(
+            static opened => opened.Result?.Dispose(),
+            CancellationToken.None,
+            TaskContinuationOptions.OnlyOnRanToCompletion | TaskContinuationOptions.ExecuteSynchronously,
+            TaskScheduler.Default);
+
+        void Write(ReadOnlySpan<byte> lines)
         {
             Task.WaitAny(first);
             if (first is { IsCompletedSuccessfully: true, Result: { } pipe })
@@ -45,7 +57,20 @@ internal static class AuditOutputs
 
             using RotatingFile file = new(path, rotation, TimeProvider.System);
             file.Write(lines);
-        };
+        }
+    }
+
+    /// <summary>Standard output that throws when its reader has gone; null if it is closed. The runtime's own stream drops such output silently.</summary>
+    private static Stream? OpenCheckedOutput()
+    {
+        if (!PosixProcess.IsInherited(StandardOutput))
+            return null;
+        if (OperatingSystem.IsWindows())
+            return Console.OpenStandardOutput();
+        FileStream direct = new(new SafeFileHandle(StandardOutput, ownsHandle: false), FileAccess.Write, bufferSize: 0);
+
+        // In a file this stream would keep its own position, and overwrite the lines of others.
+        return direct.CanSeek ? Console.OpenStandardOutput() : direct;
     }
 
     /// <returns>The pipe; null for a file.</returns>

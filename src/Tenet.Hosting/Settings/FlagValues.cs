@@ -4,7 +4,7 @@ using Tenet.Foundation.Logging;
 using Tenet.Foundation.Text;
 using Tenet.Server;
 
-namespace Tenet.App.CommandLine;
+namespace Tenet.Hosting.Settings;
 
 /// <summary>The values of all flags: those that were set, otherwise the defaults. Malformed values are never stored.</summary>
 internal sealed class FlagValues

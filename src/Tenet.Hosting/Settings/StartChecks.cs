@@ -1,6 +1,11 @@
 using Tenet.Server;
 
-namespace Tenet.App.CommandLine;
+namespace Tenet.Hosting.Settings;
+
+/// <summary>A check that throws <see cref="FlagsRefusedException"/>.</summary>
+/// <param name="Run">The check.</param>
+/// <param name="About">The flag, if etcd's texts do not name it.</param>
+internal sealed record StartCheck(Action<FlagValues> Run, string? About = null);
 
 /// <summary>
 /// Checks whether the flags can be used together, in etcd's order and with its texts (docs/spec/api.md, 6.5 and 6.6). etcd stops at the
@@ -9,48 +14,51 @@ namespace Tenet.App.CommandLine;
 internal static class StartChecks
 {
     private const int LongestElectionTimeoutMs = 50_000;
+    private const int LongestHeartbeatMs = LongestElectionTimeoutMs / 5;
 
-    private static readonly Action<FlagValues>[] Checks =
+    /// <summary>The checks that hold for a member wherever it runs.</summary>
+    public static readonly StartCheck[] OfMember =
     [
-        .. LogFlags.Checks,
-        static flags => CheckListening(flags, "listen-peer-urls"),
-        static flags => CheckListening(flags, "listen-client-urls"),
-        static flags => CheckListening(flags, "listen-client-http-urls"),
-        static flags => CheckListening(flags, "listen-metrics-urls"),
-        static flags => CheckAdvertised(flags, "initial-advertise-peer-urls", "must be \"host:port\""),
-        static flags => CheckAdvertised(flags, "advertise-client-urls", "must be in the format \"host:port\", \"unix:/path/to/socket\" or \"unixs:/path/to/socket\""),
-        CheckTiming,
-        CheckAdvertising,
-        static flags => FeatureGates.Read(flags),
-        CheckRetired,
-        CheckDiscovery,
-        CheckHashTime,
-        OpenSslFlags.Check,
-        TlsFlags.Check,
-        AuditFlags.Check,
-        CheckInitialCluster,
-        static flags => Configuration.AutoCompaction(flags, new MemberOptions { Name = "", DataDirectory = "" }),
-        static flags => Configuration.Tracing(flags),
+        Listening("listen-peer-urls"),
+        Listening("listen-client-urls"),
+        Listening("listen-client-http-urls"),
+        Listening("listen-metrics-urls"),
+        new(static flags => CheckAdvertised(flags, "initial-advertise-peer-urls", "must be \"host:port\"")),
+        new(static flags => CheckAdvertised(flags, "advertise-client-urls", "must be in the format \"host:port\", \"unix:/path/to/socket\" or \"unixs:/path/to/socket\"")),
+        new(CheckTiming),
+        new(CheckAdvertising),
+        new(static flags => FeatureGates.Read(flags), About: "feature-gates"),
+        new(CheckRetired),
+        new(CheckDiscovery),
+        new(CheckHashTime),
+        new(OpenSslFlags.Check),
+        new(TlsFlags.Check),
+        new(AuditFlags.Check),
+        new(CheckInitialCluster, About: "initial-cluster"),
+        new(static flags => FlagOptions.AutoCompaction(flags, new MemberOptions { Name = "", DataDirectory = "" }), About: "auto-compaction-retention"),
     ];
 
-    /// <summary>Gets all errors, including those found while the values were read; null if there are none.</summary>
-    public static FlagsRefusedException? Refusal(FlagValues flags)
+    /// <summary>Gets all errors, including those found while the values were read.</summary>
+    public static List<FlagsRefusedException> Refusals(FlagValues flags, IEnumerable<StartCheck> checks)
     {
         List<FlagsRefusedException> refusals = [.. flags.Refusals];
-        foreach (Action<FlagValues> check in Checks)
+        foreach (StartCheck check in checks)
         {
             try
             {
-                check(flags);
+                check.Run(flags);
             }
             catch (FlagsRefusedException refused)
             {
+                refused.About ??= check.About;
                 refusals.Add(refused);
             }
         }
 
-        return FlagsRefusedException.Of(refusals);
+        return refusals;
     }
+
+    private static StartCheck Listening(string flag) => new(flags => CheckListening(flags, flag), flag);
 
     private static void CheckListening(FlagValues flags, string flag)
     {
@@ -79,7 +87,15 @@ internal static class StartChecks
         if (electionMs == 0)
             throw new FlagsRefusedException("--election-timeout must be >0 (set to 0ms)");
         if (heartbeatMs > electionMs / 5 && !flags.IsMalformed("heartbeat-interval") && !flags.IsMalformed("election-timeout"))
-            throw new FlagsRefusedException($"--election-timeout[{electionMs}ms] should be at least as 5 times as --heartbeat-interval[{heartbeatMs}ms]");
+        {
+            throw new FlagsRefusedException($"--election-timeout[{electionMs}ms] should be at least as 5 times as --heartbeat-interval[{heartbeatMs}ms]")
+            {
+                InHost = heartbeatMs > LongestHeartbeatMs
+                    ? $"--heartbeat-interval must be at most {LongestHeartbeatMs}ms"
+                    : "--election-timeout must be at least five times --heartbeat-interval",
+            };
+        }
+
         if (electionMs > LongestElectionTimeoutMs)
             throw new FlagsRefusedException($"--election-timeout[{electionMs}ms] is too long, and should be set less than {LongestElectionTimeoutMs}ms");
     }
@@ -106,11 +122,14 @@ internal static class StartChecks
     {
         string[] ways = ["initial-cluster", "discovery-endpoints", "discovery-srv"];
         // A file that contains the default value explicitly still allows discovery.
-        bool saysDefault = flags.AreFromFile && flags.Text("initial-cluster") == Configuration.DefaultInitialCluster;
+        bool saysDefault = flags.AreFromFile && flags.Text("initial-cluster") == FlagOptions.DefaultInitialCluster;
         if (ways.Count(way => flags.IsGiven(way) && flags.Text(way).Length > 0 && !(saysDefault && way == "initial-cluster")) > 1)
         {
             throw new FlagsRefusedException(
-                "multiple discovery or bootstrap flags are set. Choose one of \"initial-cluster\", \"discovery-endpoints\" or \"discovery-srv\"");
+                "multiple discovery or bootstrap flags are set. Choose one of \"initial-cluster\", \"discovery-endpoints\" or \"discovery-srv\"")
+            {
+                InHost = "--initial-cluster, --discovery-endpoints and --discovery-srv exclude each other; keep one",
+            };
         }
 
         string endpoints = flags.Text("discovery-endpoints");
@@ -130,7 +149,7 @@ internal static class StartChecks
     {
         if (flags.Text("name").Length == 0)
             throw new FlagsRefusedException("--name must not be empty");
-        if (!Configuration.IsDiscovered(flags) && Configuration.InitialCluster(flags).Count == 0)
+        if (!FlagOptions.IsDiscovered(flags) && FlagOptions.InitialCluster(flags).Count == 0)
             throw new FlagsRefusedException("--initial-cluster must name at least one member");
     }
 }

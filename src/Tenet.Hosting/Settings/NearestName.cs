@@ -1,4 +1,4 @@
-namespace Tenet.App.CommandLine;
+namespace Tenet.Hosting.Settings;
 
 /// <summary>Finds the probable meaning of a misspelt name.</summary>
 internal static class NearestName
@@ -7,10 +7,15 @@ internal static class NearestName
     /// Finds the known name with the fewest changes from <paramref name="name"/> (inserted, removed, replaced or swapped letters, ignoring
     /// case); null if even that is too different.
     /// </summary>
-    public static string? Find(string name, IEnumerable<string> known)
+    public static string? Find(string name, IEnumerable<string> known) => Find(name, known, Math.Max(2, name.Length / 2));
+
+    /// <summary>Finds a known name so near that <paramref name="name"/> is hardly a word of its own; null if there is none.</summary>
+    public static string? FindMisspelt(string name, IEnumerable<string> known) => Find(name, known, name.Length < 8 ? 1 : 2);
+
+    private static string? Find(string name, IEnumerable<string> known, int changesMax)
     {
         string? nearest = null;
-        int fewest = Math.Max(2, name.Length / 2) + 1;
+        int fewest = changesMax + 1;
         foreach (string candidate in known.Order(StringComparer.Ordinal))
         {
             int changes = Changes(name.ToUpperInvariant(), candidate.ToUpperInvariant());

@@ -1,4 +1,4 @@
-namespace Tenet.App.CommandLine;
+namespace Tenet.Hosting.Settings;
 
 /// <summary>The type of a flag's value.</summary>
 internal enum FlagKind
@@ -10,6 +10,18 @@ internal enum FlagKind
     Duration,
     Urls,
     Choice,
+}
+
+/// <summary>The parts of a flag's text, which a .NET host may give one by one.</summary>
+internal enum FlagShape
+{
+    One,
+
+    /// <summary><c>a,b</c></summary>
+    List,
+
+    /// <summary><c>a=1,b=2</c></summary>
+    Map,
 }
 
 /// <summary>The support for a flag.</summary>
@@ -30,7 +42,7 @@ internal sealed record Flag(string Name, FlagKind Kind, string Default, string H
 {
     public FlagStanding Standing { get; init; } = FlagStanding.Served;
 
-    /// <summary>The valid values of a <see cref="FlagKind.Choice"/>.</summary>
+    /// <summary>The valid values of a <see cref="FlagKind.Choice"/>. A .NET host also holds a text to them, where etcd takes any.</summary>
     public string[] Choices { get; init; } = [];
 
     /// <summary>True if the error for a wrong value lists the choices. The errors of etcd's flags keep etcd's words.</summary>
@@ -47,6 +59,17 @@ internal sealed record Flag(string Name, FlagKind Kind, string Default, string H
 
     /// <summary>The feature gate that replaces this flag of etcd 3.5; null if there is none.</summary>
     public string? Gate { get; init; }
+
+    public FlagShape Shape { get; init; } = Kind == FlagKind.Urls ? FlagShape.List : FlagShape.One;
+
+    /// <summary>For a time that is no <see cref="FlagKind.Duration"/>: what the bare number 1 means.</summary>
+    public TimeSpan? Unit { get; init; }
+
+    /// <summary>For a flag that only a process of its own can have: what to do in a .NET host instead. Null for all others.</summary>
+    public string? InsteadInHost { get; init; }
+
+    /// <summary>The key of the flag in the section of a .NET host.</summary>
+    public string Setting => string.Concat(Name.Split('-').Select(static word => char.ToUpperInvariant(word[0]) + word[1..]));
 
     /// <summary>The environment variable of the flag.</summary>
     public string Variable => "ETCD_" + Name.ToUpperInvariant().Replace('-', '_').Replace('.', '_');

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.IO.Compression;
 
-namespace Tenet.App.Logging;
+namespace Tenet.Hosting.LogFiles;
 
 /// <summary>
 /// A log file that is replaced by a new one when it is full. The old file is renamed with the current time, such as

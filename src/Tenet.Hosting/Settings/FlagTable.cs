@@ -1,8 +1,11 @@
-using static Tenet.App.CommandLine.FlagKind;
+using static Tenet.Hosting.Settings.FlagKind;
 
-namespace Tenet.App.CommandLine;
+namespace Tenet.Hosting.Settings;
 
-/// <summary>Every flag of etcd 3.7, in the groups of <c>--help</c> (docs/spec/api.md, 6.2).</summary>
+/// <summary>
+/// Every flag of etcd 3.7, in the groups of <c>--help</c> (docs/spec/api.md, 6.2). Variables, the configuration file and the section of a
+/// .NET host are read with this table too.
+/// </summary>
 internal static class FlagTable
 {
     /// <summary>Flags that the help text shows in full. Aliases and flags without effect are only in <see cref="All"/>.</summary>
@@ -48,8 +51,8 @@ internal static class FlagTable
         new("wal-dir", Text, "", "Path of a separate directory for the write-ahead log; empty means member/wal in the data directory."),
         new("snapshot-count", Unsigned, "10000", "Number of applied entries after which a Raft snapshot is taken; 0 means 10000."),
         new("snapshot-catchup-entries", Unsigned, "5000", "Number of entries kept in the Raft log after a snapshot, for slow followers."),
-        new("heartbeat-interval", Unsigned, "100", "Time between two heartbeats of the leader, in milliseconds."),
-        new("election-timeout", Unsigned, "1000", "Time without a heartbeat after which a follower starts an election, in milliseconds."),
+        new("heartbeat-interval", Unsigned, "100", "Time between two heartbeats of the leader, in milliseconds.") { Unit = TimeSpan.FromMilliseconds(1) },
+        new("election-timeout", Unsigned, "1000", "Time without a heartbeat after which a follower starts an election, in milliseconds.") { Unit = TimeSpan.FromMilliseconds(1) },
         new("initial-election-tick-advance", Switch, "true", "Shorten the first election timeout after a start, so that a cluster without a leader elects one sooner."),
         new("listen-peer-urls", Urls, "http://localhost:2380", "Comma-separated URLs to listen on for other members."),
         new("listen-client-urls", Urls, "http://localhost:2379", "Comma-separated URLs to listen on for clients (gRPC and HTTP)."),
@@ -91,7 +94,7 @@ internal static class FlagTable
     private static Flag[] Clustering() =>
     [
         new("initial-advertise-peer-urls", Urls, "http://localhost:2380", "Comma-separated peer URLs of this member that are announced to the cluster."),
-        new("initial-cluster", Text, "", "Members of a new cluster: <name>=<peer url>, comma-separated. Empty means this member alone."),
+        new("initial-cluster", Text, "", "Members of a new cluster: <name>=<peer url>, comma-separated. Empty means this member alone.") { Shape = FlagShape.Map },
         new("initial-cluster-state", Choice, "new", "new to create a cluster, existing to join one. Ignored if the member has data already.") { Choices = ["new", "existing"] },
         new("initial-cluster-token", Text, "etcd-cluster", "Text that distinguishes this cluster from others that were created with the same names and URLs."),
         new("advertise-client-urls", Urls, "http://localhost:2379", "Comma-separated client URLs of this member that are announced to clients."),
@@ -100,9 +103,11 @@ internal static class FlagTable
             { Choices = ["", "3.5", "3.6", "3.7"], ListsChoices = true },
         new("strict-reconfig-check", Switch, "true", "Refuse membership changes that would cost the cluster its quorum."),
         new("pre-vote", Switch, "true", "Ask the other members, before an election, whether this member could win it. Prevents needless elections."),
-        new("auto-compaction-mode", Text, "periodic", "Unit of --auto-compaction-retention: periodic (time) or revision (number of revisions)."),
+        new("auto-compaction-mode", Text, "periodic", "Unit of --auto-compaction-retention: periodic (time) or revision (number of revisions).")
+            { Choices = ["periodic", "revision"] },
         new("auto-compaction-retention", Text, "0",
-            "Length of history to keep when compacting automatically: a duration such as 5m (a bare number means hours), or a number of revisions. 0 disables automatic compaction."),
+            "Length of history to keep when compacting automatically: a duration such as 5m (a bare number means hours), or a number of revisions. 0 disables automatic compaction.")
+            { Unit = TimeSpan.FromHours(1) },
         new("v2-deprecation", Choice, "write-only", "Accepted for compatibility with etcd; has no effect.")
             { Choices = ["not-yet", "write-only", "write-only-skip-check", "write-only-drop-data", "gone"] },
     ];
@@ -110,7 +115,8 @@ internal static class FlagTable
     private static Flag[] Discovery() =>
     [
         new("discovery-endpoints", Text, "",
-            "Comma-separated endpoints (host:port or URL) of an existing etcd cluster, the discovery cluster, through which the members of a new cluster find each other."),
+            "Comma-separated endpoints (host:port or URL) of an existing etcd cluster, the discovery cluster, through which the members of a new cluster find each other.")
+            { Shape = FlagShape.List },
         new("discovery-token", Text, "", "Token shared by the members of the new cluster. The discovery cluster keeps their addresses under it."),
         new("discovery-dial-timeout", Duration, "2s", "Maximum time to connect to the discovery cluster."),
         new("discovery-request-timeout", Duration, "5s", "Maximum time for one request to the discovery cluster."),
@@ -137,8 +143,9 @@ internal static class FlagTable
         new("client-key-file", Text, "", "Path of the private key of --client-cert-file (PEM)."),
         new("client-cert-auth", Switch, "false", "Require client certificates, and use their common name (CN) as the user name."),
         new("client-crl-file", Text, "", "Path of one or more revocation lists (CRLs) for client certificates. A revocation also ends open connections."),
-        new("client-cert-allowed-cn", Text, "", "Comma-separated common names (CN); a client certificate must have one of them. In etcd only the configuration file has this setting."),
-        new("client-cert-allowed-hostname", Text, "", "Comma-separated host names; a client certificate must be valid for one of them."),
+        new("client-cert-allowed-cn", Text, "", "Comma-separated common names (CN); a client certificate must have one of them. In etcd only the configuration file has this setting.")
+            { Shape = FlagShape.List },
+        new("client-cert-allowed-hostname", Text, "", "Comma-separated host names; a client certificate must be valid for one of them.") { Shape = FlagShape.List },
         new("client-cert-uri-identity", Switch, "false", "Name a client by the URI in its certificate (a SPIFFE ID) instead of the common name: as a user, and in --client-cert-allowed-cn."),
         new("auto-tls", Switch, "false", "Generate a self-signed certificate for https client URLs if --cert-file is not given."),
         new("peer-cert-file", Text, "", "Path of the server certificate for https peer URLs (PEM)."),
@@ -148,17 +155,18 @@ internal static class FlagTable
         new("peer-client-key-file", Text, "", "Path of the private key of --peer-client-cert-file (PEM)."),
         new("peer-client-cert-auth", Switch, "false", "Require certificates of peers that connect."),
         new("peer-crl-file", Text, "", "Path of one or more revocation lists (CRLs) for peer certificates. A revocation also ends open connections."),
-        new("peer-cert-allowed-cn", Text, "", "Comma-separated common names (CN); a peer certificate must have one of them."),
-        new("peer-cert-allowed-hostname", Text, "", "Comma-separated host names; a peer certificate must be valid for one of them."),
+        new("peer-cert-allowed-cn", Text, "", "Comma-separated common names (CN); a peer certificate must have one of them.") { Shape = FlagShape.List },
+        new("peer-cert-allowed-hostname", Text, "", "Comma-separated host names; a peer certificate must be valid for one of them.") { Shape = FlagShape.List },
         new("peer-cert-uri-identity", Switch, "false", "Name a peer by the URI in its certificate (a SPIFFE ID) instead of the common name in --peer-cert-allowed-cn."),
         new("peer-skip-client-san-verification", Switch, "false", "Do not check that a peer's certificate is valid for the address that the peer connects from."),
         new("peer-auto-tls", Switch, "false", "Generate a self-signed certificate for https peer URLs if --peer-cert-file is not given."),
         new("self-signed-cert-validity", Unsigned, "1", "Validity of generated certificates, in years."),
-        new("cipher-suites", Text, "", "Comma-separated names of the TLS 1.2 cipher suites to allow; empty means the operating system's choice."),
+        new("cipher-suites", Text, "", "Comma-separated names of the TLS 1.2 cipher suites to allow; empty means the operating system's choice.") { Shape = FlagShape.List },
         new("tls-min-version", Text, "TLS1.2", "Lowest TLS version to accept: TLS1.2 or TLS1.3."),
         new("tls-max-version", Text, "", "Highest TLS version to accept: TLS1.2 or TLS1.3; empty means the highest available."),
         new("cors", Urls, "*", "Comma-separated origins whose web pages may call the HTTP API (CORS); * means all."),
-        new("host-whitelist", Text, "*", "Comma-separated host names that HTTP requests without TLS may use in their Host header; * or empty means all."),
+        new("host-whitelist", Text, "*", "Comma-separated host names that HTTP requests without TLS may use in their Host header; * or empty means all.")
+            { Shape = FlagShape.List },
         new("same-user-only", Switch, "false", "Accept at the client URLs only programs on this machine that run as the same Unix user. It needs Linux. This flag is Tenet's own."),
     ];
 
@@ -166,14 +174,15 @@ internal static class FlagTable
     [
         new("auth-token", Text, "simple", "Type of authentication tokens: simple, or jwt with its options (jwt,pub-key=<path>,priv-key=<path>,sign-method=<name>,ttl=<duration>)."),
         new("bcrypt-cost", Unsigned, "10", "Cost of hashing passwords with bcrypt, 4 to 31. Each step doubles the time."),
-        new("auth-token-ttl", Unsigned, "300", "Lifetime of a simple token after its last use, in seconds."),
+        new("auth-token-ttl", Unsigned, "300", "Lifetime of a simple token after its last use, in seconds.") { Unit = TimeSpan.FromSeconds(1) },
     ];
 
     private static Flag[] ProfilingAndMonitoring() =>
     [
         new("enable-pprof", Switch, "false",
             "Serve information on threads and memory at /debug/pprof/ of the client URLs, and let dotnet-trace and dotnet-counters attach. /debug/pprof/profile has the command for a CPU profile."),
-        new("metrics", Text, "basic", "Level of detail of /metrics: basic, or extensive, which adds a histogram of the duration of calls (grpc_server_handling_seconds)."),
+        new("metrics", Text, "basic", "Level of detail of /metrics: basic, or extensive, which adds a histogram of the duration of calls (grpc_server_handling_seconds).")
+            { Choices = ["basic", "extensive"] },
         new("metrics-names", Switch, "false", "Name callers and key prefixes in /metrics to everybody who reaches it, also without a certificate or login. This flag is Tenet's own."),
         new("warning-apply-duration", Duration, "100ms", "Log a warning if applying a request takes longer than this."),
         new("warning-unary-request-duration", Duration, "300ms", "Log a warning if answering a request takes longer than this; 0 means 300ms."),
@@ -181,26 +190,30 @@ internal static class FlagTable
 
     private static Flag[] Logging() =>
     [
-        new("logger", Text, "zap", "Format of log records. Only zap is supported."),
-        new("log-outputs", Text, "default", "Comma-separated targets of the log: default (standard error), stderr, stdout, systemd/journal, or paths of files."),
-        new("log-level", Text, "info", "Lowest level to log: debug, info, warn, error, panic or fatal."),
-        new("log-format", Text, "json", "Format of log lines: json or console. On a terminal, a more readable form is used unless this flag is given."),
-        new("enable-log-rotation", Switch, "false", "Start a new log file when the current one is full. Needs exactly one file in --log-outputs."),
+        new("logger", Text, "zap", "Format of log records. Only zap is supported.") { InsteadInHost = UseLogging },
+        new("log-outputs", Text, "default", "Comma-separated targets of the log: default (standard error), stderr, stdout, systemd/journal, or paths of files.")
+            { InsteadInHost = UseLogging },
+        new("log-level", Text, "info", "Lowest level to log: debug, info, warn, error, panic or fatal.") { InsteadInHost = "set Logging:LogLevel:Tenet" },
+        new("log-format", Text, "json", "Format of log lines: json or console. On a terminal, a more readable form is used unless this flag is given.")
+            { InsteadInHost = UseLogging },
+        new("enable-log-rotation", Switch, "false", "Start a new log file when the current one is full. Needs exactly one file in --log-outputs.") { InsteadInHost = UseLogging },
         new("log-rotation-config-json", Text, DefaultRotation,
-            "Log rotation: maxsize (MB) of a file; maxage (days) and maxbackups (files) of old ones, 0 means no limit; localtime names them by local time; compress packs them with gzip."),
+            "Log rotation: maxsize (MB) of a file; maxage (days) and maxbackups (files) of old ones, 0 means no limit; localtime names them by local time; compress packs them with gzip.")
+            { InsteadInHost = UseLogging },
         new("audit-log", Text, "", "File, or stdout, for the audit log: a JSON line for each write, administrative call, login, denial, snapshot and read of the archive."),
-        new("audit-log-reads", Text, "", "Comma-separated key prefixes whose reads and watches are audited too; * for all keys."),
+        new("audit-log-reads", Text, "", "Comma-separated key prefixes whose reads and watches are audited too; * for all keys.") { Shape = FlagShape.List },
         new("audit-log-strict", Switch, "false", "Record each audited call before it runs, and refuse it if that fails. Logins, keep-alives and health checks never wait."),
         new("audit-log-rotation-config-json", Text, """{"maxsize": 100, "maxbackups": 10}""", "Rotation of the audit log, with the keys of --log-rotation-config-json."),
     ];
 
     private static Flag[] DistributedTracing() =>
     [
-        new("enable-distributed-tracing", Switch, "false", "Send traces of calls to an OpenTelemetry collector."),
-        new("distributed-tracing-address", Text, "localhost:4317", "Address (host:port) of the collector, which must accept OTLP over gRPC."),
-        new("distributed-tracing-service-name", Text, "etcd", "Service name in traces, the same for all members of the cluster."),
-        new("distributed-tracing-instance-id", Text, "", "Instance name in traces, different for each member."),
-        new("distributed-tracing-sampling-rate", Integer, "0", "Number of calls to trace out of each million. Calls that the client traces are always traced."),
+        new("enable-distributed-tracing", Switch, "false", "Send traces of calls to an OpenTelemetry collector.") { InsteadInHost = UseTracing },
+        new("distributed-tracing-address", Text, "localhost:4317", "Address (host:port) of the collector, which must accept OTLP over gRPC.") { InsteadInHost = UseTracing },
+        new("distributed-tracing-service-name", Text, "etcd", "Service name in traces, the same for all members of the cluster.") { InsteadInHost = UseTracing },
+        new("distributed-tracing-instance-id", Text, "", "Instance name in traces, different for each member.") { InsteadInHost = UseTracing },
+        new("distributed-tracing-sampling-rate", Integer, "0", "Number of calls to trace out of each million. Calls that the client traces are always traced.")
+            { InsteadInHost = UseTracing },
     ];
 
     private static Flag[] Features() =>
@@ -213,7 +226,7 @@ internal static class FlagTable
         new("downgrade-check-time", Duration, "5s", "Time between two checks whether a downgrade of the cluster is complete; 0 disables them."),
         new("memory-mlock", Switch, "false", "Lock the database's pages in memory (mlock). Needs a sufficient limit for locked memory (ulimit -l)."),
         new("bootstrap-defrag-threshold-megabytes", Unsigned, "0", "Defragment the database at start if that frees at least this many megabytes; 0 disables it."),
-        new("feature-gates", Text, "", "Comma-separated feature gates to switch: <name>=true or <name>=false. See the list below.") { Accumulates = true },
+        new("feature-gates", Text, "", "Comma-separated feature gates to switch: <name>=true or <name>=false. See the list below.") { Accumulates = true, Shape = FlagShape.Map },
     ];
 
     private static Flag[] Unsafe() =>
@@ -224,11 +237,14 @@ internal static class FlagTable
 
     private static Flag[] Other() =>
     [
-        new("config-file", Text, "", "Path of a configuration file, YAML or JSON. All other flags and environment variables are ignored then."),
-        new("version", Switch, "false", "Print the version and exit."),
-        new("help", Switch, "false", "Print this text and exit."),
+        new("config-file", Text, "", "Path of a configuration file, YAML or JSON. All other flags and environment variables are ignored then.")
+            { InsteadInHost = "move the settings of the file into this section" },
+        new("version", Switch, "false", "Print the version and exit.") { InsteadInHost = "see the version of the package Tenet.Hosting" },
+        new("help", Switch, "false", "Print this text and exit.") { InsteadInHost = "see the reference of tenet" },
     ];
 
+    private const string UseLogging = "configure the host's logging";
+    private const string UseTracing = "add the sources Tenet.* to the host's OpenTelemetry";
     private const string DefaultRotation = """{"maxsize": 100, "maxage": 0, "maxbackups": 0, "localtime": false, "compress": false}""";
 
     private static string[] IgnoredByEtcd() =>

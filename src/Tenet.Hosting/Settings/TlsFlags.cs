@@ -1,6 +1,6 @@
 using Tenet.Transport.Tls;
 
-namespace Tenet.App.CommandLine;
+namespace Tenet.Hosting.Settings;
 
 /// <summary>
 /// Converts flags to TLS settings (docs/spec/api.md, 6.2 and 6.5). The files are checked later, when the listeners are created.

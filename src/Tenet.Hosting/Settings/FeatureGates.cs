@@ -1,7 +1,6 @@
 using Tenet.Foundation.Text;
-using Tenet.Hosting;
 
-namespace Tenet.App.CommandLine;
+namespace Tenet.Hosting.Settings;
 
 /// <summary>The feature gates of etcd 3.7 with their defaults (docs/spec/api.md, 6.3).</summary>
 internal static class FeatureGates

@@ -1,8 +1,8 @@
 using System.Text;
-using Tenet.App.Logging;
+using Tenet.Hosting.LogFiles;
 using Tenet.Server.Audit;
 
-namespace Tenet.App.CommandLine;
+namespace Tenet.Hosting.Settings;
 
 /// <summary>Converts flags to the settings of the audit log.</summary>
 internal static class AuditFlags
@@ -27,13 +27,22 @@ internal static class AuditFlags
 
     /// <summary>Opens the audit log's output; null if there is none.</summary>
     /// <exception cref="IOException">The file cannot be opened.</exception>
-    public static AuditOptions? Open(FlagValues flags) => flags.Text(Target) is not { Length: > 0 } target
-        ? null
-        : new AuditOptions(IsStandardOutput(target) ? AuditOutputs.OpenStandard() : AuditOutputs.OpenFile(target, RotationOf(flags)))
+    public static AuditOptions? Open(FlagValues flags) => Read(flags, $"--{Target}")?.Opened();
+
+    /// <summary>Gets settings whose output is opened when the member starts; null if there is no audit log.</summary>
+    /// <param name="flags">The flags.</param>
+    /// <param name="setting">What errors call the setting.</param>
+    public static AuditOptions? Read(FlagValues flags, string setting)
+    {
+        if (flags.Text(Target) is not { Length: > 0 } target)
+            return null;
+        LogRotation rotation = RotationOf(flags);
+        return AuditOptions.OpenedBy(() => IsStandardOutput(target) ? AuditOutputs.OpenStandard(setting) : AuditOutputs.OpenFile(setting, target, rotation)) with
         {
             IsStrict = flags.Switch(Strict),
             ReadPrefixes = [.. flags.Text(Reads).Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(PrefixOf)],
         };
+    }
 
     /// <summary>Kubernetes names it <c>-</c>. As a file, <c>/dev/stdout</c> would be renamed when it is full.</summary>
     private static bool IsStandardOutput(string target) => target is "stdout" or "-" or "/dev/stdout";

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Tenet.App.CommandLine;
+namespace Tenet.Hosting.Settings;
 
 /// <summary>The flag <c>--memory-limit</c>.</summary>
 internal static class MemoryLimit
@@ -20,16 +20,6 @@ internal static class MemoryLimit
             throw new FlagsRefusedException($"--memory-limit \"{text}\" is no size: give bytes, or a number with a unit, such as 512MiB or 2G");
         long bytes = (long)(count * unit);
         return bytes >= BytesMin ? bytes : throw new FlagsRefusedException($"--memory-limit \"{text}\" is too small: a member needs at least 64MiB");
-    }
-
-    /// <summary>Limits the heap as the runtime does in a container of this size: to three quarters. A lower limit stays.</summary>
-    public static void Enforce(long bytes)
-    {
-        long heap = bytes / 4 * 3;
-        if (bytes == 0 || heap >= GC.GetGCMemoryInfo().TotalAvailableMemoryBytes)
-            return;
-        AppContext.SetData("GCHeapHardLimit", (ulong)heap);
-        GC.RefreshMemoryLimit();
     }
 
     private static double UnitOf(string unit) => unit switch

@@ -1,7 +1,7 @@
 using System.Text.Json;
-using Tenet.App.CommandLine;
+using Tenet.Hosting.Settings;
 
-namespace Tenet.App.Logging;
+namespace Tenet.Hosting.LogFiles;
 
 /// <summary>The settings of <c>--log-rotation-config-json</c>.</summary>
 /// <param name="MaxBytes">The size at which a new file is started.</param>
