@@ -14,9 +14,10 @@ public sealed class CommandPageTests
     public void The_page_of_tenet_has_every_flag()
     {
         Page page = new Page("tenet")
-            .Add("The flags of a member. `--a-b` can also be the variable `ETCD_A_B`, but not both at once. [Operations](../../docs/operations/README.md#start-and-stop) has the configuration file and the exit codes.");
+            .Add("The flags of a member. `--a-b` can also be the variable `ETCD_A_B`, but not both at once. [Operations](../../docs/operations/README.md#start-and-stop) has the configuration file and the exit codes.")
+            .Add("The *setting* is the flag's key in the configuration of a .NET host, where [some defaults differ](../../docs/embedding-settings.md).");
         foreach (FlagGroup group in FlagTable.Groups)
-            page.Add($"## {group.Title}").Table(["flag", "default", "meaning"], group.Flags.Select(static flag => (string[])[Code($"--{flag.Name}"), Code(flag.Default), Plain(flag.Help)]));
+            page.Add($"## {group.Title}").Table(["flag", "setting", "default", "meaning"], group.Flags.Select(Row));
         page.Add("## Feature gates").Add($"The values of `--feature-gates`, with their defaults:\n\n```text\n{FeatureGates.Help()}```");
         IEnumerable<MemberFlag> others = FlagTable.All.Except(FlagTable.Groups.SelectMany(static group => group.Flags));
         page.Add("## Flags of older versions of etcd").Table(["flag", "meaning"], others.Select(static flag => (string[])[Code($"--{flag.Name}"), Standing(flag)]));
@@ -33,6 +34,9 @@ public sealed class CommandPageTests
     [Fact]
     public void The_page_of_tenetutl_has_every_command() =>
         Tool(Utl.Commands.CommandTree.Create(new SimFileSystem()).Root, "It works on snapshots, archives and the files of a stopped member, as etcdutl does.");
+
+    private static string[] Row(MemberFlag flag) =>
+        [Code($"--{flag.Name}"), flag.InsteadInHost is null ? Code($"Tenet:{flag.Setting}") : "none", Code(flag.Default), Plain(flag.Help)];
 
     private static string Standing(MemberFlag flag) => flag switch
     {

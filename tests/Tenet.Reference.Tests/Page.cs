@@ -28,14 +28,16 @@ internal sealed class Page(string title)
         static string Line(string[] cells) => $"| {string.Join(" | ", cells)} |";
     }
 
+    public void AssertIsStoredAs(string name) => AssertIsStored($"docs/reference/{name}.md", _text.ToString());
+
     /// <summary>Fails unless the file has this text. <c>./dev reference</c> writes it first.</summary>
-    public void AssertIsStoredAs(string name)
+    public static void AssertIsStored(string path, string text)
     {
-        string file = Path.Combine(SourceTree.Root, "docs/reference", $"{name}.md");
+        string file = Path.Combine(SourceTree.Root, path);
         if (Environment.GetEnvironmentVariable("TENET_WRITE_REFERENCE") == "1")
-            File.WriteAllText(file, _text.ToString());
+            File.WriteAllText(file, text);
         string stored = File.ReadAllText(file);
-        string? lacking = _text.ToString().Split('\n').Except(stored.Split('\n')).FirstOrDefault();
-        Assert.True(stored == _text.ToString(), $"docs/reference/{name}.md is out of date; run ./dev reference. It lacks: {lacking}");
+        string? lacking = text.Split('\n').Except(stored.Split('\n')).FirstOrDefault();
+        Assert.True(stored == text, $"{path} is out of date; run ./dev reference. It lacks: {lacking}");
     }
 }

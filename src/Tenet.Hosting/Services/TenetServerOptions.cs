@@ -1,3 +1,4 @@
+using Tenet.Hosting.Settings;
 using Tenet.Transport.Tls;
 
 namespace Tenet.Hosting;
@@ -60,4 +61,7 @@ public sealed class TenetServerOptions
 
     /// <summary>Changes the resulting options, for settings that are not listed here.</summary>
     public Func<TenetOptions, TenetOptions>? Configure { get; set; }
+
+    /// <summary>The settings of the section that have no property here, and its problems.</summary>
+    internal SectionSettings Settings { get; set; } = new();
 }
