@@ -1,1 +1,5 @@
-return Tenet.App.StopSignals.End(await Tenet.App.Launcher.RunAsync(args));
+using Tenet.App;
+using Tenet.Foundation.Guests;
+
+ProcessOwner.IsTenet = true;
+return StopSignals.End(await Launcher.RunAsync(args));

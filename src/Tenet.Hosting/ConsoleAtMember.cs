@@ -5,6 +5,7 @@ using System.Net;
 using System.Net.Security;
 using System.Security.Authentication;
 using Microsoft.AspNetCore.Http.Features;
+using Tenet.Foundation.Guests;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
 using Tenet.Protocol.Accounting;
@@ -26,7 +27,7 @@ internal sealed class ConsoleAtMember : IDisposable
     private readonly Member _member;
     private readonly MetricRegistry _metrics;
     private readonly SampleRing _samples = new();
-    private readonly Timer _sampling;
+    private readonly ITimer _sampling;
     private readonly TlsSettings _tls;
     private readonly TrustWatch? _files;
     private readonly string _peerCaFile;
@@ -52,7 +53,7 @@ internal sealed class ConsoleAtMember : IDisposable
         _log = log;
         _calls = new Lazy<MemberCalls>(Connect);
         // The first sample is delayed, so that it does not compete with the member's start.
-        _sampling = new Timer(_ => Sample(), null, TimeSpan.FromSeconds(1), SampleRing.Interval);
+        _sampling = Guard.Timer(TimeProvider.System, Sample, TimeSpan.FromSeconds(1), SampleRing.Interval, log);
     }
 
     /// <summary>Answers a request that is the console's; null for all others.</summary>
@@ -70,7 +71,7 @@ internal sealed class ConsoleAtMember : IDisposable
         if (reply is null && isFromPage)
             reply = await RefusalAsync(features, path);
         if (reply is null && isFromPage && ConsoleFiles.Serves(request.Method, path))
-            return await FilesAtMember.AnswerAsync(features, path);
+            return await FilesAtMember.AnswerAsync(features, path, _member.Engine.Memory.HeapBytes);
         if (reply is null && isFromPage && path == ConsoleAbout.Path)
             reply = ConsoleAbout.Reply(_name, "member", user: "");
         if (reply is null && isFromPage && path.StartsWith(ConsoleSite.Root, StringComparison.Ordinal))

@@ -16,13 +16,13 @@ internal static class FilesAtMember
     /// <summary>One for the process, because members in one process share its memory.</summary>
     private static readonly SemaphoreSlim Turns = new(1);
 
-    public static async ValueTask<EndpointReply> AnswerAsync(IFeatureCollection features, string path)
+    public static async ValueTask<EndpointReply> AnswerAsync(IFeatureCollection features, string path, long heapBytes)
     {
         IHttpRequestFeature request = features.GetRequiredFeature<IHttpRequestFeature>();
         IHttpRequestLifetimeFeature lifetime = features.GetRequiredFeature<IHttpRequestLifetimeFeature>();
         await using Stream body = features.GetRequiredFeature<IRequestBodyPipeFeature>().Reader.AsStream(leaveOpen: true);
         CancellationToken gone = lifetime.RequestAborted;
-        ConsoleFiles files = ConsoleFiles.ForMember(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+        ConsoleFiles files = ConsoleFiles.ForMember(heapBytes);
         if (files.RefuseLength(request.Headers.ContentLength) is { } tooLarge)
             return ReplyOf(tooLarge);
         if (!await Turns.WaitAsync(WaitMax, gone))

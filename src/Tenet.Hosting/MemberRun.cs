@@ -1,4 +1,3 @@
-using System.Diagnostics.Metrics;
 using System.Net;
 using System.Net.Sockets;
 using Tenet.Client.Discovery;
@@ -37,7 +36,7 @@ internal sealed class MemberRun : IAsyncDisposable
     private readonly ILog _log;
     private readonly GrpcServer _server;
     private readonly GrpcServer? _metricsServer;
-    private readonly Meter _meter;
+    private readonly MemberMeter _meter;
     private readonly PeerNetwork _peers;
     private readonly Lock _lock = new();
     private ConsoleAtMember? _console;
@@ -49,7 +48,7 @@ internal sealed class MemberRun : IAsyncDisposable
         ILog log,
         Member member,
         MetricRegistry metrics,
-        Meter meter,
+        MemberMeter meter,
         PeerNetwork peers,
         GrpcServer? metricsServer,
         GrpcServer server,
@@ -92,8 +91,7 @@ internal sealed class MemberRun : IAsyncDisposable
         // Listeners come first: if an address is in use, the member's data stays as it was. Only self-signed certificates are written before.
         log.Info("configuring peer listeners", new LogField("listen-peer-urls", Texts(options.ListenPeerUrls)));
         MetricRegistry metrics = new();
-        Meter meter = new("Tenet", MemberOptions.ServerVersion, [new("member", options.Member.Name)]);
-        metrics.PublishTo(meter);
+        MemberMeter meter = new(options.Name, metrics);
         ProcessMetrics.Register(metrics);
         ShowFeatureGates(options, metrics);
         TrustMetrics trust = new(metrics);
@@ -125,6 +123,7 @@ internal sealed class MemberRun : IAsyncDisposable
                 StartCancellation = cancellation,
                 HealingFor = healingFor,
                 ListensForPeers = options.ListenPeerUrls.Count > 0,
+                WalSegmentBytes = FilesInMemory.SegmentBytesOf(options),
                 KeepsTimes = true,
                 Audit = audit,
             });

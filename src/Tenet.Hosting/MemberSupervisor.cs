@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Tenet.Foundation.Guests;
 using Tenet.Foundation.Logging;
 using Tenet.Server;
 using Tenet.Server.Audit;
@@ -46,12 +47,18 @@ internal sealed class MemberSupervisor(TenetOptions options, ILog log) : IAsyncD
     {
         try
         {
+            // The log learns its level before the first line.
+            await FlushAsync();
             _current = await StartUntilServingAsync(options, cancellation);
         }
         catch
         {
             _audit?.Dispose();
             throw;
+        }
+        finally
+        {
+            await FlushAsync();
         }
 
         _supervising = SuperviseAsync();
@@ -62,7 +69,7 @@ internal sealed class MemberSupervisor(TenetOptions options, ILog log) : IAsyncD
     public Task StopAsync(bool cutOff)
     {
         lock (_lock)
-            return _stop ??= StopOnceAsync(cutOff);
+            return _stop ??= CallerContext.LeaveAsync(() => StopOnceAsync(cutOff));
     }
 
     public async ValueTask DisposeAsync() => await StopAsync(cutOff: false);
@@ -74,7 +81,11 @@ internal sealed class MemberSupervisor(TenetOptions options, ILog log) : IAsyncD
         await (_current?.StopAsync(cutOff) ?? Task.CompletedTask);
         _audit?.Dispose();
         _stopping.Dispose();
+        await FlushAsync();
     }
+
+    /// <summary>The host gets the lines, instruments and spans of an event before it learns of the event, because it may end its process then.</summary>
+    private Task FlushAsync() => Task.WhenAll((log as GuardedLog)?.FlushAsync() ?? Task.CompletedTask, HostCalls.Meters.FlushAsync(), HostCalls.Traces.FlushAsync());
 
     private async Task SuperviseAsync()
     {
@@ -97,6 +108,15 @@ internal sealed class MemberSupervisor(TenetOptions options, ILog log) : IAsyncD
 
         // On a simulated network the others must see the end of the process.
         options.Host?.Unplug();
+        try
+        {
+            await FlushAsync();
+        }
+        catch (OutOfMemoryException)
+        {
+            // The failure matters more than its log lines.
+        }
+
         _failure.TrySetResult(failure);
     }
 

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Tenet.Client;
+using Tenet.Foundation.Guests;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
 using Tenet.Server;
@@ -50,8 +51,8 @@ public sealed class TenetMember : IAsyncDisposable
     /// <exception cref="IOException">A listen address is in use, or the disk failed.</exception>
     public static async Task<TenetMember> StartAsync(TenetOptions options, ILog? log = null, CancellationToken cancellation = default)
     {
-        MemberSupervisor supervisor = new(options, log ?? NoLog.Instance);
-        await supervisor.StartAsync(cancellation);
+        MemberSupervisor supervisor = new(options, GuardedLog.Around(log ?? NoLog.Instance));
+        await CallerContext.LeaveAsync(() => supervisor.StartAsync(cancellation)).ConfigureAwait(false);
         return new TenetMember(supervisor);
     }
 
@@ -80,19 +81,19 @@ public sealed class TenetMember : IAsyncDisposable
 
     /// <summary>Runs the checks of <c>/livez</c>. Returns one line for each failed check, or null if all pass. A member that heals is alive.</summary>
     public ValueTask<string?> CheckLiveAsync(CancellationToken cancellation = default) =>
-        _supervisor.IsRestarting ? default : _supervisor.Current.Pages.CheckLiveAsync(cancellation);
+        _supervisor.IsRestarting ? default : CallerContext.CheckAsync(() => _supervisor.Current.Pages.CheckLiveAsync(cancellation));
 
     /// <summary>
     /// Runs the checks of <c>/readyz</c>. Returns one line for each failed check, or null if the member can serve requests.
     /// </summary>
     public ValueTask<string?> CheckReadyAsync(CancellationToken cancellation = default) =>
-        _supervisor.IsRestarting ? new("the member heals") : _supervisor.Current.Pages.CheckReadyAsync(cancellation);
+        _supervisor.IsRestarting ? new("the member heals") : CallerContext.CheckAsync(() => _supervisor.Current.Pages.CheckReadyAsync(cancellation));
 
     /// <summary>Closes the listeners, then stops the member. Further calls wait for the first one.</summary>
     public Task StopAsync() => _supervisor.StopAsync(cutOff: false);
 
     /// <inheritdoc/>
-    public async ValueTask DisposeAsync() => await StopAsync();
+    public ValueTask DisposeAsync() => new(StopAsync());
 
     /// <summary>Releases the resources of a member that was killed.</summary>
     internal Task DisposeKilledAsync() => _supervisor.StopAsync(cutOff: true);

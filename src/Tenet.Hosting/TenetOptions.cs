@@ -18,8 +18,8 @@ namespace Tenet.Hosting;
 /// </summary>
 public sealed record TenetOptions
 {
-    /// <summary>The maximum size of an in-memory database, which is a single array.</summary>
-    private const long InMemoryQuotaBytes = 1L << 30;
+    // Apart from Member, so that an initializer that sets Member afterwards does not drop it.
+    private readonly long? _memoryLimit;
 
     /// <summary>The options of the member itself. Without an initial cluster it creates a cluster with one member, as etcd does.</summary>
     public MemberOptions Member { get; init; } = new() { Name = "default", DataDirectory = "default.etcd" };
@@ -36,6 +36,16 @@ public sealed record TenetOptions
     {
         get => Member.DataDirectory;
         init => Member = Member with { DataDirectory = value };
+    }
+
+    /// <summary>
+    /// The memory that the member may use, in bytes, as with <c>--memory-limit</c>: at least 64 MiB. Three quarters of it are the member's share of the
+    /// managed heap. With 0, that share is a quarter of the process's heap. A member that has filled its share refuses further keys.
+    /// </summary>
+    public long MemoryLimit
+    {
+        get => _memoryLimit ?? Member.MemoryLimit;
+        init => _memoryLimit = value;
     }
 
     /// <summary>
@@ -197,7 +207,7 @@ public sealed record TenetOptions
     /// Creates options for a member that keeps its data in memory and listens nowhere. Use <see cref="TenetMember.CreateClient"/> to access
     /// it.
     /// </summary>
-    public static TenetOptions InMemory(string name = "default") => OnDisk(new SimFileSystem(), name);
+    public static TenetOptions InMemory(string name = "default") => OnDisk(new SimFileSystem { CanCrash = false }, name);
 
     /// <summary>
     /// Creates options for a member with a data directory that listens nowhere. Use <see cref="TenetMember.CreateClient"/> to access it.
@@ -229,15 +239,20 @@ public sealed record TenetOptions
     internal static string PeerUrl(IPAddress address) => $"http://{address}:2380";
 
     /// <summary>Gets the same options with a disk in memory.</summary>
-    internal TenetOptions On(SimFileSystem disk) => this with { Files = disk, Member = Member with { QuotaBackendBytes = InMemoryQuotaBytes } };
+    internal TenetOptions On(SimFileSystem disk) => this with { Files = disk, Member = Member with { QuotaBackendBytes = FilesInMemory.QuotaBytes } };
 
     /// <summary>Gets the same options with derived values filled in.</summary>
-    /// <exception cref="MemberStartException">The cluster version is not supported.</exception>
+    /// <exception cref="MemberStartException">The cluster version is not supported, or the memory limit is too small.</exception>
     internal TenetOptions Complete()
     {
         if (ClusterVersion is not null && !ClusterVersions.CanBeWanted(ClusterVersion))
             throw new MemberStartException($"cluster version {ClusterVersion} is not supported; use 3.5, 3.6 or 3.7");
+        if (_memoryLimit is not 0 and < MemoryPlan.LimitMin)
+            throw new MemberStartException($"{nameof(MemoryLimit)} {MemoryLimit} is too small: give bytes, at least 64 MiB");
         MemberOptions member = Member with { ClusterVersion = ClusterVersion is null ? null : ClusterVersions.Minor(ClusterVersion) };
+        member = member with { MemoryLimit = MemoryLimit };
+        if (Files is SimFileSystem)
+            member = FilesInMemory.Fit(member);
         bool founds = Member is { InitialCluster.Count: 0, InitialClusterState: InitialClusterState.New, DiscoverySrv.Length: 0 } && DiscoveryEndpoints.Count == 0;
         return this with { Member = founds ? member with { InitialCluster = [new(Member.Name, Member.AdvertisePeerUrls)] } : member };
     }

@@ -1,3 +1,5 @@
+using Tenet.Foundation.Guests;
+
 namespace Tenet.Peer;
 
 /// <summary>
@@ -17,8 +19,7 @@ internal static class OwnThread
     public static Task<T> RunAsync<T>(string name, Func<T> work)
     {
         TaskCompletionSource<T> result = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        Thread thread = new(Run) { IsBackground = true, Name = name };
-        thread.Start();
+        Guard.Start(name, Run, result.SetException);
         return result.Task;
 
         void Run()

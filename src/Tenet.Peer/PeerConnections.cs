@@ -107,6 +107,7 @@ internal sealed class PeerConnections : HttpMessageHandler
             AllowAutoRedirect = false,
             ConnectCallback = (context, cancellation) => ConnectAsync(context, socketFile, secure, cancellation),
             ConnectTimeout = secure ? _options.DialTimeout + TlsServer.HandshakeMax : _options.DialTimeout,
+            MeterFactory = NoMeters.Instance,
             PooledConnectionIdleTimeout = IdleTimeout,
             UseCookies = false,
             UseProxy = false,

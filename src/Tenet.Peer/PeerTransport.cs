@@ -1,4 +1,5 @@
 using Tenet.Foundation;
+using Tenet.Foundation.Guests;
 using Tenet.Foundation.Logging;
 using Tenet.Peer.Sending;
 using Tenet.Peer.Serving;
@@ -74,7 +75,7 @@ public sealed class PeerTransport : IPeerTransport
         lock (_lock)
         {
             Invariant.That(_context is null, $"the transport of {local.MemberId:x} is started twice");
-            _watch = Options.Clock.CreateTimer(static transport => ((PeerTransport)transport!).Watch(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            _watch = Guard.Timer(Options.Clock, Watch, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan, Options.Log);
             PeerContext context = new(local, Options, _metrics, _streams, _requests);
             _metrics.KnownPeers.With(context.LocalHexId, context.LocalHexId).Set(1);
             Volatile.Write(ref _context, context);

@@ -140,6 +140,9 @@ public sealed record HeartbeatResponse(ulong To, ulong From, ulong Term, ReadOnl
 {
     /// <inheritdoc/>
     public override MessageType Type => MessageType.MsgHeartbeatResp;
+
+    /// <summary>True if the follower would be a bad leader now. Raft ignores it, here and in etcd.</summary>
+    internal bool IsUnfit { get; init; }
 }
 
 /// <summary>A request to make <paramref name="From"/> the leader; any member may send it on that member's behalf.</summary>

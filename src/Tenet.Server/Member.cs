@@ -176,7 +176,8 @@ public sealed class Member : IAsyncDisposable
     /// <exception cref="Foundation.CorruptionException">A file is damaged; the message names it and the place.</exception>
     public static async Task<Member> StartAsync(MemberOptions options, MemberEnvironment environment)
     {
-        Member member = await OpenAsync(options, environment with { Parallel = environment.Parallel ?? PoolRunner.Instance }, withThreads: true);
+        environment = environment with { Parallel = environment.Parallel ?? PoolRunner.Instance, Pool = environment.Scheduler.Post };
+        Member member = await OpenAsync(options, environment, withThreads: true);
         member._threads!.Start();
         return member;
     }
@@ -212,6 +213,8 @@ public sealed class Member : IAsyncDisposable
             return null;
         if (!_engine.Healing.Serves)
             return _engine.Healing.Refusal.Message;
+        if (_engine.State.IsPoolStalled)
+            return Consensus.StalledPool.Problem;
 
         // A read by itself waits without a limit until its index is applied, as in etcd.
         using Deadline deadline = new(_engine.Local.Clock, _engine.Local.Options.RequestTimeout, cancellation, _engine.Local.StoppingToken);

@@ -27,6 +27,8 @@ internal sealed class MemberEngine
     /// <summary>A thread that finds more messages than this after its turn leaves its answers to the pool.</summary>
     private const int BacklogMin = 4;
 
+    private const string OutOfMemoryLine = "the member stops: the process is out of memory; free some or raise its limit, then start the member again";
+
     private readonly TaskCompletionSource<string> _failure = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _stopping;
     private readonly Inboxes _inboxes = new();
@@ -42,11 +44,11 @@ internal sealed class MemberEngine
     {
         MemberOptions options = member.Options;
         Local = member;
-        Environment = environment;
+        Environment = environment with { BackgroundFailed = failure => State.BackgroundFailure = failure };
         LeaderChanges = new LeaderChanges(environment.Completions);
         Events = new RecentEvents(member.Clock);
         Memory = MemoryPlan.Of(options, environment);
-        Usage = new UsageLedger(Memory.BudgetBeside(0), options.WarningUnaryRequestDuration, environment.Log, scheduler: environment.Scheduler);
+        Usage = new UsageLedger(Memory.BudgetBeside(0), options.WarningUnaryRequestDuration, environment.Log, scheduler: Environment.Scheduler);
         Copies = new DamagedCopies(options, environment);
         Healing = new HealingStatus(options, environment);
         Healing.Begin(recovered);
@@ -58,7 +60,7 @@ internal sealed class MemberEngine
 
         Data = MemberData.Open(member, Environment, State, Healing.HasDatabase, Usage.Budget, Memory, recovered.Backend, tokens.Simple, _inboxes.WatchSignal.Set);
         Requests = new MemberRequests(member, Environment, State, Healing.ReportDamage, Usage.ShedReason, Data, tokens, _inboxes);
-        Tasks = new MemberTasks(member, Environment, State, Healing, Memory, Data, Requests, recovered.Log, _inboxes, archive);
+        Tasks = new MemberTasks(member, Environment, State, Healing, Data.Memory.Plan, Data, Requests, recovered.Log, _inboxes, archive);
         Histories = new PeerHistories(member, State, Data.Members);
         HistoryRecorder history = new(member, State, Environment.Files, Data, Histories, _inboxes.CommitSignal) { CanHavePeers = OnlyVoterCheck.CanHavePeers(options, environment) };
         history.Recover(recovered.Snapshot, recovered.Entries, recovered.HardState.Commit, Healing.HasDatabase);
@@ -73,7 +75,7 @@ internal sealed class MemberEngine
         SnapshotDispatch dispatch = new(member, Healing, Environment.Peers, Requests, _inboxes.Consensus);
         CommitLoop commitLoop = new(member, recovered.Snapshot.Index, Data.Backend, recovered.SnapshotFiles, dispatch.Send, _inboxes);
         StateGauges.Register(member, State, Data, Requests.Pending);
-        UsageMetrics.Register(member.Metrics.Registry, Usage, Memory, Data, Requests);
+        UsageMetrics.Register(member.Metrics.Registry, Usage, Data, Requests);
         Audit.AuditLog.Register(member.Metrics.Registry, environment.Audit);
         AbsentParts.Register(member.Metrics.Registry);
         Witnesses = new Witnesses(member, State, Healing, Environment.Peers, Environment.Questions, Environment.Completions, Data, Requests);
@@ -279,6 +281,14 @@ internal sealed class MemberEngine
         _failure.TrySetResult(Line(failure));
     }
 
+    /// <summary>Reports a failure for which <see cref="EndFail"/> could not finish. A stop then closes the files, and commits nothing.</summary>
+    public void GiveUp(Exception failure)
+    {
+        State.Stopping = true;
+        _failed = true;
+        _failure.TrySetResult(failure is OutOfMemoryException ? OutOfMemoryLine : "the member stops: it has failed, and could not shut down in order");
+    }
+
     /// <summary>A loop cannot go on after it has met damage. The next start runs on the log alone, or on the database if the damage has passed.</summary>
     private bool Heals(Exception failure) =>
         failure is HealingRestartException || (failure is CorruptionException && Local.Options.SelfHeal && Data.Members.Current.Members.Count > 1);
@@ -287,6 +297,7 @@ internal sealed class MemberEngine
     {
         HealingRestartException => $"the member restarts to heal: {failure.Message}",
         MemberRemovedException => MemberRemovedException.Line,
+        OutOfMemoryException => OutOfMemoryLine,
         InvariantException => $"the member stops: an internal invariant was violated: {failure.Message}",
         CorruptionException => $"the member stops: damaged data: {failure.Message}",
         IOException => $"the member stops: the disk failed: {failure.Message}",
@@ -362,6 +373,7 @@ internal sealed class MemberEngine
     private ConsensusLoop NewConsensusLoop(MemoryStorage storage) =>
         new(Local, State, Healing, Usage.Budget, Events, LeaderChanges, Environment.Peers, Node, storage, _inboxes, Requests.Reads, Requests.Pending, Data.Members)
         {
+            Pool = new StalledPool(Local, State, Node, Environment.Pool),
             LeadershipLost = Tasks.Leases.OnLeadershipLost,
             LeaderKnown = Tasks.Versions.Wake,
             OthersJoined = () => OthersJoined?.Invoke(),

@@ -1,3 +1,4 @@
+using Tenet.Foundation.Guests;
 using Tenet.Server.Threads;
 
 namespace Tenet.Server;
@@ -9,6 +10,10 @@ namespace Tenet.Server;
 /// </summary>
 internal sealed class MemberThreads
 {
+    private const int ShutdownAttemptsMax = 10;
+
+    private static readonly TimeSpan ShutdownPause = TimeSpan.FromMilliseconds(100);
+
     private readonly MemberEngine _engine;
     private readonly Lock _lock = new();
     private readonly List<LoopThread> _threads = [];
@@ -78,6 +83,42 @@ internal sealed class MemberThreads
     {
         if (Interlocked.Exchange(ref _failing, 1) == 1)
             return;
+        try
+        {
+            for (int attempt = 1; !TryShutDown(failed, failure) && attempt < ShutdownAttemptsMax; attempt++)
+                Thread.Sleep(ShutdownPause);
+        }
+        finally
+        {
+            if (!_engine.Failure.IsCompleted)
+                _engine.GiveUp(failure);
+        }
+    }
+
+    /// <summary>The shutdown needs a little memory, which the host may have taken.</summary>
+    private bool TryShutDown(LoopThread failed, Exception failure)
+    {
+        try
+        {
+            ShutDown(failed, failure);
+            return true;
+        }
+        catch (Exception) when (!ProcessOwner.IsTenet)
+        {
+            // A leader with a dead loop must not go on sending heartbeats.
+            lock (_lock)
+            {
+                _stopping = true;
+                foreach (LoopThread thread in _threads)
+                    thread.BeginStop();
+            }
+
+            return false;
+        }
+    }
+
+    private void ShutDown(LoopThread failed, Exception failure)
+    {
         _engine.BeginFail(failure);
         foreach (LoopThread thread in Threads(stopping: true))
         {

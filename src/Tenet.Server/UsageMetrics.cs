@@ -40,14 +40,14 @@ internal sealed class UsageMetrics(UsageLedger usage)
     private TopResponse _report = new();
     private long _reportedAt;
 
-    public static void Register(MetricRegistry registry, UsageLedger usage, MemoryPlan plan, MemberData data, MemberRequests requests)
+    public static void Register(MetricRegistry registry, UsageLedger usage, MemberData data, MemberRequests requests)
     {
         MemoryBudget budget = usage.Budget;
         registry.Gauge("tenet_memory_budget_bytes", "The memory that all clients may hold together.", () => budget.Capacity);
         registry.Gauge("tenet_memory_held_bytes", "The memory that clients hold.", () => budget.Held);
         registry.Gauge("tenet_memory_waiting_calls", "Calls that wait for memory.", () => budget.Waiting);
         registry.Gauge("tenet_memory_state_bytes", "The memory of the key index and the leases, estimated.", () => data.Memory.Bytes);
-        registry.Gauge("tenet_memory_state_max_bytes", "Above this, puts and new leases are refused.", () => plan.StateBytesMax);
+        registry.Gauge("tenet_memory_state_max_bytes", "Above this, puts and new leases are refused.", () => data.Memory.Plan.StateBytesMax);
         registry.Gauge("tenet_long_reads_waiting", "Reads that wait for a long-read thread.", () => requests.LongReads.Waiting + requests.WholeReads.Waiting);
 
         UsageMetrics metrics = new(usage);

@@ -44,10 +44,10 @@ public class TenetFixture : IAsyncDisposable, IDisposable
     /// <summary>Gives a test keys of its own. First ends all faults that an earlier test has left.</summary>
     public async Task<TestKeys> CreateKeysAsync(CancellationToken cancellation = default)
     {
-        await _repair.WaitAsync(cancellation);
+        await _repair.WaitAsync(cancellation).ConfigureAwait(false);
         try
         {
-            await Cluster.RepairAsync(cancellation);
+            await Cluster.RepairAsync(cancellation).ConfigureAwait(false);
             return new TestKeys(string.Create(CultureInfo.InvariantCulture, $"test{++_tests}/"), Endpoints);
         }
         finally
@@ -62,7 +62,7 @@ public class TenetFixture : IAsyncDisposable, IDisposable
         GC.SuppressFinalize(this);
         foreach (MemberPort port in _ports)
             port.Dispose();
-        await Cluster.DisposeAsync();
+        await Cluster.DisposeAsync().ConfigureAwait(false);
         _repair.Dispose();
     }
 

@@ -1,9 +1,12 @@
+using Tenet.Foundation.Guests;
+
 namespace Tenet.Foundation.Binary;
 
 /// <summary>Allocates arrays that can be as large as a user's value, where an <see cref="OutOfMemoryException"/> would end the member.</summary>
 /// <remarks>
 /// Under a heap limit, the runtime can refuse an array on the large object heap while half of the heap is free. Its last collection leaves the free
 /// regions committed, they count against the limit, and the allocator neither uses nor releases them. An aggressive collection releases them.
+/// A guest forces no collection on its host, and only tries again: the runtime collects by itself before each refusal.
 /// </remarks>
 internal static class LargeArrays
 {
@@ -41,7 +44,8 @@ internal static class LargeArrays
             }
             catch (OutOfMemoryException) when (attempt < AttemptsMax)
             {
-                GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+                if (ProcessOwner.IsTenet)
+                    GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
             }
         }
     }

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Tenet.Foundation.Guests;
 
 namespace Tenet.Foundation.Metrics;
 
@@ -21,7 +22,7 @@ internal sealed class ComputedFamily(string name, string help, MetricKind kind, 
             writer.Sample(name, "", $"{label}=\"{ExpositionWriter.EscapeLabel(text)}\"", value);
     }
 
-    public void Publish(Meter meter, Action beforeReading)
+    public void Publish(Meter meter, Action beforeReading, HostCalls? guard)
     {
         if (kind == MetricKind.Counter)
             meter.CreateObservableCounter(name, Measure, null, help);

@@ -1,3 +1,5 @@
+using Tenet.Foundation.Guests;
+
 namespace Tenet.Foundation.Metrics;
 
 /// <summary>A metric family, for the registry.</summary>
@@ -11,7 +13,8 @@ internal interface IMetricFamily
     /// <summary>Adds the family to a .NET meter as an instrument.</summary>
     /// <param name="meter">The meter.</param>
     /// <param name="beforeReading">Called before the values are collected.</param>
-    void Publish(System.Diagnostics.Metrics.Meter meter, Action beforeReading);
+    /// <param name="guard">Passes observations to the listeners; null to call them at once.</param>
+    void Publish(System.Diagnostics.Metrics.Meter meter, Action beforeReading, HostCalls? guard);
 }
 
 /// <summary>What the reference says about a family.</summary>

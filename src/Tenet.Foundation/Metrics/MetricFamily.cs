@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Tenet.Foundation.Guests;
 
 namespace Tenet.Foundation.Metrics;
 
@@ -17,6 +18,7 @@ public sealed class MetricFamily<T> : IMetricFamily
     private readonly byte[] _header;
     private Series[] _series = [];
     private System.Diagnostics.Metrics.Histogram<double>? _mirrored;
+    private HostCalls? _guard;
 
     internal MetricFamily(string name, string help, MetricKind kind, string[] labelNames, Func<T> create)
     {
@@ -56,7 +58,7 @@ public sealed class MetricFamily<T> : IMetricFamily
             one.Metric.WriteSamples(ref writer, Name, one.Labels);
     }
 
-    void IMetricFamily.Publish(Meter meter, Action beforeReading)
+    void IMetricFamily.Publish(Meter meter, Action beforeReading, HostCalls? guard)
     {
         switch (_kind)
         {
@@ -68,9 +70,12 @@ public sealed class MetricFamily<T> : IMetricFamily
                 break;
             default:
                 InstrumentAdvice<double> advice = new() { HistogramBucketBoundaries = ((Histogram)(object)_create()).Bounds };
+
+                // Outside the lock, because it calls the meter's listeners.
+                System.Diagnostics.Metrics.Histogram<double> instrument = meter.CreateHistogram(Name, null, _help, null, advice);
                 lock (_adding)
                 {
-                    _mirrored = meter.CreateHistogram(Name, null, _help, null, advice);
+                    (_mirrored, _guard) = (instrument, guard);
                     foreach (Series one in _series)
                         Mirror(one);
                 }
@@ -91,7 +96,7 @@ public sealed class MetricFamily<T> : IMetricFamily
     private void Mirror(Series one)
     {
         if (_mirrored is not null)
-            ((Histogram)(object)one.Metric).MirrorTo(new HistogramMirror(_mirrored, Tags(one)));
+            ((Histogram)(object)one.Metric).MirrorTo(new HistogramMirror(_mirrored, Tags(one), _guard));
     }
 
     internal T AddUnlabelled(T metric)

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Tenet.Foundation.Guests;
 
 namespace Tenet.Foundation.Metrics;
 
@@ -12,6 +13,7 @@ public sealed class MetricRegistry
     private readonly Lock _lock = new();
     private readonly Lock _preparing = new();
     private System.Diagnostics.Metrics.Meter? _meter;
+    private HostCalls? _guard;
     private Action? _beforeReading;
     private readonly SortedDictionary<string, IMetricFamily> _families = new(StringComparer.Ordinal);
 
@@ -100,14 +102,17 @@ public sealed class MetricRegistry
     /// histograms pass on each observation while there is a listener. The caller must dispose the meter when the member ends, because it
     /// keeps the member alive.
     /// </summary>
-    public void PublishTo(System.Diagnostics.Metrics.Meter meter)
+    public void PublishTo(System.Diagnostics.Metrics.Meter meter) => PublishTo(meter, guard: null);
+
+    /// <summary>The same, but with a <paramref name="guard"/> all calls of the meter's listeners go through it.</summary>
+    internal void PublishTo(System.Diagnostics.Metrics.Meter meter, HostCalls? guard)
     {
         lock (_lock)
         {
             Invariant.That(_meter is null, $"the registry is published already");
-            _meter = meter;
+            (_meter, _guard) = (meter, guard);
             foreach (IMetricFamily family in _families.Values)
-                family.Publish(meter, Prepare);
+                Publish(family, meter);
         }
     }
 
@@ -121,6 +126,14 @@ public sealed class MetricRegistry
     {
         lock (_lock)
             return [.. _families.Values.Select(static family => family.Description)];
+    }
+
+    private void Publish(IMetricFamily family, System.Diagnostics.Metrics.Meter meter)
+    {
+        if (_guard is null)
+            family.Publish(meter, Prepare, guard: null);
+        else
+            _guard.Post(() => family.Publish(meter, Prepare, _guard));
     }
 
     private void Prepare()
@@ -147,7 +160,7 @@ public sealed class MetricRegistry
             bool added = _families.TryAdd(name, family);
             Invariant.That(added, $"metric {name} is registered twice");
             if (_meter is not null)
-                family.Publish(_meter, Prepare);
+                Publish(family, _meter);
         }
 
         return family;

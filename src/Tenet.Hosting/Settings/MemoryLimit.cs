@@ -1,12 +1,11 @@
 using System.Globalization;
+using Tenet.Server;
 
 namespace Tenet.Hosting.Settings;
 
 /// <summary>The flag <c>--memory-limit</c>.</summary>
 internal static class MemoryLimit
 {
-    private const long BytesMin = 64 << 20;
-
     /// <summary>Reads a size as Kubernetes writes it: M is 10⁶, Mi is 2²⁰. 0 means that there is no limit of its own.</summary>
     /// <exception cref="FlagsRefusedException">It is no size, or too small.</exception>
     public static long Parse(string text)
@@ -19,7 +18,7 @@ internal static class MemoryLimit
         if (unit == 0 || !double.TryParse(number, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out double count) || count * unit >= long.MaxValue)
             throw new FlagsRefusedException($"--memory-limit \"{text}\" is no size: give bytes, or a number with a unit, such as 512MiB or 2G");
         long bytes = (long)(count * unit);
-        return bytes >= BytesMin ? bytes : throw new FlagsRefusedException($"--memory-limit \"{text}\" is too small: a member needs at least 64MiB");
+        return bytes >= MemoryPlan.LimitMin ? bytes : throw new FlagsRefusedException($"--memory-limit \"{text}\" is too small: a member needs at least 64MiB");
     }
 
     private static double UnitOf(string unit) => unit switch

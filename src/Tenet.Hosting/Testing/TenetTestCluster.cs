@@ -70,12 +70,12 @@ public sealed class TenetTestCluster : IAsyncDisposable
         TenetTestCluster cluster = new(options);
         try
         {
-            await Task.WhenAll(cluster._members.Select(member => member.StartAsync(options, cluster._founders, cancellation)));
+            await Task.WhenAll(cluster._members.Select(member => member.StartAsync(options, cluster._founders, cancellation))).ConfigureAwait(false);
             return cluster;
         }
         catch
         {
-            await cluster.DisposeAsync();
+            await cluster.DisposeAsync().ConfigureAwait(false);
             throw;
         }
     }
@@ -96,7 +96,7 @@ public sealed class TenetTestCluster : IAsyncDisposable
         {
             if (Leader is { } leader)
                 return leader;
-            await Task.Delay(LookInterval, cancellation);
+            await Task.Delay(LookInterval, cancellation).ConfigureAwait(false);
         }
     }
 
@@ -112,7 +112,7 @@ public sealed class TenetTestCluster : IAsyncDisposable
     public async Task RestartAsync(int index, CancellationToken cancellation = default)
     {
         Kill(index);
-        await _members[index].StartAsync(_options, _founders, cancellation);
+        await _members[index].StartAsync(_options, _founders, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -134,7 +134,7 @@ public sealed class TenetTestCluster : IAsyncDisposable
     public async Task RepairAsync(CancellationToken cancellation = default)
     {
         Heal();
-        await Task.WhenAll(Enumerable.Range(0, Count).Where(index => !_members[index].IsWell).Select(index => RestartAsync(index, cancellation)));
+        await Task.WhenAll(Enumerable.Range(0, Count).Where(index => !_members[index].IsWell).Select(index => RestartAsync(index, cancellation))).ConfigureAwait(false);
     }
 
     /// <inheritdoc/>
@@ -143,7 +143,7 @@ public sealed class TenetTestCluster : IAsyncDisposable
         // Killed members do not try to transfer their leadership.
         for (int i = 0; i < _members.Length; i++)
             Kill(i);
-        await Task.WhenAll(_members.Select(static member => member.Disposal));
+        await Task.WhenAll(_members.Select(static member => member.Disposal)).ConfigureAwait(false);
     }
 
     private Stream Connect(string endpoint) =>

@@ -60,7 +60,7 @@ internal sealed class TestMember
         _mutableLog = new MutableLog(_log);
         try
         {
-            Running = await TenetMember.StartAsync(options.Configure?.Invoke(told) ?? told, _mutableLog, cancellation);
+            Running = await TenetMember.StartAsync(options.Configure?.Invoke(told) ?? told, _mutableLog, cancellation).ConfigureAwait(false);
         }
         catch
         {

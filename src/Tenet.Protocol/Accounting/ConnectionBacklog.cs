@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Tenet.Foundation.Guests;
 
 namespace Tenet.Protocol.Accounting;
 
@@ -19,6 +20,18 @@ internal sealed class ConnectionBacklog(Scheduler scheduler) : IThreadPoolWorkIt
     }
 
     void IThreadPoolWorkItem.Execute()
+    {
+        try
+        {
+            RunSlice();
+        }
+        catch (Exception failure) when (Guard.Catches(failure))
+        {
+            scheduler.Fail(failure);
+        }
+    }
+
+    private void RunSlice()
     {
         // Counted down first: a handler that blocks must not hold up the work behind it.
         Interlocked.Decrement(ref _queued);

@@ -1,3 +1,5 @@
+using Tenet.Foundation.Guests;
+
 namespace Tenet.Protocol.Accounting;
 
 /// <summary>
@@ -90,7 +92,14 @@ internal sealed class MemoryBudget : IThreadPoolWorkItem
     void IThreadPoolWorkItem.Execute()
     {
         Volatile.Write(ref _reviewIsDue, 0);
-        Review();
+        try
+        {
+            Review();
+        }
+        catch (Exception failure) when (Guard.Catches(failure))
+        {
+            _ledger.Scheduler.Fail(failure);
+        }
     }
 
     private async Task WaitNeedsLock(Waiter waiter, CancellationToken cancellation)

@@ -62,6 +62,7 @@ internal ref struct MessageFields
                 break;
             case HeartbeatResponse response:
                 fields.Context = response.Context;
+                fields.Reject = response.IsUnfit ? true : null;
                 break;
             case ReadIndexRequest request:
                 fields.Term = null;
@@ -99,7 +100,7 @@ internal ref struct MessageFields
                 To, From, term, (MessageType)Type == MessageType.MsgPreVoteResp, Reject ?? false),
             MessageType.MsgSnap => new InstallSnapshot(To, From, term, Snapshot ?? Raft.Snapshot.Empty),
             MessageType.MsgHeartbeat => new Heartbeat(To, From, term, Commit ?? 0, Context),
-            MessageType.MsgHeartbeatResp => new HeartbeatResponse(To, From, term, Context),
+            MessageType.MsgHeartbeatResp => new HeartbeatResponse(To, From, term, Context) { IsUnfit = Reject ?? false },
             MessageType.MsgTransferLeader => new TransferLeader(To, From, term),
             MessageType.MsgTimeoutNow => new TimeoutNow(To, From, term),
             MessageType.MsgReadIndex => new ReadIndexRequest(To, From, Entries),

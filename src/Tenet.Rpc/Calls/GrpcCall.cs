@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
+using Tenet.Foundation.Guests;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
@@ -188,18 +189,25 @@ internal sealed partial class GrpcCall : CallContext, IThreadPoolWorkItem
 
     private async ValueTask RunTracedAsync(CallHandler handler)
     {
-        using Activity? span = CallSpans.Begin(this);
-        _traced = span is { IsAllDataRequested: true };
+        TraceSpan span = CallSpans.Begin(this);
+        _traced = true;
         await handler.RunAsync(this);
-        if (_traced)
-            CallSpans.End(span!, (int)(_failure?.Code ?? StatusCode.Ok), _failure?.Message, _answeredAt);
+        CallSpans.End(span, (int)(_failure?.Code ?? StatusCode.Ok), _failure?.Message, _answeredAt);
     }
 
     private void EndAfterWait()
     {
-        _running.GetResult();
-        _running = default;
-        End();
+        try
+        {
+            _running.GetResult();
+            _running = default;
+            End();
+        }
+        catch (Exception failure) when (Guard.Catches(failure))
+        {
+            // The call could not even be refused, as when memory has run out. An exception from this continuation would end the process.
+            Account.Connection.Ledger.Scheduler.Fail(failure);
+        }
     }
 
     /// <summary>Makes the object ready for the stream's next call.</summary>

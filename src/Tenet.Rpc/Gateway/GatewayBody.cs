@@ -1,6 +1,8 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using Google.Protobuf;
+using Tenet.Foundation.Guests;
+using Tenet.Foundation.Logging;
 using Tenet.Json;
 using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
@@ -77,7 +79,7 @@ internal sealed class GatewayBody(PipeReader reader, long? declaredBytes, CallSe
     private async ValueTask<bool> ConvertAsync(JsonMessageReader json, WireBuffer wire, JsonLimits limits, CancellationToken cancellation)
     {
         long textBytes = 0;
-        Timer? counting = null;
+        ITimer? counting = null;
         // A read that ends by its token would leave the body unusable, and a caller that is still sending would not get the refusal.
         await using CancellationTokenRegistration shedding = account.Cut.UnsafeRegister(CancelRead, reader);
         try
@@ -99,7 +101,7 @@ internal sealed class GatewayBody(PipeReader reader, long? declaredBytes, CallSe
                 if (read.IsCanceled)
                     throw limits.TooLarge(wire.Length);
                 account.Call.ReleaseRequest();
-                counting ??= new Timer(CancelRead, reader, CountTime, Timeout.InfiniteTimeSpan);
+                counting ??= Guard.Timer(TimeProvider.System, reader.CancelPendingRead, CountTime, Timeout.InfiniteTimeSpan, NoLog.Instance);
             }
         }
         finally

@@ -1,4 +1,4 @@
-using System.Diagnostics;
+using Tenet.Foundation.Guests;
 using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
@@ -49,7 +49,7 @@ internal sealed class GatewayCall : CallContext, IDisposable
     internal override CallAccount Account { get; }
 
     /// <summary>The call's tracing span, if there is a listener. It ends with the call.</summary>
-    public Activity? Span { get; set; }
+    public TraceSpan? Span { get; set; }
 
     /// <summary>The error that the call ended with; null if there is none.</summary>
     public EtcdError? Failure
@@ -80,12 +80,7 @@ internal sealed class GatewayCall : CallContext, IDisposable
     public void Dispose()
     {
         if (Span is { } span)
-        {
-            if (span.IsAllDataRequested)
-                CallSpans.End(span, (int)(Failure?.Code ?? StatusCode.Ok), Failure?.Message, answeredAt: null);
-            span.Dispose();
-        }
-
+            CallSpans.End(span, (int)(Failure?.Code ?? StatusCode.Ok), Failure?.Message, answeredAt: null);
         _ended.Dispose();
     }
 }

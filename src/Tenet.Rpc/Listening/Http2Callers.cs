@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Microsoft.AspNetCore.Connections;
+using Tenet.Foundation.Guests;
 using Tenet.Protocol.Accounting;
 using Tenet.Rpc.Http2;
 using Tenet.Transport.Listening;
@@ -22,7 +23,7 @@ internal sealed class Http2Callers(GrpcServerOptions options, UsageLedger usage)
     private readonly HashSet<Http2Connection> _open = [];
     private readonly Lock _lock = new();
     private readonly TaskCompletionSource _gone = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private Timer? _timer;
+    private ITimer? _timer;
     private bool _leaving;
 
     /// <summary>How many calls are open.</summary>
@@ -103,7 +104,7 @@ internal sealed class Http2Callers(GrpcServerOptions options, UsageLedger usage)
             leaving = _leaving;
             TimeSpan shortest = _pingAfter < _pingTimeout ? _pingAfter : _pingTimeout;
             TimeSpan look = shortest / LooksPerTime < LookMax ? shortest / LooksPerTime : LookMax;
-            _timer ??= new Timer(static callers => ((Http2Callers)callers!).LookAfterAll(), this, look, look);
+            _timer ??= Guard.Timer(TimeProvider.System, LookAfterAll, look, look, options.Log);
         }
 
         if (leaving)

@@ -1,5 +1,5 @@
-using System.Diagnostics;
 using Tenet.Foundation;
+using Tenet.Foundation.Guests;
 using Tenet.Foundation.Threads;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
@@ -258,7 +258,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
         switch (entry.Type)
         {
             case EntryType.Normal when entry.Data.IsEmpty:
-                _applier.Apply(IdOf(entry), null, hasWaiter: false, Now);
+                _applier.Apply(IdOf(entry), null, hasWaiter: false, LeaseNow);
                 Publish(entry);
                 OnTermOpened(entry.Term);
                 break;
@@ -279,7 +279,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
         }
     }
 
-    private TimeSpan Now => _environment.Clock.GetElapsedTime(0);
+    private TimeSpan LeaseNow => _state.LeaseTime.Read(_environment.Clock);
 
     private static EntryId IdOf(in Entry entry) => new(entry.Term, entry.Index);
 
@@ -306,7 +306,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
             request = null;
         bool isNew = _applier.IsNew(entry.Index);
         AuthView usersBefore = _events.Users;
-        ApplyOutcome outcome = _applier.ApplyWithoutReading(IdOf(entry), request, waiter is not null, Now);
+        ApplyOutcome outcome = _applier.ApplyWithoutReading(IdOf(entry), request, waiter is not null, LeaseNow);
         Publish(entry);
         long endedAt = _environment.Clock.GetTimestamp();
         if (request is not null && isNew)
@@ -324,7 +324,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
         waiter.AppliedAt = endedAt;
         waiter.Account?.AddWork(endedAt - startedAt);
         if (waiter.Span is { } span)
-            WriteSpans(waiter, span.Context, entry.Index);
+            WriteSpans(waiter, span, entry.Index);
         if ((outcome.Effects & ApplyEffects.NoSpaceAlarmDue) != 0)
             _ = _events.AnswerOverQuotaAsync(waiter, outcome);
         else
@@ -335,11 +335,11 @@ internal sealed partial class ApplyLoop : ISharedTurn
     private static bool ConcernsMembers(InternalRaftRequest? request) =>
         request is { ClusterMemberAttrSet: not null } or { ClusterVersionSet: not null } or { DowngradeInfoSet: not null } or { Alarm: not null };
 
-    /// <summary>Writes the spans on the thread pool, so that traced requests do not delay the others.</summary>
-    private void WriteSpans(PendingRequest request, ActivityContext parent, ulong index)
+    /// <summary>Writes the spans on another thread, so that traced requests do not delay the others.</summary>
+    private void WriteSpans(PendingRequest request, TraceSpan span, ulong index)
     {
         (long arrivedAt, long proposedAt, long startedAt, long endedAt) = (request.StartedAt, request.ProposedAt, request.ApplyStartedAt, request.AppliedAt);
-        ThreadPool.QueueUserWorkItem(_ => RequestSpans.Write(parent, _environment.Clock, index, _state.Times, arrivedAt, proposedAt, startedAt, endedAt));
+        span.IfRecorded(parent => RequestSpans.Write(parent, _environment.Clock, index, _state.Times, arrivedAt, proposedAt, startedAt, endedAt));
     }
 
     private void ApplyConfiguration(in Entry entry, ConfChangeType type, MemberId nodeId, ReadOnlyMemory<byte> context, ulong requestId)

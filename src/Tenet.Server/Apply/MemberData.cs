@@ -77,7 +77,9 @@ internal sealed class MemberData
             CompleteOnPool = environment.CompleteOnPool,
         });
         Store.Observer = Watches;
-        Memory = new StateMemory(member.Log, budget, plan, Store, Lessor);
+        Memory = new StateMemory(member.Log, budget, plan.ForStored(Store.IndexBytes + Lessor.MemoryBytes), Store, Lessor);
+        if (Memory.Plan != plan)
+            member.Log.Warn("the stored keys need more than the default share of the heap, so the member plans with the whole heap; set MemoryLimit");
         Memory.Update();
     }
 

@@ -26,6 +26,8 @@ internal sealed class StateMemory(ILog log, MemoryBudget budget, MemoryPlan plan
     private long _budgetedBytes;
     private bool _hasWarned;
 
+    public MemoryPlan Plan => plan;
+
     /// <summary>An estimate, as of the last applied entries. Any thread.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
 

@@ -1,5 +1,6 @@
 using Tenet.Archive;
 using Tenet.Foundation.Files;
+using Tenet.Foundation.Guests;
 using Tenet.Foundation.Logging;
 using Tenet.Server.Apply;
 using Tenet.Server.Loops;
@@ -106,14 +107,16 @@ internal sealed class MemberArchive
             return;
         }
 
-        using CancellationTokenSource end = new();
+        // Not disposed: a store that does not return keeps the token.
+        CancellationTokenSource end = new();
         CancellationToken cancellation = end.Token;
-        Thread write = new(() => WriteLast(cancellation)) { Name = "tenet archive stop", IsBackground = true };
-        write.Start();
+        Thread write = Guard.Start("tenet archive stop", () => WriteLast(cancellation), failure => SayLack(failure.Message));
         TimeSpan timeout = _archive.Member.Options.ArchiveStopTimeout;
         if (write.Join(timeout))
             return;
-        end.Cancel();
+
+        // The store's callbacks may be the host's code, so they run elsewhere.
+        _ = end.CancelAsync();
         SayLack($"the store has not taken them within {GoDuration.Format(timeout)}");
     }
 

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Tenet.Archive;
 using Tenet.Foundation.Files;
+using Tenet.Foundation.Guests;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;
@@ -71,11 +72,11 @@ internal sealed class PastReads(ArchiveContext archive, EngineState state, IFile
             throw new PastLackException("the caller has stopped reading");
     }
 
-    private void Start(ThreadStart restore)
+    private void Start(Action restore)
     {
         try
         {
-            new Thread(restore) { Name = "tenet archive read", IsBackground = true }.UnsafeStart();
+            Guard.Start("tenet archive read", restore, failure => archive.Member.Log.Error("failed to read a past state from the archive", new LogField("error", failure)));
         }
         catch
         {

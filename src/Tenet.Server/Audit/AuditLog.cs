@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Diagnostics;
+using Tenet.Foundation.Guests;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
 
@@ -44,8 +45,7 @@ internal sealed class AuditLog : IDisposable
         Options = options.Opened();
         _log = log;
         Mark("start");
-        _thread = new Thread(Run) { Name = "tenet audit", IsBackground = true };
-        _thread.Start();
+        _thread = Guard.Start("tenet audit", Run, Fail);
     }
 
     public AuditOptions Options { get; }
@@ -194,6 +194,13 @@ internal sealed class AuditLog : IDisposable
         }
     }
 
+    /// <summary>The log stays blocked, so its alert fires and strict mode refuses calls.</summary>
+    private void Fail(Exception failure)
+    {
+        _isFailing = true;
+        _log.Error("the audit log has failed for good; restart the member", new LogField("error", failure));
+    }
+
     /// <summary>Waits for lines, and swaps the queue for the empty batch. False when the log is closed and all is written.</summary>
     private bool Take(ref ArrayBufferWriter<byte> batch, out long lines, out TaskCompletionSource<bool>? written)
     {
@@ -234,7 +241,7 @@ internal sealed class AuditLog : IDisposable
                 _log.Info("the audit log can be written again");
             _isFailing = false;
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure) when (Guard.Catches(failure))
         {
             if (!_isFailing)
                 _log.Error("failed to write the audit log; its lines wait in memory", new("error", failure.Message), new("strict", Options.IsStrict ? "true" : "false"));

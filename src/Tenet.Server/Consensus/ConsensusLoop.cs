@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Threads;
@@ -131,6 +132,9 @@ internal sealed class ConsensusLoop : ISharedTurn
     /// <summary>Called once, when the cluster has more than one member.</summary>
     public required Action OthersJoined { get; init; }
 
+    /// <summary>Watches the thread pool.</summary>
+    public required StalledPool Pool { get; init; }
+
     public string Name => "consensus";
 
     public long WakeAt => Math.Min(Math.Min(_nextTickAt, _leaveAt), Math.Min(Math.Min(_reads.WakeAt, _loss.WakeAt), _proposals.WakeAt));
@@ -144,6 +148,8 @@ internal sealed class ConsensusLoop : ISharedTurn
         long now = _clock.GetTimestamp();
         if (now >= _leaveAt)
             End();
+        if (_state.BackgroundFailure is { } failure)
+            ExceptionDispatchInfo.Throw(failure);
         bool worked = StepPersisted(now);
         worked |= Tick(now);
         worked |= StepApplied(now);
@@ -197,7 +203,9 @@ internal sealed class ConsensusLoop : ISharedTurn
         _log.OnTick();
         _floor.OnTick();
         _disk.OnTick(now);
+        Pool.OnTick(now);
         _outbox.IsMute = _disk.IsMute;
+        _outbox.IsUnfit = Pool.IsSlow || _disk.IsStalled || !_healing.Serves;
         if (!_floor.TakesPart())
             _firstElection.OnMuteTick();
         else
@@ -436,6 +444,10 @@ internal sealed class ConsensusLoop : ISharedTurn
                 case VoteResponse vote:
                     _formerLeaders.OnVote(vote, _confState);
                     _node.Step(vote);
+                    break;
+                case HeartbeatResponse response:
+                    Pool.OnHeartbeatResponse(response, now);
+                    _node.Step(response);
                     break;
                 case TimeoutNow when _disk.IsStalled:
                     // The leader has to choose another member.

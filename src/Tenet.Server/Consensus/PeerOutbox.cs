@@ -22,6 +22,9 @@ internal sealed class PeerOutbox(LocalMember member, IPeerTransport peers, RaftN
     /// <summary>True if nothing is sent, so that another member becomes the leader (see <see cref="StalledDisk"/>).</summary>
     public bool IsMute { get; set; }
 
+    /// <summary>True to tell the leader that it should not hand over to this member (see <see cref="StalledPool"/>).</summary>
+    public bool IsUnfit { get; set; }
+
     /// <summary>Forgets when heartbeats were sent, because the leader has changed.</summary>
     public void ForgetHeartbeats() => _heartbeatAt.Clear();
 
@@ -47,6 +50,8 @@ internal sealed class PeerOutbox(LocalMember member, IPeerTransport peers, RaftN
         }
 
         messages = kept ?? messages;
+        if (IsUnfit)
+            messages = [.. messages.Select(static message => message is HeartbeatResponse response ? response with { IsUnfit = true } : message)];
         if (messages.Count > 0)
             peers.Send(messages);
     }

@@ -14,16 +14,12 @@ namespace Tenet.Server.Consensus;
 /// <remarks>Belongs to the consensus loop. It only tracks which appends are unanswered, so it needs no timing from the log loop.</remarks>
 internal sealed class StalledDisk(LocalMember member, RaftNode node)
 {
-    /// <summary>An append may wait for the sync before it and then for its own, so equal disks differ by a factor of two.</summary>
-    private const int BetterFactor = 4;
-
     /// <summary>The most election timeouts that a candidate adds for the disks of its voters.</summary>
     private const int VoteTimeoutsMax = 10;
 
     private readonly long _timeout = member.Clock.TimestampsOf(member.Options.ElectionTimeout);
     private readonly Queue<(long At, ulong LastIndex)> _posted = new();
-    private readonly HashSet<ulong> _tried = [];
-    private long _tryAgainAt = long.MinValue;
+    private readonly Succession _succession = new(member, node, "the disk does not answer; handing over leadership");
     private long _votesDueAt = long.MinValue;
     private long? _othersBetterSince;
 
@@ -71,21 +67,20 @@ internal sealed class StalledDisk(LocalMember member, RaftNode node)
         Compare(waited, now);
         if (stalled && node.Role == RaftRole.Leader)
         {
-            if (!IsMute && now >= _tryAgainAt && now - _othersBetterSince >= _timeout)
+            if (!IsMute && _succession.HasRested(now, timeouts: 1) && now - _othersBetterSince >= _timeout)
                 HandOver(now);
             return;
         }
 
         IsMute = false;
-        _tried.Clear();
-        _tryAgainAt = long.MinValue;
+        _succession.Reset();
     }
 
     private void Compare(long waited, long now)
     {
         if (node.Role != RaftRole.Leader)
             (_othersStored, _othersBetterSince) = (default, null);
-        else if (BetterFactor * LatencyOfOthers(now) < Math.Max(waited, _timeout))
+        else if (Succession.BetterFactor * LatencyOfOthers(now) < Math.Max(waited, _timeout))
             _othersBetterSince ??= now;
         else
             _othersBetterSince = null;
@@ -120,34 +115,10 @@ internal sealed class StalledDisk(LocalMember member, RaftNode node)
 
     private void HandOver(long now)
     {
-        _tryAgainAt = now + _timeout;
-        if (Furthest(node.Status) is { } follower)
-        {
-            _tried.Add(follower.Id);
-            member.Log.Warn(
-                "the disk does not answer; handing over leadership",
-                new LogField("current-leader-member-id", member.MemberId),
-                new LogField("transferee-member-id", new MemberId(follower.Id)));
-            node.TransferLeader(follower.Id);
+        if (_succession.TryNext(now, follower => follower.Match >= _othersStored.Index))
             return;
-        }
-
         member.Log.Warn("the disk does not answer and no follower took over; stopped sending to peers", member.IdField);
         IsMute = true;
-    }
-
-    private PeerStatus? Furthest(RaftStatus status)
-    {
-        PeerStatus? best = null;
-        foreach (PeerStatus peer in status.Progress)
-        {
-            if (peer.Id == node.Id || peer.IsLearner || peer.Match < _othersStored.Index || _tried.Contains(peer.Id))
-                continue;
-            if (best is null || (peer.RecentActive, peer.Match).CompareTo((best.RecentActive, best.Match)) > 0)
-                best = peer;
-        }
-
-        return best;
     }
 
     private void Tell(bool stalled)

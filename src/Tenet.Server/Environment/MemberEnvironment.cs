@@ -60,7 +60,7 @@ public record MemberEnvironment
     /// <summary>How long to wait for another process to let go of the backend's file before refusing to start.</summary>
     public TimeSpan BackendLockTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Size at which a segment of the write-ahead log is finished. The default is etcd's; only simulations lower it.</summary>
+    /// <summary>Size at which a segment of the write-ahead log is finished. The default is etcd's.</summary>
     internal long WalSegmentBytes { get; init; } = new Wal.WalOptions().SegmentBytes;
 
     /// <summary>Records that a defragmentation copies in one step. Only simulations lower it.</summary>
@@ -99,8 +99,14 @@ public record MemberEnvironment
     /// <summary>Runs the background work of calls in place of threads: long reads, password hashes, reviews of the budget. Only simulations set it.</summary>
     internal Action<Action>? Background { get; init; }
 
+    /// <summary>Gets what background work has thrown.</summary>
+    internal Action<Exception>? BackgroundFailed { get; init; }
+
     /// <summary><see cref="Clock"/> and <see cref="Background"/> together.</summary>
-    internal Scheduler Scheduler => new(Clock, Background);
+    internal Scheduler Scheduler => new(Clock, Background, BackgroundFailed);
+
+    /// <summary>Queues a probe where calls wait for a thread; null if the caller runs the turns, and calls need no pool.</summary>
+    internal Action<IThreadPoolWorkItem>? Pool { get; init; }
 
     /// <summary>Ends a start that waits for the other members to replace this one.</summary>
     internal CancellationToken StartCancellation { get; init; }

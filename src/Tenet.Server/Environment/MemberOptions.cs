@@ -152,10 +152,13 @@ public sealed record MemberOptions
     public int MaxRequestBytes { get; init; } = 1_572_864;
 
     /// <summary>
-    /// The memory that the member may use, in bytes, without the mapped database. 0 takes the container's limit, else the machine's memory. It sizes the
+    /// The memory that the member may use, in bytes, without the mapped database. <see cref="MemoryPlan"/> has the default for 0. It sizes the
     /// member's buffers and what clients may hold; it does not limit the rest of the process.
     /// </summary>
     internal long MemoryLimit { get; init; }
+
+    /// <summary>True if the database and the log are on the heap, and so count towards <see cref="MemoryLimit"/>.</summary>
+    internal bool HasFilesInMemory { get; init; }
 
     /// <summary>Most learners in the cluster.</summary>
     public int MaxLearners { get; init; } = 1;

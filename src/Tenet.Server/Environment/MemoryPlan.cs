@@ -1,9 +1,14 @@
+using Tenet.Foundation.Guests;
+
 namespace Tenet.Server;
 
 /// <summary>How a member divides its memory (docs/operations/limits.md). The upper limits of its buffers are reached with about 3 GiB.</summary>
-/// <param name="HeapBytes">The memory of the managed heap. The rest of a limit is for the runtime, stacks and TLS.</param>
+/// <param name="HeapBytes">The member's share of the managed heap. The rest of a limit is for the runtime, stacks and TLS.</param>
 internal readonly record struct MemoryPlan(long HeapBytes)
 {
+    /// <summary>The smallest memory limit.</summary>
+    public const long LimitMin = 64 << 20;
+
     /// <summary>What any member needs: its own objects, the pools of buffers, and new objects between two collections.</summary>
     private const long FixedBytes = 48 << 20;
 
@@ -28,16 +33,33 @@ internal readonly record struct MemoryPlan(long HeapBytes)
     /// <summary>Above this, the key index and the leases leave too little for the rest.</summary>
     public long StateBytesMax => Math.Max(HeapBytes / 5, (HeapBytes - FixedBytes) / 10 * 7);
 
-    /// <summary>The runtime gives its heap three quarters of a container's limit, and a limit in the options is divided in the same way.</summary>
+    /// <summary>
+    /// The largest database in memory. Files get as much as the rest of the member, and the database exists three times while a
+    /// defragmentation enlarges its copy.
+    /// </summary>
+    public long MemoryFileBytesMax => HeapBytes / 3;
+
+    /// <summary>True for the share of a guest whose host has set no limit.</summary>
+    private bool IsDefaultShare { get; init; }
+
+    private static long ProcessHeapBytes => GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+
     public static MemoryPlan Of(MemberOptions options)
     {
-        long available = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
-        return new(options.MemoryLimit > 0 ? Math.Min(available, HeapOf(options.MemoryLimit)) : available);
+        long share = Math.Min(ProcessHeapBytes, ShareOf(options.MemoryLimit));
+        return options.HasFilesInMemory ? new(share / 2) : new(share) { IsDefaultShare = options.MemoryLimit == 0 && share < ProcessHeapBytes };
     }
 
     public static MemoryPlan Of(MemberOptions options, MemberEnvironment environment) => Of(options) with { FixedBudget = environment.BudgetBytes };
 
+    /// <summary>The runtime gives its heap three quarters of a container's limit, and a limit in the options is divided in the same way.</summary>
     public static long HeapOf(long limit) => limit / 4 * 3;
+
+    /// <summary>
+    /// The plan for the data that a start has found. Data far above the default share was written with a larger one, and its member would refuse all
+    /// puts. A member that has only filled its share stays below the mark, so restarts do not raise the share.
+    /// </summary>
+    public MemoryPlan ForStored(long stateBytes) => IsDefaultShare && stateBytes > StateBytesMax / 2 * 3 ? this with { HeapBytes = ProcessHeapBytes } : this;
 
     /// <summary>The entries that may wait to be applied, or that are kept while a follower gets a snapshot. They shrink with the budget.</summary>
     public static long LogBytesBeside(long budget) => budget / 2;
@@ -58,4 +80,11 @@ internal readonly record struct MemoryPlan(long HeapBytes)
 
     /// <summary>The most that one request can get, for a large deletion or sort.</summary>
     public long FreeBeside(long stateBytes) => Math.Max(HeapBytes / 24, HeapBytes / 4 * 3 - stateBytes);
+
+    private static long ShareOf(long limit)
+    {
+        if (limit > 0)
+            return HeapOf(limit);
+        return ProcessOwner.IsTenet ? ProcessHeapBytes : Math.Max(ProcessHeapBytes / 4, HeapOf(LimitMin));
+    }
 }

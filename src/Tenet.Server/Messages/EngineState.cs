@@ -22,12 +22,17 @@ internal sealed class EngineState
     private volatile bool _isLeader;
     private volatile bool _leadsAlone;
     private volatile bool _isLogCrowded;
+    private volatile bool _isPoolStalled;
     private volatile bool _stopping;
+    private volatile Exception? _backgroundFailure;
     private volatile History _history = History.Unknown;
     private volatile Forks _forks = Forks.None;
 
     /// <summary>For the spans of requests.</summary>
     public EntryTimes Times { get; } = new();
+
+    /// <summary>The time that the lessor gets in every call.</summary>
+    public LeaseTime LeaseTime { get; } = new();
 
     /// <summary>The leader, 0 if unknown. Written by the consensus loop, as are all but the applied index.</summary>
     public MemberId Lead
@@ -134,6 +139,20 @@ internal sealed class EngineState
     {
         get => _isLogCrowded;
         set => _isLogCrowded = value;
+    }
+
+    /// <summary>True while calls and renewals do not get a thread of the pool in time.</summary>
+    public bool IsPoolStalled
+    {
+        get => _isPoolStalled;
+        set => _isPoolStalled = value;
+    }
+
+    /// <summary>What work outside the loops has thrown. The consensus loop stops the member with it. Written by any thread.</summary>
+    public Exception? BackgroundFailure
+    {
+        get => _backgroundFailure;
+        set => _backgroundFailure = value;
     }
 
     /// <summary>This member's history, up to the applied index at least. Written by <see cref="PeerHistories"/>.</summary>

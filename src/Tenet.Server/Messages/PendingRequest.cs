@@ -1,5 +1,5 @@
-using System.Diagnostics;
 using System.Threading.Tasks.Sources;
+using Tenet.Foundation.Guests;
 using Tenet.Foundation.Threads;
 using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
@@ -51,7 +51,7 @@ internal sealed class PendingRequest : IValueTaskSource<ApplyOutcome>, IThreadPo
     public CallAccount? Account { get; }
 
     /// <summary>The span that the request belongs to; null if it is not traced.</summary>
-    public Activity? Span { get; init; }
+    public TraceSpan? Span { get; init; }
 
     /// <summary>Timestamps of the steps, for the line about a slow request.</summary>
     public long StartedAt { get; }

@@ -1,4 +1,4 @@
-using System.Diagnostics;
+using Tenet.Foundation.Guests;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Etcdserverpb;
@@ -54,7 +54,7 @@ public sealed partial class KvService
         {
             if (!request.Serializable)
             {
-                using Activity? agreeing = RequestSpans.Begin("read index");
+                using TraceSpan? agreeing = RequestSpans.Begin("read index");
                 await _requests.Reads.WaitAsync(context.Cancellation);
             }
 

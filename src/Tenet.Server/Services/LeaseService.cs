@@ -38,6 +38,8 @@ public sealed class LeaseService
         _confirmation = new LeaderConfirmation(member, state, requests.Reads);
     }
 
+    private TimeSpan LeaseNow => _state.LeaseTime.Read(_member.Clock);
+
     /// <summary>Makes a lease.</summary>
     public async ValueTask<LeaseGrantResponse> LeaseGrant(LeaseGrantRequest request, CallContext context)
     {
@@ -130,7 +132,7 @@ public sealed class LeaseService
     {
         // Only the answer needs a majority. The lease must not expire while that is asked.
         if (!_confirmation.LeadsNow())
-            _lessor.Renew(id, _member.Now);
+            _lessor.Renew(id, LeaseNow);
         if (!await _confirmation.LeadsAsync(cancellation))
             return null;
         bool waited = !_member.Options.FastLeaseKeepAlive;
@@ -138,7 +140,7 @@ public sealed class LeaseService
             (await _requests.Applied.WaitCommittedAsync(cancellation)).ThrowIfRefused();
         while (true)
         {
-            RenewOutcome outcome = _lessor.Renew(id, _member.Now);
+            RenewOutcome outcome = _lessor.Renew(id, LeaseNow);
             switch (outcome.Status)
             {
                 case RenewStatus.Renewed when outcome.CheckpointMustBeCleared && !_member.Options.ReadOnly:
@@ -204,7 +206,7 @@ public sealed class LeaseService
     {
         bool ready = _confirmation.LeadsNow() && !_requests.Access.IsOn && !_state.Stopping
             && (_member.Options.FastLeaseKeepAlive || _state.AppliedIndex >= _state.CommittedIndex);
-        if (!ready || _lessor.Renew(id, _member.Now) is not { Status: RenewStatus.Renewed, CheckpointMustBeCleared: false } renewed)
+        if (!ready || _lessor.Renew(id, LeaseNow) is not { Status: RenewStatus.Renewed, CheckpointMustBeCleared: false } renewed)
             return null;
         _member.Metrics.LeaseRenewed.Increment();
         return renewed.TtlSeconds;
@@ -234,7 +236,7 @@ public sealed class LeaseService
         // Until its lessor is primary, a new leader may lack a lease that its predecessor granted.
         if (!_lessor.IsPrimary)
             return null;
-        if (_lessor.TimeToLive(request.ID, request.Keys, _member.Now) is not { } lease)
+        if (_lessor.TimeToLive(request.ID, request.Keys, LeaseNow) is not { } lease)
             return Unknown(request.ID);
         if (!lease.Counted)
             return null;

@@ -1,3 +1,4 @@
+using Tenet.Foundation.Guests;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Errors;
@@ -29,7 +30,7 @@ internal sealed class SnapshotGuard : IDisposable
         long left = given < 0 ? quota : quota - size;
         // A full database needs a backup most, and deletions make it grow a little too.
         long growthMax = Math.Max(left / 2, quota / 20);
-        _timer = member.Clock.CreateTimer(_ => Check(member, account, backend.Size - size, growthMax), null, Grace, Interval);
+        _timer = Guard.Timer(member.Clock, () => Check(member, account, backend.Size - size, growthMax), Grace, Interval, member.Log);
     }
 
     /// <summary>Ends a call that has no transport to do it.</summary>

@@ -52,7 +52,7 @@ internal sealed class LeaseClock(LocalMember member, EngineState state, Lessor l
     {
         if (!Leads(term))
             return;
-        lessor.Promote(member.Now, Extension);
+        lessor.Promote(state.LeaseTime.Read(member.Clock), Extension);
 
         // Leadership may have been lost meanwhile, and its Demote may have come before this Promote. If this member already leads again in a later
         // term, the entry that opens that term promotes the lessor again.
@@ -80,7 +80,7 @@ internal sealed class LeaseClock(LocalMember member, EngineState state, Lessor l
         if (!revokes)
             return false;
 
-        TimeSpan time = member.Clock.GetElapsedTime(0, now);
+        TimeSpan time = state.LeaseTime.Read(member.Clock);
         Collect(time);
         if (isTime)
             ProposeCheckpoints(term, time);

@@ -31,8 +31,12 @@ internal sealed class PurgeLoop(MemberOptions options, MemberEnvironment environ
     public bool RunTurn()
     {
         long now = environment.Clock.GetTimestamp();
-        bool worked = PrepareSegment(now) | Shorten(now);
-        if (now < _nextAt)
+        bool isPrepared = PrepareSegment(now);
+        bool worked = isPrepared | Shorten(now);
+
+        // In memory, old segments go whenever a new one begins. Writers can fill gigabytes in one interval.
+        bool isDue = now >= _nextAt || (options.HasFilesInMemory && isPrepared);
+        if (!isDue)
             return worked;
         _nextAt = now + _interval;
         Purge(options.SnapshotDirectory, "snap.db", options.MaxSnapshotFiles, needsLock: false);
@@ -82,8 +86,7 @@ internal sealed class PurgeLoop(MemberOptions options, MemberEnvironment environ
             return;
         // Before any of them gets shorter: see UnlinkedFiles.
         environment.Files.SyncDirectory(options.EffectiveWalDirectory);
-        foreach (IFile file in removed)
-            unlinked.Add(file);
+        removed.ForEach(options.HasFilesInMemory ? static file => file.Dispose() : unlinked.Add);
     }
 
     private void Purge(string directory, string suffix, int keep, bool needsLock, Action<IFile>? takes = null)

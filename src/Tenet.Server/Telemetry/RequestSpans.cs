@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Tenet.Foundation.Guests;
 
 namespace Tenet.Server.Telemetry;
 
@@ -9,18 +10,18 @@ namespace Tenet.Server.Telemetry;
 /// </summary>
 internal static class RequestSpans
 {
-    private static readonly ActivitySource Source = new("Tenet.Member", MemberOptions.ServerVersion);
+    private static readonly SpanSource Source = new("Tenet.Member", MemberOptions.ServerVersion);
 
     /// <summary>True if there is a listener for spans.</summary>
-    public static bool AreHeard => Source.HasListeners();
+    public static bool AreHeard => Source.IsHeard;
 
     /// <summary>The parent for a request's spans; null if the request is not traced.</summary>
-    public static Activity? Parent => AreHeard && Activity.Current is { IsAllDataRequested: true } parent ? parent : null;
+    public static TraceSpan? Parent => AreHeard ? TraceSpan.Current : null;
 
     /// <summary>Starts a child of the current span, which ends when it is disposed; null if the request is not traced.</summary>
-    public static Activity? Begin(string name) => Parent is null ? null : Source.StartActivity(name);
+    public static TraceSpan? Begin(string name) => Parent?.Child(Source, name, DateTime.UtcNow);
 
-    /// <summary>Writes the spans of a request that was applied as this entry.</summary>
+    /// <summary>Writes the spans of a request that was applied as this entry. Only within <see cref="TraceSpan.IfRecorded"/>.</summary>
     /// <param name="parent">The parent span.</param>
     /// <param name="clock">The clock of the timestamps.</param>
     /// <param name="index">The entry.</param>
@@ -36,15 +37,9 @@ internal static class RequestSpans
         long stamp = clock.GetTimestamp();
         void Span(string name, long from, long to)
         {
-            Activity? before = Activity.Current;
-            Activity.Current = null;
-            using (Activity? span = Source.StartActivity(name, ActivityKind.Internal, parent, null, null, now - clock.GetElapsedTime(from, stamp)))
-            {
-                span?.SetTag("etcd.raft.index", (long)index);
-                span?.SetEndTime(now - clock.GetElapsedTime(Math.Max(from, to), stamp));
-            }
-
-            Activity.Current = before;
+            using Activity? span = Source.Start(name, ActivityKind.Internal, parent, now - clock.GetElapsedTime(from, stamp));
+            span?.SetTag("etcd.raft.index", (long)index);
+            span?.SetEndTime(now - clock.GetElapsedTime(Math.Max(from, to), stamp));
         }
 
         ((long From, long To)? sync, long? committedAt) = times.Of(index);

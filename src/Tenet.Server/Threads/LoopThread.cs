@@ -1,4 +1,5 @@
 using System.Runtime.ExceptionServices;
+using Tenet.Foundation.Guests;
 using Tenet.Foundation.Threads;
 using Tenet.Server.Loops;
 
@@ -34,15 +35,21 @@ internal sealed class LoopThread(LoopShell shell, TimeProvider clock, Action<Loo
     public void Start()
     {
         InviteGuests();
-        new Thread(Run) { Name = shell.Name, IsBackground = true }.Start();
+        Guard.Start(shell.Name, Run, Fail);
     }
 
     /// <summary>Lets the current turn finish, also a guest's, and waits for the thread's end. Not to be called from a turn.</summary>
     public void Stop()
     {
+        BeginStop();
+        _ended.Wait(shell.StopTimeout);
+    }
+
+    /// <summary>No further turn begins. It neither waits nor allocates.</summary>
+    public void BeginStop()
+    {
         _stopping = true;
         shell.Signal.Wake();
-        _ended.Wait(shell.StopTimeout);
     }
 
     /// <summary>Runs only these turns from now on, including the rest of the current round. Must be called from one of them.</summary>
@@ -109,11 +116,13 @@ internal sealed class LoopThread(LoopShell shell, TimeProvider clock, Action<Loo
 
     private void Run()
     {
+        RunUntilStopped();
+        _ended.Set();
+    }
+
+    private void Fail(Exception failure)
+    {
         try
-        {
-            RunUntilStopped();
-        }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             failed(this, failure);
         }
@@ -162,7 +171,7 @@ internal sealed class LoopThread(LoopShell shell, TimeProvider clock, Action<Loo
 
             return worked;
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure) when (Guard.Catches(failure))
         {
             // Set before the lock is released, so that no guest runs a turn on broken state.
             _stopping = true;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Tenet.Foundation.Certificates;
+using Tenet.Foundation.Guests;
 using Tenet.Foundation.Logging;
 
 namespace Tenet.Transport.Tls;
@@ -103,7 +104,7 @@ internal sealed class TrustWatch
     {
         bool isNeeded = HasFiles && !_isStopped && (_isKept || !_connections.IsEmpty);
         if (_timer is null && isNeeded)
-            _timer = Clock.CreateTimer(static watch => ((TrustWatch)watch!).Look(), this, Interval, Timeout.InfiniteTimeSpan);
+            _timer = Guard.Timer(Clock, Look, Interval, Timeout.InfiniteTimeSpan, Log);
     }
 
     private void Look()
@@ -117,7 +118,7 @@ internal sealed class TrustWatch
         }
         catch (Exception failure)
         {
-            // An exception on a timer would end the process.
+            // The next look must still be scheduled.
             Log.Error("failed to check the TLS files", new LogField("error", failure));
         }
 

@@ -1,12 +1,19 @@
 using Tenet.Foundation.Binary;
+using Tenet.Foundation.Guests;
 
 namespace Tenet.Foundation.Tests.Binary;
 
+/// <summary>They count the collections of the whole process, and change whose it is.</summary>
+[CollectionDefinition(nameof(LargeArraysTests), DisableParallelization = true)]
+[Collection(nameof(LargeArraysTests))]
 public class LargeArraysTests
 {
-    [Fact]
-    public void A_refused_allocation_is_repeated_after_a_full_collection()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_refused_allocation_is_repeated_and_only_a_program_forces_a_full_collection_before(bool isProgram)
     {
+        ProcessOwner.IsTenet = isProgram;
         List<int> collections = [];
         byte[] bytes = LargeArrays.Create(collections, static seen =>
         {
@@ -14,8 +21,9 @@ public class LargeArraysTests
             return seen.Count < 2 ? throw new InsufficientMemoryException() : new byte[3];
         });
 
+        ProcessOwner.IsTenet = false;
         Assert.Equal(3, bytes.Length);
-        Assert.True(collections[1] > collections[0]);
+        Assert.Equal(isProgram, collections[1] > collections[0]);
     }
 
     [Fact]

@@ -46,6 +46,9 @@ internal sealed class ClusterMemberUnderTest(TestCluster cluster, string name, M
     /// <summary>Turns of these names are not run: the threads behind them wait for their disk, or for a processor.</summary>
     public string[] Stalled { get; set; } = [];
 
+    /// <summary>Gets the member's probes of its thread pool.</summary>
+    public Action<IThreadPoolWorkItem> Pool { get; set; } = static probe => probe.Execute();
+
     public EngineState State => Running.Engine.State;
 
     public Member Running => Member ?? throw new InvalidOperationException($"{name} does not run");
@@ -96,6 +99,7 @@ internal sealed class ClusterMemberUnderTest(TestCluster cluster, string name, M
             Log = Log,
             Random = new SeededRandom(cluster.Seed + _lives * 31 + (ulong)name[^1]),
             CompleteOnPool = false,
+            Pool = probe => Pool(probe),
             KeepsTimes = true,
             WalSegmentBytes = WalSegmentBytes,
             HealingFor = _healingSince is { } since ? cluster.Clock.GetElapsedTime(since) + TimeSpan.FromTicks(1) : TimeSpan.Zero,

@@ -1,3 +1,4 @@
+using Tenet.Foundation.Binary;
 using Tenet.Foundation.Randomness;
 
 namespace Tenet.Foundation.Files.Simulation;
@@ -30,6 +31,9 @@ internal sealed class SimFileNode : SimNode
     // The part that was cut off before SyncData, without a Sync since.
     private byte[]? _cutTail;
     private long _cutTailLength;
+
+    /// <summary>False to keep only what programs see.</summary>
+    public bool CanCrash { get; init; } = true;
 
     public long Length
     {
@@ -67,7 +71,8 @@ internal sealed class SimFileNode : SimNode
             _length = Math.Max(_length, offset + buffer.Length);
             _reservedBytes = Math.Max(_reservedBytes, offset + buffer.Length);
             CopyIn(ref _bytes, offset, buffer);
-            _pending.Add(new Change(offset, buffer.Length, buffer.ToArray(), _length));
+            if (CanCrash)
+                _pending.Add(new Change(offset, buffer.Length, buffer.ToArray(), _length));
         }
     }
 
@@ -80,7 +85,8 @@ internal sealed class SimFileNode : SimNode
                 _bytes.AsSpan((int)length).Clear();
             _length = length;
             _reservedBytes = Math.Min(_reservedBytes, length);
-            _pending.Add(new Change(length, cut, null, length));
+            if (CanCrash)
+                _pending.Add(new Change(length, cut, null, length));
         }
     }
 
@@ -92,7 +98,8 @@ internal sealed class SimFileNode : SimNode
                 return;
             _length = length;
             _reservedBytes = length;
-            _pending.Add(new Change(length, 0, null, length));
+            if (CanCrash)
+                _pending.Add(new Change(length, 0, null, length));
         }
     }
 
@@ -264,7 +271,7 @@ internal sealed class SimFileNode : SimNode
     private static void Grow(ref byte[] bytes, long needed)
     {
         if (needed > bytes.Length)
-            Array.Resize(ref bytes, checked((int)Math.Max(needed, Math.Min(bytes.Length * 2L, Array.MaxLength))));
+            LargeArrays.Grow(ref bytes, checked((int)Math.Max(needed, Math.Min(bytes.Length * 5L / 4, Array.MaxLength))));
     }
 
     /// <summary>Bytes written at an offset (null for zeros), and the length of the file afterwards.</summary>

@@ -31,6 +31,9 @@ public sealed class SimFileSystem : IFileSystem
     /// <summary>Observes operations and makes them fail; null for a new disk and for clones.</summary>
     public IDiskFaults? Faults { get; set; }
 
+    /// <summary>False to keep each file once, for a disk on which neither <see cref="Crash"/> nor <see cref="Clone"/> is called.</summary>
+    internal bool CanCrash { get; init; } = true;
+
     /// <summary>The capacity of the disk in bytes. Writes and reservations beyond it fail as on a full disk and change nothing.</summary>
     public long CapacityBytes { get; set; } = long.MaxValue;
 
@@ -157,7 +160,7 @@ public sealed class SimFileSystem : IFileSystem
             DiskEvent operation = Begin(DiskOperation.CreateFile, path);
             if (file is null)
             {
-                file = new SimFileNode();
+                file = new SimFileNode { CanCrash = CanCrash };
                 lock (_gate)
                 {
                     (SimDirectory directory, string name) = FindParent(path);

@@ -1,0 +1,8 @@
+namespace Tenet.Foundation.Guests;
+
+/// <summary>Whose process this is. Tenet is a guest unless one of its own programs says otherwise (docs/embedding.md).</summary>
+internal static class ProcessOwner
+{
+    /// <summary>True in Tenet's programs. They plan with the whole heap, force collections, trust their log, and end when memory runs out.</summary>
+    public static bool IsTenet { get; set; }
+}
