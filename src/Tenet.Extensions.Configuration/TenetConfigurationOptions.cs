@@ -12,8 +12,17 @@ public sealed class TenetConfigurationOptions
     /// <summary>True if the application may start while the cluster does not answer; the settings are added when it does.</summary>
     public bool Optional { get; set; }
 
-    /// <summary>The time to wait for the settings at the start, and in a reload.</summary>
-    public TimeSpan LoadTimeout { get; set; } = TimeSpan.FromSeconds(10);
+    /// <summary>
+    /// The time to wait for the settings at the start, and in a reload: 10 seconds by default. Unless it is set, a start that cannot do without the
+    /// settings waits up to five minutes while a member in this process waits for its peers.
+    /// </summary>
+    public TimeSpan LoadTimeout
+    {
+        get => GivenLoadTimeout ?? TimeSpan.FromSeconds(10);
+        set => GivenLoadTimeout = value;
+    }
+
+    internal TimeSpan? GivenLoadTimeout { get; private set; }
 
     /// <summary>
     /// A file that keeps the last settings, with which the application starts while the cluster does not answer; null for none. Values are

@@ -14,6 +14,7 @@ internal sealed class TenetConfigurationProvider : ConfigurationProvider, IDispo
     private readonly TenetConfigurationOptions _options;
     private readonly FailureReports _reports;
     private readonly SettingsKeys _keys;
+    private readonly OwnMembers _members;
 
     // Cancelled but never disposed, so that Dispose need not wait for a load that uses it.
     private readonly CancellationTokenSource _stopping = new();
@@ -25,9 +26,9 @@ internal sealed class TenetConfigurationProvider : ConfigurationProvider, IDispo
     private CancellationTokenSource? _follower;
     private bool _isCached;
 
-    public TenetConfigurationProvider(TenetClient client, bool ownsClient, string prefix, TenetConfigurationOptions options)
+    public TenetConfigurationProvider(TenetClient client, bool ownsClient, string prefix, TenetConfigurationOptions options, OwnMembers members)
     {
-        (_prefix, _options) = (prefix, options);
+        (_prefix, _options, _members) = (prefix, options, members);
         _ownClient = ownsClient ? client : null;
         _reports = new FailureReports(prefix, options);
         _keys = new SettingsKeys(client, prefix, _reports);
@@ -47,6 +48,7 @@ internal sealed class TenetConfigurationProvider : ConfigurationProvider, IDispo
         {
             // A configuration does not dispose a provider that failed to load.
             CloseOwnClient();
+            _members.Abandon();
             throw;
         }
     }
@@ -94,7 +96,7 @@ internal sealed class TenetConfigurationProvider : ConfigurationProvider, IDispo
         Dictionary<string, string> values;
         try
         {
-            values = Task.Run(() => _keys.ReadAsync(_options.LoadTimeout, _stopping.Token)).GetAwaiter().GetResult();
+            values = isFirst ? ReadFirst() : Read();
         }
         catch (Exception failure)
         {
@@ -107,6 +109,28 @@ internal sealed class TenetConfigurationProvider : ConfigurationProvider, IDispo
 
         Accept(isFirst ? FirstSettings(values) : _settings.Next(values));
         Follow(null);
+    }
+
+    private Dictionary<string, string> Read() => Task.Run(() => _keys.ReadAsync(_options.LoadTimeout, _stopping.Token)).GetAwaiter().GetResult();
+
+    /// <summary>A read that began before the own member served has not had its time, so it is repeated.</summary>
+    private Dictionary<string, string> ReadFirst()
+    {
+        bool mayWait = _options is { Optional: false, GivenLoadTimeout: null } && !File.Exists(_options.CacheFile);
+        while (mayWait && _members.AreStarting)
+        {
+            try
+            {
+                return Read();
+            }
+            catch (TimeoutException failure) when (!_members.HaveFailed)
+            {
+                // At once, although the lock is held: the configuration does not have this provider yet.
+                _reports.Report("wait for a majority of this service's members", failure);
+            }
+        }
+
+        return Read();
     }
 
     private Settings FirstSettings(Dictionary<string, string> values)
@@ -123,7 +147,7 @@ internal sealed class TenetConfigurationProvider : ConfigurationProvider, IDispo
     {
         Settings? cached = ReadCache();
         if (cached is null && !_options.Optional)
-            throw new InvalidOperationException(CannotBeRead(failure), failure);
+            throw new InvalidOperationException(CannotBeRead(failure) + _members.Remarks, failure);
         Report(cached is null ? "are not loaded yet" : "come from the cache file", failure);
         Show(cached ?? _settings);
         Follow(failure);

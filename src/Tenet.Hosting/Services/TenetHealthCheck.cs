@@ -7,12 +7,13 @@ internal sealed class TenetHealthCheck(TenetServer server, bool ready) : IHealth
 {
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
-        if (server.Failure.IsCompletedSuccessfully)
-            return new HealthCheckResult(context.Registration.FailureStatus, await server.Failure);
-        if (!server.Started.IsCompletedSuccessfully)
-            return ready ? new HealthCheckResult(context.Registration.FailureStatus, "the member is starting") : HealthCheckResult.Healthy("the member is starting");
-        TenetMember member = await server.Started;
-        string? problem = ready ? await member.CheckReadyAsync(cancellationToken) : await member.CheckLiveAsync(cancellationToken);
+        ServerRun run = server.Run;
+        if (run.Problem is { } absent)
+            return ready || run.IsOver ? new HealthCheckResult(context.Registration.FailureStatus, absent) : HealthCheckResult.Healthy(absent);
+        TenetMember member = await run.Started;
+        string? problem = ready
+            ? await member.CheckReadyAsync(cancellationToken).ConfigureAwait(false)
+            : await member.CheckLiveAsync(cancellationToken).ConfigureAwait(false);
         return problem is null ? HealthCheckResult.Healthy() : new HealthCheckResult(context.Registration.FailureStatus, problem);
     }
 }

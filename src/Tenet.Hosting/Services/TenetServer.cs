@@ -1,103 +1,155 @@
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Tenet.Client;
+using Tenet.Foundation.Guests;
 using Tenet.Foundation.Logging;
+using Tenet.Hosting.Services;
 
 namespace Tenet.Hosting;
 
 /// <summary>
-/// Runs a member in a .NET host. It starts in parallel with the host's other services. Failures such as a damaged file, a full disk or a
-/// port in use fail this service and its health checks and are logged; the host continues.
+/// Runs a member in a .NET host. It begins to start before the host's other services, or with its first user, and stops after them. Failures such as
+/// a damaged file, a full disk or a port in use fail this service and its health checks and are logged; the host continues.
 /// </summary>
-public sealed class TenetServer : IHostedService, IAsyncDisposable
+public sealed class TenetServer : IHostedLifecycleService, IAsyncDisposable, IDisposable
 {
-    private readonly Func<ILog, TenetOptions> _options;
-    private readonly ILoggerFactory _loggers;
-    private readonly TaskCompletionSource<string> _failure = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly CancellationTokenSource _stopping = new();
-    private readonly TaskCompletionSource<TenetMember> _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private Task _running = Task.CompletedTask;
-    private int _disposed;
+    private readonly GuardedLog _log;
+    private readonly Lock _lock = new();
+    private volatile Func<ILog, TenetOptions> _options;
+    private volatile ServerRun _run;
+    private bool _isDisposed;
+    private Task? _forcing;
 
-    internal TenetServer(Func<ILog, TenetOptions> options, ILoggerFactory loggers)
+    // A host that calls the first step of its start or stop calls the last one too. The step in the middle then has nothing to do.
+    private bool _hostStarts;
+    private bool _hostStops;
+
+    internal TenetServer(Func<ILog, TenetOptions> options, GuardedLog log)
     {
-        _options = options;
-        _loggers = loggers;
+        (_options, _log) = (options, log);
+        _run = new ServerRun(_log, Task.CompletedTask);
     }
 
-    /// <summary>Completes with the member when it serves requests. Fails if its start fails.</summary>
-    public Task<TenetMember> Started => _started.Task;
+    /// <summary>
+    /// Completes with the member when it serves requests. Fails if its start fails. To read it starts a member that has never been started. It is another
+    /// task after a restart.
+    /// </summary>
+    public Task<TenetMember> Started => Start(restarts: static _ => false).Started;
 
-    /// <summary>Completes with the reason when the service has failed; otherwise it never completes.</summary>
-    public Task<string> Failure => _failure.Task;
+    /// <summary>Completes with the reason when the service has failed; otherwise it never completes. It is another task after a restart.</summary>
+    public Task<string> Failure => _run.Failure;
+
+    internal ServerRun Run => _run;
+
+    internal ILog Log => _log;
 
     /// <summary>Creates an in-process client of the member. Its calls wait until the member has started. The caller disposes it.</summary>
     /// <param name="configure">Changes the client's options.</param>
     public TenetClient CreateClient(Action<TenetClientOptions>? configure = null) =>
         InProcessClient.Create([TenetOptions.ClientUrl(TenetOptions.OwnAddress)], ConnectAsync, configure);
 
-    /// <inheritdoc/>
+    /// <summary>Begins to start the member, also after a stop or a failure. Does nothing while it runs. <see cref="Started"/> tells when it serves.</summary>
     public Task StartAsync(CancellationToken cancellationToken)
     {
-        _running = Task.Run(RunAsync, CancellationToken.None);
+        Start(restarts: static run => run.IsOver);
         return Task.CompletedTask;
     }
 
-    /// <summary>Stops the member: closes its listeners, transfers its leadership, then stops the rest.</summary>
-    public async Task StopAsync(CancellationToken cancellationToken)
+    /// <summary>Stops the member: closes its listeners, transfers its leadership, then stops the rest. May be called at any time.</summary>
+    public Task StopAsync(CancellationToken cancellationToken)
     {
-        await _stopping.CancelAsync();
-        await _running.WaitAsync(cancellationToken);
+        lock (_lock)
+            return _run.StopAsync().WaitAsync(cancellationToken);
     }
 
     /// <summary>
-    /// Stops the member if it is running. May be called several times: a container disposes this object once for each service that it is
-    /// registered as.
+    /// Stops the member for good. May be called several times: a container disposes this object once for each service that it is registered as.
     /// </summary>
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync()
     {
-        if (Interlocked.Exchange(ref _disposed, 1) == 1)
-            return;
-        await StopAsync(CancellationToken.None);
-        _stopping.Dispose();
+        lock (_lock)
+            _isDisposed = true;
+        return new(StopAsync(CancellationToken.None));
+    }
+
+    /// <inheritdoc cref="DisposeAsync"/>
+    public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
+
+    Task IHostedLifecycleService.StartingAsync(CancellationToken cancellationToken)
+    {
+        _hostStarts = true;
+        Start(restarts: static run => run.IsStopped);
+        return Task.CompletedTask;
+    }
+
+    Task IHostedService.StartAsync(CancellationToken cancellationToken) => _hostStarts ? Task.CompletedTask : StartAsync(cancellationToken);
+
+    Task IHostedLifecycleService.StartedAsync(CancellationToken cancellationToken)
+    {
+        (_hostStarts, _hostStops) = (false, false);
+        return Task.CompletedTask;
+    }
+
+    Task IHostedLifecycleService.StoppingAsync(CancellationToken cancellationToken)
+    {
+        _hostStops = true;
+        return Task.CompletedTask;
+    }
+
+    Task IHostedService.StopAsync(CancellationToken cancellationToken) => _hostStops ? Task.CompletedTask : StopAsync(cancellationToken);
+
+    // If another service has used up the host's time, the member's stop goes on, and the disposal waits for it.
+    async Task IHostedLifecycleService.StoppedAsync(CancellationToken cancellationToken) =>
+        await StopAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    /// <summary>The host is built. Later starts use its options, and the log lines so far go to its log.</summary>
+    internal TenetServer Attach(Func<ILog, TenetOptions> options, ILoggerFactory loggers)
+    {
+        _options = options;
+        _log.Open(() => new LoggerLog(loggers));
+        return this;
+    }
+
+    /// <summary>Stops the member, so that the next user or the host starts it again.</summary>
+    internal Task ResetAsync()
+    {
+        lock (_lock)
+        {
+            Task stopped = _run.StopAsync();
+            if (!_isDisposed)
+                _run = new ServerRun(_log, stopped);
+            return stopped;
+        }
+    }
+
+    private ServerRun Start(Predicate<ServerRun> restarts)
+    {
+        lock (_lock)
+        {
+            if (restarts(_run))
+                _ = ResetAsync();
+            ServerRun run = _run;
+            run.Begin(() => ReadOptions(run));
+            return run;
+        }
+    }
+
+    /// <summary>To force a new cluster a second time would split the one that has grown from this member since. Runs never overlap.</summary>
+    private TenetOptions ReadOptions(ServerRun run)
+    {
+        TenetOptions options = _options(_log);
+        if (_forcing is { IsCompletedSuccessfully: true })
+            return options with { Member = options.Member with { ForceNewCluster = false } };
+        _forcing = options.Member.ForceNewCluster ? run.Started : null;
+        return options;
     }
 
     private async ValueTask<Stream> ConnectAsync(string endpoint, CancellationToken cancellation)
     {
-        try
-        {
-            return (await Started.WaitAsync(cancellation)).Connect();
-        }
-        catch (Exception problem) when (problem is not (IOException or OperationCanceledException))
-        {
-            throw new IOException(problem.Message, problem);
-        }
-    }
-
-    private async Task RunAsync()
-    {
-        LoggerLog log = new(_loggers);
-        try
-        {
-            await using TenetMember member = await TenetMember.StartAsync(_options(log), log, _stopping.Token);
-            _started.TrySetResult(member);
-            Fail(await member.Failure.WaitAsync(_stopping.Token), log);
-        }
-        catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
-        {
-            _started.TrySetCanceled(_stopping.Token);
-        }
-        catch (Exception problem)
-        {
-            // All exceptions: the host must continue without this service.
-            _started.TrySetException(problem);
-            Fail(problem.Message, log);
-        }
-    }
-
-    private void Fail(string why, LoggerLog log)
-    {
-        log.Fatal("the member has failed; the host continues without it", new LogField("error", why));
-        _failure.TrySetResult(why);
+        ServerRun run = Start(restarts: static _ => false);
+        await ((Task)run.Started).WaitAsync(cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (run.Problem is { } problem)
+            throw new IOException($"this process's own member cannot be reached: {problem}");
+        return (await run.Started.ConfigureAwait(false)).Connect();
     }
 }
