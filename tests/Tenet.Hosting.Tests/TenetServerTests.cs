@@ -120,6 +120,37 @@ public sealed class TenetServerTests
         await host.StopAsync();
     }
 
+    [Fact]
+    public async Task Settings_that_no_member_reads_get_a_warning()
+    {
+        LinesOfHost lines = new();
+        using IHost host = Build(builder =>
+        {
+            builder.Logging.AddProvider(lines);
+            builder.Configuration["Tenet:InitialCluster"] = "first=http://127.0.0.1:1";
+            builder.Configuration["Tenet:first:InMemory"] = "true";
+            builder.AddTenetServer("first");
+        });
+        await host.Services.GetRequiredKeyedService<TenetServer>("first").Started.WaitAsync(MaxWait);
+        Assert.Contains("Tenet:InitialCluster", Assert.Single(lines.All, static line => line.Contains("has no effect", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public async Task Settings_that_are_read_before_their_own_member_is_added_get_a_warning()
+    {
+        LinesOfHost lines = new();
+        await using TenetMember peer = await TenetMember.StartAsync(TenetOptions.InMemory() with { ListenClientUrls = [Server.EtcdUrl.Parse("http://127.0.0.1:0")] });
+        string own = $"http://127.0.0.1:{Ports.Next()}";
+        using IHost host = Build(builder =>
+        {
+            builder.Logging.AddProvider(lines);
+            builder.Configuration.AddTenet($"{peer.Urls[0]},{own}", "app/");
+            builder.AddTenetServer(options => (options.InMemory, options.ListenClientUrls) = (true, [own]));
+        });
+        await host.Services.GetRequiredService<TenetServer>().Started.WaitAsync(MaxWait);
+        Assert.Contains(lines.All, static line => line.Contains("call AddTenetServer before AddTenet", StringComparison.Ordinal));
+    }
+
     private static IHost Build(Action<HostApplicationBuilder> configure)
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
