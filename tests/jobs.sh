@@ -45,6 +45,11 @@ long bolt-long        20s  project=Bolt needs=etcd
 long transport-long   15s  project=Transport
 long rpc-long         15s  project=Rpc
 
+area embedding
+long host-code       260s  project=Hosting tests=.MisbehavingHostTests.Nobody_notices
+long host-resources  180s  project=Hosting alone=yes
+long service-sample   45s  project=Samples tests=.ServiceSampleTests. reads=docs/embedding-sample.md
+
 area simulator
 gate simulation       40s  project=Simulation
 long odd-seeds       150s  project=Simulation tests=more_odd_seeds
@@ -84,7 +89,7 @@ long failures-long   190s  project=Failures needs='native etcd' alone=yes
 long trimmed-client  120s  project=Client needs=compilers tests=.PublishedProgramTests. reads=tests/Tenet.ClientProgram alone=yes
 long frameworks      300s  project=Client needs=etcd command=eng/test-frameworks.sh reads='apps/tenet src/*.cs eng/test-frameworks.sh eng/get-runtimes.sh' alone=yes
 long submodule        60s  project=Samples reads='src .editorconfig' alone=yes
-long package-users   180s  project=Samples needs=native tests=.PackageTests. reads="$packages docs/recipes.md eng/get-released.sh" alone=yes
+long package-users   180s  project=Samples needs=native tests=.PackageTests. reads="$packages docs/recipes.md docs/embedding-sample.md eng/get-released.sh" alone=yes
 
 area console
 gate console          40s  project=Console needs='native etcd clients'

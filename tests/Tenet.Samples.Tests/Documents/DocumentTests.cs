@@ -7,9 +7,9 @@ namespace Tenet.Samples.Tests.Documents;
 /// <summary>What the documents show in C# compiles against today's libraries.</summary>
 public sealed partial class DocumentTests
 {
-    /// <summary>All pages with C#, but for two with whole programs: see <see cref="RecipeTests"/> and <see cref="PackageTests"/>.</summary>
+    /// <summary>All pages with C#, but for those with whole programs: see <see cref="RecipeTests"/>, <see cref="ServiceSampleTests"/> and <see cref="PackageTests"/>.</summary>
     public static TheoryData<string> Pages =>
-        [.. Document.All.Except(["docs/recipes.md", "src/Tenet.Aspire.Hosting/README.md"]).Where(static page => Document.Blocks(page, "csharp").Length > 0)];
+        [.. Document.All.Except(["docs/recipes.md", ServiceSampleTests.Page, "src/Tenet.Aspire.Hosting/README.md"]).Where(static page => Document.Blocks(page, "csharp").Length > 0)];
 
     [Theory]
     [MemberData(nameof(Pages))]

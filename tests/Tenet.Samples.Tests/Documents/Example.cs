@@ -18,17 +18,22 @@ internal static class Example
     private static readonly string[] s_implicit = ["System", "System.Collections.Generic", "System.IO", "System.Linq", "System.Net.Http", "System.Threading", "System.Threading.Tasks"];
 
     private static readonly string[] s_implicitForWeb =
-        [.. s_implicit, "Microsoft.Extensions.Configuration", "Microsoft.Extensions.DependencyInjection", "Microsoft.Extensions.Hosting", "Microsoft.Extensions.Logging"];
+    [
+        .. s_implicit, "Microsoft.AspNetCore.Builder", "Microsoft.AspNetCore.Http",
+        "Microsoft.Extensions.Configuration", "Microsoft.Extensions.DependencyInjection", "Microsoft.Extensions.Hosting", "Microsoft.Extensions.Logging",
+    ];
 
     public static string[] Errors(string code, LanguageVersion language = default) =>
         Describe(Compile(code, OutputKind.DynamicallyLinkedLibrary, language).GetDiagnostics(), DiagnosticSeverity.Error);
 
-    public static Assembly Load(string code, OutputKind kind)
+    public static Assembly Load(string code, OutputKind kind) => Assembly.Load(Emit($"{code}\n{ReadableConsole}", kind));
+
+    public static byte[] Emit(string code, OutputKind kind)
     {
         using MemoryStream assembly = new();
-        string[] warnings = Describe(Compile($"{code}\n{ReadableConsole}", kind).Emit(assembly).Diagnostics, DiagnosticSeverity.Warning);
+        string[] warnings = Describe(Compile(code, kind).Emit(assembly).Diagnostics, DiagnosticSeverity.Warning);
         Assert.True(warnings.Length == 0, string.Join('\n', warnings));
-        return Assembly.Load(assembly.ToArray());
+        return assembly.ToArray();
     }
 
     /// <summary>Runs a whole program and returns the lines that it printed.</summary>

@@ -82,6 +82,9 @@ public sealed class PackageTests(PackageFeed feed) : IClassFixture<PackageFeed>
     }
 
     [Fact]
+    public Task The_service_of_three_instances_builds_as_its_page_says() => feed.BuildAsync("billing", Document.Blocks(ServiceSampleTests.Page, "csharp").Single());
+
+    [Fact]
     public async Task A_test_project_has_a_cluster_of_its_own()
     {
         string tests = Document.Below("docs/recipes.md", "A test that kills the leader").Single().Text;
