@@ -19,7 +19,7 @@ internal sealed class StalledDisk(LocalMember member, RaftNode node)
 
     private readonly long _timeout = member.Clock.TimestampsOf(member.Options.ElectionTimeout);
     private readonly Queue<(long At, ulong LastIndex)> _posted = new();
-    private readonly Succession _succession = new(member, node, "the disk does not answer; handing over leadership");
+    private readonly LeaderHandOver _handOver = new(member, node, "the disk does not answer; handing over leadership");
     private long _votesDueAt = long.MinValue;
     private long? _othersBetterSince;
 
@@ -67,20 +67,20 @@ internal sealed class StalledDisk(LocalMember member, RaftNode node)
         Compare(waited, now);
         if (stalled && node.Role == RaftRole.Leader)
         {
-            if (!IsMute && _succession.HasRested(now, timeouts: 1) && now - _othersBetterSince >= _timeout)
+            if (!IsMute && _handOver.HasRested(now, timeouts: 1) && now - _othersBetterSince >= _timeout)
                 HandOver(now);
             return;
         }
 
         IsMute = false;
-        _succession.Reset();
+        _handOver.Reset();
     }
 
     private void Compare(long waited, long now)
     {
         if (node.Role != RaftRole.Leader)
             (_othersStored, _othersBetterSince) = (default, null);
-        else if (Succession.BetterFactor * LatencyOfOthers(now) < Math.Max(waited, _timeout))
+        else if (LeaderHandOver.BetterFactor * LatencyOfOthers(now) < Math.Max(waited, _timeout))
             _othersBetterSince ??= now;
         else
             _othersBetterSince = null;
@@ -115,7 +115,7 @@ internal sealed class StalledDisk(LocalMember member, RaftNode node)
 
     private void HandOver(long now)
     {
-        if (_succession.TryNext(now, follower => follower.Match >= _othersStored.Index))
+        if (_handOver.TryNext(now, follower => follower.Match >= _othersStored.Index))
             return;
         member.Log.Warn("the disk does not answer and no follower took over; stopped sending to peers", member.IdField);
         IsMute = true;

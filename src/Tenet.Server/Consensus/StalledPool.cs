@@ -26,7 +26,7 @@ internal sealed class StalledPool(LocalMember member, EngineState state, RaftNod
 
     private readonly int _stallTicks = Math.Max(member.Options.ElectionTicks, (int)(StallMin / member.Options.HeartbeatInterval));
     private readonly long _timeout = member.Clock.TimestampsOf(member.Options.ElectionTimeout);
-    private readonly Succession _succession = new(member, node, "the thread pool is starved; handing over leadership");
+    private readonly LeaderHandOver _handOver = new(member, node, "the thread pool is starved; handing over leadership");
     private readonly Dictionary<ulong, (long HeardAt, long FitFrom)> _followers = [];
     private volatile bool _isProbing;
     private int _ticksSinceProbe;
@@ -35,7 +35,7 @@ internal sealed class StalledPool(LocalMember member, EngineState state, RaftNod
     /// <summary>True from a late probe until prompt ones have made up for it.</summary>
     public bool IsSlow => _lateTicks > 0;
 
-    private int ProbeTicks => Math.Max(2, _stallTicks / Succession.BetterFactor);
+    private int ProbeTicks => Math.Max(2, _stallTicks / LeaderHandOver.BetterFactor);
 
     /// <summary>Once for each tick.</summary>
     public void OnTick(long now)
@@ -54,7 +54,7 @@ internal sealed class StalledPool(LocalMember member, EngineState state, RaftNod
         if (node.Role != RaftRole.Leader)
             _followers.Clear();
         if (node.Role != RaftRole.Leader || !isStalled)
-            _succession.Reset();
+            _handOver.Reset();
         else if (isLate)
             HandOver(now);
     }
@@ -84,10 +84,10 @@ internal sealed class StalledPool(LocalMember member, EngineState state, RaftNod
 
     private void HandOver(long now)
     {
-        if (_succession.HasRested(now, RetryTimeouts))
-            _succession.Reset();
-        if (_succession.HasRested(now, timeouts: 1))
-            _succession.TryNext(now, follower => IsFit(follower, now));
+        if (_handOver.HasRested(now, RetryTimeouts))
+            _handOver.Reset();
+        if (_handOver.HasRested(now, timeouts: 1))
+            _handOver.TryNext(now, follower => IsFit(follower, now));
     }
 
     private bool IsFit(PeerStatus follower, long now)

@@ -130,6 +130,9 @@ internal static class GeneratedMessages
                 AddContext(sparse, full);
                 break;
             case Pb.MessageType.MsgHeartbeatResp:
+                // The one field that only Tenet assigns (docs/adr/0020).
+                if (full.Reject)
+                    sparse.Reject = true;
                 AddContext(sparse, full);
                 break;
             case Pb.MessageType.MsgReadIndexResp:

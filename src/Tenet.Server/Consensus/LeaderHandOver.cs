@@ -9,7 +9,7 @@ namespace Tenet.Server.Consensus;
 /// How a leader that cannot serve hands over: only to a follower that does much better, first to the one with the longest log, and to each one once.
 /// </summary>
 /// <remarks>Belongs to the consensus loop.</remarks>
-internal sealed class Succession(LocalMember member, RaftNode node, string line)
+internal sealed class LeaderHandOver(LocalMember member, RaftNode node, string line)
 {
     /// <summary>What "much better" means. An append may wait for the sync before it and then for its own, so equal disks differ by a factor of two.</summary>
     public const int BetterFactor = 4;
