@@ -53,6 +53,7 @@ internal sealed class StalledPool(LocalMember member, EngineState state, RaftNod
         state.LeaseTime.SetPaused(isLate || isStalled, member.Clock);
         if (node.Role != RaftRole.Leader)
             _followers.Clear();
+        state.UnfitFollowers = _followers.Count == 0 ? [] : UnfitAt(now);
         if (node.Role != RaftRole.Leader || !isStalled)
             _handOver.Reset();
         else if (isLate)
@@ -89,6 +90,8 @@ internal sealed class StalledPool(LocalMember member, EngineState state, RaftNod
         if (_handOver.HasRested(now, timeouts: 1))
             _handOver.TryNext(now, follower => IsFit(follower, now));
     }
+
+    private ulong[] UnfitAt(long now) => [.. _followers.Where(follower => now < follower.Value.FitFrom).Select(static follower => follower.Key)];
 
     private bool IsFit(PeerStatus follower, long now)
     {

@@ -24,6 +24,7 @@ internal sealed class EngineState
     private volatile bool _isLogCrowded;
     private volatile bool _isPoolStalled;
     private volatile bool _stopping;
+    private volatile ulong[] _unfitFollowers = [];
     private volatile Exception? _backgroundFailure;
     private volatile History _history = History.Unknown;
     private volatile Forks _forks = Forks.None;
@@ -146,6 +147,13 @@ internal sealed class EngineState
     {
         get => _isPoolStalled;
         set => _isPoolStalled = value;
+    }
+
+    /// <summary>The followers that have lately told this leader that they should not lead.</summary>
+    public ulong[] UnfitFollowers
+    {
+        get => _unfitFollowers;
+        set => _unfitFollowers = value;
     }
 
     /// <summary>What work outside the loops has thrown. The consensus loop stops the member with it. Written by any thread.</summary>

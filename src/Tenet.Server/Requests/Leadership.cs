@@ -47,8 +47,8 @@ internal sealed class Leadership(LocalMember member, EngineState state, IPeerTra
     }
 
     /// <summary>
-    /// Before the member stops, transfers leadership to the voter that has been connected longest. If that fails, the member stops anyway. If the
-    /// target disconnects, the transfer fails at once.
+    /// Before the member stops, transfers leadership to the voter that has been connected longest, if possible among those that are fit to lead.
+    /// If that fails, the member stops anyway. If the target disconnects, the transfer fails at once.
     /// </summary>
     public async Task LeaveAsync()
     {
@@ -71,7 +71,8 @@ internal sealed class Leadership(LocalMember member, EngineState state, IPeerTra
             return;
         }
 
-        EtcdError? refusal = LongestConnected(view) is { } successor ? await MoveAsync(successor, needsConnection: true, CancellationToken.None) : EtcdErrors.UnhealthyCluster;
+        MemberId? chosen = LongestConnected(view.Voters.Except(state.UnfitFollowers)) ?? LongestConnected(view.Voters);
+        EtcdError? refusal = chosen is { } successor ? await MoveAsync(successor, needsConnection: true, CancellationToken.None) : EtcdErrors.UnhealthyCluster;
         if (refusal is not null)
             member.Log.Warn("leadership transfer failed", member.IdField, new LogField("error", refusal.Message));
     }
@@ -103,11 +104,11 @@ internal sealed class Leadership(LocalMember member, EngineState state, IPeerTra
         return demand.Task.WaitAsync(cancellation);
     }
 
-    private MemberId? LongestConnected(ClusterView view)
+    private MemberId? LongestConnected(IEnumerable<ulong> voters)
     {
         MemberId? longest = null;
         long best = long.MaxValue;
-        foreach (ulong voter in view.Voters)
+        foreach (ulong voter in voters)
         {
             if (voter == member.MemberId || peers.ConnectedSince(voter) is not { } since || since >= best)
                 continue;

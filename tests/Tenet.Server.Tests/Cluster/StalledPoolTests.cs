@@ -91,6 +91,19 @@ public sealed class StalledPoolTests
         Assert.NotSame(stalled, _cluster.Leader);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void A_leader_that_stops_passes_over_a_stalled_follower(int stalled)
+    {
+        ClusterMemberUnderTest leader = _cluster.Leader;
+        Block(_cluster.FollowerOf(leader, stalled));
+        Run(2);
+        Task handedOver = leader.Running.HandOverAsync();
+        _cluster.RunUntil(() => handedOver.IsCompleted);
+        Assert.True(_cluster.FollowerOf(leader, 1 - stalled).State.IsLeader);
+    }
+
     [Fact]
     public void Followers_that_do_not_take_over_are_asked_again_but_seldom()
     {
