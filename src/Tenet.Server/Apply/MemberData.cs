@@ -77,9 +77,8 @@ internal sealed class MemberData
             CompleteOnPool = environment.CompleteOnPool,
         });
         Store.Observer = Watches;
-        Memory = new StateMemory(member.Log, budget, plan.ForStored(Store.IndexBytes + Lessor.MemoryBytes), Store, Lessor);
-        if (Memory.Plan != plan)
-            member.Log.Warn("the stored keys need more than the default share of the heap, so the member plans with the whole heap; set MemoryLimit");
+        DefaultShare share = new(member, environment.Files);
+        Memory = new StateMemory(member.Log, budget, share.Fit(plan, Store.IndexBytes + Lessor.MemoryBytes), share, Store, Lessor);
         Memory.Update();
     }
 

@@ -9,7 +9,7 @@ using Tenet.State.Mvcc;
 namespace Tenet.Server.Apply;
 
 /// <summary>The memory that grows with the data: the key index and the leases. What they leave is the budget of the clients.</summary>
-internal sealed class StateMemory(ILog log, MemoryBudget budget, MemoryPlan plan, MvccStore store, Lessor lessor)
+internal sealed class StateMemory(ILog log, MemoryBudget budget, MemoryPlan plan, DefaultShare share, MvccStore store, Lessor lessor)
 {
     /// <summary>The memory that deleting a key takes until the next commit: its history in the index, its record, and its place in a page.</summary>
     private const int DeletionBytes = 340;
@@ -58,6 +58,7 @@ internal sealed class StateMemory(ILog log, MemoryBudget budget, MemoryPlan plan
         if (!hasChanged)
             return;
         _budgetedBytes = bytes;
+        share.OnGrown(plan, bytes);
         budget.Capacity = plan.BudgetBeside(bytes);
         long most = plan.StateBytesMax;
         if (!_hasWarned && bytes > most / 4 * 3)

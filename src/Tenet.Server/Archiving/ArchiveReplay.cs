@@ -144,7 +144,7 @@ internal sealed class ArchiveReplay(ArchiveObjects archive, RestoreWay way, IFil
         MemberOptions options = new() { Name = "archive", DataDirectory = Path.GetDirectoryName(path) ?? ".", MaxLearners = int.MaxValue, QuotaBackendBytes = -1 };
         MemberEnvironment environment = new() { Files = files, Random = new SeededRandom(0), Parallel = Runner };
         LocalMember member = new(options, environment.Clock, environment.Log, new MemberMetrics(environment.Metrics), memberId: default, clusterId: 0, CancellationToken.None);
-        MemoryPlan plan = MemoryPlan.Of(options, environment);
+        MemoryPlan plan = MemoryPlan.Of(options, environment).WithWholeHeap();
         UsageLedger usage = new(plan.BudgetBeside(0), options.WarningUnaryRequestDuration, member.Log);
         return MemberData.Open(member, environment, new EngineState(), hasDatabase: true, usage.Budget, plan, backend, tokens: null, watchersWait: static () => { });
     }

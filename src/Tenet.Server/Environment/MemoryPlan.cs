@@ -40,7 +40,7 @@ internal readonly record struct MemoryPlan(long HeapBytes)
     public long MemoryFileBytesMax => HeapBytes / 3;
 
     /// <summary>True for the share of a guest whose host has set no limit.</summary>
-    private bool IsDefaultShare { get; init; }
+    public bool IsDefaultShare { get; private init; }
 
     private static long ProcessHeapBytes => GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
 
@@ -55,11 +55,7 @@ internal readonly record struct MemoryPlan(long HeapBytes)
     /// <summary>The runtime gives its heap three quarters of a container's limit, and a limit in the options is divided in the same way.</summary>
     public static long HeapOf(long limit) => limit / 4 * 3;
 
-    /// <summary>
-    /// The plan for the data that a start has found. Data far above the default share was written with a larger one, and its member would refuse all
-    /// puts. A member that has only filled its share stays below the mark, so restarts do not raise the share.
-    /// </summary>
-    public MemoryPlan ForStored(long stateBytes) => IsDefaultShare && stateBytes > StateBytesMax / 2 * 3 ? this with { HeapBytes = ProcessHeapBytes } : this;
+    public MemoryPlan WithWholeHeap() => this with { HeapBytes = ProcessHeapBytes, IsDefaultShare = false };
 
     /// <summary>The entries that may wait to be applied, or that are kept while a follower gets a snapshot. They shrink with the budget.</summary>
     public static long LogBytesBeside(long budget) => budget / 2;

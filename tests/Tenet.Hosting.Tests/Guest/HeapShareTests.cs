@@ -31,20 +31,23 @@ public sealed class HeapShareTests(ITestOutputHelper output) : IDisposable
         }
     }
 
-    [Fact]
-    public async Task Data_from_a_larger_share_opens_and_takes_writes()
+    [Theory]
+    [InlineData(9_500)]
+    [InlineData(13_000)]
+    [InlineData(100_000)]
+    public async Task Data_from_a_larger_share_opens_and_takes_writes(int keys)
     {
         await using TenetClient client = new(_url);
         using (HostProcess large = new([.. OnDisk, "MemoryLimit=340MiB"]))
         {
             await large.ReadyAsync();
-            await AddKeysAsync(client, 100_000);
+            await AddKeysAsync(client, keys);
         }
 
         using HostProcess host = new(OnDisk);
         await host.ReadyAsync();
-        await AddKeysAsync(client, 101_000);
-        Assert.Equal(101_000, (await client.Kv.RangeAsync(KeyRange.Prefix("0"), new RangeOptions { Limit = 1 })).Count);
+        await AddKeysAsync(client, keys + 5_000);
+        Assert.Equal(keys + 5_000, (await client.Kv.RangeAsync(KeyRange.Prefix("0"), new RangeOptions { Limit = 1 })).Count);
         Assert.Contains("set MemoryLimit", host.Log);
     }
 
