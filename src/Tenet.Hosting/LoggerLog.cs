@@ -76,8 +76,12 @@ public sealed class LoggerLog(ILoggerFactory loggers, string category = "Tenet")
             StringBuilder text = new(message);
             foreach (LogField named in fields)
                 text.Append(CultureInfo.InvariantCulture, $" {named.Name}={Text(named.Value)}");
-            return text.ToString();
+            return Printable(text.ToString());
         }
+
+        /// <summary>Keys and names are the users' text, and must not steer a terminal or begin a line.</summary>
+        private static string Printable(string text) =>
+            text.Any(char.IsControl) ? string.Concat(text.Select(static one => char.IsControl(one) ? $"\\x{(int)one:x2}" : $"{one}")) : text;
 
         private static object? Text(object? value) => value switch
         {

@@ -91,6 +91,10 @@ public sealed class ServerSectionTests
 
     [Theory]
     [InlineData("DataDirectry is not a setting of Tenet (did you mean DataDirectory?)", "'DataDirectry': 'secret'")]
+    [InlineData("Member is not a group of settings (did you mean InitialCluster?)", "'Member': {'InitialCluster': 'a=http://h:1'}")]
+    [InlineData("Initial is not a group of settings (did you mean InitialCluster?)", "'Initial': {'Cluster': 'a=http://h:1'}")]
+    [InlineData("MaxRequestBytes must be above 0", "'MaxRequestBytes': 0")]
+    [InlineData("MaxConcurrentStreams must be above 0", "'MaxConcurrentStreams': 0")]
     [InlineData("JoinExistng is not a setting", "'JoinExistng': true")]
     [InlineData("ClientTls:ClientCertAuht is not a setting", "'ClientTls': {'ClientCertAuht': true}")]
     [InlineData("ClientTsl is not a setting", "'ClientTsl': {'CertFile': 'c'}")]

@@ -151,6 +151,15 @@ public sealed class TenetServerTests
         Assert.Contains(lines.All, static line => line.Contains("call AddTenetServer before AddTenet", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public void Control_characters_of_a_key_stay_text_in_the_log()
+    {
+        LinesOfHost lines = new();
+        using LoggerFactory loggers = new([lines]);
+        new LoggerLog(loggers).Write(Foundation.Logging.LogLevel.Warn, null, "slow", [new("key", "a\0\n\e")]);
+        Assert.Equal(@"Warning Tenet slow key=a\x00\x0a\x1b", Assert.Single(lines.All));
+    }
+
     private static IHost Build(Action<HostApplicationBuilder> configure)
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());

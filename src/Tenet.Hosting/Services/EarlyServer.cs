@@ -5,7 +5,6 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Tenet.Client.Embedding;
-using Tenet.Foundation.Guests;
 using Tenet.Foundation.Logging;
 using Tenet.Server;
 
@@ -16,14 +15,13 @@ namespace Tenet.Hosting.Services;
 /// other settings, the member starts again with those.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The built host owns the server.")]
-internal sealed class EarlyServer(IHostApplicationBuilder builder, string key, string section) : IEmbeddedMember
+internal sealed class EarlyServer(IHostApplicationBuilder builder, string key) : IEmbeddedMember
 {
     private static readonly SourceEndpoint InProcess = SourceEndpoint.Parse(TenetOptions.ClientUrl(TenetOptions.OwnAddress));
 
     private readonly SourceEndpoint[] _readBefore = [.. EmbeddedMembers.Of(builder.Configuration).Required];
-    private GuardedLog _log = new();
     private TenetServer? _server;
-    private (TenetOptions Options, object[] Sources)? _early;
+    private Reading? _early;
     private bool _isBuilt;
 
     public string Key => key;
@@ -34,9 +32,6 @@ internal sealed class EarlyServer(IHostApplicationBuilder builder, string key, s
     /// <exception cref="OptionsValidationException">The settings so far cannot be used.</exception>
     /// <exception cref="InvalidOperationException">They depend on services of the host.</exception>
     public TenetServer Server => _server ?? Create(ReadOptions());
-
-    /// <summary>All that the options are made from.</summary>
-    private object[] Sources => [.. builder.Configuration.GetSection(section).AsEnumerable().Cast<object>(), .. builder.Services.Where(ChangesOptions)];
 
     public Task? StartFor(IReadOnlyList<SourceEndpoint> endpoints)
     {
@@ -60,20 +55,26 @@ internal sealed class EarlyServer(IHostApplicationBuilder builder, string key, s
     }
 
     /// <summary>Gets the server of the built host.</summary>
-    public TenetServer Complete(Func<ILog, TenetOptions> options, ILoggerFactory loggers)
+    public TenetServer Complete(Func<TenetServerOptions> final, ILoggerFactory loggers)
     {
         _isBuilt = true;
-        TenetServer server = _server ?? new TenetServer(options, new GuardedLog());
-        bool restarts = server.Run.HasBegun && _early is { } early && !early.Sources.SequenceEqual(Sources);
-        bool hasServedAlone = restarts && server.Run.Started is { IsCompletedSuccessfully: true, Result.Member.Members.Count: 1 };
-        server.Attach(log => Checked(options(log), hasServedAlone, log), loggers);
+        bool hasBegun = _server is { Run.HasBegun: true };
+        bool restarts = hasBegun && HaveChanged(final);
+        bool hasServedAlone = restarts && _server!.Run.Started is { IsCompletedSuccessfully: true, Result.Member.Members.Count: 1 };
+        TenetServer server = (_server ?? new TenetServer(Read)).Attach(Read, loggers);
         if (restarts)
         {
-            _log.Warn("the member starts again, because the host has added to its settings since it was first used; give them before AddTenet");
+            server.Log.Warn("the member starts again, because its settings have changed since it was first used; give them all before AddTenet");
             _ = server.ResetAsync();
+        }
+        else if (hasBegun)
+        {
+            ServerOptionsReader.Warn(final(), server.Log);
         }
 
         return server;
+
+        TenetOptions Read(ILog log) => Checked(ServerOptionsReader.Read(final(), log), hasServedAlone, log);
     }
 
     private static bool IsAlone(TenetOptions options) =>
@@ -86,7 +87,8 @@ internal sealed class EarlyServer(IHostApplicationBuilder builder, string key, s
     {
         if (_server is not null && endpoints.Contains(InProcess))
             return null;
-        TenetOptions options = _early?.Options ?? ReadOptions();
+        Reading reading = _early ?? ReadOptions();
+        TenetOptions options = reading.Options;
         if (!OwnEndpoints.AreAmong(endpoints, options))
             return "none of the endpoints is its own; to read from it, pass builder.GetTenetServer().CreateClient()";
 
@@ -94,28 +96,40 @@ internal sealed class EarlyServer(IHostApplicationBuilder builder, string key, s
         bool foundsAlone = IsAlone(options) && !Directory.Exists(options.Member.EffectiveWalDirectory);
         if (foundsAlone && !endpoints.All(endpoint => OwnEndpoints.AreAmong([endpoint], options)))
             return "the endpoints name other members, but its InitialCluster does not";
-        _server ??= Create(options);
+        _server ??= Create(reading);
         return null;
     }
 
     /// <summary>The options are read by the caller, because the builder belongs to its thread.</summary>
-    private TenetServer Create(TenetOptions options)
+    private TenetServer Create(Reading reading)
     {
-        _early = (options, Sources);
-        return _server = new TenetServer(_ => options, _log);
+        _early = reading;
+        return _server = new TenetServer(_ => reading.Options);
     }
 
-    private TenetOptions ReadOptions()
+    private bool HaveChanged(Func<TenetServerOptions> final)
+    {
+        try
+        {
+            return !OptionValues.AreEqual(_early!.Given, final());
+        }
+        catch (OptionsValidationException)
+        {
+            // The host's start reports it.
+            return true;
+        }
+    }
+
+    /// <summary>Warnings wait for the built host: a key that is unknown now may belong to a member that is added later.</summary>
+    private Reading ReadOptions()
     {
         IServiceCollection services = new ServiceCollection().AddOptions().AddSingleton<IConfiguration>(builder.Configuration).AddSingleton(builder.Environment);
         services.AddSingleton<IValidateOptions<TenetServerOptions>, ServerOptionsReader>();
         foreach (ServiceDescriptor service in builder.Services.Where(ChangesOptions))
             services.Add(service);
         using ServiceProvider provider = services.BuildServiceProvider();
-
-        // Only the warnings of the last reading reach the host.
-        _log = new GuardedLog();
-        return ServerOptionsReader.Read(provider.GetRequiredService<IOptionsFactory<TenetServerOptions>>().Create(key), _log);
+        TenetServerOptions given = provider.GetRequiredService<IOptionsFactory<TenetServerOptions>>().Create(key);
+        return new Reading(given, ServerOptionsReader.Read(given, NoLog.Instance));
     }
 
     private TenetOptions Checked(TenetOptions options, bool hasServedAlone, ILog log)
@@ -132,4 +146,6 @@ internal sealed class EarlyServer(IHostApplicationBuilder builder, string key, s
             log.Warn("settings are read from this member's cluster before the member is added, so no instance can start after all were down; call AddTenetServer before AddTenet");
         return options;
     }
+
+    private sealed record Reading(TenetServerOptions Given, TenetOptions Options);
 }

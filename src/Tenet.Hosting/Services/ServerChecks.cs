@@ -36,6 +36,8 @@ internal static class ServerChecks
             yield return "--initial-cluster-token must not be empty";
         if (options.QuotaBackendBytes < 0)
             yield return "--quota-backend-bytes must not be negative";
+        foreach (string limit in Array.FindAll(["max-request-bytes", "max-concurrent-streams"], (string flag) => flags.Unsigned(flag) == 0))
+            yield return $"--{limit} must be above 0, or the member can answer no call";
         if (options is { JoinExisting: false, InitialCluster.Count: > 0, Name: not null } && !options.InitialCluster.ContainsKey(options.Name))
             yield return $"--initial-cluster does not name the member itself, {options.Name}";
         if (options.InMemory && Array.Find(["auto-tls", "peer-auto-tls"], (string flag) => flags.Switch(flag)) is { } generating)

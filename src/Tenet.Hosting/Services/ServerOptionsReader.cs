@@ -19,10 +19,7 @@ internal sealed class ServerOptionsReader : IValidateOptions<TenetServerOptions>
     public static TenetOptions Read(TenetServerOptions options, ILog log)
     {
         FlagValues flags = ServerFlags.Of(options);
-        foreach (string warning in options.Settings.Warnings)
-            log.Warn(warning);
-        foreach (string warning in StartWarnings.OfOldFlags(flags))
-            log.Warn(SectionKeys.Reword(warning));
+        Warn(options, log);
         TenetOptions ofFlags = FlagOptions.Read(flags) with
         {
             Archive = ServerArchive.Store(flags),
@@ -30,6 +27,14 @@ internal sealed class ServerOptionsReader : IValidateOptions<TenetServerOptions>
         };
         TenetOptions told = AsGuest(ofFlags, options, flags);
         return options.Configure?.Invoke(told) ?? told;
+    }
+
+    public static void Warn(TenetServerOptions options, ILog log)
+    {
+        foreach (string warning in options.Settings.Warnings)
+            log.Warn(warning);
+        foreach (string warning in StartWarnings.OfOldFlags(ServerFlags.Of(options)))
+            log.Warn(SectionKeys.Reword(warning));
     }
 
     /// <summary>

@@ -13,7 +13,7 @@ namespace Tenet.Hosting;
 /// </summary>
 public sealed class TenetServer : IHostedLifecycleService, IAsyncDisposable, IDisposable
 {
-    private readonly GuardedLog _log;
+    private readonly GuardedLog _log = new();
     private readonly Lock _lock = new();
     private volatile Func<ILog, TenetOptions> _options;
     private volatile ServerRun _run;
@@ -24,9 +24,9 @@ public sealed class TenetServer : IHostedLifecycleService, IAsyncDisposable, IDi
     private bool _hostStarts;
     private bool _hostStops;
 
-    internal TenetServer(Func<ILog, TenetOptions> options, GuardedLog log)
+    internal TenetServer(Func<ILog, TenetOptions> options)
     {
-        (_options, _log) = (options, log);
+        _options = options;
         _run = new ServerRun(_log, Task.CompletedTask);
     }
 

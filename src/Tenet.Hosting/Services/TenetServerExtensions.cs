@@ -6,7 +6,6 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Tenet.Client.Embedding;
-using Tenet.Foundation.Guests;
 using Tenet.Foundation.Logging;
 using Tenet.Hosting.Services;
 using Tenet.Hosting.Settings;
@@ -82,7 +81,7 @@ public static class TenetServerExtensions
         Add(services, key, configure: null);
         if (EarlyServerOf(builder, key) is null)
         {
-            EarlyServer early = new(builder, key, section);
+            EarlyServer early = new(builder, key);
             EmbeddedMembers.Of(builder.Configuration).Members.Add(early);
             services.AddKeyedSingleton(key, early);
             services.AddOptions<TenetServerOptions>(key)
@@ -126,7 +125,7 @@ public static class TenetServerExtensions
     {
         IOptionsMonitor<TenetServerOptions> options = provider.GetRequiredService<IOptionsMonitor<TenetServerOptions>>();
         ILoggerFactory loggers = provider.GetRequiredService<ILoggerFactory>();
-        TenetServer server = provider.GetKeyedService<EarlyServer>(key)?.Complete(Read, loggers) ?? new TenetServer(Read, new GuardedLog()).Attach(Read, loggers);
+        TenetServer server = provider.GetKeyedService<EarlyServer>(key)?.Complete(() => options.Get(key), loggers) ?? new TenetServer(Read).Attach(Read, loggers);
         foreach (IConfigurationSection unread in UnreadSettings(provider))
             server.Log.Warn($"{unread.Path} has no effect: no member of this host reads it. builder.AddTenetServer() reads Tenet, and with a key Tenet:KEY");
         return server;

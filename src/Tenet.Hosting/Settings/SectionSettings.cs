@@ -28,7 +28,7 @@ internal sealed class SectionSettings
                 settings.ReadEntry(entry, $"{section.Path}:", SectionKeys.Top);
             else if (BelongsToOthers(entry, memberKeys))
                 continue;
-            else if (LooksLikeMember(entry))
+            else if (FindNested(entry, SectionKeys.Top) is null && LooksLikeMember(entry))
                 settings.Warnings.Add($"{entry.Path} has no effect: it is not a setting, and this host has no member with that key");
             else
                 settings.ReadEntry(entry, "", SectionKeys.Top);
@@ -55,6 +55,13 @@ internal sealed class SectionSettings
         return SectionKeys.FindMisspelt(entry.Key, SectionKeys.Top) is null or { Flag.Shape: not FlagShape.Map };
     }
 
+    /// <summary>Finds the setting that <c>Initial:Cluster</c> means, or <c>Member:InitialCluster</c> in the shape of <see cref="TenetOptions"/>.</summary>
+    private static SectionKey? FindNested(IConfigurationSection entry, IReadOnlyList<SectionKey> keys)
+    {
+        string start = entry.Key.Equals(nameof(TenetOptions.Member), StringComparison.OrdinalIgnoreCase) ? "" : entry.Key;
+        return entry.GetChildren().Select(child => SectionKeys.Find(start + child.Key, keys)).FirstOrDefault(static key => key is { IsOffered: true });
+    }
+
     /// <summary>An empty value means the default. But an empty list of URLs means none, and a member's identity never falls back unseen.</summary>
     private static bool CountsIfEmpty(Flag flag) => flag.Kind == FlagKind.Urls || flag.Name is "name" or "initial-cluster-token";
 
@@ -67,6 +74,9 @@ internal sealed class SectionSettings
         {
             case null when SectionKeys.FindMisspelt(entry.Key, keys) is { } meant:
                 Problems.Add((null, $"{name} is not a setting of Tenet (did you mean {prefix}{meant.Name}?)"));
+                break;
+            case null when FindNested(entry, keys) is { } flat:
+                Problems.Add((null, $"{name} is not a group of settings (did you mean {prefix}{flat.Name}?)"));
                 break;
             case null:
                 Warnings.Add($"{entry.Path} has no effect: it is not a setting of Tenet");

@@ -19,6 +19,7 @@ public sealed class OwnSettingsTests : IDisposable
         _builder.Configuration["Tenet:DataDirectory"] = _directory["data"];
         _builder.Configuration["Tenet:ListenClientUrls:0"] = Url;
         _builder.Configuration["Tenet:ListenPeerUrls:0"] = _peer;
+        _builder.Configuration["Tenet:CipherSuites"] = "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256";
         _builder.AddTenetServer();
     }
 
@@ -35,6 +36,9 @@ public sealed class OwnSettingsTests : IDisposable
         await UiThread.RunAsync(() => _builder.Configuration.AddTenet(client, "app/"));
         Assert.Equal("green", _builder.Configuration["Color"]);
         TenetMember early = await _builder.GetTenetServer().Started;
+        _builder.Configuration["Tenet:Client:Endpoints:0"] = Url;
+        _builder.Configuration["Tenet:second:InMemory"] = "true";
+        _builder.AddTenetServer("second");
         using IHost host = _builder.Build();
         await host.StartAsync();
         Assert.Same(early, await host.Services.GetRequiredService<TenetServer>().Started);
@@ -81,6 +85,18 @@ public sealed class OwnSettingsTests : IDisposable
             Assert.Contains("needs a majority", await FailToLoadAsync($"{Url},{_absent}"));
         using System.Net.Sockets.TcpClient probe = new();
         await Assert.ThrowsAsync<System.Net.Sockets.SocketException>(() => probe.ConnectAsync("127.0.0.1", new Uri(_peer).Port));
+    }
+
+    [Fact]
+    public void A_change_of_any_property_counts_as_another_setting()
+    {
+        object[] others = ["other", true, 1L, TimeSpan.MaxValue, Array.Empty<string>(), new Dictionary<string, string>(), Transport.Tls.TlsSettings.None, static (TenetOptions same) => same];
+        Assert.All(typeof(TenetServerOptions).GetProperties(), property =>
+        {
+            TenetServerOptions changed = new();
+            property.SetValue(changed, others.Single(property.PropertyType.IsInstanceOfType));
+            Assert.False(Services.OptionValues.AreEqual(new(), changed));
+        });
     }
 
     public void Dispose() => _directory.Dispose();
