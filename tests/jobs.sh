@@ -46,7 +46,7 @@ long transport-long   15s  project=Transport
 long rpc-long         15s  project=Rpc
 
 area embedding
-long host-code       260s  project=Hosting tests=.MisbehavingHostTests.Nobody_notices
+long host-code       280s  project=Hosting tests=.MisbehavingHostTests.Nobody_notices
 long host-resources  180s  project=Hosting alone=yes
 long service-sample   45s  project=Samples tests=.ServiceSampleTests. reads=docs/embedding-sample.md
 

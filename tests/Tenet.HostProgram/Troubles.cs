@@ -31,25 +31,25 @@ internal sealed class Troubles : ILoggerProvider, ILogger
         ActivitySource.AddActivityListener(_activities);
     }
 
-    /// <summary>Takes the heap for ten seconds at most. It leaves space for small objects, without which the runtime itself can abort.</summary>
-    /// <returns>True if the member has run out of memory meanwhile.</returns>
+    /// <summary>Takes whatever the member frees until it runs out of memory, and keeps that for five seconds at most.</summary>
+    /// <returns>True if the member has run out of memory.</returns>
     public static bool ExhaustHeap(Task until)
     {
-        const int SparePieces = 48;
-        List<byte[]> pieces = new(1 << 16);
-        try
+        List<byte[]> pieces = new(1024);
+        int own = Environment.CurrentManagedThreadId;
+        bool hasStruck = false;
+        AppDomain.CurrentDomain.FirstChanceException += (_, thrown) =>
         {
-            while (true)
-                pieces.Add(new byte[PieceBytes]);
-        }
-        catch (OutOfMemoryException)
+            if (thrown.Exception is OutOfMemoryException && Environment.CurrentManagedThreadId != own)
+                hasStruck = true;
+        };
+        for (int round = 0; round < 30 && !hasStruck; round++)
         {
-            pieces.RemoveRange(pieces.Count - SparePieces, SparePieces);
+            TakeFreeHeap(pieces);
+            Thread.Sleep(300);
         }
 
-        bool hasStruck = false;
-        AppDomain.CurrentDomain.FirstChanceException += (_, thrown) => hasStruck |= thrown.Exception is OutOfMemoryException;
-        until.Wait(TimeSpan.FromSeconds(10));
+        until.Wait(TimeSpan.FromSeconds(5));
         pieces.Clear();
         return hasStruck;
     }
@@ -93,6 +93,21 @@ internal sealed class Troubles : ILoggerProvider, ILogger
     {
         _meters.Dispose();
         _activities.Dispose();
+    }
+
+    /// <summary>It leaves space for small objects, without which the runtime itself can abort.</summary>
+    private static void TakeFreeHeap(List<byte[]> pieces)
+    {
+        const int SparePieces = 2;
+        try
+        {
+            while (true)
+                pieces.Add(new byte[1_000_000]);
+        }
+        catch (OutOfMemoryException)
+        {
+            pieces.RemoveRange(pieces.Count - SparePieces, SparePieces);
+        }
     }
 
     private void Strike(string part)
