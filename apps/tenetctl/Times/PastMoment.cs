@@ -6,10 +6,10 @@ using Tenet.Client.Calls.Methods;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
 using Tenet.Offline.Archives;
-using Tenet.Offline.Times;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;
+using Tenet.Undo.Moments;
 
 namespace Tenet.Ctl.Times;
 

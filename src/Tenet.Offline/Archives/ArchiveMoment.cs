@@ -1,7 +1,7 @@
 using System.Globalization;
 using Tenet.Archive;
 using Tenet.CommandLine;
-using Tenet.Offline.Times;
+using Tenet.Undo.Moments;
 
 namespace Tenet.Offline.Archives;
 

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Tenet.Foundation.Logging;
 
-namespace Tenet.Offline.Times;
+namespace Tenet.Undo.Moments;
 
 /// <summary>How long ago something was: Go's durations, and also <c>2d3h</c>, <c>1w</c>, <c>-10m</c> and <c>10 minutes ago</c>. A day is 24 hours.</summary>
 internal static partial class TimeAgo
@@ -14,7 +14,7 @@ internal static partial class TimeAgo
         // Only the past can be meant, so a sign says nothing.
         if (GoDurationReader.TryParse(text, out TimeSpan plain, out _))
             return plain.Duration();
-        if (Parts().Match(text) is not { Success: true } parts)
+        if (Parts().Match(Article().Replace(text, "1 ")) is not { Success: true } parts)
             return null;
         string asGo = string.Concat(parts.Groups["number"].Captures.Zip(parts.Groups["unit"].Captures, static (number, unit) => AsGo(number.Value, unit.Value)));
         return GoDurationReader.TryParse(asGo, out TimeSpan ago, out _) ? ago : throw TooLong();
@@ -35,7 +35,10 @@ internal static partial class TimeAgo
 
     private static FormatException TooLong() => new("is too long ago: type a duration such as 2d3h");
 
+    [GeneratedRegex(@"\Aan? ")]
+    private static partial Regex Article();
+
     /// <summary>Units are in lower case, because <c>1M</c> may be meant as a month.</summary>
-    [GeneratedRegex(@"\A[-+]?(?:(?<number>[0-9]+(?:\.[0-9]+)?|(?<![0-9])\.[0-9]+) ?(?<unit>weeks?|days?|hours?|minutes?|mins?|seconds?|secs?|[nuµμm]s|[wdhms]) ?)+(?:(?<= )ago)?\z")]
+    [GeneratedRegex(@"\A[-+]?(?:(?<number>[0-9]+(?:\.[0-9]+)?|(?<![0-9])\.[0-9]+) ?(?<unit>weeks?|days?|hours?|hrs?|minutes?|mins?|seconds?|secs?|[nuµμm]s|[wdhms]) ?)+(?:(?<= )ago)?\z")]
     private static partial Regex Parts();
 }

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 
-namespace Tenet.Offline.Times;
+namespace Tenet.Undo.Moments;
 
 /// <summary>
 /// A date and a time as people and programs write them. Forms that .NET does not read are rewritten to ones that it does, and where it would have to

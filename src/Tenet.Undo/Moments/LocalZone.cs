@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Tenet.Offline.Times;
+namespace Tenet.Undo.Moments;
 
 /// <summary>The zone of this process. .NET takes UTC without a word if <c>TZ</c> names no file of a zone, and a time would then be hours off.</summary>
 internal static partial class LocalZone

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Tenet.Offline.Times;
+namespace Tenet.Undo.Moments;
 
 /// <summary>Seconds since 1970 as <c>date -d</c> takes them: <c>@1766697855</c>, also with a fraction.</summary>
 internal static class UnixTime

@@ -1,0 +1,33 @@
+using Google.Protobuf;
+using Tenet.Protocol.Mvccpb;
+
+namespace Tenet.Undo.Changes;
+
+/// <summary>How one key differs between two states.</summary>
+/// <param name="Before">The key in the first state; null if it does not exist there.</param>
+/// <param name="After">The key in the second state; null if it does not exist there.</param>
+internal readonly record struct Change(KeyValue? Before, KeyValue? After)
+{
+    public ByteString Key => (After ?? Before)!.Key;
+
+    public ChangeKind Kind => AreEqual(Before, After) ? ChangeKind.Equal : WrittenKind;
+
+    /// <summary>The kind of a key that is known to differ. Its values may have been dropped.</summary>
+    public ChangeKind WrittenKind => (Before, After) switch
+    {
+        (null, _) => ChangeKind.Create,
+        (_, null) => ChangeKind.Delete,
+        _ => ChangeKind.Change,
+    };
+
+    /// <summary>Compares what a client can write: existence, value and lease.</summary>
+    public static bool AreEqual(KeyValue? one, KeyValue? other) => one?.Value == other?.Value && one?.Lease == other?.Lease;
+}
+
+internal enum ChangeKind
+{
+    Create,
+    Change,
+    Delete,
+    Equal,
+}
