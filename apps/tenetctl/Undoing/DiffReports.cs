@@ -60,7 +60,7 @@ internal static class DiffReports
 
     private static IEnumerable<string> Details(Change change)
     {
-        IEnumerable<string> lines = change.Before?.Value == change.After?.Value ? [] : ValueDifference.Lines(change.Before?.Value, change.After?.Value);
+        IEnumerable<string> lines = change.Before?.Value == change.After?.Value ? [] : ValueDifference.Lines(change.Key, change.Before?.Value, change.After?.Value, showsSecrets: false);
         return (change.Before?.Lease, change.After?.Lease) switch
         {
             (long before, long after) when before != after => lines.Prepend($"lease {Lease(before)} -> {Lease(after)}"),

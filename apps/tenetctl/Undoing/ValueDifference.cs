@@ -17,9 +17,11 @@ internal static class ValueDifference
     /// <summary>Beyond so many pairs of lines, all lines between the first and the last difference count as replaced.</summary>
     private const long PairsMax = 4_000_000;
 
+    /// <param name="key">The key of both values.</param>
     /// <param name="before">The first value; null if the key did not exist.</param>
     /// <param name="after">The second value; null if it does not exist.</param>
-    public static IEnumerable<string> Lines(ByteString? before, ByteString? after)
+    /// <param name="showsSecrets">Whether the data of a Kubernetes Secret is shown.</param>
+    public static IEnumerable<string> Lines(ByteString key, ByteString? before, ByteString? after, bool showsSecrets)
     {
         ByteString[] values = [.. new[] { before, after }.OfType<ByteString>()];
         if (!values.All(IsText))
