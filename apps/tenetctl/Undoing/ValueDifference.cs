@@ -1,21 +1,25 @@
-using System.Text.Unicode;
 using Google.Protobuf;
 using Tenet.Ctl.Usage;
-using Tenet.Foundation.Text;
+using Tenet.Undo.Kubernetes;
+using Tenet.Undo.Values;
+using Tenet.WebConsole;
 
 namespace Tenet.Ctl.Undoing;
 
-/// <summary>Shows in a few short lines how two values differ. The lines are safe for a terminal.</summary>
+/// <summary>Shows how two values differ. The lines are safe for a terminal, and they say so where a difference is cut.</summary>
 internal static class ValueDifference
 {
-    private const int LinesMax = 40;
-    private const int LettersMax = 160;
+    /// <summary>Each of the two sides gets so many lines.</summary>
+    private const int LinesMax = 100;
 
-    /// <summary>So much of a long line is shown before the place where it differs.</summary>
-    private const int LettersBefore = 40;
+    private const int LettersMax = 4_000;
 
-    /// <summary>Beyond so many pairs of lines, all lines between the first and the last difference count as replaced.</summary>
-    private const long PairsMax = 4_000_000;
+    /// <summary>The program has the table once, among the console's files.</summary>
+    private static readonly Lazy<KubernetesDecoder> Decoder = new(static () =>
+    {
+        using Stream table = typeof(ConsoleSite).Assembly.GetManifestResourceStream("kubernetes-fields.json")!;
+        return new(new KubernetesSchema(table));
+    });
 
     /// <param name="key">The key of both values.</param>
     /// <param name="before">The first value; null if the key did not exist.</param>
@@ -23,67 +27,46 @@ internal static class ValueDifference
     /// <param name="showsSecrets">Whether the data of a Kubernetes Secret is shown.</param>
     public static IEnumerable<string> Lines(ByteString key, ByteString? before, ByteString? after, bool showsSecrets)
     {
-        ByteString[] values = [.. new[] { before, after }.OfType<ByteString>()];
-        if (!values.All(IsText))
-            return [$"binary, {string.Join(" -> ", values.Select(static value => ByteCounts.Format(value.Length)))}"];
-        bool allEndLines = values.All(static value => value.Span.EndsWith((byte)'\n'));
-        (string[] old, string[] fresh) = (Split(before, allEndLines), Split(after, allEndLines));
-        List<Edit> edits = Edits(old, fresh);
-        bool isNumbered = values.Length == 2 && Math.Max(old.Length, fresh.Length) > 1;
-        IEnumerable<string> lines = Enumerable.Range(0, Math.Min(edits.Count, LinesMax)).Select(at => Text(edits, at, isNumbered));
-        return edits.Count > LinesMax ? lines.Append($"... and {edits.Count - LinesMax:N0} more lines") : lines;
-    }
-
-    private static bool IsText(ByteString value) => Utf8.IsValid(value.Span) && !value.Span.Contains((byte)0);
-
-    private static string[] Split(ByteString? value, bool dropsLast) => value?.ToStringUtf8().Split('\n')[..^(dropsLast ? 1 : 0)] ?? [];
-
-    /// <summary>The lines that are not in a longest common subsequence.</summary>
-    private static List<Edit> Edits(string[] old, string[] fresh)
-    {
-        int start = old.AsSpan().CommonPrefixLength(fresh);
-        int tail = Enumerable.Reverse(old[start..]).Zip(Enumerable.Reverse(fresh[start..])).TakeWhile(static pair => pair.First == pair.Second).Count();
-        (old, fresh) = (old[start..^tail], fresh[start..^tail]);
-        int[][]? common = (old.Length + 1L) * (fresh.Length + 1) <= PairsMax ? CommonLengths(old, fresh) : null;
-        List<Edit> edits = [];
-        for (int i = 0, j = 0; i < old.Length || j < fresh.Length;)
+        if (before == after)
+            yield break;
+        ValueComparison comparison = ValueComparison.Of(key, before, after, showsSecrets, Decoder);
+        (int old, int fresh) = (0, 0);
+        foreach (ChangedLine line in comparison.Lines)
         {
-            bool hasBoth = i < old.Length && j < fresh.Length;
-            if (hasBoth && common is not null && old[i] == fresh[j])
-                (i, j) = (i + 1, j + 1);
-            else if (hasBoth ? common is null || common[i + 1][j] >= common[i][j + 1] : i < old.Length)
-                edits.Add(new Edit('-', start + i + 1, old[i++]));
-            else
-                edits.Add(new Edit('+', start + j + 1, fresh[j++]));
+            int count = line.IsNew ? ++fresh : ++old;
+            if (count <= LinesMax)
+                yield return $"{(line.IsNew ? '+' : '-')} {Place(line)}{Text(line)}";
         }
 
-        return edits;
+        if (old + fresh == 0)
+            yield return comparison.Summary;
+        else if (Math.Max(old, fresh) > LinesMax)
+            yield return Rest(Math.Max(old - LinesMax, 0), Math.Max(fresh - LinesMax, 0));
     }
 
-    /// <summary>For each two places, the length of the longest common subsequence of what follows them.</summary>
-    private static int[][] CommonLengths(string[] old, string[] fresh)
+    private static string Rest(int old, int fresh) => $"... and {old + fresh:N0} more lines: {old:N0} old, {fresh:N0} new";
+
+    private static string Place(ChangedLine line) => (line.Field, line.Number) switch
     {
-        int[][] common = [.. Enumerable.Range(0, old.Length + 1).Select(_ => new int[fresh.Length + 1])];
-        for (int i = old.Length - 1; i >= 0; i--)
-        {
-            for (int j = fresh.Length - 1; j >= 0; j--)
-                common[i][j] = old[i] == fresh[j] ? common[i + 1][j + 1] + 1 : Math.Max(common[i + 1][j], common[i][j + 1]);
-        }
+        (null, 0) => "",
+        (null, int number) => $"{number}: ",
+        (Field field, 0) => $"{Visible(field.Path)}: ",
+        (Field field, int number) => $"{Visible(field.Path)}, line {number}: ",
+    };
 
-        return common;
-    }
-
-    /// <summary>A long line that replaces another, such as compact JSON, is shown from where the two differ.</summary>
-    private static string Text(List<Edit> edits, int at, bool isNumbered)
+    private static string Text(ChangedLine line)
     {
-        Edit edit = edits[at];
-        Edit? neighbour = edits.ElementAtOrDefault(edit.Sign == '-' ? at + 1 : at - 1);
-        string other = neighbour is not null && neighbour.Sign != edit.Sign ? neighbour.Line : "";
-        int start = Math.Max(edit.Line.Length, other.Length) > LettersMax ? Math.Max(0, edit.Line.AsSpan().CommonPrefixLength(other) - LettersBefore) : 0;
-        int end = Math.Min(edit.Line.Length, start + LettersMax);
-        string text = $"{(start > 0 ? "..." : "")}{PrintedText.Sentence(edit.Line[start..end])}{(end < edit.Line.Length ? "..." : "")}";
-        return isNumbered ? $"{edit.Sign} {edit.Number}: {text}" : $"{edit.Sign} {text}";
+        // A tab that became a backslash and a t would look unchanged.
+        bool looksEqual = line.Other is { } other && Escaped(other) == Escaped(line.Text);
+        return Visible(looksEqual ? line.Shortened().Replace(@"\", @"\\", StringComparison.Ordinal) : line.Shortened());
     }
 
-    private sealed record Edit(char Sign, int Number, string Line);
+    private static string Visible(string text)
+    {
+        if (text.Length <= LettersMax)
+            return Escaped(text);
+        return $"{Escaped(text[..ChangedLine.Boundary(text, LettersMax)])}... (cut after {LettersMax:N0} characters)";
+    }
+
+    private static string Escaped(string text) => PrintedText.Sentence(text.EndsWith(' ') ? text[..^1] + @"\x20" : text);
 }

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Tenet.Foundation.Binary;
 
 namespace Tenet.Undo.Values;
 
@@ -46,17 +47,5 @@ internal ref struct ProtobufReader(ReadOnlySpan<byte> message)
         return (number, wire, 0, (_at - (int)length).._at);
     }
 
-    public long? ReadVarint()
-    {
-        long value = 0;
-        for (int shift = 0; shift < 64 && !IsAtEnd; shift += 7)
-        {
-            byte one = _message[_at++];
-            value |= (one & 127L) << shift;
-            if (one < 128)
-                return value;
-        }
-
-        return null;
-    }
+    public long? ReadVarint() => Varint.TryRead(_message, ref _at, out ulong value) ? unchecked((long)value) : null;
 }

@@ -87,7 +87,7 @@ public sealed class DiffTests
 
     [Fact]
     public void Very_many_lines_are_cut_short() =>
-        Assert.Equal("... and 199,960 more lines", Lines(string.Join('\n', Enumerable.Range(0, 100_000)), string.Join('\n', Enumerable.Range(100_000, 100_000)))[40]);
+        Assert.Equal("... and 199,800 more lines: 99,900 old, 99,900 new", Lines(string.Join('\n', Enumerable.Range(0, 100_000)), string.Join('\n', Enumerable.Range(100_000, 100_000)))[200]);
 
     private static string[] Lines(string before, string after) => [.. ValueDifference.Lines(ByteString.Empty, ByteString.CopyFromUtf8(before), ByteString.CopyFromUtf8(after), false)];
 }

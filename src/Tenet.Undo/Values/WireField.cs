@@ -1,0 +1,41 @@
+using static Google.Protobuf.WireFormat;
+
+namespace Tenet.Undo.Values;
+
+/// <summary>A field of a protobuf message. A varint has an integer, and any other field has bytes. The default is an absent field.</summary>
+internal readonly record struct WireField(int Number, WireType Wire, long Integer, ReadOnlyMemory<byte> Bytes)
+{
+    /// <summary>The fields of a message by their numbers; null if the bytes are no message.</summary>
+    public static ILookup<int, WireField>? TryParse(ReadOnlyMemory<byte> message)
+    {
+        List<WireField> fields = [];
+        for (ProtobufReader reader = new(message.Span); !reader.IsAtEnd;)
+        {
+            if (reader.ReadField() is not { } field)
+                return null;
+            fields.Add(new(field.Number, field.Wire, field.Integer, message[field.Bytes]));
+        }
+
+        return fields.ToLookup(static field => field.Number);
+    }
+
+    public static ILookup<int, WireField> Parse(ReadOnlyMemory<byte> message) => TryParse(message) ?? throw new InvalidDataException("The value is not valid protobuf.");
+
+    /// <summary>The fields 1 and 2 of a message, such as the name and the value in an entry of a map.</summary>
+    public static (WireField First, WireField Second) ParsePair(ReadOnlyMemory<byte> message)
+    {
+        ILookup<int, WireField> fields = Parse(message);
+        return (fields[1].LastOrDefault(), fields[2].LastOrDefault());
+    }
+
+    /// <summary>The numbers of a list, which may be packed into one field.</summary>
+    public List<WireField> Unpack()
+    {
+        if (Wire != WireType.LengthDelimited)
+            return [this];
+        List<WireField> numbers = [];
+        for (ProtobufReader reader = new(Bytes.Span); !reader.IsAtEnd;)
+            numbers.Add(new(Number, WireType.Varint, reader.ReadVarint() ?? throw new InvalidDataException("A list ends within a number."), default));
+        return numbers;
+    }
+}
