@@ -21,6 +21,7 @@ internal static class DataCommands
         PutCommand.Create(globals),
         DeleteCommand.Create(globals),
         TxnCommand.Create(globals),
+        HistoryCommand.Create(globals),
         DiffCommand.Create(globals),
         RollbackCommand.Create(globals),
         CompactionCommand.Create(globals),

@@ -1,6 +1,11 @@
+using Tenet.Client.Calls;
 using Tenet.CommandLine;
+using Tenet.Ctl.Connection;
 using Tenet.Ctl.Usage;
 using Tenet.Foundation.Text;
+using Tenet.Undo.Changes;
+using Tenet.Undo.Plans;
+using Tenet.Undo.Reading;
 
 namespace Tenet.Ctl.Changes;
 
@@ -9,10 +14,21 @@ internal static class PlanReports
 {
     public static string Keys(long count) => count == 1 ? "1 key" : $"{count:N0} keys";
 
-    public static void WritePreview(OutputWriter output, ChangePlan plan, IReadOnlyList<string> endpoints, long shownMax)
+    /// <summary>Says why a run has ended early.</summary>
+    public static string Reason(Exception stop) => stop switch
     {
-        output.Line(plan.Title);
+        OperationCanceledException => "interrupted",
+        CallException call => CallErrors.Text(call),
+        _ => stop.Message,
+    };
+
+    public static void WritePreview(OutputWriter output, ShownPlan shown, IReadOnlyList<string> endpoints, long shownMax)
+    {
+        ChangePlan plan = shown.Plan;
+        output.Line(shown.Title);
         output.Line($"Cluster {HexId.Text(plan.ClusterId)} at {PrintedText.Name(string.Join(',', endpoints))}, revision {plan.Revision}");
+        if (shown.Point is { } point)
+            output.Line($"Point: {point}");
         output.Line();
         foreach (ChangeKind kind in ChangePlan.Kinds)
         {
@@ -30,11 +46,15 @@ internal static class PlanReports
             output.Line();
         }
 
+        if (shown.IsRestricted)
+            output.Line($"{Omissions.Restriction}.\n");
+        if (shown.NeedsStoppedControllers)
+            output.Line($"{Rollback.ControllersWarning}.\n");
         output.Line($"{string.Join(", ", ChangePlan.Kinds.Select(kind => $"{plan.CountOf(kind):N0} to {Verb(kind)}"))}, {plan.EqualKeys:N0} equal.");
         output.Flush();
     }
 
-    public static void WriteOutcome(OutputWriter output, ChangePlan plan, PlanOutcome outcome, string? undo)
+    public static void WriteOutcome(OutputWriter output, ChangePlan plan, PlanOutcome outcome, WayBack? undo)
     {
         foreach (KeyNote note in outcome.Notes)
             note.Write(output, KeyNote.KeysMax);
@@ -44,15 +64,22 @@ internal static class PlanReports
         if (plan.Count > outcome.Reached)
             output.Line($"Not written: {Keys(plan.Count - outcome.Reached)}.");
         if (undo is not null)
-            output.Line($"To undo this, and all later changes {UndoScope(plan)}:\n  {undo.ReplaceLineEndings("\n  ")}");
+            output.Line($"{undo.Heading}:\n  {undo.Commands.ReplaceLineEndings("\n  ")}");
         output.Flush();
     }
 
     /// <summary>Writes one object. It has no outcome if nothing was tried.</summary>
-    public static void WriteJson(OutputWriter output, ChangePlan plan, long shownMax, PlanOutcome? outcome, string? undo)
+    public static void WriteJson(OutputWriter output, ShownPlan shown, long shownMax, PlanOutcome? outcome, WayBack? undo)
     {
+        ChangePlan plan = shown.Plan;
         GoJsonWriter json = new();
         json.BeginObject().Name("cluster_id").Text(HexId.Text(plan.ClusterId)).Name("revision").Number(plan.Revision);
+        if (shown.Point is { } point)
+            json.Name("point").Text(point.ToString());
+        if (shown.IsRestricted)
+            json.Name("restricted").Truth(true);
+        if (shown.NeedsStoppedControllers)
+            json.Name("needs_stopped_controllers").Truth(true);
         foreach (ChangeKind kind in ChangePlan.Kinds)
         {
             json.Name(Verb(kind)).BeginObject().Name("count").Number(plan.CountOf(kind)).Name("keys").BeginArray();
@@ -69,7 +96,7 @@ internal static class PlanReports
         output.Flush();
     }
 
-    private static void WriteOutcome(GoJsonWriter json, ChangePlan plan, PlanOutcome outcome, string? undo)
+    private static void WriteOutcome(GoJsonWriter json, ChangePlan plan, PlanOutcome outcome, WayBack? undo)
     {
         json.BeginObject();
         foreach (ChangeKind kind in ChangePlan.Kinds)
@@ -78,20 +105,13 @@ internal static class PlanReports
         foreach (KeyNote note in outcome.Notes)
             note.Write(json);
         if (outcome.Stop is { } stop)
-            json.Name("error").Text(stop);
+            json.Name("error").Text(Reason(stop));
         if (undo is not null)
-            json.Name("revision_before").Number(outcome.RevisionBefore).Name("undo").Text(undo);
+            json.Name("revision_before").Number(outcome.RevisionBefore).Name("undo").Text(undo.Commands);
         json.EndObject();
     }
 
     private static IEnumerable<Change> Shown(ChangePlan plan, ChangeKind kind, long shownMax) => plan.Read(kind).Take((int)Math.Min(shownMax, int.MaxValue));
-
-    private static string UndoScope(ChangePlan plan) => plan.UndoPrefixes switch
-    {
-        [{ IsEmpty: true }] => "to any key of the cluster",
-        [_] => "under the prefix",
-        _ => "under these prefixes",
-    };
 
     private static string Verb(ChangeKind kind) => kind.ToString().ToLowerInvariant();
 

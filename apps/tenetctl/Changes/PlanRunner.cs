@@ -3,6 +3,7 @@ using Tenet.Ctl.Connection;
 using Tenet.Ctl.Output;
 using Tenet.Ctl.Processes;
 using Tenet.Foundation.Text;
+using Tenet.Undo.Plans;
 
 namespace Tenet.Ctl.Changes;
 
@@ -21,41 +22,45 @@ internal sealed class PlanRunner(Session session, GlobalFlags globals, PlanFlags
 
     /// <summary>Returns if all keys of the plan are as planned, or after a dry run.</summary>
     /// <exception cref="CommandException">The answer was no, keys were skipped, or the writing has stopped. The outcome has been printed.</exception>
-    public async Task RunAsync(ChangePlan plan)
+    public async Task RunAsync(ShownPlan shown)
     {
+        ChangePlan plan = shown.Plan;
         CheckFormat(session);
         plan.Complete();
         if (!IsJson)
-            PlanReports.WritePreview(session.Console.Out, plan, session.Endpoints, flags.ShownMax);
+            PlanReports.WritePreview(session.Console.Out, shown, session.Endpoints, flags.ShownMax);
         if (flags.DryRun.Value || plan.Count == 0)
         {
-            ShowUnwritten(plan);
+            ShowUnwritten(shown);
             return;
         }
 
+        bool controllersMayRun = shown is { NeedsStoppedControllers: true, HasStoppedControllers: false };
         if (!flags.Yes.Value)
-            Ask(plan);
+            Ask(shown, controllersMayRun);
+        else if (controllersMayRun)
+            throw new CommandException(ExitCode.Error, "nothing was written, because Kubernetes' controllers may be running. Stop the controller managers, and add --controllers-stopped");
 
         // Until the outcome is printed, Ctrl+C must not end the process.
         using Interruption interruption = new(hasPrinted: true, session.Cancellation);
         PlanOutcome outcome = await WriteAsync(plan, interruption.Token);
-        Show(plan, outcome);
+        Show(shown, outcome);
         if (outcome.Stop is { } stop)
-            throw new CommandException(ExitCode.Error, $"{stop}. {outcome.Done:N0} of {PlanReports.Keys(plan.Count)} written. {plan.Repetition} for the rest");
+            throw new CommandException(ExitCode.Error, $"{PlanReports.Reason(stop)}. {outcome.Done:N0} of {PlanReports.Keys(plan.Count)} written. {shown.Repetition} for the rest");
         long open = outcome.Notes.Sum(static note => note.Count);
         if (open > 0)
-            throw new CommandException(ExitCode.Error, $"{open:N0} of {PlanReports.Keys(plan.Count)} skipped or in doubt. {plan.Repetition} for a new preview");
+            throw new CommandException(ExitCode.Error, $"{open:N0} of {PlanReports.Keys(plan.Count)} skipped or in doubt. {shown.Repetition} for a new preview");
     }
 
-    private void ShowUnwritten(ChangePlan plan)
+    private void ShowUnwritten(ShownPlan shown)
     {
         if (IsJson)
-            PlanReports.WriteJson(session.Console.Out, plan, flags.ShownMax, null, null);
+            PlanReports.WriteJson(session.Console.Out, shown, flags.ShownMax, null, null);
         else
-            session.Console.Out.Line(plan.Count == 0 ? "Nothing to write." : "Dry run: nothing was written.");
+            session.Console.Out.Line(shown.Plan.Count == 0 ? "Nothing to write." : "Dry run: nothing was written.");
     }
 
-    private void Ask(ChangePlan plan)
+    private void Ask(ShownPlan shown, bool controllersMayRun)
     {
         CommandConsole console = session.Console;
         if (!console.InputIsTerminal)
@@ -63,8 +68,15 @@ internal sealed class PlanRunner(Session session, GlobalFlags globals, PlanFlags
 
         // Whoever is asked must see the preview, also if the output goes to a file.
         if (IsJson || (console.ErrorIsTerminal && !console.OutputIsTerminal))
-            PlanReports.WritePreview(console.Error, plan, session.Endpoints, flags.ShownMax);
-        console.Error.Write($"Write {PlanReports.Keys(plan.Count)} in cluster {HexId.Text(plan.ClusterId)}? [y/N] ");
+            PlanReports.WritePreview(console.Error, shown, session.Endpoints, flags.ShownMax);
+        if (controllersMayRun)
+            RequireYes(console, "Are the controller managers stopped?");
+        RequireYes(console, $"Write {PlanReports.Keys(shown.Plan.Count)} in cluster {HexId.Text(shown.Plan.ClusterId)}?");
+    }
+
+    private static void RequireYes(CommandConsole console, string question)
+    {
+        console.Error.Write($"{question} [y/N] ");
         console.Error.Flush();
         if (console.In.ReadLine()?.Trim().ToLowerInvariant() is not ("y" or "yes"))
             throw new CommandException(ExitCode.Error, "nothing was written, because the answer was not yes");
@@ -78,13 +90,12 @@ internal sealed class PlanRunner(Session session, GlobalFlags globals, PlanFlags
         return await writer.RunAsync(reached => progress.Show($"Writing: {reached:N0} of {PlanReports.Keys(plan.Count)}"));
     }
 
-    private void Show(ChangePlan plan, PlanOutcome outcome)
+    private void Show(ShownPlan shown, PlanOutcome outcome)
     {
-        IEnumerable<string> commands = plan.UndoPrefixes.Select(prefix => UndoCommand.Text(globals, prefix.Span, outcome.RevisionBefore));
-        string? undo = outcome.RevisionBefore == 0 ? null : string.Join('\n', commands);
+        WayBack? undo = outcome.RevisionBefore == 0 ? null : shown.WayBack(outcome) ?? WayBack.To(outcome.RevisionBefore, shown.Plan.Prefixes, globals);
         if (IsJson)
-            PlanReports.WriteJson(session.Console.Out, plan, flags.ShownMax, outcome, undo);
+            PlanReports.WriteJson(session.Console.Out, shown, flags.ShownMax, outcome, undo);
         else
-            PlanReports.WriteOutcome(session.Console.Out, plan, outcome, undo);
+            PlanReports.WriteOutcome(session.Console.Out, shown.Plan, outcome, undo);
     }
 }

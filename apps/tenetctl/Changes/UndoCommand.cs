@@ -7,19 +7,25 @@ namespace Tenet.Ctl.Changes;
 /// <summary>The command line that undoes a plan. It reaches the same cluster as the same user, and has no password or token.</summary>
 internal static class UndoCommand
 {
+    /// <summary>The command that makes the keys with a prefix what they were.</summary>
     public static string Text(GlobalFlags globals, ReadOnlySpan<byte> prefix, long revision)
     {
         // No argument can hold a zero byte. A shorter prefix still covers all keys.
         if (prefix.IndexOf((byte)0) is >= 0 and int zero)
             prefix = prefix[..zero];
-        string to = $"--to {revision}";
-        string arguments = prefix switch
+        return Text(globals, "rollback", prefix, [prefix.IsEmpty ? $"--all --to {revision}" : $"--to {revision}"]);
+    }
+
+    /// <summary>Any command with a prefix, which may be empty, and flags that are quoted already.</summary>
+    public static string Text(GlobalFlags globals, string command, ReadOnlySpan<byte> prefix, IEnumerable<string> flags)
+    {
+        string[] arguments = prefix switch
         {
-            [] => $"--all {to}",
-            [(byte)'-', ..] => $"{to} -- {Quoted(prefix)}",
-            _ => $"{Quoted(prefix)} {to}",
+            [] => [.. flags],
+            [(byte)'-', ..] => [.. flags, "--", Quoted(prefix)],
+            _ => [Quoted(prefix), .. flags],
         };
-        return string.Join(' ', [CommandTree.Name, .. ConnectionFlags(globals), "rollback", arguments]);
+        return string.Join(' ', [CommandTree.Name, .. ConnectionFlags(globals), command, .. arguments]);
     }
 
     /// <summary>Quotes a word for a shell. What a terminal would not show is escaped as bash and zsh read it.</summary>

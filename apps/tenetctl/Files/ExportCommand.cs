@@ -1,14 +1,12 @@
-using Google.Protobuf;
 using Tenet.Client;
-using Tenet.Client.Calls;
 using Tenet.CommandLine;
 using Tenet.Ctl.Changes;
 using Tenet.Ctl.Connection;
-using Tenet.Ctl.Keys;
 using Tenet.Ctl.Output;
 using Tenet.Ctl.Processes;
 using Tenet.Ctl.Times;
-using Tenet.Protocol.Etcdserverpb;
+using Tenet.Undo.Moments;
+using Tenet.Undo.Selecting;
 using Tenet.WebConsole.KeyFiles;
 using KeyValue = Tenet.Protocol.Mvccpb.KeyValue;
 
@@ -21,6 +19,7 @@ internal sealed class ExportCommand
     private readonly Flag<string> _format;
     private readonly Flag<long> _revision;
     private readonly Flag<string> _at;
+    private readonly SelectorFlags _selector;
 
     private ExportCommand(FlagSet flags)
     {
@@ -29,6 +28,7 @@ internal sealed class ExportCommand
         _format.Words = ["json", "yaml"];
         _revision = flags.Integer("rev", 0, "export the keys as they were at this revision");
         _at = flags.Text("at", "", "export the keys as they were at this time, such as 10m or 2026-12-24T18:00:00Z");
+        _selector = new(flags);
     }
 
     public static Command Create(GlobalFlags globals)
@@ -39,9 +39,11 @@ internal sealed class ExportCommand
             Description = """
                 Writes all keys with a prefix and their values as JSON or YAML, as they were at one revision. Without a prefix it writes all keys.
 
+                With --only or --since, it writes what the selected changes have overwritten or deleted.
+
                 `import` gives the same bytes back. The file has no leases, history or users.
                 """,
-            Example = "  tenetctl export /app/ -o app.yaml\n  tenetctl export /app/ --at 10m > before.json",
+            Example = "  tenetctl export /app/ -o app.yaml\n  tenetctl export /app/ --at 10m > before.json\n  tenetctl export --only 4711 -o deleted.json",
         };
         ExportCommand export = new(command.Flags);
         command.Run = invocation => export.RunAsync(globals, invocation);
@@ -82,9 +84,10 @@ internal sealed class ExportCommand
         return new Totals(keys, leased, bytes);
     }
 
-    private static void Report(OutputWriter error, Totals totals, long revision)
+    private static void Report(OutputWriter error, Totals totals, ExportedKeys keys)
     {
-        error.Line($"Exported {PlanReports.Keys(totals.Keys)} at revision {revision}.");
+        error.Line($"Exported {PlanReports.Keys(totals.Keys)} {keys.Source}.");
+        error.Line($"Point: {keys.Point}");
         if (totals.Leased > 0)
             error.Line($"The file keeps no leases. {PlanReports.Keys(totals.Leased)} had one, and will not expire if an import creates them.");
         if (totals.Bytes > ImportCommand.Limits.BytesMax / 2 || totals.Keys > ImportCommand.Limits.KeysMax)
@@ -97,28 +100,23 @@ internal sealed class ExportCommand
             throw new CommandException(ExitCode.BadArguments, "export takes one prefix. Name a file with --output");
         if (_revision.Value < 0)
             throw new CommandException(ExitCode.BadArguments, "--rev cannot be negative");
-        PastMoment? moment = PastMoment.Of(_at, _revision);
+        PastMoment? moment = PastCalls.MomentOf(_at, _revision) ?? (_revision.Value > 0 ? PastMoment.Of(_revision.Value) : null);
+        PastCalls.RequireOne(_at.IsGiven ? _at : _revision, _selector.ChangeFlag);
+        Selection selection = _selector.Read(invocation.Arguments is [var prefix] ? prefix : "", needsStart: _selector.ChangeFlag is not null);
         await using Session session = await Session.OpenAsync(globals, AskingOnError(invocation));
-        session.WritesWarnings = false;
         KeyFileFormat format = FormatOf(session.Display.Format);
-        (ByteString key, ByteString end) = KeyRanges.Of([invocation.Arguments is [var prefix] ? prefix : ""], prefix: true, fromKey: false);
-        KeyPages pages = new(session, key, end);
         try
         {
-            long asked = moment is null ? _revision.Value : await moment.ResolveInHistoryAsync(session, key);
-            ResponseHeader header = await pages.HeaderAsync();
-            long revision = asked > 0 ? asked : header.Revision;
-            Report(invocation.Console.Error, await SaveAsync(pages.ReadAsync(header.ClusterId, revision), format, invocation), revision);
+            using ExportedKeys keys = new(selection, moment);
+            await session.ReadPastAsync(keys.FindAsync);
+            Totals totals = await session.ReadPastAsync(_ => SaveAsync(keys.ReadAsync(), format, invocation));
+            Report(invocation.Console.Error, totals, keys);
+            keys.Omissions.Report(invocation.Console);
             return ExitCode.Success;
         }
-        catch (RevisionCompactedException failure)
+        catch (CommandException failure) when (failure.InnerException is RevisionCompactedException)
         {
-            string advice = moment is null && _revision.Value == 0 ? " during the export. Run it again, or export prefix by prefix" : ". Choose a later one";
-            throw new CommandException(ExitCode.Error, $"the revision has been compacted{advice}", failure);
-        }
-        catch (CallException failure)
-        {
-            throw session.ToCommandException(failure);
+            throw new CommandException(ExitCode.Error, "the revision has been compacted during the export. Run it again, or export prefix by prefix", failure);
         }
         catch (OperationCanceledException failure)
         {

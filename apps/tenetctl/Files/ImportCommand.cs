@@ -2,7 +2,10 @@ using Tenet.Client.Calls;
 using Tenet.CommandLine;
 using Tenet.Ctl.Changes;
 using Tenet.Ctl.Connection;
+using Tenet.Ctl.Times;
 using Tenet.Ctl.Usage;
+using Tenet.Undo;
+using Tenet.Undo.Plans;
 using Tenet.WebConsole.KeyFiles;
 
 namespace Tenet.Ctl.Files;
@@ -61,14 +64,18 @@ internal sealed class ImportCommand
             foreach (string note in file.Notes)
                 session.Console.Error.Line($"Note: {note}");
             session.Console.Error.Flush();
-            using ChangePlan plan = await new ImportPlanner(session, _onlyNew.Value).PlanAsync($"Import of {name}", Moved(file.Entries));
-            await new PlanRunner(session, globals, _plan).RunAsync(plan);
+            using ChangePlan plan = await new ImportPlanner(session, _onlyNew.Value).PlanAsync(Moved(file.Entries));
+            await new PlanRunner(session, globals, _plan).RunAsync(new ShownPlan(plan, $"Import of {name}"));
             return ExitCode.Success;
         }
         catch (KeyFileException refusal)
         {
             string advice = refusal.Problem == KeyFileProblem.MarkInDoubt ? " Add --base64=text to keep such values as written, or --base64=bytes to decode them." : "";
             throw new CommandException(ExitCode.InvalidInput, $"{name}: {refusal.Message}{advice} Nothing was written.", refusal);
+        }
+        catch (UndoException refusal)
+        {
+            throw refusal.ToCommandException();
         }
         catch (CallException failure)
         {

@@ -8,6 +8,8 @@ using Tenet.Ctl.Connection;
 using Tenet.Ctl.Output;
 using Tenet.Foundation.Text;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Undo.Changes;
+using Tenet.Undo.Plans;
 using Tenet.WebConsole.KeyFiles;
 using KeyValue = Tenet.Protocol.Mvccpb.KeyValue;
 
@@ -30,9 +32,9 @@ internal sealed class ImportPlanner(Session session, bool onlyNew)
 
     /// <exception cref="KeyFileException">A value is too large for the cluster.</exception>
     /// <exception cref="CallException">The keys cannot be read.</exception>
-    public async Task<ChangePlan> PlanAsync(string title, List<KeyFileEntry> entries)
+    public async Task<ChangePlan> PlanAsync(List<KeyFileEntry> entries)
     {
-        ChangePlan plan = new(title, (await session.TryCallAsync(KvMethods.Txn, Reads(entries.Take(1)), session.Bounded)).Header);
+        ChangePlan plan = new((await session.TryCallAsync(KvMethods.Txn, Reads(entries.Take(1)), session.Bounded)).Header);
         try
         {
             plan.Notes.AddRange(_leased, _left, _equal);

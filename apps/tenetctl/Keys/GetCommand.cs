@@ -5,6 +5,8 @@ using Tenet.Ctl.Connection;
 using Tenet.Ctl.Output;
 using Tenet.Ctl.Times;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Undo.Moments;
+using Tenet.Undo.Selecting;
 
 namespace Tenet.Ctl.Keys;
 
@@ -19,11 +21,10 @@ internal static class GetCommand
         command.Run = async invocation =>
         {
             RangeRequest request = Request(flags, invocation.Arguments);
-            PastMoment? moment = PastMoment.Of(at, flags.Revision);
+            PastMoment? moment = PastCalls.MomentOf(at, flags.Revision);
             await using Session session = await Session.OpenAsync(globals, invocation);
-            if (moment is not null)
-                request.Revision = await moment.ResolveInHistoryAsync(session, request.Key);
-            RangeResponse response = flags.Stream.Value ? await StreamedAsync(session, request) : await session.CallAsync(KvMethods.Range, request);
+            RangeResponse? response = moment is null ? null : await GoBackAsync(session, request, moment);
+            response ??= flags.Stream.Value ? await StreamedAsync(session, request) : await session.CallAsync(KvMethods.Range, request);
             if (flags.CountOnly.Value && session.Display.Format != OutputFormat.Fields)
                 throw new CommandException(ExitCode.BadArguments, "--count-only is only for `--write-out=fields`");
             if (flags.PrintValueOnly.Value && session.Display.Format != OutputFormat.Simple)
@@ -68,6 +69,14 @@ internal static class GetCommand
         CheckRevisions("Create", flags.MinCreateRevision.Value, flags.MaxCreateRevision.Value);
         CheckRevisions("Mod", flags.MinModRevision.Value, flags.MaxModRevision.Value);
         return request;
+    }
+
+    /// <summary>Puts the moment's revision into the request. Returns the answer if that is compacted, and otherwise null.</summary>
+    private static async Task<RangeResponse?> GoBackAsync(Session session, RangeRequest request, PastMoment moment)
+    {
+        KeySelector keys = new(new KeySpan(request.Key, request.RangeEnd));
+        request.Revision = (await session.AnnounceAsync(keys, moment, request.Serializable)).Revision;
+        return await session.ReadPastAsync(link => PastRange.FromArchiveAsync(link, keys, request), request.Serializable);
     }
 
     private static async Task<RangeResponse> StreamedAsync(Session session, RangeRequest request)

@@ -11,6 +11,7 @@ internal sealed class ProgressLine(CommandConsole console) : IDisposable
     private readonly Lock _lock = new();
     private long _writtenAt = long.MinValue / 2;
     private bool _isWritten;
+    private bool _isDisposed;
 
     /// <summary>Shows the text, unless the last one was shown just before.</summary>
     public void Show(string text)
@@ -19,7 +20,7 @@ internal sealed class ProgressLine(CommandConsole console) : IDisposable
             return;
         lock (_lock)
         {
-            if (Environment.TickCount64 - _writtenAt < PauseMilliseconds)
+            if (_isDisposed || Environment.TickCount64 - _writtenAt < PauseMilliseconds)
                 return;
             _writtenAt = Environment.TickCount64;
             _isWritten = true;
@@ -28,9 +29,10 @@ internal sealed class ProgressLine(CommandConsole console) : IDisposable
         }
     }
 
-    /// <summary>Removes the line.</summary>
+    /// <summary>Removes the line. Nothing is shown afterwards.</summary>
     public void Dispose()
     {
+        _isDisposed = true;
         if (!_isWritten)
             return;
         console.Error.Write($"\r{EraseToEnd}");

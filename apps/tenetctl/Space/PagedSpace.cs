@@ -2,16 +2,18 @@ using Google.Protobuf;
 using Tenet.Client;
 using Tenet.Client.Calls.Methods;
 using Tenet.CommandLine;
-using Tenet.Ctl.Changes;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Keys;
 using Tenet.Ctl.Output;
+using Tenet.Ctl.Times;
 using Tenet.Foundation.Text;
 using Tenet.Offline.Space;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Space;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Protocol.Wire;
+using Tenet.Undo;
+using Tenet.Undo.Reading;
 using KeyValue = Tenet.Protocol.Mvccpb.KeyValue;
 
 namespace Tenet.Ctl.Space;
@@ -47,6 +49,10 @@ internal static class PagedSpace
             {
                 return await ReadAsync(session, query);
             }
+            catch (UndoException refusal)
+            {
+                throw refusal.ToCommandException();
+            }
             catch (RevisionCompactedException) when (attempt < AttemptsMax)
             {
                 Tell(session.Console, "A compaction has removed the revision that was being read. Starting again.");
@@ -69,7 +75,8 @@ internal static class PagedSpace
         using ProgressLine progress = new(session.Console);
         (long keys, long bytes, long shownAt) = (0, 0, Environment.TickCount64);
         long pause = session.Console.ErrorIsTerminal ? 0 : LineMilliseconds;
-        await foreach (KeyValue pair in new KeyPages(session, start, end).ReadAsync(all.Header.ClusterId, all.Header.Revision))
+        ClusterLink link = new(session.Calls, session.Bounded, session.Cancellation);
+        await foreach (KeyValue pair in new KeyPages(link, new(start, end)).ReadAsync(link.Checked(all.Header).Revision))
         {
             int size = pair.CalculateSize();
             tally.Add(pair.Key.Span, new SpaceAmounts(1, size, 0, 0));

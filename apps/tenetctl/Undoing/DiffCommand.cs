@@ -1,10 +1,10 @@
-using Google.Protobuf;
 using Tenet.CommandLine;
 using Tenet.Ctl.Changes;
 using Tenet.Ctl.Connection;
-using Tenet.Ctl.Keys;
 using Tenet.Ctl.Output;
 using Tenet.Ctl.Times;
+using Tenet.Undo.Reading;
+using Tenet.Undo.Selecting;
 
 namespace Tenet.Ctl.Undoing;
 
@@ -13,42 +13,48 @@ internal static class DiffCommand
 {
     public static Command Create(GlobalFlags globals)
     {
-        Command command = new("diff <prefix> --from <time or revision> [options]", "Shows how the keys with a prefix differ between two times or revisions")
+        Command command = new("diff [prefix] (--only <revision> | --from <time or revision>) [options]", "Shows what changes did to keys, or how keys differ between two times")
         {
             Group = CommandGroups.KeyValue,
             YieldsAbbreviations = true,
             Description = """
-                Shows how the keys with a prefix differ between two times or revisions. etcdctl does not have this command.
+                Shows what changes did to keys, or how keys differ between two times. etcdctl does not have this command.
 
-                It lists the keys that were created, changed and deleted, when that was, and how text values differ. Long differences are
-                shortened; -w json has the whole values. The prefix "" means all keys.
+                It lists the keys that were created, changed and deleted, when and by whom, and how their values differ. Kubernetes objects
+                are decoded, and the values of Secrets are hidden. -w json has the whole values, those of Secrets too. The prefix "" means all keys.
 
-                If the history is compacted, a member takes the past from its archive. Against etcd, only revisions work.
+                If the history is compacted, a member takes the past from its archive. etcd knows no times and no authors.
                 """,
             Example = """
+                tenetctl diff --only 4711
                 tenetctl diff /config/ --from 5m
-                tenetctl diff /config/ --from 4700 --to 4711 --keys-only
+                tenetctl diff --namespace shop --from 4700 --to 4711 --keys-only
                 """,
         };
-        Flag<string> from = command.Flags.Text("from", "", "the earlier state: a revision, a time, or how long ago it was");
-        from.IsRequired = true;
-        Flag<string> to = command.Flags.Text("to", "", "the later state (default: the present)");
+        SelectorFlags selector = new(command.Flags)
+        {
+            SinceAlias = command.Flags.Text("from", "", "the earlier state: a revision, a time, how long ago it was, or a point"),
+            UntilAlias = command.Flags.Text("to", "", "the later state (default: the present)"),
+        };
         Flag<bool> keysOnly = command.Flags.Switch("keys-only", false, "show no values");
+        Flag<bool> showSecrets = command.Flags.Switch("show-secrets", false, "show the values of Kubernetes Secrets");
         command.Run = async invocation =>
         {
-            if (invocation.Arguments.Count != 1)
-                throw new CommandException(ExitCode.BadArguments, "diff command needs one argument as prefix; \"\" means all keys. Put a time with spaces in quotes");
-            ByteString prefix = Bytes.Of(invocation.Arguments[0]);
-            (PastMoment first, PastMoment? second) = (PastMoment.Parse(from.Value), to.IsGiven ? PastMoment.Parse(to.Value) : null);
+            string prefix = invocation.Arguments switch
+            {
+                [string one] => one,
+                [] when selector.IsAimed => "",
+                _ => throw new CommandException(ExitCode.BadArguments, "diff command needs one argument as prefix; \"\" means all keys. Put a time with spaces in quotes"),
+            };
+            Selection selection = selector.Read(prefix, needsStart: true);
             await using Session session = await Session.OpenAsync(globals, invocation);
             PlanRunner.CheckFormat(session);
-            using PrefixComparison comparison = new(session, prefix);
-            using Difference difference = await comparison.RunAsync(first, second, compared => Difference.ReadAsync(compared, keysOnly.Value));
-            await difference.FindTimesAsync(session, prefix);
+            using Difference difference = await session.ReadPastAsync(link => Difference.ReadAsync(link, selection, keysOnly.Value));
             if (session.Display.Format == OutputFormat.Json)
                 DiffReports.WriteJson(session.Console.Out, difference);
             else
-                DiffReports.WriteText(session.Console.Out, difference, prefix, keysOnly.Value);
+                DiffReports.WriteText(session.Console.Out, difference, selector.Heading(prefix, selection, difference.ClusterId), keysOnly.Value, showSecrets.Value);
+            difference.Omissions.Report(session.Console);
             return ExitCode.Success;
         };
         return command;

@@ -1,63 +1,112 @@
-using Google.Protobuf;
 using Tenet.CommandLine;
 using Tenet.Ctl.Changes;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Keys;
 using Tenet.Ctl.Times;
+using Tenet.Undo.Plans;
+using Tenet.Undo.Reading;
+using Tenet.Undo.Selecting;
 
 namespace Tenet.Ctl.Undoing;
 
 /// <summary><c>rollback</c></summary>
-internal static class RollbackCommand
+internal sealed class RollbackCommand(GlobalFlags globals, FlagSet flags)
 {
+    /// <summary>A longer list of revisions would not make a command that people can paste.</summary>
+    private const int UndoRangesMax = 200;
+
+    private readonly SelectorFlags _selector = new(flags) { SinceAlias = flags.Text("to", "", "the state to go back to: a revision, a time, how long ago it was, or a point") };
+    private readonly Flag<bool> _all = flags.Switch("all", false, "roll back all keys of the cluster, instead of a prefix");
+    private readonly Flag<bool> _keepLeased = flags.Switch("keep-leased", false, "neither change nor delete keys that have a lease");
+    private readonly Flag<bool> _restoreExpired = flags.Switch("restore-expired", false, "bring back keys whose lease has ended. They get no lease, and never expire");
+    private readonly Flag<bool> _controllersStopped = flags.Switch("controllers-stopped", false, "confirm that Kubernetes' controller managers and operators are stopped");
+    private readonly PlanFlags _plan = new(flags);
+
     public static Command Create(GlobalFlags globals)
     {
-        Command command = new("rollback <prefix> --to <time or revision> [options]", "Makes the keys with a prefix what they were at a time or a revision")
+        Command command = new("rollback [prefix] (--only <revision> | --to <time or revision>) [options]", "Undoes changes, or makes keys what they were at a time")
         {
             Group = CommandGroups.KeyValue,
             YieldsAbbreviations = true,
             Description = """
-                Makes the keys with a prefix what they were at a time or a revision. etcdctl does not have this command.
+                Undoes changes, or makes keys what they were at a time. etcdctl does not have this command.
+
+                --to alone undoes all changes since then. With --only, --until, --author or --deletions it undoes just those changes, and a key
+                that was written since is kept and named. `history` lists the same selection.
 
                 It shows what it would create, change and delete, and asks. A key that changes after the preview is skipped and named. The
                 command can be interrupted and repeated, and it prints the command that undoes it.
 
                 A key gets its lease back if that still exists. A key whose lease has ended is left out.
 
-                If the history is compacted, a member takes the past from its archive. Against etcd, only revisions work.
+                If the history is compacted, a member takes the past from its archive. etcd knows no times and no authors.
                 """,
             Example = """
-                tenetctl rollback /config/ --to 10m
+                tenetctl rollback --only 4711
+                tenetctl rollback /config/ --since 1h --author deploy-job
                 tenetctl rollback /config/ --to 2026-12-24T18:00:00Z --dry-run
-                tenetctl rollback /config/ --to 4711 --yes
                 """,
         };
-        Flag<string> to = command.Flags.Text("to", "", "the state to go back to: a revision, a time, or how long ago it was");
-        to.IsRequired = true;
-        Flag<bool> all = command.Flags.Switch("all", false, "roll back all keys of the cluster, instead of a prefix");
-        Flag<bool> keepLeased = command.Flags.Switch("keep-leased", false, "neither change nor delete keys that have a lease");
-        Flag<bool> restoreExpired = command.Flags.Switch("restore-expired", false, "bring back keys whose lease has ended. They get no lease, and never expire");
-        PlanFlags flags = new(command.Flags);
-        command.Run = async invocation =>
-        {
-            ByteString prefix = Prefix(invocation.Arguments, all.Value);
-            PastMoment moment = PastMoment.Parse(to.Value);
-            await using Session session = await Session.OpenAsync(globals, invocation);
-            PlanRunner.CheckFormat(session);
-            RollbackPlanner planner = new(session, prefix) { KeepsLeased = keepLeased.Value, RestoresExpired = restoreExpired.Value };
-            using ChangePlan plan = await planner.PlanAsync(moment);
-            await new PlanRunner(session, globals, flags).RunAsync(plan);
-            return ExitCode.Success;
-        };
+        command.Run = new RollbackCommand(globals, command.Flags).RunAsync;
         return command;
     }
 
-    /// <summary>An unset variable in a script gives an empty prefix, which must not mean all keys.</summary>
-    private static ByteString Prefix(IReadOnlyList<string> arguments, bool isAll) => (arguments, isAll) switch
+    /// <summary>A duration would mean a later state by the next run.</summary>
+    private static string Repetition(Selection selection, Rollback rollback) => selection switch
     {
-        ([] or [""], true) => ByteString.Empty,
+        { Only: not null } => "Run the same command again",
+        { IsAllSince: true } => $"Run the command again with --to {rollback.From.Revision}",
+        _ => $"Run the command again with --since {rollback.From.Revision} --until {rollback.To.Revision}",
+    };
+
+    private async Task<int> RunAsync(Invocation invocation)
+    {
+        string prefix = Prefix(invocation.Arguments);
+        Selection selection = _selector.Read(prefix, needsStart: true);
+        await using Session session = await Session.OpenAsync(globals, invocation);
+        PlanRunner.CheckFormat(session);
+        using Rollback rollback = await session.ReadPastAsync(
+            link => new RollbackPlanner(link) { KeepsLeased = _keepLeased.Value, RestoresExpired = _restoreExpired.Value }.PlanAsync(selection));
+        await new PlanRunner(session, globals, _plan).RunAsync(new ShownPlan(rollback.Plan, Title(prefix, selection, rollback))
+        {
+            Point = rollback.From.Point,
+            Repetition = Repetition(selection, rollback),
+            IsRestricted = rollback.Omissions.IsRestricted,
+            NeedsStoppedControllers = rollback.NeedsStoppedControllers,
+            HasStoppedControllers = _controllersStopped.Value,
+            WayBack = outcome => WayBackOf(outcome, prefix, selection),
+        });
+        return rollback.Omissions.HasUnknownAuthors ? throw new CommandException(ExitCode.Error, Omissions.UnknownAuthors) : ExitCode.Success;
+    }
+
+    private string Title(string prefix, Selection selection, Rollback rollback)
+    {
+        string keys = _selector.DescribeKeys(prefix);
+        if (selection.IsAllSince)
+            return $"Rollback of {(prefix.Length == 0 && _selector.IsPrefix ? "ALL keys" : keys)} to {rollback.From.Describe()}";
+        string period = selection.Only is null ? $" after {rollback.From.Describe()} up to {rollback.To.Describe()}" : "";
+        return $"Rollback of the {SelectorFlags.DescribeChanges(selection)}{period}, for {keys}";
+    }
+
+    /// <summary>An aimed rollback is undone by its own revisions, so that this too keeps what others write.</summary>
+    private WayBack? WayBackOf(PlanOutcome outcome, string prefix, Selection selection)
+    {
+        if (selection.IsAllSince && _selector.IsPrefix)
+            return WayBack.To(outcome.RevisionBefore, [Bytes.Of(prefix)], globals);
+        if (outcome.Revisions is { RangeCount: <= UndoRangesMax } revisions)
+            return new("To undo this", Line($"--only {revisions}"));
+        return _selector.IsPrefix ? null : new("To undo this, and all later changes of the selected keys", Line($"--to {outcome.RevisionBefore}"));
+
+        string Line(string changes) => UndoCommand.Text(globals, "rollback", Bytes.Of(prefix).Span, [.. _selector.KeyWords, changes]);
+    }
+
+    /// <summary>An unset variable in a script gives an empty prefix, which must not mean all keys.</summary>
+    private string Prefix(IReadOnlyList<string> arguments) => (arguments, _all.Value) switch
+    {
+        ([] or [""], true) => "",
+        ([], false) when _selector.IsAimed => "",
         ([""], false) => throw new CommandException(ExitCode.BadArguments, "the prefix is empty. To roll back all keys of the cluster, add --all"),
-        ([string prefix], false) => Bytes.Of(prefix),
+        ([string prefix], false) => prefix,
         (_, true) => throw new CommandException(ExitCode.BadArguments, "`--all` and a prefix cannot be set at the same time, choose one"),
         _ => throw new CommandException(ExitCode.BadArguments, "rollback command needs one argument as prefix, or --all. Put a time with spaces in quotes"),
     };

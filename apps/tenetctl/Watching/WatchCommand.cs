@@ -19,10 +19,11 @@ internal static class WatchCommand
             await using Session session = await Session.OpenAsync(globals, invocation, WatchVariables.KeyName, WatchVariables.RangeEndName);
             ProcessSignals.Register();
             BrokenPipe.EndsProcess(invocation.Console);
-            await using WatchStream stream = new(session.Calls, new WatchPrinter(session).ShowAsync, session.Cancellation);
+            using WatchPrinter printer = new(session);
+            await using WatchStream stream = new(session.Calls, printer.ShowAsync, session.Cancellation);
             if (order is null)
-                throw await InteractAsync(session, stream, invocation, variables);
-            await stream.AddAsync(await order.ResolveAsync(session));
+                throw await InteractAsync(session, stream, printer, invocation, variables);
+            await stream.AddAsync(await WatchedPast.CatchUpAsync(session, order, printer));
             await stream.Ended;
             throw new CommandException(ExitCode.Interrupted, "watch is canceled by the server");
         };
@@ -30,7 +31,7 @@ internal static class WatchCommand
     }
 
     /// <summary>Reads lines until the input ends, and returns that as an error.</summary>
-    private static async Task<CommandException> InteractAsync(Session session, WatchStream stream, Invocation invocation, WatchVariables variables)
+    private static async Task<CommandException> InteractAsync(Session session, WatchStream stream, WatchPrinter printer, Invocation invocation, WatchVariables variables)
     {
         OutputWriter error = invocation.Console.Error;
         while (true)
@@ -50,7 +51,7 @@ internal static class WatchCommand
             else if (words.Count < 2 && variables.Key.Length == 0)
                 Say($"Invalid command {line} (command type or key is not provided)");
             else
-                await stream.AddAsync(await Order(words, variables).ResolveAsync(session));
+                await stream.AddAsync(await WatchedPast.CatchUpAsync(session, Order(words, variables), printer));
         }
 
         void Say(string text)

@@ -1,8 +1,8 @@
 using Tenet.CommandLine;
-using Tenet.Ctl.Connection;
 using Tenet.Ctl.Keys;
 using Tenet.Ctl.Times;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Undo.Moments;
 
 namespace Tenet.Ctl.Watching;
 
@@ -51,16 +51,7 @@ internal sealed record WatchOrder(WatchCreateRequest Request, IReadOnlyList<stri
                 ProgressNotify = flags.ProgressNotify.Value,
             },
             command)
-        { Since = PastMoment.Of(flags.Since, flags.Revision) };
-    }
-
-    /// <summary>Puts the revision after <see cref="Since"/> into the request.</summary>
-    /// <exception cref="CommandException">The time is not known, or its history is compacted.</exception>
-    public async Task<WatchOrder> ResolveAsync(Session session)
-    {
-        if (Since is not null)
-            Request.StartRevision = await Since.ResolveInHistoryAsync(session, Request.Key) + 1;
-        return this;
+        { Since = PastCalls.MomentOf(flags.Since, flags.Revision) };
     }
 
     private static CommandException Refused(string why) => new(ExitCode.BadArguments, why);

@@ -6,10 +6,28 @@ using Tenet.Protocol.Mvccpb;
 namespace Tenet.Ctl.Watching;
 
 /// <summary>Prints the events of a watch and runs its command for each of them.</summary>
-internal sealed class WatchPrinter(Session session)
+internal sealed class WatchPrinter(Session session) : IDisposable
 {
+    // In interactive mode, one watch can print from the archive while others get events.
+    private readonly SemaphoreSlim _turn = new(1);
+
+    public void Dispose() => _turn.Dispose();
+
     /// <exception cref="SilentExitException">The command failed. The message has been written.</exception>
     public async Task ShowAsync(WatchOrder order, WatchNews news)
+    {
+        await _turn.WaitAsync();
+        try
+        {
+            await PrintAsync(order, news);
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    private async Task PrintAsync(WatchOrder order, WatchNews news)
     {
         CommandConsole console = session.Console;
         if (news.Canceled)

@@ -1,11 +1,11 @@
 using Tenet.Archive;
 using Tenet.Client;
 using Tenet.Client.Calls;
-using Tenet.Ctl.Times;
 using Tenet.Foundation.Files;
 using Tenet.Protocol.Authpb;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Tenetpb;
+using Tenet.Undo.Reading;
 
 namespace Tenet.Ctl.Tests.Undoing;
 

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Tenet.Client;
 using Tenet.Ctl.Changes;
 using Tenet.Protocol.Authpb;
+using Tenet.Undo.Plans;
 
 namespace Tenet.Ctl.Tests.Undoing;
 

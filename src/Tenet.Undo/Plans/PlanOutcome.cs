@@ -1,4 +1,7 @@
-namespace Tenet.Ctl.Changes;
+using Tenet.Undo.Changes;
+using Tenet.Undo.Selecting;
+
+namespace Tenet.Undo.Plans;
 
 /// <summary>What became of the keys of a plan. Each key that was reached is counted once.</summary>
 internal sealed class PlanOutcome
@@ -24,7 +27,10 @@ internal sealed class PlanOutcome
     public long RevisionBefore { get; set; }
 
     /// <summary>Why the run ended early; null if it did not.</summary>
-    public string? Stop { get; set; }
+    public Exception? Stop { get; set; }
+
+    /// <summary>The revisions that the run has written. Null if an answer was lost, so that one is not known.</summary>
+    public RevisionSet? Revisions { get; set; } = new();
 
     public long Done => _done.Sum();
 

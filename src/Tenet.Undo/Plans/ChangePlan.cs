@@ -1,21 +1,20 @@
 using Google.Protobuf;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Mvccpb;
+using Tenet.Undo.Changes;
 
-namespace Tenet.Ctl.Changes;
+namespace Tenet.Undo.Plans;
 
-/// <summary>What a command wants to write, with the mod revision at which it saw each key. <see cref="PlanRunner"/> carries it out.</summary>
-/// <param name="title">The first line of the preview, safe for a terminal.</param>
+/// <summary>What a command wants to write, with the mod revision at which it saw each key. <see cref="PlanWriter"/> carries it out.</summary>
 /// <param name="read">The header of the read that gave the live keys.</param>
-internal sealed class ChangePlan(string title, ResponseHeader read) : IDisposable
+/// <param name="allowance">Null if a large plan may go to temporary files.</param>
+internal sealed class ChangePlan(ResponseHeader read, MemoryAllowance? allowance = null) : IDisposable
 {
-    private readonly ChangeSpool[] _spools = [new(), new(), new()];
+    private readonly ChangeSpool[] _spools = [new(allowance), new(allowance), new(allowance)];
     private readonly CoveringPrefixes _written = new();
 
     /// <summary>The kinds that write, in the order of writing. Deletions come last, so that a run that is interrupted has lost least.</summary>
     public static IReadOnlyList<ChangeKind> Kinds { get; } = [ChangeKind.Create, ChangeKind.Change, ChangeKind.Delete];
-
-    public string Title { get; } = title;
 
     public ulong ClusterId { get; } = read.ClusterId;
 
@@ -26,11 +25,8 @@ internal sealed class ChangePlan(string title, ResponseHeader read) : IDisposabl
     /// <summary>The number of keys to write.</summary>
     public long Count => _spools.Sum(static spool => spool.Count);
 
-    /// <summary>The prefixes whose rollback undoes the plan. By default they are taken from the written keys.</summary>
-    public IReadOnlyList<ByteString> UndoPrefixes { get => field ?? _written.All; init; }
-
-    /// <summary>How to get the same result again, as the start of a sentence.</summary>
-    public string Repetition { get; init; } = "Run the same command again";
+    /// <summary>A few prefixes that cover the keys to write.</summary>
+    public IReadOnlyList<ByteString> Prefixes => _written.All;
 
     /// <summary>What the preview points out. A command may add its own.</summary>
     public List<KeyNote> Notes { get; } =

@@ -1,29 +1,32 @@
 using Google.Protobuf;
-using Tenet.CommandLine;
 using Tenet.Protocol.Mvccpb;
 
-namespace Tenet.Ctl.Changes;
+namespace Tenet.Undo.Changes;
 
 /// <summary>
 /// A list of changes of any length. A long one lies in a temporary file that has no name, so that no value is left on the disk however the
 /// process ends. All changes are added before the first is read.
 /// </summary>
-internal sealed class ChangeSpool : IDisposable
+/// <param name="allowance">Keeps the list in memory, and limits it; null for no limit.</param>
+internal sealed class ChangeSpool(MemoryAllowance? allowance = null) : IDisposable
 {
     private const int MemoryBytesMax = 8 << 20;
-    private const int BufferBytes = 64 << 10;
+    private const int BufferBytes = 8 << 10;
 
     private Stream _stream = new MemoryStream();
 
     public long Count { get; private set; }
 
-    /// <exception cref="CommandException">The temporary file cannot be written.</exception>
-    public void Add(Change change)
+    /// <returns>Its position, for <see cref="ReadAt"/>.</returns>
+    /// <exception cref="UndoException">The temporary file cannot be written, or the allowance is used up.</exception>
+    public long Add(Change change)
     {
         byte[] record = new Event { PrevKv = change.Before, Kv = change.After }.ToByteArray();
+        allowance?.Take(record.Length);
+        long position = _stream.Position;
         try
         {
-            if (_stream is MemoryStream { Length: > MemoryBytesMax } memory)
+            if (allowance is null && _stream is MemoryStream { Length: > MemoryBytesMax } memory)
                 MoveToFile(memory);
             _stream.Write(BitConverter.GetBytes(record.Length));
             _stream.Write(record);
@@ -34,26 +37,33 @@ internal sealed class ChangeSpool : IDisposable
         }
 
         Count++;
+        return position;
     }
 
     /// <summary>Reads from the start. There is one reader at a time.</summary>
-    /// <exception cref="CommandException">The end of the temporary file cannot be written.</exception>
+    /// <exception cref="UndoException">The end of the temporary file cannot be written.</exception>
     public IEnumerable<Change> Read()
     {
         Flush();
         _stream.Position = 0;
-        byte[] length = new byte[sizeof(int)];
         for (long i = 0; i < Count; i++)
-        {
-            _stream.ReadExactly(length);
-            byte[] record = new byte[BitConverter.ToInt32(length)];
-            _stream.ReadExactly(record);
-            Event read = Event.Parser.ParseFrom(record);
-            yield return new(read.PrevKv, read.Kv);
-        }
+            yield return ReadAt(_stream.Position);
     }
 
-    /// <exception cref="CommandException">The temporary file cannot be written.</exception>
+    /// <summary>Reads one change, after <see cref="Flush"/>.</summary>
+    public Change ReadAt(long position)
+    {
+        if (_stream.Position != position)
+            _stream.Position = position;
+        Span<byte> length = stackalloc byte[sizeof(int)];
+        _stream.ReadExactly(length);
+        byte[] record = new byte[BitConverter.ToInt32(length)];
+        _stream.ReadExactly(record);
+        Event read = Event.Parser.ParseFrom(record);
+        return new(read.PrevKv, read.Kv);
+    }
+
+    /// <exception cref="UndoException">The temporary file cannot be written.</exception>
     public void Flush()
     {
         try
@@ -78,8 +88,8 @@ internal sealed class ChangeSpool : IDisposable
         }
     }
 
-    private static CommandException Unwritable(Exception exception) => new(
-        ExitCode.InputOutput, $"cannot keep the list of keys in {Path.GetTempPath()} ({exception.Message}). Set TMPDIR to a directory with more space", exception);
+    private static UndoException Unwritable(Exception exception) => new(
+        $"cannot keep the list of keys in {Path.GetTempPath()} ({exception.Message}). Set TMPDIR to a directory with more space", exception);
 
     private void MoveToFile(MemoryStream memory)
     {

@@ -1,13 +1,13 @@
 using Tenet.Client;
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
-using Tenet.Ctl.Connection;
 using Tenet.Foundation.Text;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Undo.Changes;
 using KeyValue = Tenet.Protocol.Mvccpb.KeyValue;
 
-namespace Tenet.Ctl.Changes;
+namespace Tenet.Undo.Plans;
 
 /// <summary>
 /// Writes a plan in transactions. Each requires that its keys have the mod revisions of the preview, so it overwrites nothing newer, and
@@ -51,19 +51,12 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Change
         }
         catch (Exception exception) when (exception is CallException or OperationCanceledException or IOException)
         {
-            _outcome.Stop = Reason(exception);
+            _outcome.Stop = exception;
             Array.ForEach(_inDoubt, CountUnknown);
         }
 
         return _outcome;
     }
-
-    private static string Reason(Exception exception) => exception switch
-    {
-        OperationCanceledException => "interrupted",
-        CallException call => CallErrors.Text(call),
-        _ => exception.Message,
-    };
 
     /// <summary>True if other keys of the batch may still be written. To put a key with a lease, a user must be allowed to write all keys of that lease.</summary>
     private static bool MayConcernSome(CallException refusal, Change[] batch) =>
@@ -174,6 +167,7 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Change
             switch (state, mayBeWritten)
             {
                 case (KeyState.AsPlanned, true):
+                    _outcome.Revisions = null;
                     CountDone(change);
                     break;
                 case (_, true):
@@ -265,6 +259,7 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Change
     {
         _inDoubt = [];
         _revision = header.Revision - 1;
+        _outcome.Revisions?.Add(header.Revision, header.Revision);
         Array.ForEach(batch, CountDone);
     }
 
@@ -277,6 +272,7 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Change
     private void CountUnknown(Change change)
     {
         KeepRevision();
+        _outcome.Revisions = null;
         _outcome.Unknown.Add(change.Key);
     }
 

@@ -1,7 +1,7 @@
 using Tenet.Client.Calls;
 using Tenet.Protocol.Tenetpb;
 
-namespace Tenet.Ctl.Times;
+namespace Tenet.Undo.Reading;
 
 /// <summary>The methods of <c>tenetpb.History</c>.</summary>
 internal static class HistoryMethods
@@ -13,4 +13,6 @@ internal static class HistoryMethods
 
     public static ClientMethod<ArchivedRangeRequest, ArchivedRangeResponse> ArchivedRange { get; } =
         ClientMethod.Of<ArchivedRangeRequest, ArchivedRangeResponse>("/tenetpb.History/ArchivedRange");
+
+    public static ClientMethod<ChangesRequest, ChangesResponse> Changes { get; } = ClientMethod.Of<ChangesRequest, ChangesResponse>("/tenetpb.History/Changes");
 }

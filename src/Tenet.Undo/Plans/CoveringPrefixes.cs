@@ -1,6 +1,6 @@
 using Google.Protobuf;
 
-namespace Tenet.Ctl.Changes;
+namespace Tenet.Undo.Plans;
 
 /// <summary>A few prefixes that cover some keys, and few others: one for each first segment of a path, or one for all if those are too many.</summary>
 internal sealed class CoveringPrefixes

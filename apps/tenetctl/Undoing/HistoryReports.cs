@@ -1,0 +1,79 @@
+using Google.Protobuf;
+using Tenet.CommandLine;
+using Tenet.Ctl.Times;
+using Tenet.Ctl.Usage;
+using Tenet.Foundation.Text;
+using Tenet.Undo.Changes;
+using Tenet.Undo.Plans;
+using Tenet.Undo.Reading;
+
+namespace Tenet.Ctl.Undoing;
+
+/// <summary>A list of changes as text and as JSON. Neither shows a value.</summary>
+internal static class HistoryReports
+{
+    /// <summary>One long name does not widen all lines.</summary>
+    private const int ColumnMax = 40;
+
+    private static readonly string[] Titles = ["REVISION", "TIME", "AUTHOR", "KIND", "KEY"];
+
+    /// <summary>Each line has all columns, so that grep finds whole changes.</summary>
+    public static void WriteText(OutputWriter output, ChangeList list, string heading)
+    {
+        output.Line(heading);
+        output.Line(list.From is { } from ? $"Points: {from} to {list.To}" : $"Point: {list.To}");
+        output.Line();
+        if (list.Revisions.Count == 0)
+        {
+            output.Line(list.IsComplete ? "No changes." : $"No changes after revision {list.Reached}.");
+            return;
+        }
+
+        IEnumerable<string[]> rows = list.Revisions.SelectMany(Rows).Prepend(Titles);
+        int[] widths = rows.Aggregate(new int[Titles.Length - 1], static (widest, row) => [.. widest.Zip(row, static (width, cell) => Math.Clamp(cell.Length, width, ColumnMax))]);
+        foreach (string[] row in rows)
+            output.Line(string.Join("  ", row.Zip(widths.Append(0), static (cell, width) => cell.PadRight(width))));
+        output.Line();
+    }
+
+    public static void WriteJson(OutputWriter output, ChangeList list, ulong clusterId)
+    {
+        GoJsonWriter head = new();
+        head.BeginObject().Name("cluster_id").Text(HexId.Text(clusterId));
+        if (list.From is { } from)
+            head.Name("since").Text(from.ToString());
+        head.Name("until").Text(list.To.ToString()).Name("complete").Truth(list.IsComplete).Name("complete_after").Number(list.Reached);
+        if (list.Lack is { } lack)
+            head.Name("error").Text(lack);
+        output.Write(head.Name("revisions").BeginArray().ToString());
+        foreach ((int index, ListedRevision revision) in list.Revisions.Index())
+            output.Write($"{(index > 0 ? "," : "")}{Json(revision)}");
+        output.Line("]}");
+    }
+
+    private static IEnumerable<string[]> Rows(ListedRevision revision)
+    {
+        Stamp stamp = revision.Stamp;
+        string[] start = [$"{stamp.Revision}", stamp.Time is { } time ? PastText.Millisecond(time) : "(unknown)", PastText.Author(stamp)];
+        foreach ((ChangeKind kind, ByteString key) in revision.Keys)
+            yield return [.. start, PastText.Word(kind), PrintedText.Name(key.Span)];
+        foreach (ChangeKind kind in ChangePlan.Kinds)
+        {
+            if (revision.CountOf(kind) - revision.Keys.Count(each => each.Kind == kind) is > 0 and long more)
+                yield return [.. start, PastText.Word(kind), $"... and {more:N0} more (--show=0 lists all)"];
+        }
+    }
+
+    private static string Json(ListedRevision revision)
+    {
+        GoJsonWriter json = new();
+        json.BeginObject().Name("revision").Number(revision.Stamp.Revision);
+        if (revision.Stamp.Time is { } time)
+            json.Name("time").Text(PastText.Millisecond(time));
+        PastText.WriteAuthor(json, revision.Stamp);
+        json.Name("count").Number(revision.Count).Name("changes").BeginArray();
+        foreach ((ChangeKind kind, ByteString key) in revision.Keys)
+            json.BeginObject().Name("kind").Text(PastText.Word(kind)).Name("key").Bytes(key.Span).EndObject();
+        return json.EndArray().EndObject().ToString();
+    }
+}

@@ -1,0 +1,124 @@
+using Tenet.Client.Calls;
+using Tenet.Client.Calls.Methods;
+using Tenet.Protocol.Etcdserverpb;
+using Tenet.Protocol.Mvccpb;
+using Tenet.Undo.Changes;
+using Tenet.Undo.Reading;
+using Tenet.Undo.Selecting;
+
+namespace Tenet.Undo.Plans;
+
+/// <summary>Decides for each key what a rollback writes. A lease is a client's promise to be alive, so none is made up or dropped unasked.</summary>
+internal sealed class RollbackPlanner(ClusterLink link)
+{
+    private const int ReadsAtOnce = 16;
+
+    private readonly Dictionary<long, bool> _isAlive = [];
+
+    /// <summary>True to leave live keys that have a lease as they are.</summary>
+    public bool KeepsLeased { get; init; }
+
+    /// <summary>True to bring back keys whose lease has ended.</summary>
+    public bool RestoresExpired { get; init; }
+
+    /// <exception cref="UndoException">The past is not known or cannot be read.</exception>
+    /// <exception cref="CallException">A call failed.</exception>
+    public async Task<Rollback> PlanAsync(Selection selection)
+    {
+        if (selection.IsAllSince)
+            return await StateComparison.RunAsync(link, selection, compared => FillAsync(new(new(compared.Header, link.Allowance), compared.From, compared.To), compared.Keys));
+        using ChangeRuns runs = new(link, selection);
+        (ResponseHeader header, PastState from, PastState to) = await runs.FindAsync(looksAtLater: true);
+        Rollback rollback = new(new(header, link.Allowance), from, to) { Omissions = runs.Omissions };
+        foreach (Google.Protobuf.ByteString key in runs.InDoubt)
+            rollback.InDoubt.Add(key);
+        return await FillAsync(rollback, StillInForce(runs, rollback.WrittenSince));
+    }
+
+    /// <summary>Pairs what each key was before its last selected changes with what it is. A key that somebody has written since is noted instead.</summary>
+    private async IAsyncEnumerable<Change> StillInForce(ChangeRuns runs, KeyNote writtenSince)
+    {
+        long count = 0;
+        foreach (ChangeRun[] some in runs.Read().Where(static run => run.IsLatest).Chunk(ReadsAtOnce))
+        {
+            foreach ((ChangeRun run, KeyValue? live) in some.Zip(await Task.WhenAll(some.Select(ReadLiveAsync))))
+            {
+                bool isUntouched = !run.IsOverwritten && live?.ModRevision == run.Sum.After?.ModRevision;
+                if (isUntouched || Change.AreEqual(run.Sum.Before, live))
+                    yield return new Change(run.Sum.Before, live);
+                else
+                    writtenSince.Add(run.Key);
+            }
+
+            count += some.Length;
+            link.Progress($"Comparing: {count:N0} keys");
+        }
+    }
+
+    private async Task<KeyValue?> ReadLiveAsync(ChangeRun run)
+    {
+        RangeResponse response = await link.CallAsync(KvMethods.Range, new() { Key = run.Key });
+        link.Checked(response.Header);
+        return response.Kvs.FirstOrDefault();
+    }
+
+    private async Task<Rollback> FillAsync(Rollback rollback, IAsyncEnumerable<Change> keys)
+    {
+        try
+        {
+            await foreach ((KeyValue? past, KeyValue? live) in keys)
+                await AddAsync(rollback, past, live);
+            rollback.Plan.Complete();
+            return rollback;
+        }
+        catch
+        {
+            rollback.Dispose();
+            throw;
+        }
+    }
+
+    private async ValueTask AddAsync(Rollback rollback, KeyValue? past, KeyValue? live)
+    {
+        if (Change.AreEqual(past, live))
+            rollback.Add(new(live, past));
+        else if (KeepsLeased && live is { Lease: not 0 })
+            rollback.Leased.Add(live.Key);
+        else if (past is not { Lease: not 0 })
+            rollback.Add(new(live, past));
+        else if (!await IsAliveAsync(past.Lease))
+            AddExpired(rollback, past, live);
+        else
+            AddLeased(rollback, past, live);
+    }
+
+    private static void AddLeased(Rollback rollback, KeyValue past, KeyValue? live)
+    {
+        if (live?.Lease != past.Lease)
+            rollback.Regained.Add(past.Key);
+        rollback.Add(new(live, past));
+    }
+
+    private void AddExpired(Rollback rollback, KeyValue past, KeyValue? live)
+    {
+        // A client that has registered again keeps its new lease.
+        KeyValue wanted = new() { Key = past.Key, Value = past.Value, Lease = live?.Lease ?? 0 };
+        bool isEqual = Change.AreEqual(live, wanted);
+        if (!isEqual && !RestoresExpired)
+        {
+            rollback.Expired.Add(past.Key);
+            return;
+        }
+
+        if (!isEqual && wanted.Lease == 0)
+            rollback.Permanent.Add(past.Key);
+        rollback.Add(new(live, wanted));
+    }
+
+    private async ValueTask<bool> IsAliveAsync(long lease)
+    {
+        if (!_isAlive.TryGetValue(lease, out bool isAlive))
+            isAlive = _isAlive[lease] = (await link.CallAsync(LeaseMethods.LeaseTimeToLive, new() { ID = lease })).TTL >= 0;
+        return isAlive;
+    }
+}
