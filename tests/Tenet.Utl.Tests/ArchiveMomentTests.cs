@@ -2,6 +2,7 @@ using System.Globalization;
 using Tenet.Archive;
 using Tenet.CommandLine;
 using Tenet.Offline.Archives;
+using Tenet.Undo.Moments;
 
 namespace Tenet.Utl.Tests;
 
@@ -16,14 +17,14 @@ public sealed class ArchiveMomentTests
     ]);
 
     [Theory]
-    [InlineData(0, "0", "0s")]
+    [InlineData(0, "0s")]
     [InlineData(600, "10m", "10m ago", "-10m", "+10m", " 10m  ago ", "10 minutes ago", "10min", "9m 60s", "599s1000ms ago")]
     [InlineData(5400, "1.5h", "1h30m", "1 hour 30 minutes ago")]
     [InlineData(86400, "1d", "-1d", "1 day ago", ".5d12h")]
     [InlineData(183600, "2d3h", "2d 3h ago")]
     [InlineData(604800, "1w", "1 week ago")]
     public void A_duration_counts_back_from_now(int seconds, params string[] texts) =>
-        Assert.All(texts, text => Assert.Equal(Now.AddSeconds(-seconds), ArchiveMoment.Time(text, Now, Zone)));
+        Assert.All(texts, text => Assert.Equal(Now.AddSeconds(-seconds), PastMoment.Parse(text, Now, Zone).Time));
 
     [Theory]
     [InlineData("2026-12-25T21:24:15", "2026-12-25T21:24:15Z", "2026-12-25t21:24:15z", "2026-12-25 21:24:15Z", "2026-12-25T16:24:15-05:00", "2026-12-26T02:54:15+05:30")]
@@ -46,6 +47,8 @@ public sealed class ArchiveMomentTests
     [InlineData("2026-03-29T00:59:59", "2026-03-29 01:59:59")]
     [InlineData("2026-03-29T01:00:00", "2026-03-29 03:00")]
     [InlineData("2026-10-25T02:00:00", "2026-10-25 03:00")]
+    [InlineData("2026-12-25T13:05:00", "yesterday 14:05", "Yesterday 2:05 pm")]
+    [InlineData("2026-12-26T08:05:00", "today 9:05", "09:05", "9:05:00 am")]
     public void A_time_without_a_zone_is_local(string utc, params string[] texts) => AssertTimes(utc, texts);
 
     [Theory]
@@ -55,16 +58,39 @@ public sealed class ArchiveMomentTests
     [InlineData("put back: type 2026-10-25T02:30:00+02:00 or 2026-10-25T02:30:00+01:00", "2026-10-25 02:30")]
     [InlineData("is too long ago", "99999999h", "999999w", "9999999999999999999999999999w", "999999999999999999999999999999999d")]
     [InlineData("type seconds, not milliseconds", "@1766697855123", "@999999999999999999999999999999999", "@", "@-1")]
-    [InlineData("type @1766697855", "1766697855")]
+    [InlineData("the time is empty", "", " ")]
+    [InlineData("the first one is 1", "0")]
+    [InlineData("is not a whole point", "ab-r5", "ab-r5-e7", "ab-r5-e7-20261225T2124", "ab-r0-untimed", "ab-r5-20261325T212415.123Z", "12345678901234567-r5-untimed")]
     [InlineData("is in the future", "2026-12-26T12:00:01Z", "9999-12-31 23:59:59")]
-    [InlineData("is not a time such as", "", "soon", "1M", "1y", "ago", "10mago", "2026-02-30", "2026-12-25 21:24:15 +0100 UTC", "0001-01-01T00:00:00+05:00", "Mon Dec 25 21:24:15 UTC 2026")]
+    [InlineData("is not a time such as", "soon", "1M", "1y", "ago", "10mago", "2026-02-30", "2026-12-25 21:24:15 +0100 UTC", "0001-01-01T00:00:00+05:00", "Mon Dec 25 21:24:15 UTC 2026")]
     public void What_is_ambiguous_or_impossible_is_refused_with_what_to_type(string advice, params string[] texts) => Assert.All(texts, text =>
-        Assert.Contains(advice, Assert.Throws<CommandException>(() => ArchiveMoment.Time(text, Now, Zone)).Message, StringComparison.Ordinal));
+        Assert.Contains(advice, Assert.Throws<FormatException>(() => PastMoment.Parse(text, Now, Zone)).Message, StringComparison.Ordinal));
+
+    [Fact]
+    public void Yesterday_is_that_of_the_users_zone() =>
+        Assert.Equal(Now.AddMinutes(65), PastMoment.Parse("yesterday 14:05", Now.AddHours(11.5), Zone).Time);
+
+    [Fact]
+    public void The_flag_for_times_takes_0_for_now() => Assert.NotNull(ArchiveMoment.ParseTime("0").Ago);
+
+    [Theory]
+    [InlineData("cdf818194e3a8c32-r4700-e4812-20261226T120000.000Z", 4812, true)]
+    [InlineData("cdf818194e3a8c32-r4700-e4812-untimed", 4812, false)]
+    [InlineData("cdf818194e3a8c32-r4700-20261226T120000.000Z", 0, true)]
+    [InlineData("cdf818194e3a8c32-r4700-untimed", 0, false)]
+    public void A_point_is_read_as_it_is_printed(string word, int entry, bool isTimed)
+    {
+        PastPoint point = new(0xcdf818194e3a8c32, 4700, (ulong)entry, isTimed ? Now : null);
+        Assert.Equal(point, PastMoment.Parse(word, Now, Zone).Point);
+        Assert.Equal(word, point.ToString());
+    }
 
     [Fact]
     public void A_number_alone_is_a_revision()
     {
         Assert.Equal(default, ArchiveMoment.Target(""));
+        Assert.Equal(default, ArchiveMoment.Target("latest"));
+        Assert.Equal(new ArchiveTarget(1234, null), ArchiveMoment.Target("1,234"));
         Assert.Equal(new ArchiveTarget(1766697855, null), ArchiveMoment.Target("1766697855"));
         Assert.Equal(new ArchiveTarget(null, DateTimeOffset.UnixEpoch.AddSeconds(5)), ArchiveMoment.Target("@5"));
         Assert.EndsWith("is too large for a revision", Assert.Throws<CommandException>(static () => ArchiveMoment.Target("9223372036854775808")).Message, StringComparison.Ordinal);
@@ -81,12 +107,12 @@ public sealed class ArchiveMomentTests
         Assert.All(texts, static text =>
         {
             if (DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset expected) && expected <= Now)
-                Assert.Equal(expected, ArchiveMoment.Time(text, Now, TimeZoneInfo.Utc));
+                Assert.Equal(expected, PastMoment.Parse(text, Now, TimeZoneInfo.Utc).Time);
         });
     }
 
     private static void AssertTimes(string utc, string[] texts) =>
-        Assert.All(texts, text => Assert.Equal(DateTimeOffset.Parse(utc + "Z", CultureInfo.InvariantCulture), ArchiveMoment.Time(text, Now, Zone)));
+        Assert.All(texts, text => Assert.Equal(DateTimeOffset.Parse(utc + "Z", CultureInfo.InvariantCulture), PastMoment.Parse(text, Now, Zone).Time));
 
     private static TimeZoneInfo.TransitionTime LastSunday(int month, int hour) => TimeZoneInfo.TransitionTime.CreateFloatingDateRule(new(1, 1, 1, hour, 0, 0), month, 5, DayOfWeek.Sunday);
 }

@@ -110,7 +110,12 @@ public sealed class BackupCommandTests
     }
 
     [Theory]
-    [InlineData("the same --to-revision", "--data-dir=/new", Token, "--initial-cluster=default=http://localhost:2380,b=http://b:2380", "--to-time=1m")]
+    [InlineData("give all of them --to 48276a8f75b6a87-r97-e100-20260101T000400.000Z", "--data-dir=/new", Token, "--initial-cluster=default=http://localhost:2380,b=http://b:2380", "--to-time=1m")]
+    [InlineData("such as --to latest", "--data-dir=/new", "--initial-cluster=default=http://localhost:2380,b=http://127.0.0.2:2380")]
+    [InlineData("--to is empty", "--data-dir=/new", "--to=")]
+    [InlineData("give --to without", "--data-dir=/new", "--to=5", "--to-index=9")]
+    [InlineData("type @1766697855", "--data-dir=/new", "--to-time=1766697855")]
+    [InlineData("give it with --to", "--data-dir=/new", "--to-time=48276a8f75b6a87-r97-untimed")]
     [InlineData("neither --to-revision nor --to-time", "--data-dir=/new", Token, "--to-index=9", "--to-revision=5")]
     [InlineData("is in the future", "--data-dir=/new", Token, "--to-time=2999-01-01")]
     [InlineData("does not have the cluster 77, but ", "--data-dir=/new", Token, "--cluster=77")]

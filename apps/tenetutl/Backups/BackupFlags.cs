@@ -6,17 +6,18 @@ using Tenet.CommandLine;
 using Tenet.Foundation.Files;
 using Tenet.Offline.Archives;
 using Tenet.Offline.Commands;
+using Tenet.Undo.Moments;
 
 namespace Tenet.Utl.Backups;
 
 /// <summary>The flags that all backup commands have, and the frame in which they run.</summary>
 internal sealed class BackupFlags(Command group, IFileSystem files, Flag<string> format)
 {
-    public const string MomentHelp = "Revision or time, such as 2026-12-24T18:00:00Z, or 10m for ten minutes ago; the latest state if not given";
+    public const string MomentHelp = "Point, revision or time, such as 2026-12-24T18:00:00Z, or 10m for ten minutes ago; the latest state if not given";
 
     private readonly Flag<string> _url = group.PersistentFlags.Text("backup-url", "", "Address of the archive: file:///DIRECTORY or s3://BUCKET/PREFIX?endpoint=http://HOST:PORT");
     private readonly Flag<string> _keyFile = group.PersistentFlags.Text("backup-key-file", "", "File with the keys of an encrypted archive, as the members have it");
-    private readonly Flag<string> _cluster = group.PersistentFlags.Text("cluster", "", "ID of the cluster whose timeline is read; the newest if not given");
+    private readonly Flag<string> _cluster = group.PersistentFlags.Text("cluster", "", "ID of the cluster whose timeline is read; found by the moment if not given");
 
     public IFileSystem Files => files;
 
@@ -36,13 +37,24 @@ internal sealed class BackupFlags(Command group, IFileSystem files, Flag<string>
         invocation.Console.Out.Line();
     }
 
-    public static void Write(Utf8JsonWriter json, string name, ArchivePoint point)
+    public static void Write(Utf8JsonWriter json, string name, string cluster, ArchivePoint point)
     {
         json.WriteStartObject(name);
         json.WriteNumber("revision", point.Revision);
         json.WriteNumber("index", point.Index);
         json.WriteString("time", ArchivePoint.Text(point.Time));
+        json.WriteString("point", ArchiveMoment.PointOf(cluster, point).ToString());
         json.WriteEndObject();
+    }
+
+    public static void Write(Utf8JsonWriter json, string name, ArchivedState state) => Write(json, name, state.Timeline.Cluster, state.State);
+
+    /// <summary>Prints a point on standard error, because scripts read standard output.</summary>
+    public static void Tell(Invocation invocation, string label, PastPoint point)
+    {
+        invocation.Console.Out.Flush();
+        invocation.Console.Error.Line($"{label}: {point}");
+        invocation.Console.Error.Flush();
     }
 
     /// <summary>Runs a command that only reads.</summary>

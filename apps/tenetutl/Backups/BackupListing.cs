@@ -22,14 +22,15 @@ internal static class BackupListing
         if (asJson)
             BackupFlags.WriteJson(invocation, json => WriteJson(json, listed, newest));
         else
-            WriteText(invocation.Console.Out, listed, timelines.All.Count > 1 ? newest : null);
+            WriteText(invocation, listed, timelines.All.Count > 1 ? newest : null);
         return listed.Any(static each => each.Catalog.Bases.Count > 0)
             ? ExitCode.Success
             : throw new CommandException(ExitCode.Error, "nothing can be restored: the archive has no copy of the database");
     }
 
-    private static void WriteText(OutputWriter output, IReadOnlyList<Timeline> timelines, Timeline? newest)
+    private static void WriteText(Invocation invocation, IReadOnlyList<Timeline> timelines, Timeline? newest)
     {
+        OutputWriter output = invocation.Console.Out;
         List<IReadOnlyList<string>> rows = [.. timelines.SelectMany(static each => each.Catalog.Windows().Select(window => Row(each.Cluster, window)))];
         output.Write(TextTable.Draw(["cluster", "from revision", "of", "to revision", "of", "to index"], rows));
         foreach (TimelineOrigin origin in timelines.Select(static each => each.Origin).OfType<TimelineOrigin>())
@@ -38,6 +39,11 @@ internal static class BackupListing
             output.Line($"{catalog.Cluster} has entries up to {catalog.End}, but some before them are missing");
         if (newest is not null)
             output.Line($"commands follow {newest.Cluster} unless --cluster names another");
+        foreach ((string cluster, RestoreWindow window) in timelines.SelectMany(static each => each.Catalog.Windows().Select(window => (each.Cluster, window))))
+        {
+            BackupFlags.Tell(invocation, "from", ArchiveMoment.PointOf(cluster, window.From));
+            BackupFlags.Tell(invocation, "  to", ArchiveMoment.PointOf(cluster, window.To));
+        }
     }
 
     private static string[] Row(string cluster, RestoreWindow window) =>
@@ -61,12 +67,12 @@ internal static class BackupListing
             if (origin is not null)
             {
                 json.WriteString("parent", origin.Parent);
-                BackupFlags.Write(json, "fork", origin.Fork);
+                BackupFlags.Write(json, "fork", origin.Parent, origin.Fork);
                 json.WriteString("restored_at", ArchivePoint.Text(origin.RestoredAt));
             }
 
             if (catalog.Proofs.MaxBy(static each => (each.Last.Index, each.Last.Time)) is { } proof)
-                BackupFlags.Write(json, "proof", proof.Last);
+                BackupFlags.Write(json, "proof", catalog.Cluster, proof.Last);
             WriteWindows(json, catalog);
             json.WriteEndObject();
         }
@@ -80,8 +86,8 @@ internal static class BackupListing
         foreach ((ArchivePoint from, ArchivePoint to) in catalog.Windows())
         {
             json.WriteStartObject();
-            BackupFlags.Write(json, "from", from);
-            BackupFlags.Write(json, "to", to);
+            BackupFlags.Write(json, "from", catalog.Cluster, from);
+            BackupFlags.Write(json, "to", catalog.Cluster, to);
             json.WriteEndObject();
         }
 

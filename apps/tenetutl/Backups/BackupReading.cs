@@ -4,6 +4,7 @@ using Tenet.Archive;
 using Tenet.CommandLine;
 using Tenet.Offline.Archives;
 using Tenet.Protocol.Mvccpb;
+using Tenet.Undo.Changes;
 
 namespace Tenet.Utl.Backups;
 
@@ -17,7 +18,8 @@ internal static class BackupReading
         Flag<bool> prefix = command.Flags.Switch("prefix", false, "Print all keys with this prefix");
         command.Run = invocation => flags.RunAsync(invocation, (archive, _) =>
         {
-            (ArchivePoint state, IReadOnlyList<KeyValue> keys) = archive.Keys(ArchiveMoment.Target(at.Value), invocation.Arguments[0], prefix.Value);
+            (ArchivedState state, IReadOnlyList<KeyValue> keys) = archive.Keys(ArchiveMoment.Target(at.Value), invocation.Arguments[0], prefix.Value);
+            BackupFlags.Tell(invocation, "point", state.Point);
             if (flags.WantsJson)
                 BackupFlags.WriteJson(invocation, json => WriteKeys(json, state, keys));
             else
@@ -30,14 +32,16 @@ internal static class BackupReading
     public static Command Diff(BackupFlags flags)
     {
         Command command = new("diff <prefix>", "Prints the keys that differ between two states") { CheckArguments = static arguments => arguments.Count == 1 ? null : "backup diff needs one prefix" };
-        Flag<string> from = command.Flags.Text("from", "", "Revision or time of the earlier state");
+        Flag<string> from = command.Flags.Text("from", "", "Point, revision or time of the earlier state");
         from.IsRequired = true;
-        Flag<string> to = command.Flags.Text("to", "", "Revision or time of the later state; the latest if not given");
+        Flag<string> to = command.Flags.Text("to", "", "Point, revision or time of the later state; the latest if not given");
         command.Run = invocation => flags.RunAsync(invocation, (archive, _) =>
         {
             (ArchiveTarget earlier, ArchiveTarget later) = (ArchiveMoment.Target(from.Value), ArchiveMoment.Target(to.Value));
-            (ArchivePoint first, IReadOnlyList<KeyValue> before) = archive.Keys(earlier, invocation.Arguments[0], prefix: true);
-            (ArchivePoint second, IReadOnlyList<KeyValue> after) = archive.Keys(later, invocation.Arguments[0], prefix: true);
+            (ArchivedState first, IReadOnlyList<KeyValue> before) = archive.Keys(earlier, invocation.Arguments[0], prefix: true);
+            (ArchivedState second, IReadOnlyList<KeyValue> after) = archive.Keys(later, invocation.Arguments[0], prefix: true);
+            BackupFlags.Tell(invocation, "from", first.Point);
+            BackupFlags.Tell(invocation, "  to", second.Point);
             if (flags.WantsJson)
                 BackupFlags.WriteJson(invocation, json => WriteChanges(json, first, second, Changes(before, after)));
             else
@@ -49,11 +53,11 @@ internal static class BackupReading
 
     private static IEnumerable<Change> Changes(IReadOnlyList<KeyValue> earlier, IReadOnlyList<KeyValue> later)
     {
-        Dictionary<ByteString, ByteString> before = earlier.ToDictionary(static each => each.Key, static each => each.Value);
-        Dictionary<ByteString, ByteString> after = later.ToDictionary(static each => each.Key, static each => each.Value);
+        Dictionary<ByteString, KeyValue> before = earlier.ToDictionary(static each => each.Key);
+        Dictionary<ByteString, KeyValue> after = later.ToDictionary(static each => each.Key);
         return before.Keys.Union(after.Keys).OrderBy(static key => key.ToStringUtf8(), StringComparer.Ordinal)
-            .Select(key => new Change(key, before.GetValueOrDefault(key), after.GetValueOrDefault(key)))
-            .Where(static change => !Equals(change.Before, change.After));
+            .Select(key => new Change(before.GetValueOrDefault(key), after.GetValueOrDefault(key)))
+            .Where(static change => change.Kind != ChangeKind.Equal);
     }
 
     private static void WriteKeys(OutputWriter output, IReadOnlyList<KeyValue> keys)
@@ -65,7 +69,7 @@ internal static class BackupReading
         }
     }
 
-    private static void WriteKeys(Utf8JsonWriter json, ArchivePoint state, IReadOnlyList<KeyValue> keys)
+    private static void WriteKeys(Utf8JsonWriter json, ArchivedState state, IReadOnlyList<KeyValue> keys)
     {
         BackupFlags.Write(json, "state", state);
         json.WriteStartArray("kvs");
@@ -87,34 +91,44 @@ internal static class BackupReading
 
     private static void WriteChanges(OutputWriter output, IEnumerable<Change> changes)
     {
-        foreach ((ByteString key, ByteString? before, ByteString? after) in changes)
+        foreach (Change change in changes)
         {
-            if (before is not null)
-                output.Line($"- {TerminalText.Safe(key.ToStringUtf8())} = {TerminalText.Safe(before.ToStringUtf8())}");
-            if (after is not null)
-                output.Line($"+ {TerminalText.Safe(key.ToStringUtf8())} = {TerminalText.Safe(after.ToStringUtf8())}");
+            (KeyValue? before, KeyValue? after) = change;
+            string key = TerminalText.Safe(change.Key.ToStringUtf8());
+            if (before is not null && before.Value != after?.Value)
+                output.Line($"- {key} = {TerminalText.Safe(before.Value.ToStringUtf8())}");
+            if (after is not null && after.Value != before?.Value)
+                output.Line($"+ {key} = {TerminalText.Safe(after.Value.ToStringUtf8())}");
+            if (before is not null && after is not null && before.Lease != after.Lease)
+                output.Line($"~ {key}: {LeaseOf(before)} -> {LeaseOf(after)}");
         }
     }
 
-    private static void WriteChanges(Utf8JsonWriter json, ArchivePoint from, ArchivePoint to, IEnumerable<Change> changes)
+    private static string LeaseOf(KeyValue key) => key.Lease == 0 ? "no lease" : $"lease {key.Lease:x16}";
+
+    private static void WriteChanges(Utf8JsonWriter json, ArchivedState from, ArchivedState to, IEnumerable<Change> changes)
     {
         BackupFlags.Write(json, "from", from);
         BackupFlags.Write(json, "to", to);
         json.WriteStartArray("changes");
-        foreach ((ByteString key, ByteString? before, ByteString? after) in changes)
+        foreach (Change change in changes)
         {
             json.WriteStartObject();
-            json.WriteBase64String("key", key.Span);
-            if (before is not null)
-                json.WriteBase64String("before", before.Span);
-            if (after is not null)
-                json.WriteBase64String("after", after.Span);
+            json.WriteBase64String("key", change.Key.Span);
+            WriteSide(json, "before", change.Before);
+            WriteSide(json, "after", change.After);
             json.WriteEndObject();
         }
 
         json.WriteEndArray();
     }
 
-    /// <summary>A key whose value differs. A value is null in a state that lacks the key.</summary>
-    private sealed record Change(ByteString Key, ByteString? Before, ByteString? After);
+    private static void WriteSide(Utf8JsonWriter json, string name, KeyValue? key)
+    {
+        if (key is null)
+            return;
+        json.WriteBase64String(name, key.Value.Span);
+        if (key.Lease != 0)
+            json.WriteNumber($"{name}_lease", key.Lease);
+    }
 }

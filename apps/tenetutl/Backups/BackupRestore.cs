@@ -6,6 +6,7 @@ using Tenet.Offline.Archives;
 using Tenet.Offline.Commands;
 using Tenet.Offline.Output;
 using Tenet.Offline.Snapshots;
+using Tenet.Undo.Moments;
 
 namespace Tenet.Utl.Backups;
 
@@ -13,6 +14,9 @@ namespace Tenet.Utl.Backups;
 internal sealed class BackupRestore(BackupFlags flags, Command command)
 {
     private readonly RestoreFlags _member = new(command);
+    private readonly Flag<string> _to = command.Flags.Text(
+        "to", "", "Point, revision, time or duration to restore, or latest. The revision is bumped and marked compacted, and the cluster gets a new ID");
+
     private readonly Flag<long> _revision = command.Flags.Integer("to-revision", 0, "Revision to restore; 0 for the latest");
     private readonly Flag<string> _time = command.Flags.Text("to-time", "", "Time to restore, such as 2026-12-24T18:00:00Z, or 10m for ten minutes ago");
     private readonly Flag<long> _index = command.Flags.Integer(
@@ -22,15 +26,17 @@ internal sealed class BackupRestore(BackupFlags flags, Command command)
     {
         Command command = new("restore --data-dir {output dir} [options]", "Creates the data directory of a new cluster from the archive");
         BackupRestore restore = new(flags, command);
-        command.Run = invocation => restore.RunAsync(invocation, restore.Target());
+        command.Run = invocation => restore.RunAsync(invocation, restore.Moment());
         return command;
     }
 
-    /// <summary>Gives the path at which a database is made in a new data directory, and deletes that file if it is still there afterwards.</summary>
-    public static async Task<ArchivePoint> WithDatabaseAsync(IFileSystem files, string directory, Func<string, Task<ArchivePoint>> restore)
+    /// <summary>Gives the path at which a database is made in a new data directory, and leaves nothing behind if the restore is refused.</summary>
+    public static async Task<T> WithDatabaseAsync<T>(IFileSystem files, string directory, Func<string, Task<T>> restore)
     {
         string database = Path.Combine(Path.GetFullPath(directory), SnapshotRestore.SourceDatabase);
-        DurableDirectory.Create(files, Path.GetDirectoryName(database)!);
+        string root = Path.GetDirectoryName(database)!;
+        bool isNew = !files.DirectoryExists(root);
+        DurableDirectory.Create(files, root);
         files.DeleteFile(database);
         try
         {
@@ -39,52 +45,81 @@ internal sealed class BackupRestore(BackupFlags flags, Command command)
         finally
         {
             files.DeleteFile(database);
+            if (isNew && files.List(root) is [])
+                files.DeleteDirectory(root);
         }
     }
 
-    private ArchiveTarget Target()
+    private PastMoment? Moment()
     {
         _member.Check();
         if (_revision.Value != 0 && _time.Value.Length > 0)
             throw new CommandException(ExitCode.BadArguments, "give either --to-revision or --to-time");
         if (_index.Value != 0 && (_index.Value < 0 || _revision.Value != 0 || _time.Value.Length > 0))
             throw new CommandException(ExitCode.BadArguments, "--to-index needs a positive number, and neither --to-revision nor --to-time");
-        return new ArchiveTarget(
-            _revision.Value == 0 ? null : _revision.Value, _time.Value.Length == 0 ? null : ArchiveMoment.Time(_time.Value), _index.Value == 0 ? null : (ulong)_index.Value);
+        if (!_to.IsGiven)
+            return _time.Value.Length == 0 ? null : ArchiveMoment.ParseTime(_time.Value);
+        if (_revision.IsGiven || _time.IsGiven || _index.IsGiven)
+            throw new CommandException(ExitCode.BadArguments, "give --to without --to-revision, --to-time and --to-index");
+
+        // A script's unset variable must not restore the state after the mistake.
+        return _to.Value.Length > 0 ? ArchiveMoment.Parse(_to.Value) : throw new CommandException(ExitCode.BadArguments, "--to is empty: give a point, a revision, a time, or latest");
     }
 
-    private Task<int> RunAsync(Invocation invocation, ArchiveTarget target) => flags.RunAsync(invocation, async (archive, _) =>
+    private Task<int> RunAsync(Invocation invocation, PastMoment? moment) => flags.RunAsync(invocation, async (archive, _) =>
     {
         _member.RequireEmpty(flags.Files);
-        (ulong clusterId, int members) = _member.Cluster();
-        RestorePlan plan = new(archive, target, HexId.Text(clusterId), members, _member.RevisionBump);
-        ArchivePoint restored = await WithDatabaseAsync(flags.Files, _member.DataDirectory, async database =>
+
+        // Only the derived token makes a time safe for several members.
+        bool isAutomatic = _to.IsGiven || (_member.Members > 1 && moment is not null);
+        TimelineOrigin restored = await WithDatabaseAsync(flags.Files, _member.DataDirectory, async database =>
         {
             IProgressLine progress = ProgressLine.Of(invocation.Console);
             using var line = progress as IDisposable;
-            ArchivePoint state = archive.Build(plan.Source, target, database, progress);
-            TimelineOrigin origin = plan.Confirm(state, DateTimeOffset.UtcNow, OfflineCommands.Log(invocation));
-            await _member.RunAsync(flags.Files, invocation, progress, database, skipHashCheck: true, origin);
-            return state;
+            MomentResolver resolver = new(archive, database, progress);
+            (TimelineOrigin origin, string token) = isAutomatic ? await BuildAsync(archive, resolver, moment) : (BuildAsGiven(archive, resolver, moment), _member.Token);
+            await _member.RunAsync(flags.Files, invocation, progress, database, skipHashCheck: true, origin, token);
+            return origin;
         });
-        Print(invocation, restored, plan.Source.Cluster, HexId.Text(clusterId));
+        Print(invocation, restored, isAutomatic);
         return ExitCode.Success;
     });
 
-    private void Print(Invocation invocation, ArchivePoint restored, string parent, string cluster)
+    private async Task<(TimelineOrigin Origin, string Token)> BuildAsync(ArchiveReader archive, MomentResolver resolver, PastMoment? moment)
     {
-        if (!flags.WantsJson)
+        ArchiveTarget target = ArchiveMoment.Target(moment);
+        if (_member.Members > 1 && moment?.Ago is not null)
+            throw new CommandException(ExitCode.BadArguments, $"'{moment.Text}' would be another time on each member: give all of them --to {resolver.Build(target).Point}");
+        MomentRestore restore = new(archive, resolver, _member);
+        TimelineOrigin origin = await restore.BuildAsync(target);
+        return (origin, restore.TokenOf(origin));
+    }
+
+    private TimelineOrigin BuildAsGiven(ArchiveReader archive, MomentResolver resolver, PastMoment? moment)
+    {
+        ArchiveTarget target = new(_revision.Value == 0 ? null : _revision.Value, moment?.Time, _index.Value == 0 ? null : (ulong)_index.Value);
+        RestorePlan plan = new(archive, resolver, target, HexId.Text(_member.Cluster(_member.Token).ClusterId), _member.Members, _member.RevisionBump ?? 0);
+        return plan.Confirm(resolver.Build(plan.Source, target).State, DateTimeOffset.UtcNow, archive.Log);
+    }
+
+    private void Print(Invocation invocation, TimelineOrigin restored, bool isAutomatic)
+    {
+        BackupFlags.Tell(invocation, "point", ArchiveMoment.PointOf(restored.Parent, restored.Fork));
+        if (flags.WantsJson)
         {
-            invocation.Console.Out.Line($"restored {restored} to {_member.DataDirectory}");
+            BackupFlags.WriteJson(invocation, json =>
+            {
+                json.WriteString("cluster", restored.Cluster);
+                json.WriteString("parent", restored.Parent);
+                BackupFlags.Write(json, "state", restored.Parent, restored.Fork);
+                json.WriteString("data_dir", _member.DataDirectory);
+                json.WriteNumber("bump", restored.RevisionBump);
+            });
             return;
         }
 
-        BackupFlags.WriteJson(invocation, json =>
-        {
-            json.WriteString("cluster", cluster);
-            json.WriteString("parent", parent);
-            BackupFlags.Write(json, "state", restored);
-            json.WriteString("data_dir", _member.DataDirectory);
-        });
+        invocation.Console.Out.Line($"restored {restored.Fork} to {_member.DataDirectory}");
+        if (isAutomatic)
+            invocation.Console.Out.Line($"the cluster {restored.Cluster} begins at revision {restored.Fork.Revision + (long)restored.RevisionBump}");
     }
 }

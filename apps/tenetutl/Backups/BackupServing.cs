@@ -28,8 +28,9 @@ internal static class BackupServing
             string directory = Directory.CreateTempSubdirectory("tenet-backup-").FullName;
             try
             {
-                ArchivePoint restored = await RestoreAsync(invocation, flags.Files, archive, ArchiveMoment.Target(at.Value), Path.Combine(directory, "data"));
-                return await ServeAsync(invocation, directory, url.Value, guards, restored, ending);
+                ArchivedState restored = await RestoreAsync(invocation, flags.Files, archive, ArchiveMoment.Target(at.Value), Path.Combine(directory, "data"));
+                BackupFlags.Tell(invocation, "point", restored.Point);
+                return await ServeAsync(invocation, directory, url.Value, guards, restored.State, ending);
             }
             finally
             {
@@ -63,12 +64,12 @@ internal static class BackupServing
         return allowsOthers ? pages : [.. pages, SameUserOnly];
     }
 
-    private static Task<ArchivePoint> RestoreAsync(Invocation invocation, IFileSystem files, ArchiveReader archive, ArchiveTarget target, string data) =>
+    private static Task<ArchivedState> RestoreAsync(Invocation invocation, IFileSystem files, ArchiveReader archive, ArchiveTarget target, string data) =>
         BackupRestore.WithDatabaseAsync(files, data, async database =>
         {
             IProgressLine progress = ProgressLine.Of(invocation.Console);
             using var line = progress as IDisposable;
-            ArchivePoint state = archive.Build(archive.Holding(target), target, database, progress);
+            ArchivedState state = new MomentResolver(archive, database, progress).Build(target);
             await new SnapshotRestore(files, OfflineCommands.Log(invocation), progress).RunAsync(new RestoreOptions { Snapshot = database, DataDirectory = data, SkipHashCheck = true });
             return state;
         });

@@ -36,7 +36,7 @@ archive:
 # Only for `helm install`: makes the cluster from the archive, on new volumes.
 restore:
   enabled: false
-  # Such as 2026-12-24T18:00:00Z. Empty: the latest state.
+  # A time such as 2026-12-24T18:00:00Z, or a point that tenetctl or tenetutl has printed. Empty: the latest state.
   time: ""
 
 # Each user gets the Secret NAME-user-USER with a client certificate. Access is read, write or readwrite.

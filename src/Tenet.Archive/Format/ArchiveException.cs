@@ -3,7 +3,11 @@ using Tenet.Foundation;
 namespace Tenet.Archive;
 
 /// <summary>The archive does not have what was asked for.</summary>
-internal class ArchiveException(string message) : IOException(message);
+internal class ArchiveException(string message) : IOException(message)
+{
+    /// <summary>The states that may be meant, if the archive cannot tell which one is.</summary>
+    public IReadOnlyList<ArchivePoint> Candidates { get; init; } = [];
+}
 
 /// <summary>An object cannot be read, although it may be sound: the store refuses it, it is gone, or it needs a key or a later program.</summary>
 internal sealed class UnreadableObjectException(string path, string message, Exception? cause = null) : IOException(message, cause)

@@ -53,6 +53,9 @@ internal sealed record TimelineOrigin(string Cluster, string Parent, string Root
         }
     }
 
+    /// <summary>The origin as a restore leaves it, without what the first writer has added.</summary>
+    public TimelineOrigin AsRestored() => new(Cluster, Parent, Root, Fork, RevisionBump, RestoredAt);
+
     public byte[] ToJson()
     {
         ArrayBufferWriter<byte> text = new();

@@ -4,7 +4,11 @@ namespace Tenet.Archive;
 /// <param name="Revision">The revision; null for any.</param>
 /// <param name="Time">The time; null for any.</param>
 /// <param name="Index">The index of the last entry; null for any. Unlike a revision, it also fixes users, roles and leases.</param>
-internal readonly record struct ArchiveTarget(long? Revision, DateTimeOffset? Time, ulong? Index = null);
+internal readonly record struct ArchiveTarget(long? Revision, DateTimeOffset? Time, ulong? Index = null)
+{
+    /// <summary>The cluster that a point names; otherwise null. Only a point has a time or an index together with its revision.</summary>
+    public string? Cluster { get; init; }
+}
 
 /// <summary>What a restore reads.</summary>
 /// <param name="Base">The copy of the database with which it begins.</param>

@@ -43,7 +43,11 @@ internal sealed class TimeSearch
     /// <param name="now">The reader's clock.</param>
     /// <param name="cancellation">Ends the search.</param>
     /// <exception cref="ArchiveException">The archive does not know.</exception>
-    public static ulong Find(ArchiveObjects archive, ArchiveCatalog catalog, DateTimeOffset time, DateTimeOffset now, CancellationToken cancellation)
+    public static ulong Find(ArchiveObjects archive, ArchiveCatalog catalog, DateTimeOffset time, DateTimeOffset now, CancellationToken cancellation) =>
+        FindPoint(archive, catalog, time, now, cancellation).Index;
+
+    /// <summary>As <see cref="Find"/>, with the revision and the time of the entry's mark.</summary>
+    public static ArchivePoint FindPoint(ArchiveObjects archive, ArchiveCatalog catalog, DateTimeOffset time, DateTimeOffset now, CancellationToken cancellation)
     {
         TimeSearch search = new(catalog, time);
         search.ReadMarks(archive, search.Enclosing(), cancellation);
@@ -132,7 +136,7 @@ internal sealed class TimeSearch
         return pairs;
     }
 
-    private ulong Choose(DateTimeOffset now)
+    private ArchivePoint Choose(DateTimeOffset now)
     {
         List<(ArchivePoint From, Span? Next)> pairs = Pairs();
 
@@ -144,12 +148,15 @@ internal sealed class TimeSearch
             IEnumerable<string> candidates = pairs.Take(NamedMax).Select(static pair => pair.Next is null ? $"{pair.From}" : $"between {pair.From} and {pair.Next.End}");
             throw new ArchiveException(
                 $"the archive cannot tell which state was current at {ArchivePoint.Text(_time)}: a clock has jumped, or entries are missing or were applied late. "
-                + $"It may be {string.Join(", or ", candidates)}. Choose the state by its revision");
+                + $"It may be {string.Join(", or ", candidates)}. Choose the state by its revision")
+            {
+                Candidates = [.. pairs.Take(NamedMax).SelectMany(static pair => new[] { pair.From, pair.Next?.End ?? pair.From })],
+            };
         }
 
         // The first copy may lie between the two marks.
         ObjectName? first = _catalog.Bases.Count > 0 ? _catalog.Bases[0] : null;
-        return first?.Last.Index > from.Index && first.Last.Index <= after?.End.Index && first.Last.Time <= _time ? first.Last.Index : from.Index;
+        return first?.Last.Index > from.Index && first.Last.Index <= after?.End.Index && first.Last.Time <= _time ? first.Last : from;
     }
 
     /// <summary>True if a state was current until the next mark, or for the last one, until the wanted time.</summary>

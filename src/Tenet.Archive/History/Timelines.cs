@@ -11,6 +11,14 @@ internal sealed record Timeline(ArchiveCatalog Catalog, TimelineOrigin? Origin)
 
     /// <summary>The first cluster from which it descends, or itself.</summary>
     public string Root => Origin?.Root ?? Cluster;
+
+    /// <summary>The highest revision that it is known to have had, even if only its origin is archived.</summary>
+    public long HighestRevision => Math.Max(Catalog.End.Revision, FirstRevision);
+
+    private long FirstRevision => Origin is null ? 1 : Origin.Fork.Revision + (long)Origin.RevisionBump;
+
+    /// <summary>True if it made a revision itself, by a write or by its bump.</summary>
+    public bool HasWritten(long revision) => revision >= FirstRevision && revision <= HighestRevision && revision != Origin?.Fork.Revision;
 }
 
 /// <summary>The clusters at one address, and which was restored from which (docs/spec/archive.md, 7).</summary>
@@ -36,6 +44,9 @@ internal sealed class Timelines
 
     /// <summary>The origins that are damaged. Their timelines count as having none.</summary>
     public IReadOnlyList<string> Damage { get; }
+
+    /// <summary>True if there are timelines, and all come from the same first cluster.</summary>
+    public bool IsOneFamily => _all.Count > 0 && _all.TrueForAll(each => each.Root == _all[0].Root);
 
     /// <summary>Lists the whole archive once, and reads the origins.</summary>
     /// <exception cref="IOException">The store does not answer.</exception>
@@ -81,16 +92,27 @@ internal sealed class Timelines
             throw new ArchiveException($"there is no archive at {_place}");
         if (cluster.Length > 0)
             return Find(cluster) ?? throw new ArchiveException($"the archive does not have the cluster {cluster}, but {string.Join(", ", _all.Select(static each => each.Cluster))}");
-        return Newest() ?? throw new ArchiveException($"the archive has several clusters; choose one with --cluster: {Describe(_all.Where(each => !IsSuperseded(each)))}");
+        return Newest() ?? throw new ArchiveException($"the archive has several clusters; choose one with --cluster: {Describe(Living())}");
     }
 
     /// <summary>Null if there are clusters that have nothing to do with each other, or if two of them are still being written.</summary>
-    public Timeline? Newest()
+    public Timeline? Newest() => IsOneFamily && LastWritten() is [var only] ? only : null;
+
+    /// <summary>The timelines that no other has seen end, oldest first.</summary>
+    public IReadOnlyList<Timeline> Living() => _all.FindAll(each => !IsSuperseded(each));
+
+    /// <summary>
+    /// The timelines of a family whose clusters may have run at a time. Of those that had begun, these are the newest, and all that wrote afterwards. A time
+    /// before them all gives the oldest.
+    /// </summary>
+    public IReadOnlyList<Timeline> WrittenAt(Timeline relative, DateTimeOffset time)
     {
-        if (_all.Count == 0 || Relatives(_all[0]).Count() < _all.Count - 1)
-            return null;
-        List<Timeline> living = [.. _all.Where(each => !IsSuperseded(each)).OrderByDescending(static each => each.Catalog.EndWritten)];
-        return living.Count > 0 && living.Skip(1).All(other => living[0].Catalog.EndWritten - other.Catalog.LastWritten > EndedAfter) ? living[0] : null;
+        List<Timeline> family = _all.FindAll(each => each.Root == relative.Root);
+        List<Timeline> begun = family.FindAll(each => !(time < each.Origin?.RestoredAt));
+        if (begun.Count == 0)
+            return [family[0]];
+        List<Timeline> newest = new Timelines(begun, _place, Damage).LastWritten();
+        return begun.FindAll(each => newest.Contains(each) || each.Catalog.EndWritten > time);
     }
 
     /// <summary>Gets the timeline that has a state: the given one, or for a time or a revision before it began, one from which it comes.</summary>
@@ -130,6 +152,14 @@ internal sealed class Timelines
             damage.Add(damaged.Message);
             return null;
         }
+    }
+
+    /// <summary>The living timeline that was written last, and those that it has not clearly outlived.</summary>
+    private List<Timeline> LastWritten()
+    {
+        IReadOnlyList<Timeline> living = Living();
+        DateTimeOffset last = living.Select(static each => each.Catalog.EndWritten).DefaultIfEmpty().Max();
+        return [.. living.Where(each => last - each.Catalog.LastWritten <= EndedAfter)];
     }
 
     /// <summary>True if another timeline began after the last entry of this one. An idle cluster shows by its daily copy that it lives on.</summary>

@@ -1,49 +1,57 @@
 using System.Globalization;
 using Tenet.Archive;
 using Tenet.CommandLine;
+using Tenet.Foundation.Text;
 using Tenet.Undo.Moments;
 
 namespace Tenet.Offline.Archives;
 
-/// <summary>A state of an archive as people type it: a revision, a time, or how long ago it was.</summary>
+/// <summary>Converts between the moments and points that people type, and the states of an archive.</summary>
 internal static class ArchiveMoment
 {
-    /// <exception cref="CommandException">It is none of these, or it is ambiguous.</exception>
-    public static ArchiveTarget Target(string text)
+    /// <returns>Null for the latest state.</returns>
+    /// <exception cref="CommandException">It is no moment, or it is ambiguous.</exception>
+    public static PastMoment? Parse(string text)
     {
-        if (text.Length == 0)
-            return default;
-        if (!IsNumber(text.Trim()))
-            return new(null, Time(text));
-        return long.TryParse(text.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out long revision) ? new(revision, null) : throw Refusal(text, "is too large for a revision");
-    }
-
-    /// <exception cref="CommandException">It is neither a time nor a duration, it is ambiguous, or it is still to come.</exception>
-    public static DateTimeOffset Time(string text) => Time(text, DateTimeOffset.UtcNow, LocalZone.Find());
-
-    /// <inheritdoc cref="Time(string)"/>
-    /// <param name="text">What was typed.</param>
-    /// <param name="now">What durations count back from.</param>
-    /// <param name="local">The zone of a time that names none; null if it is not known.</param>
-    public static DateTimeOffset Time(string text, DateTimeOffset now, TimeZoneInfo? local)
-    {
-        string words = string.Join(' ', text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
-        DateTimeOffset time;
         try
         {
-            time = now - TimeAgo.Parse(words) ?? UnixTime.Parse(words) ?? CalendarTime.Parse(words, local) ?? throw new FormatException(IsNumber(words)
-                ? $"is only a number: type @{words} for seconds since 1970, or add a unit as in 10m"
-                : "is not a time such as 2026-12-24T18:00:00Z, nor a duration such as 10m or 2d3h");
+            return text is "" or "latest" ? null : PastMoment.Parse(text);
         }
-        catch (FormatException exception)
+        catch (FormatException wrong)
         {
-            throw Refusal(text, exception.Message);
+            throw new CommandException(ExitCode.BadArguments, wrong.Message, wrong);
         }
-
-        return time <= now ? time : throw Refusal(text, $"is in the future: {time.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}");
     }
 
-    private static bool IsNumber(string text) => text.Length > 0 && text.All(char.IsAsciiDigit);
+    /// <summary>For a flag that takes only a time or a duration. There 0 is a duration, as in Go.</summary>
+    /// <exception cref="CommandException">It is neither.</exception>
+    public static PastMoment ParseTime(string text) => Parse(text.Trim() == "0" ? "0s" : text) switch
+    {
+        { Time: not null } moment => moment,
+        { Point: null } => throw new CommandException(ExitCode.BadArguments, $"'{text}' is only a number: type @{text.Trim()} for seconds since 1970, or add a unit as in 10m"),
+        _ => throw new CommandException(ExitCode.BadArguments, $"'{text}' is not a time: give it with --to"),
+    };
 
-    private static CommandException Refusal(string text, string reason) => new(ExitCode.BadArguments, $"'{text}' {reason}");
+    /// <exception cref="CommandException">It is no moment, or it is ambiguous.</exception>
+    public static ArchiveTarget Target(string text) => Target(Parse(text));
+
+    public static ArchiveTarget Target(PastMoment? moment) => moment?.Point switch
+    {
+        null => new(moment?.Revision, moment?.Time),
+        { Entry: 0 } point => new(point.Revision, point.Time) { Cluster = HexId.Text(point.Cluster) },
+        var point => new(point.Revision, null, point.Entry) { Cluster = HexId.Text(point.Cluster) },
+    };
+
+    /// <summary>The point of a state. An index of 0 and a default time mean "not known".</summary>
+    /// <exception cref="ArchiveException">The timeline's folder has been renamed.</exception>
+    public static PastPoint PointOf(string cluster, ArchivePoint state) => ulong.TryParse(cluster, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong id)
+        ? new(id, state.Revision, state.Index, state.Time == default ? null : state.Time)
+        : throw new ArchiveException($"the archive's folder {cluster} is not named after a cluster ID: move it out of the archive");
+
+    /// <summary>The refusal of a moment that may mean several states.</summary>
+    public static ArchiveException Ambiguous(string reason, IEnumerable<PastPoint> candidates)
+    {
+        string points = string.Join(" or ", candidates.Distinct());
+        return new ArchiveException(points.Length == 0 ? reason : $"{reason}. Or give a point: {points}");
+    }
 }

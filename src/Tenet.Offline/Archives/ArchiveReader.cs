@@ -23,6 +23,12 @@ internal sealed class ArchiveReader(ArchiveObjects archive, IFileSystem files, s
 
     public ArchiveObjects Objects => archive;
 
+    public IFileSystem Files => files;
+
+    public ILog Log => log;
+
+    public CancellationToken Cancellation => cancellation;
+
     /// <summary>The cluster that the user has named; empty if none.</summary>
     public string NamedCluster => cluster;
 
@@ -33,33 +39,20 @@ internal sealed class ArchiveReader(ArchiveObjects archive, IFileSystem files, s
     /// <exception cref="ArchiveException">There is none.</exception>
     public IReadOnlyList<Timeline> NamedOrAll() => cluster.Length > 0 || Timelines.All.Count == 0 ? [Timelines.Choose(cluster)] : Timelines.All;
 
-    /// <summary>The timeline that has a state.</summary>
-    /// <exception cref="ArchiveException">There is none, or there are several and none of them was named.</exception>
-    public Timeline Holding(ArchiveTarget target) => Timelines.Holding(Timelines.Choose(cluster), target);
-
-    /// <summary>Writes the database of a state to a new file.</summary>
-    /// <exception cref="IOException">The archive does not have this state, is damaged, or cannot be read.</exception>
-    public ArchivePoint Build(Timeline timeline, ArchiveTarget target, string path, IProgressLine progress)
-    {
-        if (Timelines.All.Count > 1)
-            log.Info($"reading the timeline of the cluster {timeline.Cluster}");
-        return new ArchivedDatabase(files, log, progress).Build(archive, timeline.Catalog, target, path, cancellation);
-    }
-
     /// <summary>Keys and values as they were.</summary>
     /// <param name="target">The state.</param>
     /// <param name="key">A key or a prefix.</param>
     /// <param name="prefix">Whether all keys with this prefix are wanted.</param>
     /// <exception cref="IOException">The archive does not have this state, is damaged, or cannot be read.</exception>
-    public (ArchivePoint State, IReadOnlyList<Protocol.Mvccpb.KeyValue> Keys) Keys(ArchiveTarget target, string key, bool prefix)
+    public (ArchivedState State, IReadOnlyList<Protocol.Mvccpb.KeyValue> Keys) Keys(ArchiveTarget target, string key, bool prefix)
     {
         string directory = Path.Combine(Path.GetTempPath(), $"tenetutl-{Guid.NewGuid():n}");
         files.CreateDirectory(directory);
         try
         {
             string path = Path.Combine(directory, "db");
-            ArchivePoint state = Build(Holding(target), target, path, NoProgress.Instance);
-            log.Info($"reading {state}");
+            ArchivedState state = new MomentResolver(this, path, NoProgress.Instance).Build(target);
+            log.Info($"reading {state.State}");
             using Backend backend = Backend.Open(files, path, new BackendOptions { ReadOnly = true });
             Lessor leases = new(backend, new LessorOptions());
             using MvccStore keys = MvccStore.Restore(backend, leases, SequentialRunner.Instance);

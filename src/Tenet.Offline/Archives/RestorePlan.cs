@@ -5,8 +5,8 @@ using Tenet.Foundation.Logging;
 namespace Tenet.Offline.Archives;
 
 /// <summary>
-/// Decides from which timeline a new cluster is restored. It refuses a restore that would mix the histories of two clusters, give the new members different
-/// states, or let the revision go back.
+/// A restore whose token and bump the user gives. It is refused if it would mix the histories of two clusters, give the new members different states, or let
+/// the revision go back.
 /// </summary>
 /// <remarks>
 /// Members are restored one after the other with the same command. The first ones may run already, and have begun the new timeline. So that one is left out
@@ -14,33 +14,30 @@ namespace Tenet.Offline.Archives;
 /// </remarks>
 internal sealed class RestorePlan
 {
-    private const ulong UsualBump = 1_000_000_000;
-
     private readonly Timelines _others;
     private readonly string _cluster;
     private readonly ulong _bump;
     private readonly TimelineOrigin? _begun;
 
     /// <param name="archive">The archive.</param>
+    /// <param name="resolver">Finds the timeline.</param>
     /// <param name="target">The wanted state.</param>
     /// <param name="cluster">The ID of the new cluster.</param>
     /// <param name="members">The number of its members.</param>
     /// <param name="bump">The number that is added to the revision.</param>
     /// <exception cref="CommandException">The restore is refused.</exception>
-    public RestorePlan(ArchiveReader archive, ArchiveTarget target, string cluster, int members, ulong bump)
+    public RestorePlan(ArchiveReader archive, MomentResolver resolver, ArchiveTarget target, string cluster, int members, ulong bump)
     {
         if (members > 1 && target.Revision is null && target.Index is null)
-            throw Refusal("all members must begin with the same state: give each member the same --to-revision, or for the latest state the same --to-index (tenetutl backup list shows both)");
+            throw Refusal("all members must begin with the same state: give each member the same --to, such as --to latest");
         (_others, _cluster, _bump) = (archive.Timelines.Without(cluster), cluster, bump);
         if (archive.Timelines.Find(cluster) is { } own)
             _begun = members > 1 && own.Origin is { } origin && !cluster.Equals(archive.NamedCluster, StringComparison.OrdinalIgnoreCase) ? origin : throw Taken();
         Source = archive.NamedCluster.Length == 0 && _begun is not null
             ? _others.Find(_begun.Parent) ?? throw Taken()
-            : _others.Holding(_others.Choose(archive.NamedCluster), target);
+            : resolver.Choose(_others, target);
         if (_begun is not null && (_begun.Parent != Source.Cluster || _begun.RevisionBump != bump || !(target.Index == _begun.Fork.Index || target.Revision == _begun.Fork.Revision)))
             throw Taken();
-        if (_begun is null && archive.NamedCluster.Length == 0 && target.Index is { } index)
-            Source = HoldingIndex(index);
     }
 
     public Timeline Source { get; }
@@ -51,31 +48,9 @@ internal sealed class RestorePlan
     public TimelineOrigin Confirm(ArchivePoint state, DateTimeOffset now, ILog log)
     {
         if (_begun is not null)
-            return _begun.Fork.Index == state.Index ? _begun with { Seen = new Dictionary<string, ulong>(), SeenTime = DateTimeOffset.UnixEpoch } : throw Taken();
-        long highest = _others.Relatives(Source).Append(Source).Max(static each => each.Catalog.End.Revision);
-        ulong enough = ((ulong)(highest - state.Revision) / UsualBump + 1) * UsualBump;
-        bool goesBack = _bump <= (ulong)(highest - state.Revision);
-
-        // The usual number is too small for a second restore from the same timeline, and nothing else would tell.
-        if (goesBack && _bump > 0 && highest > Source.Catalog.End.Revision)
-            throw Refusal($"another timeline has reached revision {highest}, so the revision would go back: give --bump-revision {enough}");
-        if (goesBack)
-        {
-            log.Warn(
-                "clients may have seen later revisions than the restored cluster has. Watchers would miss changes, and fencing values would repeat. "
-                + $"To prevent that, restore with --bump-revision {enough} --mark-compacted");
-        }
-
+            return _begun.Fork.Index == state.Index ? _begun.AsRestored() : throw Taken();
+        new RevisionBump(_others, new ArchivedState(Source, state)).Check(_bump, log);
         return new TimelineOrigin(_cluster, Source.Cluster, Source.Root, state, _bump, now);
-    }
-
-    /// <summary>Each timeline counts its entries anew, so an index alone may mean two states.</summary>
-    private Timeline HoldingIndex(ulong index)
-    {
-        List<Timeline> holding = [.. _others.All.Where(each => each.Catalog.WaysTo(index).Any())];
-        if (holding.Count == 0 || Source.Catalog.End.Index == index)
-            return Source;
-        return holding is [var only] && only == Source ? only : throw Refusal($"say with --cluster whose entry {index} is meant: {Timelines.Describe(_others.All)}");
     }
 
     private CommandException Taken() => Refusal(
@@ -83,7 +58,7 @@ internal sealed class RestorePlan
             ? $"the new cluster would have the ID of an archived one, {_cluster}: "
             : $"the archive has a cluster with the new one's ID, {_cluster}. For another member of it, give --cluster {_begun.Parent} --to-index {_begun.Fork.Index}"
                 + $"{(_begun.RevisionBump > 0 ? $" --bump-revision {_begun.RevisionBump} --mark-compacted" : " and no --bump-revision")}. For a new cluster, ")
-        + $"give it another --initial-cluster-token, such as restored-{_others.All.Count + 1}");
+        + $"give it another --initial-cluster-token, such as restored-{_others.All.Count + 1}, or restore with --to, which needs none");
 
     private static CommandException Refusal(string message) => new(ExitCode.BadArguments, message);
 }

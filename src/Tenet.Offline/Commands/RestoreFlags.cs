@@ -44,17 +44,21 @@ internal sealed class RestoreFlags
     /// <summary>The data directory to create.</summary>
     public string DataDirectory => _dataDirectory.Value.Length > 0 ? _dataDirectory.Value : _name.Value + ".etcd";
 
-    /// <summary>The number that is added to the revision.</summary>
-    public ulong RevisionBump => _bump.Value;
+    /// <summary>The number that is added to the revision; null if none is given.</summary>
+    public ulong? RevisionBump => _bump.IsGiven ? _bump.Value : null;
+
+    public string Token => _token.Value;
+
+    /// <exception cref="OfflineException">The flags do not describe a cluster.</exception>
+    public int Members => Cluster(Token).Members.Count;
 
     /// <summary>The members of the new cluster.</summary>
     /// <exception cref="OfflineException">The flags do not describe a cluster.</exception>
-    public (ulong ClusterId, int Members) Cluster()
+    public InitialMap Cluster(string token)
     {
         try
         {
-            InitialMap map = InitialMap.Of(InitialMember.ParseList(_cluster.Value), _name.Value, _token.Value);
-            return (map.ClusterId, map.Members.Count);
+            return InitialMap.Of(InitialMember.ParseList(_cluster.Value), _name.Value, token);
         }
         catch (Exception refused) when (refused is FormatException or MemberStartException)
         {
@@ -73,7 +77,8 @@ internal sealed class RestoreFlags
     public void RequireEmpty(IFileSystem files) => SnapshotRestore.RequireEmpty(files, Offline.DataDirectory.Of(DataDirectory, _walDirectory.Value), _walDirectory.Value);
 
     /// <summary>Creates the data directory from a database file.</summary>
-    public async Task<int> RunAsync(IFileSystem files, Invocation invocation, IProgressLine progress, string snapshot, bool skipHashCheck, TimelineOrigin? origin = null)
+    public async Task<int> RunAsync(
+        IFileSystem files, Invocation invocation, IProgressLine progress, string snapshot, bool skipHashCheck, TimelineOrigin? origin = null, string? token = null)
     {
         RestoreOptions options = new()
         {
@@ -82,12 +87,13 @@ internal sealed class RestoreFlags
             DataDirectory = DataDirectory,
             WalDirectory = _walDirectory.Value,
             InitialCluster = _cluster.Value,
-            InitialClusterToken = _token.Value,
+            InitialClusterToken = token ?? Token,
             AdvertisePeerUrls = _peerUrls.Value,
             SkipHashCheck = skipHashCheck,
             InitialMapBytes = _mapBytes.Value,
-            RevisionBump = _bump.Value,
+            RevisionBump = origin?.RevisionBump ?? _bump.Value,
             Origin = origin,
+            CleansUp = origin is not null,
         };
         try
         {

@@ -41,4 +41,7 @@ internal sealed record RestoreOptions
 
     /// <summary>The state of an archive that the snapshot has; null if it does not come from one.</summary>
     public TimelineOrigin? Origin { get; init; }
+
+    /// <summary>True for a compact file without alarms. etcd's restore of a snapshot keeps the file as it is.</summary>
+    public bool CleansUp { get; init; }
 }

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using Tenet.Archive;
 using Tenet.Bolt;
 using Tenet.Foundation;
 using Tenet.Foundation.Files;
@@ -29,7 +30,7 @@ internal sealed class RestoredDatabase(IFileSystem files, ILog log)
         Emptied(transaction, "members_removed"u8);
         BoltBucket meta = transaction.CreateBucketIfMissing("meta"u8);
         if (options.RevisionBump > 0)
-            Bump(transaction.CreateBucketIfMissing("key"u8), meta, (long)options.RevisionBump);
+            Bump(transaction.CreateBucketIfMissing("key"u8), meta, (long)options.RevisionBump, options.Origin);
         foreach (ClusterMember member in map.Members)
         {
             members.Put(Encoding.ASCII.GetBytes(member.HexId), MemberJson.Write(member));
@@ -51,12 +52,16 @@ internal sealed class RestoredDatabase(IFileSystem files, ILog log)
     /// Increases the revision with an empty record, and schedules a compaction of everything before it for the start of the member, so that
     /// watchers learn that the history is incomplete.
     /// </summary>
-    private void Bump(BoltBucket records, BoltBucket meta, long amount)
+    private void Bump(BoltBucket records, BoltBucket meta, long amount, TimelineOrigin? origin)
     {
         BoltCursor last = records.Cursor();
         Revision latest = default;
         if (last.Last() && !Revision.TryRead(last.Key, out latest, out _))
             throw new OfflineException($"cannot parse revision key: {Convert.ToHexStringLower(last.Key)}");
+
+        // The last revision may have no record. Readers of the archive rely on a timeline beginning at its fork plus its bump.
+        if (origin is not null)
+            latest = new Revision(origin.Fork.Revision, 0);
         if (amount < 0 || latest.Main > long.MaxValue - amount)
             throw new OfflineException($"revision {latest.Main} cannot be raised by {(ulong)amount}");
         Revision bumped = new(latest.Main + amount, 0);

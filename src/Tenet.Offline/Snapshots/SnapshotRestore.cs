@@ -101,7 +101,7 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
     }
 
     /// <summary>What an interrupted restore or a healing leaves. Scripts that were written for etcd delete only <c>member</c>.</summary>
-    private static bool IsLeftover(string name) => name is "member" + Building or SourceDatabase
+    private static bool IsLeftover(string name) => name is "member" + Building || name.StartsWith(SourceDatabase, StringComparison.Ordinal)
         || name.StartsWith(DamageReport.FileName, StringComparison.Ordinal) || name.StartsWith(DamageReport.SetAsidePrefix, StringComparison.Ordinal);
 
     /// <summary>True if <c>member</c> has only the empty directory that a start makes before it waits for its disk.</summary>
@@ -121,6 +121,8 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
             CopyDatabase(options, database);
         ulong lastIndex = (ulong)map.Members.Count;
         new RestoredDatabase(files, log).Found(database, options, map, new(Term, lastIndex));
+        if (options.CleansUp)
+            new RestoreCleanup(files, log).Run(database, isMarkedCompacted: options.RevisionBump > 0);
 
         ConfState confState = new([.. map.Members.Select(static founder => founder.Id)]);
         ClusterView cluster = new(map.Members, [], null, DowngradeInfo.None);

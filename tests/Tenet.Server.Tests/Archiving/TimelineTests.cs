@@ -83,8 +83,9 @@ public sealed class TimelineTests : ArchiveTestBase
         SimFileSystem disk = new();
         InitialMap map = InitialMap.Of(TestMember.Options.InitialCluster, "n1", token);
         using ArchiveReader archive = new(Objects, disk, Id(source), NoLog.Instance, default);
-        RestorePlan plan = new(archive, target, HexId.Text(map.ClusterId), members: 1, bump: 1_000);
-        ArchivePoint state = archive.Build(plan.Source, target, "/db", NoProgress.Instance);
+        MomentResolver resolver = new(archive, "/db", NoProgress.Instance);
+        RestorePlan plan = new(archive, resolver, target, HexId.Text(map.ClusterId), members: 1, bump: 1_000);
+        ArchivePoint state = resolver.Build(plan.Source, target).State;
         string url = TestMember.Options.AdvertisePeerUrls[0];
         await new SnapshotRestore(disk, NoLog.Instance, NoProgress.Instance).RunAsync(new RestoreOptions
         {

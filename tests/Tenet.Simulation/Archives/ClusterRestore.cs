@@ -71,7 +71,8 @@ internal sealed class ClusterRestore
         using ArchiveReader reader = new(_archive.Objects, machine.Disk, _parent, NoLog.Instance, default);
         try
         {
-            RestorePlan plan = new(reader, _target, HexId.Text(cluster), member.InitialCluster.Count, (ulong)_bump);
+            MomentResolver resolver = new(reader, database, Offline.Output.NoProgress.Instance);
+            RestorePlan plan = new(reader, resolver, _target, HexId.Text(cluster), member.InitialCluster.Count, (ulong)_bump);
             ArchivePoint state = new Restorer(now).Build(reader.Objects, plan.Source.Catalog, _target, machine.Disk, database);
             RestoreOptions options = OptionsOf(machine, database, _segmentBytes) with
             {

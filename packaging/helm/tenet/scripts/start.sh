@@ -12,10 +12,11 @@ is_being_installed() { getent hosts "$FOUNDING" >/dev/null; }
 archive() { tenetutl backup "$@" --backup-url="$ETCD_BACKUP_URL" --backup-key-file="$ETCD_BACKUP_KEY_FILE"; }
 
 # The first member becomes a cluster of one, so no two members can restore different states. The Job adds the others.
+# The token keeps two installations apart even if the first one never reached the archive.
 restore() {
   say "restoring from the archive"
   rm -rf "$data.restoring"
-  archive restore ${RESTORE_TIME:+--to-time="$RESTORE_TIME"} --bump-revision=1000000000 --mark-compacted --initial-cluster-token="restored-$(date +%s)" \
+  archive restore --to="${RESTORE_TIME:-latest}" --initial-cluster-token="restored-$(date +%s)" \
     --name="$POD" --initial-cluster="$POD=$(peer_url 0)" --initial-advertise-peer-urls="$(peer_url 0)" --data-dir="$data.restoring" || exit 1
   rm -rf "$data" && mv "$data.restoring" "$data" && sync /var/lib/tenet || exit 1
 }
