@@ -79,7 +79,7 @@ internal static class GatewayBindings
     [
         .. Service("tenetpb.Usage", ("top", "Top"), ("space", "Space"), ("events", "Events")).Under("tenet/usage"),
         .. Service("tenetpb.Backup", ("status", "Status")).Under("tenet/backup"),
-        .. Service("tenetpb.History", ("revision-at", "RevisionAt"), ("times", "TimesOf"), ("archived-range", "ArchivedRange")).Under("tenet/history"),
+        .. Service("tenetpb.History", ("revision-at", "RevisionAt"), ("times", "TimesOf"), ("archived-range", "ArchivedRange"), ("changes", "Changes")).Under("tenet/history"),
     ];
 
     /// <summary>The method of each path, etcd's and Tenet's own.</summary>

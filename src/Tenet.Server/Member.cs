@@ -63,7 +63,9 @@ public sealed class Member : IAsyncDisposable
         Usage = new UsageService(local.Log, engine.Usage, requests);
         Space = new SpaceService(local.Options, engine.Usage.Budget, data, requests);
         Backup = new BackupService(local.Options, local.Clock, requests, tasks.Archive);
-        ArchivedRanges = new ArchivedRangeService(local, data.Store, requests, tasks.Archive);
+        ArchiveRelay archive = new(local, requests, tasks.Archive);
+        ArchivedRanges = new ArchivedRangeService(local, data.Store, requests, archive);
+        Changes = new ChangesService(local, data, requests, archive);
         _threads = withThreads ? new MemberThreads(engine) : null;
     }
 
@@ -157,6 +159,8 @@ public sealed class Member : IAsyncDisposable
     internal BackupService Backup { get; }
 
     internal ArchivedRangeService ArchivedRanges { get; }
+
+    internal ChangesService Changes { get; }
 
     internal MemberEngine Engine => _engine;
 

@@ -16,6 +16,7 @@ using Tenet.Server.Startup;
 using Tenet.Server.Tasks;
 using Tenet.Server.Telemetry;
 using Tenet.Server.Threads;
+using Tenet.Server.Times;
 using Tenet.State.Members;
 using Tenet.Wal;
 
@@ -64,6 +65,7 @@ internal sealed class MemberEngine
         Histories = new PeerHistories(member, State, Data.Members);
         HistoryRecorder history = new(member, State, Environment.Files, Data, Histories, _inboxes.CommitSignal) { CanHavePeers = OnlyVoterCheck.CanHavePeers(options, environment) };
         history.Recover(recovered.Snapshot, recovered.Entries, recovered.HardState.Commit, Healing.HasDatabase);
+        Data.Times?.Entries.Recover(new JournalRecovery(member, recovered.Snapshot, recovered.Entries, Data.Store, Data.Backend.LastApplied));
         PeerInbox = new PeerInbox(member, State, Healing, Data.Members, _inboxes.Consensus, recovered.SnapshotFiles);
 
         MemoryStorage storage = Storage(recovered);
@@ -73,7 +75,7 @@ internal sealed class MemberEngine
         ApplyLoop applyLoop = new(
             member, Environment, State, Healing, Data, Requests.Pending, Requests.Applied, _inboxes, NewApplyEvents(), history, recovered.SnapshotFiles, recovered.Snapshot);
         SnapshotDispatch dispatch = new(member, Healing, Environment.Peers, Requests, _inboxes.Consensus);
-        CommitLoop commitLoop = new(member, recovered.Snapshot.Index, Data.Backend, recovered.SnapshotFiles, dispatch.Send, _inboxes);
+        CommitLoop commitLoop = new(member, recovered.Snapshot.Index, Data.Backend, recovered.SnapshotFiles, dispatch.Send, _inboxes) { Times = Tasks.Times };
         StateGauges.Register(member, State, Data, Requests.Pending);
         UsageMetrics.Register(member.Metrics.Registry, Usage, Data, Requests);
         Audit.AuditLog.Register(member.Metrics.Registry, environment.Audit);

@@ -55,6 +55,7 @@ public static class ServiceMethods
             Unary<BackupStatusRequest, BackupStatusResponse>(gate, Routes.BackupStatus, member.Backup.Status),
             Unary<BackupCopyRequest, BackupCopyResponse>(gate, Routes.BackupCopy, member.Backup.Copy),
             Stream<ArchivedRangeRequest, ArchivedRangeResponse>(gate, Routes.ArchivedRange, member.ArchivedRanges.ArchivedRange, ProtobufCodec<ArchivedRangeResponse>.Instance),
+            Stream<ChangesRequest, ChangesResponse>(gate, Routes.Changes, member.Changes.Changes, ProtobufCodec<ChangesResponse>.Instance),
             Unary<AuthEnableRequest, AuthEnableResponse>(gate, Routes.AuthEnable, member.Auth.AuthEnable),
             Unary<AuthDisableRequest, AuthDisableResponse>(gate, Routes.AuthDisable, member.Auth.AuthDisable),
             Unary<AuthStatusRequest, AuthStatusResponse>(gate, Routes.AuthStatus, member.Auth.AuthStatus),

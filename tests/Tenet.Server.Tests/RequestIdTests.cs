@@ -1,4 +1,4 @@
-using Tenet.Server.Apply;
+using Tenet.Server.Messages;
 using Tenet.Server.Requests;
 
 namespace Tenet.Server.Tests;

@@ -59,7 +59,9 @@ internal sealed partial class ApplyLoop
     private ApplyEffects InstallDatabase(Snapshot snapshot)
     {
         string received = _snapshotFiles.DatabasePath(snapshot.Index);
+        _times?.Entries.Begin(snapshot.Index, _store.CurrentRevision);
         ApplyEffects effects = _applier.Install(received, snapshot.Index, snapshot.Data, _environment.Parallel ?? SequentialRunner.Instance);
+        _times?.Entries.Installed(snapshot, _store.CurrentRevision);
         _batchOpenedAt = long.MaxValue;
         _healing.ReportInstalled();
         return effects;

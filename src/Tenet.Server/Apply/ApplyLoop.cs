@@ -255,6 +255,8 @@ internal sealed partial class ApplyLoop : ISharedTurn
         _history.OnCommitted(entry);
         _bytesSinceCut += entry.Data.Length;
         _bytesSinceDiskSnapshot += entry.Data.Length;
+        if (_applier.IsNew(entry.Index))
+            _times?.Entries.Begin(entry.Index, _store.CurrentRevision);
         switch (entry.Type)
         {
             case EntryType.Normal when entry.Data.IsEmpty:
@@ -283,9 +285,13 @@ internal sealed partial class ApplyLoop : ISharedTurn
 
     private static EntryId IdOf(in Entry entry) => new(entry.Term, entry.Index);
 
-    /// <summary>Publishes the index, after the effects of the entry.</summary>
-    private void Publish(in Entry entry)
+    private void Publish(in Entry entry) => Publish(entry, request: null, requestId: 0, _environment.Clock.GetTimestamp());
+
+    /// <summary>Publishes the index, after the effects of the entry and its record.</summary>
+    private void Publish(in Entry entry, InternalRaftRequest? request, ulong requestId, long now)
     {
+        if (_times?.Entries is { } recorder && recorder.Begun == entry.Index)
+            recorder.Applied(entry, request, requestId, _store.CurrentRevision, now);
         _appliedTerm = entry.Term;
         _state.AppliedIndex = entry.Index;
     }
@@ -293,7 +299,8 @@ internal sealed partial class ApplyLoop : ISharedTurn
     private void ApplyRequest(in Entry entry)
     {
         long startedAt = _environment.Clock.GetTimestamp();
-        PendingRequest? waiter = _pending.Remove(RequestIdReader.Read(entry.Data.Span));
+        ulong requestId = RequestIdReader.Read(entry.Data.Span);
+        PendingRequest? waiter = _pending.Remove(requestId);
 
         // The waiter's request is reused only if the entry holds the same buffer that the waiter proposed. Any other entry is parsed.
         bool isLocal = waiter?.Request is not null && waiter.Data.Equals(entry.Data);
@@ -307,8 +314,8 @@ internal sealed partial class ApplyLoop : ISharedTurn
         bool isNew = _applier.IsNew(entry.Index);
         AuthView usersBefore = _events.Users;
         ApplyOutcome outcome = _applier.ApplyWithoutReading(IdOf(entry), request, waiter is not null, LeaseNow);
-        Publish(entry);
         long endedAt = _environment.Clock.GetTimestamp();
+        Publish(entry, request, requestId, endedAt);
         if (request is not null && isNew)
             _events.Applied(request, outcome, usersBefore, _environment.Clock.GetElapsedTime(startedAt, endedAt));
 

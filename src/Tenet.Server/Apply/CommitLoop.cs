@@ -4,6 +4,7 @@ using Tenet.Foundation.Logging;
 using Tenet.Raft;
 using Tenet.Server.Loops;
 using Tenet.Server.Messages;
+using Tenet.Server.Times;
 using Tenet.State.Backends;
 using Tenet.Wal;
 
@@ -18,6 +19,9 @@ internal sealed class CommitLoop(
     LocalMember member, ulong lastSnapshot, Backend backend, SnapshotFiles snapshotFiles, Action<InstallSnapshot, BackendImage> send, Inboxes inboxes) : ITurn
 {
     private ulong _lastSnapshot = lastSnapshot;
+
+    /// <summary>Null if the member keeps no times.</summary>
+    public required TimesLoop? Times { get; init; }
 
     public string Name => "commit";
 
@@ -74,6 +78,7 @@ internal sealed class CommitLoop(
             new LogField("local-member-snapshot-count", member.Options.SnapshotCount),
             new LogField("snapshot-forced", snapshot.Index - _lastSnapshot < member.Options.SnapshotCount));
         _lastSnapshot = snapshot.Index;
+        Times?.BeforeSnapshot();
         long startedAt = member.Clock.GetTimestamp();
         SnapshotSaveTimes times = snapshotFiles.Save(snapshot);
         member.Metrics.SnapSave.Observe(member.Clock.GetElapsedTime(startedAt).TotalSeconds);

@@ -45,6 +45,9 @@ internal sealed class ArchiveReplay(ArchiveObjects archive, RestoreWay way, IFil
     /// <summary>Builds the key index.</summary>
     public IParallelRunner Runner { get; init; } = isGentle ? SequentialRunner.Instance : PoolRunner.Instance;
 
+    /// <summary>Called with the state before each entry is applied to it.</summary>
+    public Action<MemberData, Entry>? Applying { get; init; }
+
     /// <summary>What is in the database, after the last step.</summary>
     public ArchivePoint Result { get; private set; } = way.Base.Last;
 
@@ -106,6 +109,7 @@ internal sealed class ArchiveReplay(ArchiveObjects archive, RestoreWay way, IFil
                 (time, timed) = (item.Mark.Point.Time, applied);
             if (item.IsMark || data.Store.CurrentRevision >= way.Revision)
                 continue;
+            Applying?.Invoke(data, item.Entry);
             Apply(data.Applier, item.Entry, cancellation);
             applied++;
 

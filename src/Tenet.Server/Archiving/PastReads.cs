@@ -7,13 +7,16 @@ using Tenet.Foundation.Logging;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Messages;
+using Tenet.State.Mvcc;
 
 namespace Tenet.Server.Archiving;
 
-/// <summary>Lets callers read past states from the archive, one at a time. Each restore has its own thread, because a store may never return.</summary>
+/// <summary>Lets callers read past states and changes from the archive, one at a time. Each restore has its own thread, because a store may never return.</summary>
 [System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle, and a thread may outlive the member.")]
 internal sealed class PastReads(ArchiveContext archive, EngineState state, IFileSystem files, ProofResources resources)
 {
+    public static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(250);
+
     /// <summary>A caller that reads nothing for so long loses its turn.</summary>
     private static readonly TimeSpan StallMax = TimeSpan.FromMinutes(1);
 
@@ -21,26 +24,43 @@ internal sealed class PastReads(ArchiveContext archive, EngineState state, IFile
 
     /// <summary>Gets progress, then the keys, and last a response that says that they are complete.</summary>
     /// <param name="target">A revision or a time.</param>
+    /// <param name="timeline">The cluster whose revision is meant; null for this one.</param>
     /// <param name="liveRevision">The current revision of the cluster.</param>
-    /// <param name="range">The keys.</param>
+    /// <param name="range">The keys; null to name the state without restoring it.</param>
     /// <param name="cancellation">Ends the reading. The restore then ends by itself, and removes its files.</param>
     /// <exception cref="IOException">As <see cref="PastRestore.Run"/>.</exception>
-    public async IAsyncEnumerable<ArchivedRangeResponse> ReadAsync(ArchiveTarget target, long liveRevision, RangeRequest range, [EnumeratorCancellation] CancellationToken cancellation)
+    public IAsyncEnumerable<ArchivedRangeResponse> ReadAsync(ArchiveTarget target, string? timeline, long liveRevision, RangeRequest? range, CancellationToken cancellation)
     {
-        yield return new ArchivedRangeResponse { Progress = _turn.CurrentCount == 0 ? "waiting until the member has served another caller" : "looking for the state" };
-        using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, archive.Member.StoppingToken);
-        CancellationToken ended = end.Token;
-        Channel<ArchivedRangeResponse> responses = Channel.CreateBounded<ArchivedRangeResponse>(1);
-        await _turn.WaitAsync(ended);
-        try
+        return InTurnAsync(static text => new ArchivedRangeResponse { Progress = text }, Read, cancellation);
+
+        void Read(PastRestore restore, Action<ArchivedRangeResponse> send, CancellationToken ended)
         {
-            Start(() => Restore(new PastSearch(archive, state, target, liveRevision, ended), range, responses.Writer, ended));
-            await foreach (ArchivedRangeResponse response in responses.Reader.ReadAllAsync(ended))
-                yield return response;
+            TimeSpan began = archive.Member.Now;
+            PastSearch search = new(archive, state, target, liveRevision, ended) { Timeline = timeline };
+            ArchivePoint point = range is null ? restore.Locate(search) : restore.Run(search, _ => new PastKeyReader(range, restore.Pace, send));
+            long time = target.Time is { } asked ? UnixNanos.Of(asked) : 0;
+            send(new ArchivedRangeResponse { Revision = point.Revision, IsComplete = true, Timeline = search.Writer, Entry = point.Index, UnixNanos = time });
+            if (range is not null)
+                LogRead("read a past state from the archive for a client", point.Revision, began);
         }
-        finally
+    }
+
+    /// <summary>Gets progress, while a scan is put at the last copy of the database before a revision.</summary>
+    /// <exception cref="IOException">As <see cref="PastChanges.SkipToCopy"/>.</exception>
+    public IAsyncEnumerable<ChangesResponse> SkipToCopyAsync(ChangeScan scan, long revision, CancellationToken cancellation) =>
+        InTurnAsync(ProgressOfChanges, (restore, _, ended) => new PastChanges(archive, state, restore, scan, ended).SkipToCopy(revision), cancellation);
+
+    /// <summary>Gets progress, and the changes from a scan's position up to a revision. The caller may use the scan again only after the last of them.</summary>
+    /// <exception cref="IOException">As <see cref="PastRestore.Run"/>.</exception>
+    public IAsyncEnumerable<ChangesResponse> ReadChangesAsync(ChangeScan scan, long until, CancellationToken cancellation)
+    {
+        return InTurnAsync(ProgressOfChanges, Read, cancellation);
+
+        void Read(PastRestore restore, Action<ChangesResponse> send, CancellationToken ended)
         {
-            await end.CancelAsync();
+            TimeSpan began = archive.Member.Now;
+            new PastChanges(archive, state, restore, scan, ended).Send(until, send);
+            LogRead("read past changes from the archive for a client", until, began);
         }
     }
 
@@ -66,11 +86,57 @@ internal sealed class PastReads(ArchiveContext archive, EngineState state, IFile
             _turn.Release();
     }
 
-    private static void Send(ChannelWriter<ArchivedRangeResponse> responses, ArchivedRangeResponse response, CancellationToken cancellation)
+    private static ChangesResponse ProgressOfChanges(string text) => new() { Progress = text };
+
+    private static void Send<T>(ChannelWriter<T> responses, T response, CancellationToken cancellation)
     {
         if (!responses.WriteAsync(response, cancellation).AsTask().Wait(StallMax, cancellation))
             throw new PastLackException("the caller has stopped reading");
     }
+
+    /// <summary>Gets the responses of work on its own thread. The last progress is repeated while the work is silent.</summary>
+    private async IAsyncEnumerable<T> InTurnAsync<T>(
+        Func<string, T> progress, Action<PastRestore, Action<T>, CancellationToken> work, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        const string Waiting = "waiting until the member has served another caller";
+        string doing = "looking for the state";
+        yield return progress(_turn.CurrentCount == 0 ? Waiting : doing);
+        using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, archive.Member.StoppingToken);
+        CancellationToken ended = end.Token;
+        Channel<T> responses = Channel.CreateBounded<T>(1);
+        PastRestore restore = new(archive, files, resources, text => Send(responses.Writer, progress(doing = text), ended), ended);
+        while (!await _turn.WaitAsync(ProgressInterval, ended))
+            yield return progress(Waiting);
+        try
+        {
+            Start(() => Run(() => work(restore, response => Send(responses.Writer, response, ended), ended), responses.Writer));
+            while (await AwaitResponseAsync(responses.Reader, ended))
+                yield return responses.Reader.TryRead(out T? response) ? response : progress(doing);
+        }
+        finally
+        {
+            await end.CancelAsync();
+        }
+    }
+
+    /// <summary>Waits for a response, but not longer than <see cref="ProgressInterval"/>.</summary>
+    /// <returns>False after the last one.</returns>
+    private static async Task<bool> AwaitResponseAsync<T>(ChannelReader<T> responses, CancellationToken cancellation)
+    {
+        using CancellationTokenSource silence = new(ProgressInterval);
+        using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, silence.Token);
+        try
+        {
+            return await responses.WaitToReadAsync(either.Token);
+        }
+        catch (OperationCanceledException) when (silence.IsCancellationRequested && !cancellation.IsCancellationRequested)
+        {
+            return true;
+        }
+    }
+
+    private void LogRead(string message, long revision, TimeSpan began) =>
+        archive.Member.Log.Info(message, archive.Field, new LogField("revision", revision), new LogField("took", archive.Member.Now - began));
 
     private void Start(Action restore)
     {
@@ -85,15 +151,12 @@ internal sealed class PastReads(ArchiveContext archive, EngineState state, IFile
         }
     }
 
-    private void Restore(PastSearch search, RangeRequest range, ChannelWriter<ArchivedRangeResponse> responses, CancellationToken cancellation)
+    private void Run<T>(Action work, ChannelWriter<T> responses)
     {
         try
         {
-            TimeSpan began = archive.Member.Now;
-            long revision = new PastRestore(archive, files, resources, response => Send(responses, response, cancellation), cancellation).Run(search, range);
-            Send(responses, new ArchivedRangeResponse { Revision = revision, IsComplete = true }, cancellation);
+            work();
             responses.Complete();
-            archive.Member.Log.Info("read a past state from the archive for a client", archive.Field, new LogField("revision", revision), new LogField("took", archive.Member.Now - began));
         }
         catch (Exception failure) when (ArchiveTrouble.IsSurvivable(failure))
         {

@@ -2,45 +2,40 @@ using Tenet.Archive;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Text;
-using Tenet.Protocol.Etcdserverpb;
-using Tenet.Protocol.Tenetpb;
-using Tenet.Server.Apply;
 using Tenet.Server.Messages;
-using Tenet.State.Mvcc;
 
 namespace Tenet.Server.Archiving;
 
-/// <summary>Restores one past state beside the live one, as gently as the proof does, and reads a range of it. On a thread that may block.</summary>
+/// <summary>Restores one past state beside the live one, as gently as the proof does, for a reader. On a thread that may block.</summary>
 /// <param name="archive">The archive.</param>
 /// <param name="files">Its disk.</param>
 /// <param name="resources">Disk space and memory for the state.</param>
-/// <param name="send">Takes each response, and waits while the caller does not read.</param>
+/// <param name="report">Takes each line of progress, and waits while the caller does not read.</param>
 /// <param name="cancellation">Ends the work.</param>
 internal sealed class PastRestore(
-    ArchiveContext archive, IFileSystem files, ProofResources resources, Action<ArchivedRangeResponse> send, CancellationToken cancellation)
+    ArchiveContext archive, IFileSystem files, ProofResources resources, Action<string> report, CancellationToken cancellation)
 {
     /// <summary>The writer merges and deletes objects meanwhile, and an object may be damaged.</summary>
     private const int WaysMax = 4;
 
     private const int StepsPerCheck = 64;
-    private const int ChunkBytes = 256 << 10;
 
     /// <summary>The archive is one period behind, and three after a change of the leader.</summary>
     private const int PeriodsToWait = 4;
 
-    private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(500);
 
     private readonly LocalMember _member = archive.Member;
-    private readonly Pace _pace = new(archive.Member, TimeSpan.MaxValue);
     private TimeSpan _progressAt = archive.Member.Now;
+    private TimeSpan _waited;
 
-    /// <summary>Sends all responses but the last. No file is left when it ends.</summary>
-    /// <returns>The revision of the state.</returns>
+    public Pace Pace { get; } = new(archive.Member, TimeSpan.MaxValue);
+
+    /// <summary>Restores the state, with a new reader for each way that it tries. No file is left when it ends.</summary>
     /// <exception cref="PastLackException">The archive does not have the state.</exception>
     /// <exception cref="ProofPostponedException">The member lacks the disk space or the memory.</exception>
     /// <exception cref="IOException">The archive is damaged or cannot be read.</exception>
-    public long Run(PastSearch search, RangeRequest range)
+    public ArchivePoint Run(PastSearch search, Func<RestoreWay, IPastReader> readerFor)
     {
         AwaitArchive(search);
         List<ObjectName> unreadable = [];
@@ -50,12 +45,13 @@ internal sealed class PastRestore(
             while (true)
             {
                 resources.Prepare();
-                using ArchiveReplay replay = new(archive.Objects, way, files, isGentle: true) { Runner = _pace };
+                IPastReader reader = readerFor(way);
+                using ArchiveReplay replay = new(archive.Objects, way, files, isGentle: true) { Runner = Pace, Applying = reader.Applying };
                 if (TryReplay(replay, way) is not var (blamed, failure))
                 {
                     search.Confirm(replay.Result);
-                    SendKeys(replay.Data!, range, replay.Result.Revision);
-                    return replay.Result.Revision;
+                    reader.Finish(replay.Data!);
+                    return replay.Result;
                 }
 
                 unreadable.Add(blamed);
@@ -69,14 +65,24 @@ internal sealed class PastRestore(
         }
     }
 
+    /// <summary>Names the state without restoring it.</summary>
+    /// <exception cref="IOException">As <see cref="Run"/>.</exception>
+    public ArchivePoint Locate(PastSearch search)
+    {
+        AwaitArchive(search);
+        search.FindWay([]);
+        search.Confirm(search.Point);
+        return search.Point;
+    }
+
     /// <summary>History can be compacted sooner than it is archived.</summary>
-    private void AwaitArchive(PastSearch search)
+    public void AwaitArchive(PastSearch search)
     {
         TimeSpan waitMax = PeriodsToWait * archive.Period;
-        for (TimeSpan waited = TimeSpan.Zero; waited < waitMax && search.IsAheadOfArchive(); waited += Poll)
+        for (; _waited < waitMax && search.IsAheadOfArchive(); _waited += Poll)
         {
             archive.Status.RequestWrite();
-            send(new ArchivedRangeResponse { Progress = "waiting until the latest writes are archived" });
+            report("waiting until the latest writes are archived");
             cancellation.WaitHandle.WaitOne(Poll);
             cancellation.ThrowIfCancellationRequested();
         }
@@ -94,7 +100,7 @@ internal sealed class PastRestore(
                 if (steps++ % StepsPerCheck == 0)
                     resources.Check(replay.Data);
                 Report(progress, way);
-                _pace.Rest();
+                Pace.Rest();
             }
 
             resources.Check(replay.Data);
@@ -108,23 +114,11 @@ internal sealed class PastRestore(
 
     private void Report(ReplayProgress progress, RestoreWay way)
     {
-        if (_member.Now - _progressAt < ProgressInterval)
+        if (_member.Now - _progressAt < PastReads.ProgressInterval)
             return;
         _progressAt = _member.Now;
-        send(new ArchivedRangeResponse
-        {
-            Progress = progress.Applied is { } applied
-                ? $"applying entries, {applied} of {way.Last - way.Base.Last.Index}"
-                : $"copying the database, {ByteCounts.Format(progress.CopiedBytes)}",
-        });
-    }
-
-    private void SendKeys(MemberData state, RangeRequest range, long revision)
-    {
-        for (RangeChunks chunks = state.Executor.OpenChunks(range, ChunkBytes); !chunks.IsFinished; _pace.Rest())
-        {
-            using RangeResult chunk = chunks.Next().Response ?? throw new ArchiveException($"the restored database of revision {revision} cannot be read");
-            send(new ArchivedRangeResponse { Revision = revision, Kvs = { chunk.ToResponse().Kvs } });
-        }
+        report(progress.Applied is { } applied
+            ? $"applying entries, {applied} of {way.Last - way.Base.Last.Index}"
+            : $"copying the database, {ByteCounts.Format(progress.CopiedBytes)}");
     }
 }

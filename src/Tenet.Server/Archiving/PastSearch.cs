@@ -1,4 +1,5 @@
 using Tenet.Archive;
+using Tenet.Foundation.Text;
 using Tenet.Server.Messages;
 
 namespace Tenet.Server.Archiving;
@@ -25,11 +26,27 @@ internal sealed class PastSearch(ArchiveContext archive, EngineState engine, Arc
     /// <summary>Why the last object that was to be compared could not be read; null if all could.</summary>
     private IOException? _uncompared;
 
+    /// <summary>The cluster whose revision is meant; null for this one.</summary>
+    public string? Timeline { get; init; }
+
+    /// <summary>The way must pass the changes after this revision; null if only its end matters.</summary>
+    public long? ChangesAfter { get; init; }
+
+    /// <summary>The ID of the cluster that wrote the state, once a way is found.</summary>
+    public ulong Writer { get; private set; }
+
+    /// <summary>The state, once a way is found. Only a replay tells the entry of a revision, so that is 0 here.</summary>
+    public ArchivePoint Point { get; private set; } = new(0, target.Revision ?? 0, default);
+
+    /// <exception cref="PastLackException">This cluster has no timeline.</exception>
+    public static Timeline OwnOf(Timelines timelines, ArchiveContext archive) =>
+        timelines.Find(archive.Cluster) ?? throw new PastLackException("the archive has nothing of this cluster yet");
+
     /// <summary>True if the state may be among the entries that have not been archived yet.</summary>
     public bool IsAheadOfArchive()
     {
         ArchivePoint end = archive.ReadCatalog(cancellation).End;
-        return end.Revision < (target.Revision ?? liveRevision) && !(target.Time < end.Time);
+        return end.Revision < Math.Min(target.Revision ?? liveRevision, liveRevision) && !(target.Time < end.Time);
     }
 
     /// <param name="unreadable">Objects to do without.</param>
@@ -39,13 +56,14 @@ internal sealed class PastSearch(ArchiveContext archive, EngineState engine, Arc
     public RestoreWay? FindWay(IReadOnlyList<ObjectName> unreadable)
     {
         Timelines timelines = Timelines.Read(archive.Objects, cancellation);
-        Timeline own = timelines.Find(archive.Cluster) ?? throw new PastLackException("the archive has nothing of this cluster yet");
-        Timeline holding = timelines.Holding(own, target);
+        Timeline own = OwnOf(timelines, archive);
+        Timeline holding = HoldingIn(timelines, own);
+        Writer = HexId.TryParse(holding.Cluster, out ulong writer) ? writer : 0;
         _restore = timelines.Ancestry(own).TakeWhile(each => each != holding).LastOrDefault()?.Origin;
         _end = holding.Catalog.End;
         if (target.Revision is { } revision)
             RequireBeforeRestore(revision);
-        Func<ArchiveCatalog, IEnumerable<RestoreWay>> ways = WaysIn(holding.Catalog);
+        Func<ArchiveCatalog, IEnumerable<RestoreWay>> ways = ChangesAfter is { } after ? WaysThrough(holding, after, target.Revision!.Value) : WaysIn(holding.Catalog);
         if (ways(unreadable.Aggregate(holding.Catalog, static (catalog, name) => catalog.Without(name))).FirstOrDefault() is not { } way)
             return null;
         RequireOwn(own.Catalog, holding == own ? way : null);
@@ -56,25 +74,45 @@ internal sealed class PastSearch(ArchiveContext archive, EngineState engine, Arc
     /// <exception cref="PastLackException">It is not certainly the state that was asked for.</exception>
     public void Confirm(ArchivePoint state)
     {
-        RequireBeforeRestore(state.Revision);
+        RequireBeforeRestore(target.Revision ?? state.Revision);
         bool mayLackWrites = target.Time is not null && _restore is null && state.Revision == _end.Revision && _end.Revision < liveRevision;
         if (mayLackWrites)
             throw new PastLackException($"the archive ends with {_end}, so it cannot tell what was written until {ArchivePoint.Text(target.Time!.Value)}");
+    }
+
+    private static Func<ArchiveCatalog, IEnumerable<RestoreWay>> WaysThrough(Timeline timeline, long after, long last)
+    {
+        // A restored cluster takes writes before its first copy is made. That copy has them in its own history.
+        ArchiveCatalog whole = timeline.Catalog;
+        long start = timeline.Origin is not null && whole.Bases is [var first, ..] ? Math.Max(after, first.Last.Revision) : after;
+        IEnumerable<RestoreWay> Ways(ArchiveCatalog catalog) => catalog.WaysTo(Math.Max(start, last)).Where(way => way.Base.Last.Revision <= start);
+        return Ways(whole).Any() ? Ways : throw new PastLackException(whole.Lack(point => point.Revision > start).Message);
+    }
+
+    private Timeline HoldingIn(Timelines timelines, Timeline own)
+    {
+        Timeline? meant = Timeline is null ? own : timelines.Find(Timeline);
+        Timeline? holding = meant is null ? null : timelines.Holding(meant, target);
+        return holding is not null && timelines.Ancestry(own).Contains(holding)
+            ? holding
+            : throw new PastLackException(
+                $"that state is of the cluster {Timeline}, and not in the history of this cluster, {archive.Cluster}. tenetutl backup get --cluster {Timeline} reads it from that cluster's archive");
     }
 
     private Func<ArchiveCatalog, IEnumerable<RestoreWay>> WaysIn(ArchiveCatalog whole)
     {
         if (target.Revision is { } revision)
             return whole.WaysTo(revision).Any() ? catalog => catalog.WaysTo(revision) : throw new PastLackException(whole.Lack(point => point.Revision > revision).Message);
-        ulong index = IndexAtTime(whole);
+        Point = PointAtTime(whole);
+        ulong index = Point.Index;
         return whole.WaysTo(index).Any() ? catalog => catalog.WaysTo(index) : throw new PastLackException(whole.Lack(point => point.Index > index).Message);
     }
 
-    private ulong IndexAtTime(ArchiveCatalog catalog)
+    private ArchivePoint PointAtTime(ArchiveCatalog catalog)
     {
         try
         {
-            return TimeSearch.Find(archive.Objects, catalog, target.Time!.Value, archive.Member.Clock.GetUtcNow(), cancellation);
+            return TimeSearch.FindPoint(archive.Objects, catalog, target.Time!.Value, archive.Member.Clock.GetUtcNow(), cancellation);
         }
         catch (ArchiveException lack)
         {

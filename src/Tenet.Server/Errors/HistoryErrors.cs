@@ -15,6 +15,9 @@ internal static class HistoryErrors
     /// <summary>A <c>History/RevisionAt</c> request names no valid time. Set one of the two fields.</summary>
     public static EtcdError NoMoment { get; } = new(StatusCode.InvalidArgument, "the request needs a moment: unix_nanos, or ago_nanos that are not negative");
 
+    /// <summary>A request about the past names a revision below 0. Leave the field at 0 for its default.</summary>
+    public static EtcdError NegativeRevision { get; } = new(StatusCode.InvalidArgument, "a revision cannot be negative");
+
     /// <summary>No revision belongs to a future time. Check the time zone, and the clocks of client and member.</summary>
     public static EtcdError TimeToCome(string now) => new(StatusCode.OutOfRange, $"that time is still to come by this member's clock, which shows {now}");
 

@@ -19,6 +19,7 @@ internal static class AuditedRequest
     {
         RangeRequest range => Touches(range.Key, range.RangeEnd, prefixes),
         WatchCreateRequest watch => Touches(watch.Key, watch.RangeEnd, prefixes),
+        ChangesRequest changes => Touches(changes.Key, changes.RangeEnd, prefixes),
         LeaderRequest leader => Overlaps(leader.Name, prefixes),
         SpaceRequest space => Overlaps(space.Prefix, prefixes),
         TxnRequest txn => txn.Compare.Any(compare => Touches(compare.Key, compare.RangeEnd, prefixes))
@@ -84,6 +85,9 @@ internal static class AuditedRequest
             case ArchivedRangeRequest archived:
                 WriteRange(line, archived.Key, archived.RangeEnd, archived.Revision);
                 WriteMoment(line.Json, archived.Moment);
+                break;
+            case ChangesRequest changes:
+                WriteRange(line, changes.Key, changes.RangeEnd, changes.AfterRevision);
                 break;
             case LeaseGrantRequest grant:
                 WriteLease(line, grant.ID);

@@ -4,6 +4,7 @@ using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Audit;
 using Tenet.Server.Errors;
 using Tenet.Server.Requests;
@@ -112,6 +113,7 @@ internal sealed class CallAudit(AuditLog log, Authorization access, MvccStore st
     private static AuditClass ClassOf(Route route, IMessage? request) => request switch
     {
         TxnRequest txn when KvValidation.IsReadOnly(txn) => AuditClass.Read,
+        ChangesRequest { IsLiveOnly: true } => AuditClass.Read,
         AlarmRequest { Action: AlarmRequest.Types.AlarmAction.Get } => AuditClass.None,
         _ => route.Audit,
     };

@@ -62,20 +62,21 @@ internal sealed class OpenCalls(Authorization access, CallAudit? audit)
         foreach (Call call in calls)
         {
             if (call.Account.User is null && !before.Enabled)
-                Admit(call, users);
+                Admit(call, before, users);
             else if ((call.Account.User ?? call.CertifiedUser) is { } user && !users.HasSameRights(user, before))
-                Review(call, users, user);
+                Review(call, before, users, user);
         }
     }
 
     private static AuthIdentity IdentityOf(string? user, AuthView users) => user is null ? default : new(user, users.Revision);
 
-    private static EtcdError? RefusalOf(Call call, AuthView users, AuthIdentity who) => call switch
+    private static EtcdError? RefusalOf(Call call, AuthView before, AuthView users, AuthIdentity who) => call switch
     {
         { Account.TokenRevision: { } login } when !users.HasPasswordOf(who.User!, login) => EtcdErrors.InvalidAuthToken,
         { Route.Right: Right.Root } => users.CheckRoot(who),
         { Request: RangeRequest range } => users.CheckRead(who, range.Key.Span, range.RangeEnd.Span),
         { Request: ArchivedRangeRequest range } => users.CheckRead(who, range.Key.Span, range.RangeEnd.Span),
+        { Request: ChangesRequest changes } => ReadableKeys.CheckKept(changes, before, users, who),
         _ => null,
     };
 
@@ -83,10 +84,10 @@ internal sealed class OpenCalls(Authorization access, CallAudit? audit)
     /// Judges a call from before authentication was enabled. It goes on if its certificate has the right to all of it. Otherwise the whole call ends,
     /// because its client may have a password, and resumes with that.
     /// </summary>
-    private static void Admit(Call call, AuthView users)
+    private static void Admit(Call call, AuthView before, AuthView users)
     {
         AuthIdentity who = IdentityOf(call.CertifiedUser, users);
-        bool isAllowed = users.FindUser(who.User) is not null && RefusalOf(call, users, who) is null;
+        bool isAllowed = users.FindUser(who.User) is not null && RefusalOf(call, before, users, who) is null;
         (call.Account.Watches as WatchStream)?.Cancel((key, end) =>
         {
             isAllowed &= users.CheckRead(who, key, end) is null;
@@ -96,9 +97,9 @@ internal sealed class OpenCalls(Authorization access, CallAudit? audit)
             call.Account.Withdraw(MemberErrors.LoginNeeded);
     }
 
-    private void Review(Call call, AuthView users, string user)
+    private void Review(Call call, AuthView before, AuthView users, string user)
     {
-        EtcdError? refusal = RefusalOf(call, users, IdentityOf(user, users));
+        EtcdError? refusal = RefusalOf(call, before, users, IdentityOf(user, users));
         if (refusal is not null)
         {
             call.Account.Withdraw(refusal);

@@ -106,15 +106,13 @@ internal sealed class Admission(LocalMember member, Quota quota, StateMemory mem
         proposal.Entries.Where(static entry => entry.Data.Length <= SmallEntryBytes).ToArray() is [_, ..] small ? proposal with { Entries = small } : null;
 
     /// <summary>Serializes a request; null if it is too large. This is the only copy of keys and values between the transport and the log.</summary>
-    public static byte[]? Encode(InternalRaftRequest request, int bytesMax)
+    /// <remarks>The note of the author does not count, so the limit is the same as in etcd.</remarks>
+    public static byte[]? Encode(InternalRaftRequest request, int bytesMax, EntryAuthor noted)
     {
-        if (request.Put is { } put)
-            return PutEntry.Encode(put, request.Header, bytesMax);
-        int size = request.CalculateSize();
-        if (size > bytesMax)
-            return null;
-        byte[] data = LargeArrays.Allocate(size);
-        request.WriteTo(data.AsSpan());
+        int room = AuthorNote.SizeOf(noted);
+        byte[]? data = request.Put is { } put ? PutEntry.Encode(put, request.Header, bytesMax, room) : EncodeAny(request, bytesMax, room);
+        if (data is not null)
+            AuthorNote.Write(data.AsSpan(data.Length - room), noted);
         return data;
     }
 
@@ -129,6 +127,16 @@ internal sealed class Admission(LocalMember member, Quota quota, StateMemory mem
         ApplyOutcome result = await proposals.SubmitAsync(new InternalRaftRequest { Alarm = alarm });
         if (result.Error is { } error)
             member.Log.Warn("failed to raise alarm", new LogField("error", error.Message));
+    }
+
+    private static byte[]? EncodeAny(InternalRaftRequest request, int bytesMax, int room)
+    {
+        int size = request.CalculateSize();
+        if (size > bytesMax)
+            return null;
+        byte[] data = LargeArrays.Allocate(size + room);
+        request.WriteTo(data.AsSpan(0, size));
+        return data;
     }
 
     private async ValueTask<EtcdError?> RefuseForSpaceAsync()

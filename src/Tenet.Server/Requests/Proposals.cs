@@ -61,7 +61,7 @@ internal sealed class Proposals(
         PendingRequest waiter;
         try
         {
-            if (Admission.Encode(request, member.Options.MaxRequestBytes) is not { } data)
+            if (Admission.Encode(request, member.Options.MaxRequestBytes, NoteFor(request, context, who)) is not { } data)
                 return EtcdErrors.RequestTooLarge;
             waiter = new(id, request, data, context, startedAt, completions.OnPool) { LeaderTerm = leaderTerm, Span = RequestSpans.Parent };
         }
@@ -76,6 +76,18 @@ internal sealed class Proposals(
 
     private static ValueTask<ApplyOutcome> ResultOf(Outcome<PendingRequest> submitted) =>
         submitted.IsRefused ? new(new ApplyOutcome(Error: submitted.Error)) : submitted.Response.Task;
+
+    /// <summary>The author of a write of keys, where the header does not tell it. The member itself revokes only leases that have expired.</summary>
+    private EntryAuthor NoteFor(InternalRaftRequest request, CallContext? context, AuthIdentity who)
+    {
+        bool revokes = request.LeaseRevoke is not null;
+        if (context is null)
+            return revokes ? EntryAuthor.LeaseExpiry : default;
+        if (!who.IsNobody || !member.Options.ClientCertAuth)
+            return revokes ? EntryAuthor.Client(who.User) : default;
+        bool writes = revokes || request is { Put: not null } or { Txn: not null } or { DeleteRange: not null };
+        return writes ? EntryAuthor.Client(context.Account.Connection.CertificateName ?? context.CommonName) : default;
+    }
 
     private Outcome<PendingRequest> Post(PendingRequest waiter)
     {

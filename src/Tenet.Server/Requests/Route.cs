@@ -34,7 +34,7 @@ internal enum AuditClass
     /// <summary>All, except the query of alarms, which health checks make.</summary>
     Admin,
 
-    /// <summary>All: snapshots, and reads of the archive.</summary>
+    /// <summary>All: snapshots, and reads of the archive. Changes from live history alone count as <see cref="Read"/>.</summary>
     Export,
 }
 

@@ -73,6 +73,7 @@ internal static class Routes
     public static readonly Route RevisionAt = new("/tenetpb.History/RevisionAt", User, Small, AuditClass.None);
     public static readonly Route TimesOf = new("/tenetpb.History/TimesOf", User, Small, AuditClass.None);
     public static readonly Route ArchivedRange = new("/tenetpb.History/ArchivedRange", Named, Any, AuditClass.Export);
+    public static readonly Route Changes = new("/tenetpb.History/Changes", Named, Any, AuditClass.Export);
     public static readonly Route Space = new("/tenetpb.Usage/Space", Named, Small, AuditClass.Read);
     public static readonly Route Top = new("/tenetpb.Usage/Top", Root, Small, AuditClass.Admin);
     public static readonly Route Events = new("/tenetpb.Usage/Events", Root, Small, AuditClass.Admin);

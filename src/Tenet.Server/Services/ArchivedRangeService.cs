@@ -1,10 +1,9 @@
 using Tenet.Archive;
-using Tenet.Foundation.Logging;
+using Tenet.Foundation.Text;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;
-using Tenet.Server.Archiving;
 using Tenet.Server.Errors;
 using Tenet.Server.Messages;
 using Tenet.Server.Requests;
@@ -14,7 +13,7 @@ using Tenet.State.Mvcc;
 namespace Tenet.Server.Services;
 
 /// <summary>tenetpb.History/ArchivedRange: keys of a past state from the archive, for a caller that may read them today.</summary>
-internal sealed class ArchivedRangeService(LocalMember member, MvccStore live, MemberRequests requests, MemberArchive? archive)
+internal sealed class ArchivedRangeService(LocalMember member, MvccStore live, MemberRequests requests, ArchiveRelay archive)
 {
     public async Task ArchivedRange(ArchivedRangeRequest request, IResponseWriter<ArchivedRangeResponse> responses, CallContext context)
     {
@@ -27,15 +26,16 @@ internal sealed class ArchivedRangeService(LocalMember member, MvccStore live, M
         if (requests.Access.For(who).Check(range) is { } refusal)
             throw requests.Access.Refuse(who, range.Key.Span, refusal);
         long liveRevision = live.CurrentRevision;
-        if (target.Revision > liveRevision)
+        bool isOwn = request.Timeline == 0 || request.Timeline == member.ClusterId || target.Revision is null;
+        if (isOwn && target.Revision > liveRevision)
             throw EtcdErrors.FutureRevision.ToException();
-        if (archive is null)
-            throw HistoryErrors.NoArchive.ToException();
-        await using IAsyncEnumerator<ArchivedRangeResponse> past = archive.Past.ReadAsync(target, liveRevision, range, context.Cancellation).GetAsyncEnumerator();
-        while (await NextAsync(past, who, context))
+        string? timeline = isOwn ? null : HexId.Text(request.Timeline);
+        await archive.SendAsync(archive.Past.ReadAsync(target, timeline, liveRevision, request.IsPointOnly ? null : range, context.Cancellation), SendAsync, who, context);
+
+        async Task SendAsync(ArchivedRangeResponse response)
         {
-            past.Current.Header = requests.Headers.New();
-            await responses.WriteAsync(past.Current, context.Cancellation);
+            response.Header = requests.Headers.New();
+            await responses.WriteAsync(response, context.Cancellation);
         }
     }
 
@@ -50,38 +50,5 @@ internal sealed class ArchivedRangeService(LocalMember member, MvccStore live, M
             _ => throw HistoryErrors.NoArchiveTarget.ToException(),
         };
         return target.Time > now ? throw HistoryErrors.ArchiveTimeToCome(ArchivePoint.Text(now)).ToException() : target;
-    }
-
-    /// <summary>Damage in the archive or in the restored database must not reach the gate, which would take it for the member's own.</summary>
-    private async Task<bool> NextAsync(IAsyncEnumerator<ArchivedRangeResponse> past, AuthIdentity who, CallContext context)
-    {
-        try
-        {
-            return await past.MoveNextAsync();
-        }
-        catch (Exception failure) when (!context.Cancellation.IsCancellationRequested)
-        {
-            throw RefusalFor(failure, who).ToException();
-        }
-        catch (Exception)
-        {
-            throw new OperationCanceledException(context.Cancellation);
-        }
-    }
-
-    private EtcdError RefusalFor(Exception failure, AuthIdentity who)
-    {
-        if (member.StoppingToken.IsCancellationRequested)
-            return EtcdErrors.Stopped;
-        if (failure is PastLackException)
-            return HistoryErrors.NotInArchive(failure.Message);
-        member.Log.Warn("failed to read a past state from the archive for a client", new LogField("error", failure.Message));
-
-        // The cause names paths and buckets, which only root may know.
-        bool isRoot = requests.Access.Check(Right.Root, who) is null;
-        string cause = isRoot ? failure.Message : "the member's log says why";
-        return failure is ProofPostponedException
-            ? HistoryErrors.NoRoomToRestore(cause)
-            : HistoryErrors.RestoreFailed(cause);
     }
 }

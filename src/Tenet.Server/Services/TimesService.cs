@@ -16,13 +16,9 @@ internal sealed class TimesService(TimeProvider clock, MemberData data, MemberRe
 
     public async ValueTask<RevisionAtResponse> RevisionAt(RevisionAtRequest request, CallContext context)
     {
-        uint second = RevisionTimes.SecondOf(TimeOf(request.Moment));
-
-        // No later write has been applied here. Either there is none, or this member is behind.
-        if (!Times.Reaches(second))
-            await requests.Reads.WaitAsync(context.Cancellation);
-        Times.FindRevisionBefore(second, data.Store.CurrentRevision, out long revision).ThrowIfRefused();
-        return new RevisionAtResponse { Header = requests.Headers.New(), Revision = revision, UnixNanos = UnixNanos.Of(DateTimeOffset.FromUnixTimeSeconds(second)) };
+        RevisionAtResponse response = request.Revision == 0 ? await FindAsync(TimeOf(request.Moment), context) : await DescribeAsync(request.Revision, context);
+        response.Header = requests.Headers.New();
+        return response;
     }
 
     public ValueTask<TimesOfResponse> TimesOf(TimesOfRequest request, CallContext context)
@@ -38,6 +34,40 @@ internal sealed class TimesService(TimeProvider clock, MemberData data, MemberRe
         });
     }
 
+    private async Task<RevisionAtResponse> DescribeAsync(long revision, CallContext context)
+    {
+        if (revision < 0)
+            throw HistoryErrors.NegativeRevision.ToException();
+        if (revision > data.Store.CurrentRevision)
+            await requests.Reads.WaitAsync(context.Cancellation);
+        await WhenRecordedAsync(context);
+        RevisionFacts facts = Times.FactsOf([revision])[0];
+        return new RevisionAtResponse { Revision = revision, Entry = facts.Entry, UnixNanos = facts.UnixNanos };
+    }
+
+    private async Task<RevisionAtResponse> FindAsync(DateTimeOffset time, CallContext context)
+    {
+        uint second = RevisionTimes.SecondOf(time);
+        long millisecond = EntryRecorder.MillisecondOf(time);
+        var state = JournalSearch.StateAt(Times.Entries.Blocks(), millisecond);
+
+        // No later write has been applied here. Either there is none, or this member is behind.
+        if (state is { } found ? found.Until == long.MaxValue : !Times.Reaches(second))
+        {
+            await requests.Reads.WaitAsync(context.Cancellation);
+            await WhenRecordedAsync(context);
+            state = JournalSearch.StateAt(Times.Entries.Blocks(), millisecond);
+        }
+
+        // An entry of the same millisecond may be before the time or after it.
+        if (state is var (exact, entry, until))
+            return new RevisionAtResponse { Revision = exact, Entry = entry, UnixNanos = UnixNanos.Of(until > millisecond ? time : DateTimeOffset.FromUnixTimeMilliseconds(until)) };
+        Times.FindRevisionBefore(second, data.Store.CurrentRevision, out long revision).ThrowIfRefused();
+        return new RevisionAtResponse { Revision = revision, UnixNanos = UnixNanos.Of(DateTimeOffset.FromUnixTimeSeconds(second)) };
+    }
+
+    private Task WhenRecordedAsync(CallContext context) => requests.WaitAsync(requests.Applied.WaitAsync(Times.Entries.Begun), context);
+
     private DateTimeOffset TimeOf(Moment? moment)
     {
         if (moment is { WhenCase: Moment.WhenOneofCase.AgoNanos, AgoNanos: >= 0 })
@@ -50,8 +80,8 @@ internal sealed class TimesService(TimeProvider clock, MemberData data, MemberRe
             throw HistoryErrors.NoMoment.ToException();
         DateTimeOffset time = DateTimeOffset.UnixEpoch.AddTicks(moment.UnixNanos / TimeSpan.NanosecondsPerTick);
         DateTimeOffset now = clock.GetUtcNow();
-        return time.ToUnixTimeSeconds() <= now.ToUnixTimeSeconds()
-            ? time
-            : throw HistoryErrors.TimeToCome($"{now.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}").ToException();
+        if (time.ToUnixTimeSeconds() > now.ToUnixTimeSeconds())
+            throw HistoryErrors.TimeToCome($"{now.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}").ToException();
+        return time < now ? time : now;
     }
 }

@@ -37,6 +37,7 @@ internal sealed class RevisionTimes
         _state = state;
         _file = new TimesFile(files, member.Options.MemberDirectory, member.ClusterId);
         _currency = new Currency(member, state);
+        Entries = new EntryRecorder(member, files, _currency, _lock);
         _lastReading = (member.Clock.GetUtcNow(), member.Clock.GetTimestamp());
         try
         {
@@ -50,6 +51,9 @@ internal sealed class RevisionTimes
 
         Add(revision, isCurrent: false);
     }
+
+    /// <summary>Refines the marks for the latest entries: it has their indexes, milliseconds and authors.</summary>
+    public EntryRecorder Entries { get; }
 
     /// <summary>The earliest second that is known.</summary>
     public uint Oldest
@@ -98,8 +102,11 @@ internal sealed class RevisionTimes
             (DateTimeOffset wall, long now) = ReadClocks();
             _currency.Check(now);
             _marks.SetClock(SecondOf(wall));
-            if (_currency.IsCurrent(now))
-                _marks.AddQuiet(SecondOf(_state.LeadsAlone ? wall : wall - _currency.SettleTime));
+            DateTimeOffset quietUntil = _state.LeadsAlone ? wall : wall - _currency.SettleTime;
+            bool isCurrent = _currency.IsCurrent(now);
+            if (isCurrent)
+                _marks.AddQuiet(SecondOf(quietUntil));
+            Entries.CheckNeedsLock(wall, isCurrent ? quietUntil : null);
         }
     }
 
@@ -124,6 +131,9 @@ internal sealed class RevisionTimes
 
     /// <summary>The second of each revision; 0 where it is not known.</summary>
     public long[] SecondsOf(IEnumerable<long> revisions) => [.. revisions.Select(LookUp)];
+
+    /// <summary>What is known about each of some revisions, which are in rising order.</summary>
+    public RevisionFacts[] FactsOf(long[] revisions) => [.. JournalSearch.MakersOf(Entries.Blocks(), revisions).Zip(revisions, FactsOf)];
 
     /// <summary>True if the answer for this second does not depend on entries that are still to be applied.</summary>
     public bool Reaches(uint second)
@@ -168,6 +178,12 @@ internal sealed class RevisionTimes
     private EtcdError Unknown(uint second, TimeMark gap) => second < _marks.Oldest
         ? HistoryErrors.TimeTooOld(Text(second), Text(_marks.Oldest))
         : HistoryErrors.TimeInGap(Text(second), Text(_marks.Oldest), Text(gap.From), Text(gap.To + 1));
+
+    private RevisionFacts FactsOf(EntryRecord maker, long revision)
+    {
+        long millisecond = maker is { Author: not null, IsLate: false } ? maker.Time : LookUp(revision) * TimeSpan.MillisecondsPerSecond;
+        return new RevisionFacts(maker.Index, UnixNanos.Of(DateTimeOffset.FromUnixTimeMilliseconds(millisecond)), maker.Author ?? default);
+    }
 
     private long LookUp(long revision)
     {

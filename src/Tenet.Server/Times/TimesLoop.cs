@@ -37,21 +37,39 @@ internal sealed class TimesLoop(ILog log, TimeProvider clock, RevisionTimes time
     public void Stop()
     {
         times.Check();
+        times.Entries.Stop();
         Save(isLast: true);
     }
 
+    /// <summary>Makes the journal durable: a start trusts it only if it reaches the Raft snapshot. Commit loop.</summary>
+    public void BeforeSnapshot() => TryWrite(() => times.Entries.Save(syncs: true));
+
     private void Save(bool isLast)
+    {
+        bool syncs = isLast || ++_turns % TurnsPerSync == 0;
+        if (!TryWrite(() => Write(isLast, syncs)))
+            _retryAt = clock.GetTimestamp() + clock.TimestampsOf(RetryPause);
+    }
+
+    private void Write(bool isLast, bool syncs)
+    {
+        times.Save(isLast);
+        if (syncs)
+            times.Sync();
+        times.Entries.Save(syncs);
+    }
+
+    private bool TryWrite(Action write)
     {
         try
         {
-            times.Save(isLast);
-            if (isLast || ++_turns % TurnsPerSync == 0)
-                times.Sync();
+            write();
+            return true;
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            _retryAt = clock.GetTimestamp() + clock.TimestampsOf(RetryPause);
             log.Warn("failed to save the times of revisions", new LogField("error", failure.Message));
+            return false;
         }
     }
 }

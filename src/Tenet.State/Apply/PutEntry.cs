@@ -23,14 +23,17 @@ public static class PutEntry
     /// <param name="header">The header with the request ID.</param>
     /// <param name="bytesMax">The maximum size in bytes.</param>
     /// <returns>The entry's data; null if it would exceed <paramref name="bytesMax"/>.</returns>
-    public static byte[]? Encode(PutRequest put, RequestHeader header, long bytesMax)
+    public static byte[]? Encode(PutRequest put, RequestHeader header, long bytesMax) => Encode(put, header, bytesMax, room: 0);
+
+    /// <summary>Encodes a put, and leaves <paramref name="room"/> bytes at the end that do not count against the maximum.</summary>
+    internal static byte[]? Encode(PutRequest put, RequestHeader header, long bytesMax, int room)
     {
         int putLength = put.CalculateSize();
         int headerLength = header.CalculateSize();
         long size = SizeOf(PutTag, putLength) + SizeOf(HeaderTag, headerLength);
         if (size > bytesMax)
             return null;
-        byte[] data = LargeArrays.Allocate((int)size);
+        byte[] data = LargeArrays.Allocate((int)size + room);
         int at = Write(data, 0, PutTag, put, putLength);
         Write(data, at, HeaderTag, header, headerLength);
         return data;
@@ -50,7 +53,7 @@ public static class PutEntry
                 put = ReadPut(part);
             else if (tag == HeaderTag && header is null)
                 header = ReadHeader(part.Span);
-            else
+            else if (tag != AuthorNote.Tag)
                 return null;
             if (put is null)
                 return null;

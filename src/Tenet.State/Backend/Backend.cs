@@ -56,6 +56,9 @@ public sealed partial class Backend : IDisposable
     /// <summary>The term of that entry.</summary>
     public ulong ConsistentTerm => _lastApplied.Term;
 
+    /// <summary>The consistent index with its term.</summary>
+    internal EntryId LastApplied => _lastApplied;
+
     /// <summary>The consistent index that is durable in the file. Recovery does not need log entries up to it.</summary>
     public ulong CommittedIndex => Volatile.Read(ref _committedIndex);
 

@@ -224,15 +224,17 @@ public sealed partial class MvccStore
         }
     }
 
-    private (Revision Revision, bool Tombstone) ReadStoredRevision(ReadOnlySpan<byte> key) =>
+    internal (Revision Revision, bool Tombstone) ReadStoredRevision(ReadOnlySpan<byte> key) =>
         Revision.TryRead(key, out Revision revision, out bool tombstone)
             ? (revision, tombstone)
             : throw new CorruptionException(_backend.Path, 0, "a revision as key in bucket key", Convert.ToHexString(key));
 
-    private ReadOnlySpan<byte> ReadUserKey(ReadOnlySpan<byte> record, Revision revision)
+    private ReadOnlySpan<byte> ReadUserKey(ReadOnlySpan<byte> record, Revision revision) => FieldsOf(record, revision).Key;
+
+    internal KeyValueFields FieldsOf(ReadOnlySpan<byte> record, Revision revision)
     {
         if (!KeyValueRecord.TryRead(record, out KeyValueFields fields))
             throw new CorruptionException(_backend.Path, 0, $"a key-value at revision {revision.Main}_{revision.Sub}", "bytes that are none");
-        return fields.Key;
+        return fields;
     }
 }

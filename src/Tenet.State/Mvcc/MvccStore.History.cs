@@ -84,7 +84,45 @@ public sealed partial class MvccStore
         return false;
     }
 
-    private static BackendCursor ScanFrom(BackendRead read, Revision from)
+    /// <summary>Gets the positions of a key's puts and deletions from the index, beginning at <paramref name="from"/>.</summary>
+    /// <exception cref="ViewRevokedException">The view is revoked.</exception>
+    internal List<StoredRevision> ChangesOf(PinnedView? view, ReadOnlySpan<byte> key, Revision from, int countMax)
+    {
+        _indexLock.EnterReadLock();
+        try
+        {
+            view?.ThrowIfRevoked();
+            List<StoredRevision> changes = [];
+            IndexCursor cursor = _index.Scan(KeyRange.All.From(key));
+            if (!cursor.MoveNext() || !cursor.Key.SequenceEqual(key))
+                return changes;
+            ref readonly KeyEntry entry = ref cursor.Entry;
+            for (int i = entry.CountUpTo(from.Main - 1), end = entry.CountUpTo(_currentRevision); i < end && changes.Count < countMax; i++)
+            {
+                if (entry.RevisionAt(i) >= from)
+                    changes.Add(new StoredRevision(entry.RevisionAt(i), entry.IsDeletionAt(i)));
+            }
+
+            return changes;
+        }
+        finally
+        {
+            _indexLock.ExitReadLock();
+        }
+    }
+
+    /// <summary>Gets the first event of a revision that no compaction has removed; null if there is none.</summary>
+    internal MvccEvent? FirstEventOf(long revision)
+    {
+        using BackendRead read = _backend.OpenRead();
+        BackendCursor cursor = ScanFrom(read, new Revision(revision, 0));
+        if (!cursor.MoveNext())
+            return null;
+        (Revision found, bool tombstone) = ReadStoredRevision(cursor.Key);
+        return found.Main == revision ? ReadEvent(found, tombstone, cursor.Value) : null;
+    }
+
+    internal static BackendCursor ScanFrom(BackendRead read, Revision from)
     {
         var start = new byte[Revision.KeyLength];
         from.Write(start);

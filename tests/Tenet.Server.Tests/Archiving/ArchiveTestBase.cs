@@ -76,7 +76,7 @@ public abstract class ArchiveTestBase
     /// <summary>Has a member read a past state from its archive, as for a client.</summary>
     private protected static IAsyncEnumerable<ArchivedRangeResponse> Past(TestMember member, ArchiveTarget target, CancellationToken cancellation = default) =>
         member.Member.Engine.Tasks.Archive!.Past.ReadAsync(
-            target, member.Member.Engine.Data.Store.CurrentRevision, new RangeRequest { Key = ByteString.CopyFrom(0), RangeEnd = ByteString.CopyFrom(0) }, cancellation);
+            target, null, member.Member.Engine.Data.Store.CurrentRevision, new RangeRequest { Key = ByteString.CopyFrom(0), RangeEnd = ByteString.CopyFrom(0) }, cancellation);
 
     /// <summary>The revision and the keys of such a state.</summary>
     private protected static async Task<string> PastAsync(TestMember member, ArchiveTarget target)

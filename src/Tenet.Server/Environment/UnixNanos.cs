@@ -1,4 +1,4 @@
-namespace Tenet.Server.Services;
+namespace Tenet.Server;
 
 /// <summary>Times as Tenet's own messages have them.</summary>
 internal static class UnixNanos

@@ -1,6 +1,6 @@
 using Tenet.Foundation.Binary;
 
-namespace Tenet.Server.Apply;
+namespace Tenet.Server.Messages;
 
 /// <summary>Finds a request's identifier in its bytes without parsing the rest, so that an entry finds the caller that waits for it.</summary>
 internal static class RequestIdReader
