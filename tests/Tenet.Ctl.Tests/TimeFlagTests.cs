@@ -21,17 +21,17 @@ public sealed class TimeFlagTests
         await Tool.RunAsync(["put", "color", "blue", .. cluster]);
         await Tool.RunAsync(["del", "color", .. cluster]);
 
-        Assert.Equal((0, "color\ngreen\n", ""), await Tool.RunAsync(["get", "color", "--at", then, .. cluster]));
-        Assert.Equal((0, "color\nblue\n", ""), await Tool.RunAsync(["get", "color", "--at=3", .. cluster]));
+        Assert.Equal((0, "color\ngreen\n", "Point: r2\n"), Points.Short(await Tool.RunAsync(["get", "color", "--at", then, .. cluster])));
+        Assert.Equal((0, "color\nblue\n", "Point: r3\n"), Points.Short(await Tool.RunAsync(["get", "color", "--at=3", .. cluster])));
         Assert.Equal(["PUT", "color", "blue", "DELETE", "color"], await FirstLinesAsync(5, ["watch", "color", "--since", then, .. cluster]));
 
         (int exitCode, _, string error) = await Tool.RunAsync(["get", "color", "--at", "2 hours ago", .. cluster]);
         Assert.Equal(1, exitCode);
-        Assert.Matches(@"^Error: '2 hours ago': this member does not know the revision at \S+Z\. It knows the times from \S+Z on\n$", error);
+        Assert.Matches(@"^Error: '2 hours ago': this member does not know the revision at \S+Z\. It knows the times from \S+Z on\. The member has no archive \(--backup-url\)\n$", error);
 
         await Tool.RunAsync(["compaction", "4", .. cluster]);
         foreach (string[] command in new string[][] { ["get", "color", "--at", then], ["watch", "color", "--since", then] })
-            Assert.Contains("is revision 2, which has been compacted", (await Tool.RunAsync([.. command, .. cluster])).Error, StringComparison.Ordinal);
+            Assert.Matches("revision 2 ha(s|ve) been compacted.* The member has no archive", (await Tool.RunAsync([.. command, .. cluster])).Error);
     }
 
     [Theory]
@@ -57,10 +57,10 @@ public sealed class TimeFlagTests
         etcd.Control("put", "color", "blue");
         string[] get = ["get", "color", "--endpoints", etcd.ClientUrl, "--command-timeout=60s"];
         Assert.StartsWith("Error: '1s': this endpoint keeps no times", (await Tool.RunAsync([.. get, "--at=1s"])).Error, StringComparison.Ordinal);
-        Assert.Equal((0, "color\ngreen\n", ""), await Tool.RunAsync([.. get, "--at=2"]));
+        Assert.Equal((0, "color\ngreen\n", "Point: r2\n"), Points.Short(await Tool.RunAsync([.. get, "--at=2"])));
     }
 
-    private static async Task<List<string?>> FirstLinesAsync(int count, string[] words)
+    internal static async Task<List<string?>> FirstLinesAsync(int count, string[] words)
     {
         Pipe output = new();
         using CancellationTokenSource stop = new(TimeSpan.FromMinutes(1));

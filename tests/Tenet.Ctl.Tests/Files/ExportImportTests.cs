@@ -51,7 +51,7 @@ public sealed class ExportImportTests : IAsyncLifetime
         await RunAsync("put", "/app/a", "new");
         await RunAsync("put", "/app/lock", "held", "--lease", await GrantAsync());
         await RunAsync("put", "/apple", "other");
-        Assert.Equal((0, "/app/a: \"old\"\n", "Exported 1 key at revision 2.\n"), await TryAsync("", "export", "/app/", "--format=yaml", "--rev=2"));
+        Assert.Equal((0, "/app/a: \"old\"\n", "Exported 1 key at revision 2.\nPoint: r2\n"), Points.Short(await TryAsync("", "export", "/app/", "--format=yaml", "--rev=2")));
         Assert.Equal("/app/a: \"old\"\n", await RunAsync("export", "/app/", "--format=yaml", "--at=2"));
         (_, string file, string said) = await TryAsync("", "export", "/app/");
         Assert.Equal("{\n  \"/app/a\": \"new\",\n  \"/app/lock\": \"held\"\n}\n", file);
@@ -68,7 +68,10 @@ public sealed class ExportImportTests : IAsyncLifetime
         if (!OperatingSystem.IsWindows())
             Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(path));
         await RunAsync("compaction", "3");
-        Assert.Equal((1, "", "Error: the revision has been compacted. Choose a later one\n"), await TryAsync("", "export", "-o", path, "--rev=2"));
+        Assert.Equal(
+            (1, "", "Error: revision 2 has been compacted, and the oldest that is left is 3. The member has no archive (--backup-url). "
+                + "Choose revision 3 or a later one, or take the keys from a backup\n"),
+            await TryAsync("", "export", "-o", path, "--rev=2"));
         Assert.Equal("{\n  \"a\": \"2\"\n}\n", await File.ReadAllTextAsync(path));
         Assert.Equal([path], Directory.GetFiles(_directory.Path));
     }

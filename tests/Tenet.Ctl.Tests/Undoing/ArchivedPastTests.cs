@@ -24,6 +24,26 @@ public sealed class ArchivedPastTests : IDisposable
     }
 
     [Fact]
+    public async Task Get_sorts_and_limits_archived_keys_as_the_member_did()
+    {
+        await using Stage stage = await StartAsync();
+        await stage.GrantAsync(7);
+        foreach (string pair in (string[])["d2", "b9", "a5", "c1", "b3", "e4"])
+            await stage.PutAsync($"/a/{pair[0]}", pair[1..], 7);
+        long now = await stage.DeleteAsync("/a/");
+        string[] options =
+        [
+            "--limit 2", "--sort-by value --limit 2", "--sort-by modify --order descend --limit 3 --keys-only", "--sort-by create --min-mod-rev 4 --limit 1",
+            "--sort-by value --keys-only", "--count-only --max-create-rev 3",
+        ];
+        string[] live = await GetAsync();
+        await stage.Client.Kv.CompactAsync(now);
+        Assert.Equal(live, await GetAsync());
+
+        Task<string[]> GetAsync() => Task.WhenAll(options.Select(async each => (await stage.RunAsync($"get /a/ --prefix --at {now - 1} -w fields {each}")).Says(0).Out));
+    }
+
+    [Fact]
     public async Task A_user_gets_from_the_archive_only_what_it_may_read()
     {
         await using Stage stage = await StartAsync();

@@ -21,10 +21,11 @@ public sealed class DiffTests
         await stage.PutAsync("/a/new\n", "\e[2J", 7);
         await stage.PutAsync("/b/other", "v");
 
-        string text = Regex.Replace((await stage.RunAsync("diff /a/ --from 4")).Says(0).Out, @"\d{4}-[\d-]+T[\d:]+Z", "TIME");
+        string text = Regex.Replace(Points.Short((await stage.RunAsync("diff /a/ --from 4")).Says(0).Out), @"\d{4}-[\d-]+T[\d:]+Z", "TIME");
         Assert.EndsWith(
             """
             from revision 4 (written TIME) to revision 9 (written TIME)
+            Points: r4 to r9
 
             changed  /a/config  (revision 6, TIME)
                 - 2: port: 1
@@ -58,7 +59,7 @@ public sealed class DiffTests
     }
 
     [Fact]
-    public async Task The_first_key_of_a_mass_deletion_tells_when_it_was()
+    public async Task Each_key_of_a_mass_deletion_tells_when_it_was()
     {
         await using Stage stage = await Stage.StartAsync(static options => options with { MaxTransactionOperations = 1_000 });
         foreach (int[] numbers in Enumerable.Range(0, 51_000).Chunk(1_000))
@@ -67,7 +68,7 @@ public sealed class DiffTests
         await Task.WhenAll(stage.PutAsync("/b/", ""), stage.PutAsync("/b/", ""));
         long deleted = await stage.DeleteAsync("/a/");
         await Task.WhenAll(stage.PutAsync("/b/", ""), stage.PutAsync("/b/", ""));
-        (await stage.RunAsync($"diff /a/ --from {past} --keys-only")).Says(0, $"deleted  /a/0  (revision {deleted}, ", "deleted  /a/1\n", "51,000 deleted");
+        (await stage.RunAsync($"diff /a/ --from {past} --keys-only")).Says(0, $"deleted  /a/0  (revision {deleted}, ", $"deleted  /a/9999  (revision {deleted}, ", "51,000 deleted");
     }
 
     [Theory]

@@ -1,0 +1,137 @@
+using System.Text;
+using System.Text.RegularExpressions;
+using Tenet.Protocol.Authpb;
+using Tenet.Undo.Selecting;
+
+namespace Tenet.Ctl.Tests.Undoing;
+
+/// <summary><c>history</c>, and rollbacks that are aimed.</summary>
+public sealed class SelectorTests
+{
+    [Fact]
+    public async Task One_mistake_is_found_and_undone_and_that_can_be_undone_too()
+    {
+        await using Stage stage = await Stage.StartAsync();
+        await UndoOneMistakeAsync(stage, "(anonymous)");
+    }
+
+    [RealEtcdFact]
+    public async Task Against_etcd_changes_have_no_author_and_none_is_guessed()
+    {
+        using TemporaryDirectory scratch = new();
+        using RealEtcd etcd = new(scratch["etcd"]);
+        await using Stage stage = new(etcd.ClientUrl);
+        await UndoOneMistakeAsync(stage, "(unknown)");
+        (await stage.RunAsync("rollback --since 1 --author ann --yes")).Says(1, "Nothing to write.", "whose author this member does not know");
+
+        long compacted = await stage.DeleteAsync("/a/");
+        await stage.PutAsync("/a/last", "v");
+        await stage.Client.Kv.CompactAsync(compacted);
+        (await stage.RunAsync("history")).Says(0, "created  /a/last\n\n", $"use --until {compacted}.");
+        (await stage.RunAsync($"rollback --only {compacted} --yes")).Says(1, "have been compacted");
+        Assert.Equal(["/a/last=v"], await stage.KeysAsync());
+    }
+
+    [Fact]
+    public async Task A_user_sees_the_authors_of_the_keys_that_it_may_read()
+    {
+        await using Stage stage = await Stage.StartAsync();
+        await Users.EnableAsync(stage.Client, ("writer", Permission.Types.Type.Readwrite));
+        (await stage.RunAsync("put /a/k v --user writer:password")).Says(0);
+        (await stage.RunAsync("put /b/secret v --user root:password")).Says(0);
+        (await stage.RunAsync("del --prefix / --user root:password")).Says(0);
+
+        foreach (string command in (string[])["history", "history --since 1h", "diff --only 2-3", "export --only 4", "rollback --only 4 --yes"])
+            Assert.DoesNotContain("secret", (await stage.RunAsync($"{command} --user writer:password")).Says(0, "/a/k", "Keys that you may not read are left out").Out, StringComparison.Ordinal);
+        (await stage.RunAsync("history /a/ --user writer:password")).Says(0, "writer  created  /a/k", "root    deleted  /a/k");
+        (await stage.RunAsync("history /b/ --user writer:password")).Says(1, "permission denied");
+        (await stage.RunAsync("diff /b/ --from 3 --user root:password")).Says(0, ")  by root\n");
+    }
+
+    [Fact]
+    public async Task A_list_goes_on_where_it_says_and_tells_what_it_lacks()
+    {
+        await using Stage stage = await Stage.StartAsync();
+        await stage.PutAsync("/b/early", "v");
+        long last = await stage.FillAsync(1_100);
+        (await stage.RunAsync("history /b/")).Says(0, "created  /b/early", "rollback /b/ --only 2\n");
+        List<long> listed = [];
+        for (string until = $"--until {last}"; until.Length > 0;)
+        {
+            string page = (await stage.RunAsync($"history --limit 500 {until}")).Says(0).Out;
+            listed.AddRange(Regex.Matches(page, @"^\d+", RegexOptions.Multiline).Select(static number => long.Parse(number.Value, null)));
+            until = Regex.Match(page, @"--until \d+").Value;
+        }
+
+        Assert.Equal(Enumerable.Sequence(last, 2, -1), listed);
+        await stage.Client.Kv.CompactAsync(500);
+        (await stage.RunAsync("history /b/")).Says(0, "No changes after revision 500.", "The member has no archive");
+        (await stage.RunAsync("history /b/ --since 1")).Says(1, "the list is complete only after revision 500");
+    }
+
+    [Fact]
+    public async Task Kubernetes_objects_come_back_only_when_the_controllers_are_stopped()
+    {
+        await using Stage stage = await Stage.StartAsync();
+        await stage.PutAsync("/registry/statefulsets/shop/db", "k8s\0");
+        await stage.PutAsync("/registry/persistentvolumeclaims/shop/data", "k8s\0");
+        await stage.DeleteAsync("/registry/");
+        (await stage.RunAsync("rollback --namespace shop --to 3 --dry-run")).Says(0, "Stop all controller managers");
+        (await stage.RunAsync("rollback /registry/ --to 3 --yes")).Says(1, "add --controllers-stopped");
+        (await stage.RunAsync("rollback --only 4", static () => Task.FromResult("n\ny\n"))).Says(1, "Are the controller managers stopped?");
+        Assert.Empty(await stage.KeysAsync());
+        (await stage.RunAsync("rollback --namespace shop --to 3 --yes --controllers-stopped")).Says(0, "Created 2,");
+    }
+
+    [Theory]
+    [InlineData("rollback --only 1,234", "may be one revision or several")]
+    [InlineData("rollback --only 5-3", "is not a revision")]
+    [InlineData("rollback --only=", "is not a revision")]
+    [InlineData("rollback --only 3 --to 2", "choose one")]
+    [InlineData("rollback --to 1 --author=", "--author is empty")]
+    [InlineData("rollback --to 1 --namespace=", "is no name")]
+    [InlineData("rollback --to 1 --match=", "a pattern must have")]
+    [InlineData("rollback --to 1 --deletions", "needs one argument")]
+    [InlineData("rollback  --only 3", "the prefix is empty")]
+    [InlineData("rollback /registry/pods/ --to 1 --namespace shop", "add --match")]
+    [InlineData("rollback /a/ --to cdf818194e3a8c32-r47", "is not a whole point")]
+    [InlineData("history /a/ --match x*", "A pattern is for the whole key")]
+    [InlineData("history --match /a/[0-9]", "only the wildcards")]
+    [InlineData("history --exact", "needs a key")]
+    [InlineData("export --at 3 --deletions", "choose one")]
+    public async Task A_selector_that_is_not_clear_is_refused_before_the_cluster_is_asked(string line, string reason) =>
+        (await Stage.RunAsync([.. line.Split(' '), "--endpoints=127.0.0.1:1"])).Says(128, reason);
+
+    [Fact]
+    public void A_pattern_matches_what_its_regular_expression_does()
+    {
+        Random random = new(1);
+        for (int round = 0; round < 300; round++)
+        {
+            string text = string.Concat(random.GetItems(["a", "/", "*", "**", @"\*"], random.Next(1, 6)));
+            Regex model = new($"^{Regex.Replace(text, @"\\\*|\*\*?", static part => part.Value switch { "*" => "[^/]*", "**" => ".*", _ => part.Value })}$");
+            KeyPattern pattern = new(Encoding.UTF8.GetBytes(text));
+            foreach (string key in Enumerable.Range(0, 60).Select(_ => random.GetString("a/*", random.Next(6))))
+                Assert.Equal((text, key, model.IsMatch(key)), (text, key, pattern.Matches(Encoding.UTF8.GetBytes(key))));
+        }
+    }
+
+    private static async Task UndoOneMistakeAsync(Stage stage, string author)
+    {
+        await stage.FillAsync(300, "old");
+        long mistake = await stage.DeleteAsync("/a/");
+        await stage.PutAsync("/a/new", "new");
+        await stage.PutAsync("/a/003", "newer");
+        await stage.PutAsync("/a/004", "newer");
+        await stage.DeleteAsync("/a/004");
+
+        (await stage.RunAsync("history /a/ --deletions")).Says(0, $"\n{mistake}  ", $"{author}  deleted  /a/000\n", "deleted  ... and 290 more");
+        (await stage.RunAsync($"diff --only {mistake}")).Says(0, "    - old\n", "0 created, 0 changed, 300 deleted");
+        ToolRun run = (await stage.RunAsync($"rollback --only {mistake} --yes")).Says(0, "written since (2):\n  /a/003\n  /a/004\n", "Created 298, changed 0, deleted 0.");
+        (await stage.RunAsync($"rollback --only {mistake} --yes")).Says(0, "written since (2)", "298 equal", "Nothing to write.");
+
+        await stage.PutAsync("/a/005", "newest");
+        (await Stage.RunAsync([.. run.Undo, "--yes", "--command-timeout=30s"])).Says(0);
+        Assert.Equal(["/a/003=newer", "/a/005=newest", "/a/new=new"], await stage.KeysAsync());
+    }
+}
