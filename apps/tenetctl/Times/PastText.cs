@@ -12,7 +12,8 @@ internal static class PastText
 {
     public static string Second(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
 
-    public static string Millisecond(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
+    /// <summary>A time that is known only to the second gets no fraction.</summary>
+    public static string Millisecond(DateTimeOffset time) => time.Millisecond == 0 ? Second(time) : time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 
     public static string Word(ChangeKind kind) => kind == ChangeKind.Equal ? "equal" : $"{kind.ToString().ToLowerInvariant()}d";
 

@@ -102,6 +102,7 @@ internal sealed class ModelStory(int seed) : IAsyncDisposable
 
     private async Task FoundAsync()
     {
+        Directory.CreateDirectory(_scratch["archive"]);
         await StartAsync(_scratch["first"], archives: true);
         await RunAsync("role add root");
         foreach (string user in ModelSelection.Authors)
