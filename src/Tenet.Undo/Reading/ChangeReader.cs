@@ -35,7 +35,7 @@ internal sealed class ChangeReader(ClusterLink link, KeySelector keys)
         }
         catch (CallException refusal) when (refusal.Code == StatusCode.Unimplemented)
         {
-            return await new WatchedChanges(link, request, change => Pass(new Stamp(change.Kv.ModRevision), change, request, take), HasEnough).ReadAsync();
+            return await new WatchedChanges(link, request, change => Pass(new Stamp(change.Kv.ModRevision), change, take), HasEnough).ReadAsync();
         }
         catch (CallException refusal) when (!request.IsLiveOnly && refusal.Code is StatusCode.FailedPrecondition or StatusCode.OutOfRange or StatusCode.Aborted)
         {
@@ -48,7 +48,7 @@ internal sealed class ChangeReader(ClusterLink link, KeySelector keys)
         long countBefore = _count;
         try
         {
-            ChangesResponse last = await link.ReceiveAsync(calls, HistoryMethods.Changes, request, response => Pass(response, request, take));
+            ChangesResponse last = await link.ReceiveAsync(calls, HistoryMethods.Changes, request, response => Pass(response, take));
             IsRestricted |= last.IsRestricted;
             return last.AfterRevision;
         }
@@ -59,28 +59,24 @@ internal sealed class ChangeReader(ClusterLink link, KeySelector keys)
         }
     }
 
-    private bool Pass(ChangesResponse response, ChangesRequest request, Action<Stamp, Event> take)
+    private bool Pass(ChangesResponse response, Action<Stamp, Event> take)
     {
         link.Checked(response.Header);
         foreach (RevisionChanges revision in response.Revisions)
         {
             Stamp stamp = Stamp.Of(revision);
             foreach (Event change in revision.Events)
-                Pass(stamp, change, request, take);
+                Pass(stamp, change, take);
         }
 
         link.Progress($"Reading changes: {(response.Progress.Length > 0 ? response.Progress : $"{_count:N0} found")}");
         return response.IsComplete;
     }
 
-    private void Pass(Stamp stamp, Event change, ChangesRequest request, Action<Stamp, Event> take)
+    private void Pass(Stamp stamp, Event change, Action<Stamp, Event> take)
     {
         if (!keys.Contains(change.Kv.Key))
             return;
-
-        // etcd leaves out a previous value that is compacted meanwhile. A rollback would take the change for a creation, and delete the key.
-        if (stamp.Revision <= request.ValuesUntilRevision && change is { PrevKv: null, Kv.Version: not 1 })
-            throw new UndoException($"revision {stamp.Revision - 1} was compacted while its keys were read");
         _count++;
         take(stamp, change);
     }

@@ -61,6 +61,11 @@ internal sealed class ChangeRuns(ClusterLink link, Selection selection) : IDispo
 
     public void Dispose() => _values.Dispose();
 
+    /// <summary>etcd leaves out a previous value that is compacted meanwhile. A rollback would take the change for a creation, and delete the key.</summary>
+    private static KeyValue? PreviousOf(Event change) => change is { PrevKv: null, Kv.Version: not 1 }
+        ? throw new UndoException($"the member has not sent what revision {change.Kv.ModRevision} replaced. That revision may just have been compacted")
+        : change.PrevKv;
+
     private void Add(Stamp stamp, Event change, bool? isSelected)
     {
         ByteString key = change.Kv.Key;
@@ -75,7 +80,7 @@ internal sealed class ChangeRuns(ClusterLink link, Selection selection) : IDispo
         else if (run is { IsOverwritten: false })
             (run.LastAt, run.Last) = (_values.Add(new Change(null, after)), stamp);
         else
-            _runs.Add(_latest[key] = new Run(key, _values.Add(new Change(change.PrevKv, after)), stamp));
+            _runs.Add(_latest[key] = new Run(key, _values.Add(new Change(PreviousOf(change), after)), stamp));
     }
 
     private sealed class Run(ByteString key, long position, Stamp stamp)
