@@ -4,7 +4,6 @@ using System.Text.RegularExpressions;
 using Tenet.Archive;
 using Tenet.Foundation.Files.Simulation;
 using Tenet.Utl.Tests.Support;
-using Tenet.Wal.Reading;
 
 namespace Tenet.Utl.Tests;
 
@@ -38,7 +37,7 @@ public sealed class BackupCommandTests
         {
             ulong last = first + 24;
             point = new ArchivePoint(last, (long)last - 3, point.Time.AddMinutes(1));
-            archive.Write(new ObjectName(Cluster, ObjectKind.Log, first, point), new ObjectHeader(), body => Write(first, point, body), default);
+            archive.Write(new ObjectName(Cluster, ObjectKind.Log, first, point), new ObjectHeader(), body => SampleTimeline.WriteEntries(_files, first, point, body), default);
         }
     }
 
@@ -137,19 +136,6 @@ public sealed class BackupCommandTests
         ToolRun again = await Run("restore", "--data-dir", "/again", Token);
         Assert.Contains("another --initial-cluster-token", again.Errors, StringComparison.Ordinal);
         Assert.False(_files.DirectoryExists("/again"));
-    }
-
-    private void Write(ulong first, ArchivePoint last, Stream target)
-    {
-        using BinaryWriter body = new(target, System.Text.Encoding.UTF8, leaveOpen: true);
-        using WalReader log = WalReader.Open(_files, WalSegment.Of(_files, SampleMember.Directory.Wal));
-        while (log.Next(out WalRecord record))
-        {
-            if (record.Kind == WalRecordKind.Entry && record.ReadEntry().Index >= first && record.ReadEntry().Index <= last.Index)
-                EntriesObject.WriteEntry(body, record.Data.Span);
-        }
-
-        EntriesObject.WriteMark(body, last);
     }
 
     private Task<ToolRun> Run(params string[] words) => ToolRun.Of(_files, ["backup", words[0], "--backup-url", Url, .. words[1..]]);

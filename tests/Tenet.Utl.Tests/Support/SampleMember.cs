@@ -62,6 +62,8 @@ internal sealed class SampleMember : IDisposable
     /// <summary>The index of the last entry.</summary>
     public ulong Index { get; private set; }
 
+    public long Revision => _store.CurrentRevision;
+
     /// <summary>A member that has founded a cluster, written some history, taken a snapshot and gone on; stopped.</summary>
     /// <param name="more">What else it did before it stopped.</param>
     public static SimFileSystem Stopped(Action<SampleMember>? more = null)

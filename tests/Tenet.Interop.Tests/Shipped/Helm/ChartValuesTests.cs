@@ -21,6 +21,7 @@ public sealed class ChartValuesTests
     [InlineData("archive.enabled=false,restore.enabled=true", "needs the archive")]
     [InlineData("archive.claim=a,tls.generate=false", "archive.keySecret")]
     [InlineData("archive.claim=a,archive.keySecret=k,restore.enabled=true,restore.time=yesterday", "time")]
+    [InlineData("archive.claim=a,archive.keySecret=k,restore.enabled=true,restore.time=cdf818194e3a8c32-r4700-e48", "time")]
     [InlineData("archive.claim=a,extraArgs[0]=--backup-retention=1h", "under `archive`")]
     public async Task Values_that_cannot_work_are_refused(string values, string message)
     {
@@ -28,6 +29,12 @@ public sealed class ChartValuesTests
         Assert.NotEqual(0, rendered.ExitCode);
         Assert.Contains(message, rendered.Errors);
     }
+
+    [HelmTheory]
+    [InlineData("cdf818194e3a8c32-r4700-e4812-20261224T174107.123Z")]
+    [InlineData("cdf818194e3a8c32-r4700-untimed")]
+    public async Task A_restore_takes_a_point(string point) =>
+        Assert.Contains(point, (await RenderAsync($"archive.claim=a,archive.keySecret=k,restore.enabled=true,restore.time={point}")).Output);
 
     /// <summary>Argo CD renders a chart again and again, and applies what differs.</summary>
     [HelmTheory]

@@ -5,7 +5,7 @@ page 'Back up continuously' &>member.log &
 serves
 eventually tenetctl backup now
 tenetctl put orders/17 first
-curl -fs -o /dev/null 'http://127.0.0.1:2379/v3/kv/put?[1-4711]' -d '{"key": "eA=="}' >/dev/null
+tenetctl backup now
 stop_members
 
 clock 2026-12-25T12:00:00Z
@@ -27,6 +27,7 @@ comes_back() {
   member_at 1 --data-dir /var/lib/tenet
   member_at 2
   eventually says "$1" tenetctl --endpoints 10.0.0.1:2379 get orders/17
+  tenetctl --endpoints 10.0.0.1:2379 put orders/18 new
   stop_members
   rm -r /var/lib/tenet n2
 }
@@ -36,9 +37,11 @@ as_n2() {
   "$@"
   unset -f tenetutl
 }
-page 'Restore from the archive'
-as_n2 page 'Restore from the archive'
-comes_back first
+for _ in 1 2; do
+  page 'Restore from the archive'
+  as_n2 page 'Restore from the archive'
+  comes_back first
+done
 page 'Restore'
 as_n2 page 'Restore'
 comes_back second
