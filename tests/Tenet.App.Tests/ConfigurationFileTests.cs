@@ -152,7 +152,7 @@ public sealed class ConfigurationFileTests : IDisposable
     [InlineData("name: x\nheartbeat: 1", "line 2: unknown key \"heartbeat\"")]
     [InlineData("cert-file: x", "unknown key \"cert-file\" (use client-transport-security.cert-file)")]
     [InlineData("discovery-token: x", "(use discovery-config.token)")]
-    [InlineData("client-crl-file: x", "(this setting exists as a flag only)")]
+    [InlineData("config-file: x", "(this setting exists as a flag only)")]
     [InlineData("peer-transport-security: {cert-flie: x}", "unknown key \"peer-transport-security.cert-flie\" (did you mean peer-transport-security.cert-file?)")]
     [InlineData("peer-transport-security: 5", "peer-transport-security must contain keys and values")]
     [InlineData("- name", "the file must consist of keys and values")]
@@ -160,8 +160,9 @@ public sealed class ConfigurationFileTests : IDisposable
     [InlineData("heartbeat-interval: '100'", "heartbeat-interval must be a whole number, without quotes")]
     [InlineData("heartbeat-interval: -1", "invalid value \"-1\" for heartbeat-interval: parse error")]
     [InlineData("pre-vote: 'true'", "pre-vote must be true or false, without quotes")]
-    [InlineData("grpc-keepalive-interval: 2h", "must be a whole number of nanoseconds (use 7200000000000)")]
-    [InlineData("log-outputs: stderr", "log-outputs must be a list")]
+    [InlineData("backup-retention: 7d", "line 1: backup-retention must be a duration such as 500ms, 10s, 5m or 168h")]
+    [InlineData("backup-retention: '168'", "backup-retention must be a duration")]
+    [InlineData("log-outputs: {a: b}", "log-outputs must be a list")]
     [InlineData("name: [a]", "name must be a single text")]
     [InlineData("name: [a", ", line 2: While parsing")]
     [InlineData("discovery-config: {client: {secure: {server-name: x}}}", "discovery-config.client.secure.server-name: x is not supported")]
@@ -172,6 +173,31 @@ public sealed class ConfigurationFileTests : IDisposable
         FlagsRefusedException refused = Assert.Throws<FlagsRefusedException>(() => Read(text));
         Assert.Contains(problem, refused.Message);
         Assert.DoesNotContain('\n', refused.Message);
+    }
+
+    [Theory]
+    [InlineData("168h")]
+    [InlineData("'167h60m'")]
+    [InlineData("604800000000000")]
+    public void A_duration_has_a_unit_or_is_nanoseconds(string week)
+    {
+        FlagValues flags = Read($"backup-retention: {week}");
+        Assert.Equal(TimeSpan.FromDays(7), Configuration.Options(flags).Member.ArchiveRetention);
+        Assert.Empty(flags.Notes);
+    }
+
+    [Fact]
+    public void A_number_that_seems_to_lack_its_unit_gets_a_warning() =>
+        Assert.EndsWith("line 1: backup-retention is 168 nanoseconds (add a unit, such as 168s or 168h)", Assert.Single(Read("backup-retention: 168").Notes));
+
+    [Fact]
+    public void The_file_takes_each_value_as_the_flag_spells_it()
+    {
+        // YAML itself needs quotes around a text that begins with * or {.
+        foreach (ConfigurationKey key in ConfigurationKeys.Top.Where(static key => key.Flag is { Default: [not ('*' or '{'), ..] }))
+            Assert.True(Read($"{key.Name}: {key.Flag!.Default}").IsGiven(key.Flag.Name), key.Name);
+        FlagValues flags = Read("log-outputs: stderr,a.log\nclient-crl-file: revoked.crl");
+        Assert.Equal(("stderr,a.log", "revoked.crl"), (flags.Text("log-outputs"), flags.Text("client-crl-file")));
     }
 
     [Fact]
@@ -232,8 +258,7 @@ public sealed class ConfigurationFileTests : IDisposable
         // Its key of etcd 3.5 is spelt otherwise.
         Assert.Equal(["experimental-snapshot-catchup-entries"], twice);
         string[] without = [.. FlagTable.Groups.SelectMany(group => group.Flags).Select(flag => flag.Name).Except(found).Order(StringComparer.Ordinal)];
-        Assert.Equal(
-            ["client-crl-file", "config-file", "help", "peer-crl-file", "raft-read-timeout", "raft-write-timeout", "version"], without);
+        Assert.Equal(["config-file", "help", "version"], without);
     }
 
     private static void Collect(IEnumerable<ConfigurationKey> keys, List<string> flags)

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Text;
 using Tenet.Hosting.Settings;
@@ -15,6 +14,9 @@ internal sealed class ConfigurationFile
 {
     /// <summary>The prefix of keys that are ignored, for YAML anchors.</summary>
     private const string OwnKeys = "x-";
+
+    /// <summary>A smaller number was probably meant as seconds or hours.</summary>
+    private const int PlausibleNanosecondsMin = 1_000_000;
 
     private readonly FlagValues _values;
     private readonly string _path;
@@ -108,9 +110,9 @@ internal sealed class ConfigurationFile
         {
             FlagKind.Switch => (node as YamlScalar)?.Switch ?? throw Wrong(node, $"{name} must be true or false, without quotes"),
             FlagKind.Integer or FlagKind.Unsigned => (node as YamlScalar)?.Number ?? throw Wrong(node, $"{name} must be a whole number, without quotes"),
-            FlagKind.Duration => Nanoseconds(node, name),
+            FlagKind.Duration => Duration(node, name),
             // A number or boolean is accepted as text: 0123 can be a name.
-            _ => (node as YamlScalar)?.Value ?? throw Wrong(node, $"{name} must be a single text"),
+            _ => (node as YamlScalar)?.Value ?? throw Wrong(node, $"{name} must be a single text, as for the flag (put JSON in single quotes, and commas between items)"),
         };
         if (key.Flag is null)
         {
@@ -132,19 +134,28 @@ internal sealed class ConfigurationFile
         };
     }
 
-    private string? List(YamlNode node, string name) => node is not YamlList list
-        ? throw Wrong(node, $"{name} must be a list, such as [one, two]")
-        : string.Join(',', list.Items.Select(item => item.IsNull ? "" : (item as YamlScalar)?.Value ?? throw Wrong(item, $"{name} must be a list of texts")));
-
-    /// <summary>Converts a duration. In the file, durations are whole nanoseconds, unlike on the command line.</summary>
-    private string Nanoseconds(YamlNode node, string name)
+    private string List(YamlNode node, string name) => node switch
     {
-        if ((node as YamlScalar)?.Number is { } number)
-            return GoNumber.Whole(number, long.MinValue, long.MaxValue, out _) is { } count ? $"{count}ns" : throw Wrong(node, $"{name}: {number} is out of range");
-        string meant = GoDurationReader.TryParse((node as YamlScalar)?.Value ?? "", out TimeSpan given, out _)
-            ? $" (use {(given.Ticks * (Int128)100).ToString(CultureInfo.InvariantCulture)})"
-            : "";
-        throw Wrong(node, $"{name} must be a whole number of nanoseconds{meant}");
+        YamlScalar text => text.Value,
+        YamlList list => string.Join(',', list.Items.Select(item => item.IsNull ? "" : (item as YamlScalar)?.Value ?? throw Wrong(item, $"{name} must be a list of texts"))),
+        _ => throw Wrong(node, $"{name} must be a list, such as [one, two]"),
+    };
+
+    /// <summary>A duration has a unit, as on the command line, or is a number of nanoseconds, as in etcd's file.</summary>
+    private string Duration(YamlNode node, string name) => node switch
+    {
+        YamlScalar { Number: { } number } => Nanoseconds(node, name, number),
+        YamlScalar text when GoDurationReader.TryParse(text.Value, out _, out _) => text.Value,
+        _ => throw Wrong(node, $"{name} must be a duration such as 500ms, 10s, 5m or 168h, or a whole number of nanoseconds without quotes"),
+    };
+
+    private string Nanoseconds(YamlNode node, string name, string number)
+    {
+        if (GoNumber.Whole(number, long.MinValue, long.MaxValue, out _) is not { } count)
+            throw Wrong(node, $"{name}: {number} is out of range");
+        if (count > 0 && count < PlausibleNanosecondsMin)
+            _values.Notes.Add($"{_path}, line {node.Line}: {name} is {count} nanoseconds (add a unit, such as {count}s or {count}h)");
+        return $"{count}ns";
     }
 
     /// <summary>Gets the correct key for a flag that has another name in the file, or else the most similar key.</summary>

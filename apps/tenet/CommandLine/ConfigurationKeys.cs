@@ -10,7 +10,7 @@ internal sealed record ConfigurationKey(string Name, Flag? Flag)
     /// <summary>The keys of a map.</summary>
     public ConfigurationKey[] Below { get; init; } = [];
 
-    /// <summary>True if the value is a YAML list instead of a comma-separated text.</summary>
+    /// <summary>True if the value may be a YAML list as well as a comma-separated text.</summary>
     public bool IsList { get; init; }
 
     /// <summary>
@@ -34,10 +34,7 @@ internal static class ConfigurationKeys
     ];
 
     /// <summary>Flags without a key.</summary>
-    private static readonly string[] FlagsOnly =
-    [
-        "client-crl-file", "peer-crl-file", "raft-read-timeout", "raft-write-timeout", "config-file", "version", "help",
-    ];
+    private static readonly string[] FlagsOnly = ["config-file", "version", "help"];
 
     private static readonly ConfigurationKey[] Maps =
     [
