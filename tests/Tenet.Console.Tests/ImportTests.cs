@@ -58,6 +58,20 @@ public sealed class ImportTests(Browser browser) : MemberTestBase(browser)
     }
 
     [BrowserTheory]
+    [InlineData(".env.production", "export PORT='80'", "read as a .env file", "PORT=80")]
+    [InlineData("appsettings.json", "{\"Shop\": {\"Port\": 80,}} // web", "as .NET reads appsettings.json", "Shop/Port=80")]
+    [InlineData("consul.json", "[{\"key\": \"shop/port\", \"flags\": 0, \"value\": \"ODA=\"}]", "consul kv export", "shop/port=80")]
+    public async Task The_preview_says_how_the_file_of_another_program_was_read(string name, string text, string note, string stored)
+    {
+        await using Window window = await OpenAsync();
+        await window.ChooseAsync("More", "Import…");
+        await window.PickFileAsync(name, Encoding.UTF8.GetBytes(text));
+        await Expect(window.Dialog()).ToContainTextAsync(note);
+        await window.AcceptAsync("1 to create", "Import");
+        await Store.HoldsAsync(stored);
+    }
+
+    [BrowserTheory]
     [InlineData("JSON")]
     [InlineData("YAML")]
     public async Task An_export_after_a_compaction_has_the_present_keys_and_imports_to_the_same_bytes(string format)

@@ -34,15 +34,16 @@ internal sealed class ImportCommand
 
     public static Command Create(GlobalFlags globals)
     {
-        Command command = new("import [options] <file>", "Writes the keys of a JSON or YAML file, after a preview")
+        Command command = new("import [options] <file>", "Writes the keys of a JSON, YAML or .env file, after a preview")
         {
             Group = CommandGroups.KeyValue,
             Description = """
-                Writes the keys of a JSON or YAML file: an export, a mapping of keys to values, or the output of `get -w json`. - is standard input.
+                Writes the keys of a file: an export, a JSON or YAML mapping of keys to values, appsettings.json, a .env file, or the output of
+                `get -w json` or `consul kv export`. - is standard input.
 
                 It shows which keys are new, changed and equal, and asks. It overwrites nothing that changes after the preview, and deletes nothing.
                 """,
-            Example = "  tenetctl import app.yaml\n  tenetctl import app.yaml --strip-prefix /staging/ --prefix /production/ --dry-run",
+            Example = "  tenetctl import app.yaml\n  tenetctl import appsettings.json --prefix app/\n  tenetctl import app.yaml --strip-prefix /staging/ --prefix /production/ --dry-run",
         };
         ImportCommand import = new(command.Flags);
         command.Run = invocation => import.RunAsync(globals, invocation);

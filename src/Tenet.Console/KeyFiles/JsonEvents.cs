@@ -19,13 +19,13 @@ internal sealed class JsonEvents(ReadOnlyMemory<byte> text) : IParser
 
     public ParsingEvent? Current { get; private set; }
 
-    /// <summary>True if the text begins as a JSON object does.</summary>
-    public static bool Begins(ReadOnlySpan<byte> text)
+    /// <summary>True if the text begins as a JSON object or array does.</summary>
+    public static bool Begins(ReadOnlySpan<byte> text, JsonTokenType start)
     {
         Utf8JsonReader json = new(text, Options);
         try
         {
-            return json.Read() && json.TokenType == JsonTokenType.StartObject && json.Read();
+            return json.Read() && json.TokenType == start && json.Read();
         }
         catch (JsonException)
         {

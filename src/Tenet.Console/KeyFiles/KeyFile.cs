@@ -3,7 +3,10 @@ namespace Tenet.WebConsole.KeyFiles;
 /// <summary>What a file of keys means (docs/operations/export.md).</summary>
 /// <param name="Entries">The keys in the order of the file. No key is empty, and none is there twice.</param>
 /// <param name="Notes">What a person should know before the keys are written.</param>
-internal sealed record KeyFile(IReadOnlyList<KeyFileEntry> Entries, IReadOnlyList<string> Notes);
+internal sealed record KeyFile(IReadOnlyList<KeyFileEntry> Entries, IReadOnlyList<string> Notes)
+{
+    public KeyFile WithNote(string note) => this with { Notes = [.. Notes, note] };
+}
 
 /// <summary>A key with its value, and the line of the file where it begins.</summary>
 internal readonly record struct KeyFileEntry(byte[] Key, byte[] Value, int Line);

@@ -9,11 +9,14 @@ internal sealed class KeyFileException(string message) : Exception(message)
     private const int ShownBytesMax = 120;
 
     public KeyFileException(long line, string cause)
-        : this($"line {line}: {cause}")
-    {
-    }
+        : this($"line {line}: {cause}") => Line = line;
+
+    /// <summary>Null if the file is refused as a whole.</summary>
+    public long? Line { get; }
 
     public KeyFileProblem Problem { get; init; }
+
+    public static KeyFileException Empty() => new(1, "The file is empty, or has only comments.");
 
     /// <summary>Quotes the beginning of a key for a message, in one line of visible characters.</summary>
     public static string Quote(ReadOnlySpan<byte> key)

@@ -1,10 +1,11 @@
 using System.Text;
+using System.Text.Json;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 
 namespace Tenet.WebConsole.KeyFiles;
 
-/// <summary>Reads a file of keys, in JSON or YAML (docs/operations/export.md). It gives all that the file means, or refuses it.</summary>
+/// <summary>Reads a file of keys, in any form that import takes (docs/operations/export.md). It gives all that the file means, or refuses it.</summary>
 internal sealed class KeyFileReader
 {
     /// <summary><c>{"base64": "…"}</c> is a value of any bytes.</summary>
@@ -35,25 +36,11 @@ internal sealed class KeyFileReader
         if (file.Length > limits.BytesMax)
             throw limits.TooManyBytes();
         ReadOnlyMemory<byte> text = FileText.Of(file);
-        // Only a file that is named so may begin as JSON and go on as YAML. In any other, that is a mistake.
-        bool isJson = JsonEvents.Begins(text.Span) && (FormatOf(name) != KeyFileFormat.Yaml || JsonEvents.IsValid(text.Span));
-        IParser Open() => isJson ? new JsonEvents(text) : new YamlEvents(text);
-        bool isAnswer = RangeAnswer.Begins(Open());
-        IParser events = Open();
-        events.MoveNext();
-        SkipEmptyDocuments(events);
-        if (events.Current is null)
-            throw new KeyFileException(1, "The file is empty, or has only comments.");
-        if (!events.TryConsume<MappingStart>(out MappingStart? root) || !(root.Tag.IsEmpty || root.Tag == Tags + "map"))
-            throw new KeyFileException((root ?? events.Current).Start.Line, "The file must be one mapping of keys to values: lines like /app/name: shop, or a JSON object.");
-        KeyFile read = isAnswer ? new RangeAnswer(events, limits).Read() : new KeyFileReader(events, limits, meaning).ReadMapping();
-        SkipEmptyDocuments(events);
-        if (events.Current is { } second)
-            throw new KeyFileException(second.Start.Line, "A second document begins here. Join the documents, or import each from a file of its own.");
+        KeyFile read = ReadText(text, name, limits, meaning);
         int lost = text.Span.IndexOf("\uFFFD"u8);
         if (lost < 0)
             return read;
-        return read with { Notes = [.. read.Notes, $"Line {FileText.LineAt(text.Span, lost)} has the character U+FFFD. A program may have put it there for one that it could not read."] };
+        return read.WithNote($"Line {FileText.LineAt(text.Span, lost)} has the character U+FFFD. A program may have put it there for one that it could not read.");
     }
 
     /// <summary>The format that the extension of a file's name stands for; null if none.</summary>
@@ -67,6 +54,79 @@ internal sealed class KeyFileReader
     public static bool IsNull(Scalar scalar) => scalar.Tag.IsEmpty
         ? scalar is { Style: ScalarStyle.Plain, Value: "" or "~" or "null" or "Null" or "NULL" }
         : scalar.Tag == Tags + "null" || (scalar is { Style: ScalarStyle.Plain, Value: "" } && scalar.Tag != Tags + "str" && scalar.Tag != Tags + "binary");
+
+    private static KeyFile ReadText(ReadOnlyMemory<byte> text, string name, KeyFileLimits limits, MarkMeaning meaning)
+    {
+        if (JsonEvents.Begins(text.Span, JsonTokenType.StartArray))
+            return ReadDocument(new JsonEvents(text), events => new ConsulExport(events, limits).Read());
+        // Only a file that is named so may begin as JSON and go on as YAML. In any other, that is a mistake.
+        if (JsonEvents.Begins(text.Span, JsonTokenType.StartObject) && (FormatOf(name) != KeyFileFormat.Yaml || JsonEvents.IsValid(text.Span)))
+            return ReadJson(text, name, limits, meaning);
+        if (FormatOf(name) is not null)
+            return ReadYaml();
+        bool isAssignment = EnvFile.Begins(text);
+        if (!YamlEvents.BeginsAsMapping(text))
+            return isAssignment || EnvFile.IsName(name) ? EnvFile.Read(text, limits) : ReadYaml();
+        if (!isAssignment)
+            return ReadYaml();
+        return EnvFile.IsName(name) ? EnvFile.Read(text, limits) : WithDoubt(ReadYaml);
+
+        KeyFile ReadYaml() => ReadKeys(() => new YamlEvents(text), limits, meaning);
+    }
+
+    /// <summary>A line such as <c>A=b: c</c> is valid in both formats.</summary>
+    private static KeyFile WithDoubt(Func<KeyFile> readYaml)
+    {
+        const string Doubt = "The file is read as YAML, because its first entry has a colon. If it is a .env file, give it a name that ends with .env.";
+        try
+        {
+            return readYaml().WithNote(Doubt);
+        }
+        catch (KeyFileException refusal) when (refusal is { Problem: KeyFileProblem.Invalid, Line: { } line })
+        {
+            // What YAML takes for a key may hold a secret value, so the cause is not quoted.
+            throw new KeyFileException(line, $"This is not a new key with a value. {Doubt}");
+        }
+    }
+
+    /// <summary>An object that is valid as a mapping of keys is one, whatever the file's name.</summary>
+    private static KeyFile ReadJson(ReadOnlyMemory<byte> text, string name, KeyFileLimits limits, MarkMeaning meaning)
+    {
+        bool isNamed = AppSettings.IsName(name);
+        try
+        {
+            KeyFile keys = ReadKeys(() => new JsonEvents(text), limits, meaning);
+            return isNamed ? keys.WithNote("The file has no sections, so it is read as a plain mapping of keys to values.") : keys;
+        }
+        catch (KeyFileException refusal) when (refusal.Problem == KeyFileProblem.Invalid && (isNamed || AppSettings.Resembles(text)))
+        {
+            return ReadDocument(new JsonEvents(text), events => new AppSettings(events, limits).Read());
+        }
+    }
+
+    private static KeyFile ReadKeys(Func<IParser> open, KeyFileLimits limits, MarkMeaning meaning)
+    {
+        bool isAnswer = RangeAnswer.Begins(open());
+        return ReadDocument(open(), events =>
+        {
+            if (!events.TryConsume<MappingStart>(out MappingStart? root) || !(root.Tag.IsEmpty || root.Tag == Tags + "map"))
+                throw new KeyFileException((root ?? events.Current!).Start.Line, "The file must be one mapping of keys to values: lines like /app/name: shop, or a JSON object.");
+            return isAnswer ? new RangeAnswer(events, limits).Read() : new KeyFileReader(events, limits, meaning).ReadMapping();
+        });
+    }
+
+    private static KeyFile ReadDocument(IParser events, Func<IParser, KeyFile> readRoot)
+    {
+        events.MoveNext();
+        SkipEmptyDocuments(events);
+        if (events.Current is null)
+            throw KeyFileException.Empty();
+        KeyFile read = readRoot(events);
+        SkipEmptyDocuments(events);
+        if (events.Current is { } second)
+            throw new KeyFileException(second.Start.Line, "A second document begins here. Join the documents, or import each from a file of its own.");
+        return read;
+    }
 
     private static void SkipEmptyDocuments(IParser events)
     {

@@ -36,6 +36,23 @@ internal sealed class YamlEvents : IParser
 
     public ParsingEvent? Current { get; private set; }
 
+    /// <summary>True if the first document that is not empty begins as a mapping.</summary>
+    public static bool BeginsAsMapping(ReadOnlyMemory<byte> text)
+    {
+        try
+        {
+            YamlEvents events = new(text);
+            do
+                events.MoveNext();
+            while (events.Current is Scalar { Value: "" });
+            return events.Current is MappingStart;
+        }
+        catch (KeyFileException)
+        {
+            return false;
+        }
+    }
+
     /// <exception cref="KeyFileException">The text is not YAML.</exception>
     public bool MoveNext()
     {

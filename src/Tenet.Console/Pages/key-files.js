@@ -119,7 +119,8 @@ export function importKeys() {
     base64.value = '';
     base64Field.hidden = true;
   };
-  const picker = h('input', { type: 'file', accept: '.json,.yaml,.yml', input: forgetChoice });
+  // No filter by extension could match names such as .env.production.
+  const picker = h('input', { type: 'file', input: forgetChoice });
   // A browser does not tell if the same file is chosen again, as it is after a correction.
   picker.addEventListener('click', () => {
     picker.value = '';
@@ -130,7 +131,7 @@ export function importKeys() {
   forgetChoice();
   openPlan({
     title: 'Import keys',
-    fields: [field('JSON or YAML: keys with their values', picker), field('Put before each key', prefix), base64Field, replaces.element],
+    fields: [field('JSON, YAML, .env or Consul export', picker), field('Put before each key', prefix), base64Field, replaces.element],
     make: async work => {
       const [file] = picker.files;
       if (!file) return 'Choose a file. Nothing is written before you have seen what changes.';

@@ -1,4 +1,5 @@
 using System.Text;
+using Microsoft.Extensions.Configuration;
 using Tenet.CommandLine;
 using Tenet.Hosting;
 
@@ -34,6 +35,43 @@ public sealed class ExportImportTests : IAsyncLifetime
     [InlineData("keys.json", "{")]
     [InlineData("keys.yml", "!!binary")]
     public Task Any_bytes_come_back_after_they_were_deleted(string name, string beginning) => RoundTripAsync(name, beginning);
+
+    [Fact]
+    public async Task An_application_gets_the_same_settings_from_the_imported_keys_as_from_appsettings_json()
+    {
+        const string Settings = """
+            // Saved by Visual Studio
+            {
+              "Logging": { "LogLevel": { "Default": "Warning", "Microsoft.AspNetCore": "None", }, },
+              "logging": { "Console:IncludeScopes": true }, /* the same section */
+              "Hosts": ["a", null, { "Port": 80, "Tags": [[false], []] }],
+              "Rate": 1.10, "Rate:Max": 1e3, "Nothing": null, "Empty": {}, "None": [], "Blank": "", "Word": "null",
+              "Zürich": { "Path": "C:\\data\r\n", "Key": "base64:/w==" },
+            }
+            """;
+        string path = _directory["appsettings.json"];
+        await File.WriteAllTextAsync(path, Settings.ReplaceLineEndings("\r\n"), Encoding.UTF8);
+        await RunAsync("import", path, "--prefix=app/", "--yes");
+
+        Assert.Equal("Warning\n", await RunAsync("get", "app/Logging/LogLevel/Default", "--print-value-only"));
+        Assert.Equal(Values(new ConfigurationBuilder().AddJsonFile(path)), Values(new ConfigurationBuilder().AddTenet(_endpoint, "app/")));
+
+        static string[] Values(IConfigurationBuilder builder)
+        {
+            using ConfigurationRoot root = (ConfigurationRoot)builder.Build();
+            return [.. root.AsEnumerable().Where(static one => one.Value is not null).Select(static one => $"{one.Key.ToUpperInvariant()}={one.Value}").Order(StringComparer.Ordinal)];
+        }
+    }
+
+    [Fact]
+    public async Task An_env_file_on_standard_input_is_written_only_if_every_line_is_clear()
+    {
+        (int code, _, string said) = await TryAsync("A=1\nB=$A\n", "import", "-", "--yes");
+        Assert.Equal((ExitCode.InvalidInput, ""), (code, await AllAsync()));
+        Assert.Contains("standard input: line 2: ", said);
+        Assert.Contains("Note: The file is read as a .env file.", (await TryAsync("A=1\nB='$A'\n", "import", "-", "--yes")).Error);
+        Assert.Equal("A\n1\nB\n$A\n", await AllAsync());
+    }
 
     [RealEtcdFact]
     public async Task Both_work_against_etcd()

@@ -1,0 +1,143 @@
+using System.Globalization;
+using System.Text;
+using YamlDotNet.Core;
+using YamlDotNet.Core.Events;
+
+namespace Tenet.WebConsole.KeyFiles;
+
+/// <summary>Reads nested JSON as keys from which Tenet.Extensions.Configuration gives the values that .NET gives for the file itself.</summary>
+/// <param name="events">JSON, whose reader limits the depth.</param>
+/// <param name="limits">How large the file may be.</param>
+internal sealed class AppSettings(IParser events, KeyFileLimits limits)
+{
+    private const string HowRead = "The file is read as .NET reads appsettings.json. Nested names are joined with /, as in Logging/LogLevel/Default.";
+
+    private readonly EntryList _entries = new(limits);
+    private readonly Dictionary<string, long> _lines = new(StringComparer.OrdinalIgnoreCase);
+    private readonly CountedNote _nulls = new("Nulls and empty sections get no key, so they hide no value that is set elsewhere");
+    private readonly CountedNote _arrays = new("Arrays get a key for each item, from 0 on. Further items that the cluster has already are not deleted");
+    private readonly CountedNote _truths = new("true and false become True and False, as in .NET");
+    private long _pathCharacters;
+
+    public static bool IsName(string name) => Path.GetFileName(name).StartsWith("appsettings", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>True if a JSON object has sections, and no sign of an export: a name with a slash, wrapped bytes, or the fields of <c>get -w json</c>.</summary>
+    public static bool Resembles(ReadOnlyMemory<byte> text)
+    {
+        bool hasSections = false;
+        try
+        {
+            if (RangeAnswer.Begins(new JsonEvents(text)))
+                return false;
+            JsonEvents json = new(text);
+            json.MoveNext();
+            json.Consume<MappingStart>();
+            while (json.TryConsume<Scalar>(out Scalar? name))
+            {
+                hasSections |= json.Current is not Scalar;
+                if (name.Value.Contains('/', StringComparison.Ordinal) || SkipValue(json))
+                    return false;
+            }
+        }
+        catch (KeyFileException)
+        {
+            // The reader that fits the text so far reports the mistake.
+        }
+
+        return hasSections;
+    }
+
+    /// <exception cref="KeyFileException">.NET would refuse the file, or keys cannot say the same.</exception>
+    public KeyFile Read()
+    {
+        events.Consume<MappingStart>();
+        ReadSection("");
+        return new KeyFile(_entries.All, [HowRead, .. _arrays.IfAny, .. _truths.IfAny, .. _nulls.IfAny]);
+    }
+
+    /// <returns>True if the value has the form in which an export wraps bytes or text.</returns>
+    private static bool SkipValue(JsonEvents json)
+    {
+        List<ParsingEvent> first = [];
+        int depth = 0;
+        do
+        {
+            ParsingEvent next = json.Consume<ParsingEvent>();
+            depth += next.NestingIncrease;
+            if (first.Count < 4)
+                first.Add(next);
+        }
+        while (depth > 0);
+        if (first is not [MappingStart, Scalar field, Scalar content, MappingEnd])
+            return false;
+        return field.Value == KeyFileReader.BytesField || (field.Value == KeyFileReader.TextField && content.Value.StartsWith(Base64Marks.Mark, StringComparison.Ordinal));
+    }
+
+    private static string Quote(string name) => KeyFileException.Quote(Encoding.UTF8.GetBytes(name));
+
+    private static string SegmentsOf(Scalar name)
+    {
+        const string Advice = "Rename it, or put the whole file into one key and read that with TenetValueFormat.Json.";
+        if (name.Value.Contains('/', StringComparison.Ordinal))
+            throw new KeyFileException(name.Start.Line, $"The name {Quote(name.Value)} has a /, which begins a section in a key. {Advice}");
+        if ($":{name.Value}:".Contains("::", StringComparison.Ordinal))
+            throw new KeyFileException(name.Start.Line, $"The name {Quote(name.Value)} is empty or has an empty part, which a key cannot express. {Advice}");
+        return name.Value.Replace(':', '/');
+    }
+
+    private void ReadSection(string prefix)
+    {
+        while (!events.TryConsume<MappingEnd>(out _))
+        {
+            Scalar name = events.Consume<Scalar>();
+            ReadValue(prefix + SegmentsOf(name), name.Start.Line);
+        }
+    }
+
+    private void ReadValue(string path, long line)
+    {
+        // Each key repeats the names of its sections, so a small file could ask for any amount of memory.
+        _pathCharacters += path.Length;
+        if (_pathCharacters > limits.BytesMax)
+            throw new KeyFileException(line, $"The joined names are larger than {limits.BytesMax >> 20} MiB. {limits.Advice}") { Problem = KeyFileProblem.TooLarge };
+        ParsingEvent start = events.Consume<ParsingEvent>();
+        if (start is Scalar scalar)
+            Add(path, TextOf(scalar), line);
+        else if (start is SequenceStart)
+            ReadArray(path, line);
+        else if (events.TryConsume<MappingEnd>(out _))
+            Add(path, null, line);
+        else
+            ReadSection(path + "/");
+    }
+
+    private void ReadArray(string path, long line)
+    {
+        _arrays.Add(line);
+        // .NET binds an empty text to an empty array.
+        if (events.Current is SequenceEnd)
+            Add(path, "", line);
+        for (int index = 0; !events.TryConsume<SequenceEnd>(out _); index++)
+            ReadValue(string.Create(CultureInfo.InvariantCulture, $"{path}/{index}"), events.Current!.Start.Line);
+    }
+
+    private string? TextOf(Scalar scalar)
+    {
+        if (scalar is not { Style: ScalarStyle.Plain, Value: "true" or "false" })
+            return KeyFileReader.IsNull(scalar) ? null : scalar.Value;
+        _truths.Add(scalar.Start.Line);
+        return scalar.Value == "true" ? bool.TrueString : bool.FalseString;
+    }
+
+    private void Add(string path, string? value, long line)
+    {
+        if (_lines.Count == limits.KeysMax)
+            throw limits.TooManyKeys();
+        if (!_lines.TryAdd(path, line))
+            throw new KeyFileException(line, $"The setting {Quote(path)} is also in line {_lines[path]}; .NET ignores upper and lower case. Remove one of the two.");
+        if (value is null)
+            _nulls.Add(line);
+        else
+            _entries.Add(Encoding.UTF8.GetBytes(path), Encoding.UTF8.GetBytes(value), line);
+    }
+}
