@@ -58,7 +58,7 @@ public sealed class OverviewTests(Browser browser)
 
         await Expect(window.Card("Health")).ToContainTextAsync("The alarm NOSPACE is raised");
         await Expect(window.Page.Locator(".health")).ToHaveTextAsync("Out of space");
-        await Expect(window.Page.Locator(".remedies li").First).ToHaveTextAsync(new Regex(@"^Deleting /app/flood/ \([\d,]+ keys\) and compacting[\d.]+ [kM]B$"));
+        await Expect(window.Page.Locator(".remedies li").First).ToHaveTextAsync(new Regex(@"^Held by /app/flood/ \([\d,]+ keys\)[\d.]+ [kM]B$"));
         await Expect(window.Card("Slow and failed calls").GetByRole(AriaRole.Listitem).Filter(new() { HasText = "database space exceeded" }))
             .ToContainTextAsync(new Regex("KV/Put /app/flood/.*user alice at n1"));
 

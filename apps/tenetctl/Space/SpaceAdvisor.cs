@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Tenet.CommandLine;
 using Tenet.Ctl.Changes;
 using Tenet.Foundation.Text;
@@ -11,9 +12,11 @@ namespace Tenet.Ctl.Space;
 /// <param name="space">The count of all keys.</param>
 /// <param name="knowsHistory">False if the count has only current versions.</param>
 /// <param name="members">The size of the cluster.</param>
-internal sealed class SpaceAdvisor(GlobalFlags globals, SpaceResponse space, bool knowsHistory, int members)
+/// <param name="sample">A value with the prefix <see cref="SpaceResponse.Bulk"/>; null if none could be read.</param>
+internal sealed class SpaceAdvisor(GlobalFlags globals, SpaceResponse space, bool knowsHistory, int members, ByteString? sample)
 {
     private const double NearlyFull = 0.8;
+    private const int NamedPrefixesMax = 5;
 
     /// <summary>What a page needs for a record besides its bytes.</summary>
     private const int RecordOverheadBytes = 33;
@@ -34,6 +37,9 @@ internal sealed class SpaceAdvisor(GlobalFlags globals, SpaceResponse space, boo
     /// <summary>The prefix to delete. No argument of a command can have a zero byte.</summary>
     private SpaceRow? Bulk => space.Bulk is { } bulk && !bulk.Name.Span.Contains((byte)0) ? bulk : null;
 
+    /// <summary>Why the largest prefix gets no command that deletes it.</summary>
+    private string? Risk { get; } = space.Bulk is { } bulk ? DeletionRisk.Of(bulk, space.Total, sample) : null;
+
     private bool KeysMayFillIt => 2 * KeyBytes >= NearlyFull * Quota;
 
     /// <summary>True if there is little history, few pages are free, and the others are well filled.</summary>
@@ -47,7 +53,9 @@ internal sealed class SpaceAdvisor(GlobalFlags globals, SpaceResponse space, boo
         List<SpaceRemedy> remedies = [];
         if (!OnlyKeysFillIt && Cleaning() is { Commands.Count: > 0 } cleaning)
             remedies.Add(cleaning);
-        if (KeysMayFillIt)
+        if (KeysMayFillIt && Risk is not null)
+            remedies.AddRange(Growing(isSecond: remedies.Count > 0), Choosing());
+        else if (KeysMayFillIt)
             remedies.Add(Deleting(isSecond: remedies.Count > 0));
         return new([.. Findings()], remedies);
     }
@@ -63,12 +71,33 @@ internal sealed class SpaceAdvisor(GlobalFlags globals, SpaceResponse space, boo
             : $"{"?",8}  a compaction: the history of all keys, at most {ByteCounts.Format(Math.Max(0, space.DatabaseBytesInUse - KeyBytes))}";
         if (!space.IsQuotaForBytesInUse)
             yield return Finding(FreePageBytes, "a defragmentation: the free pages. Only it makes the file smaller, also after the other steps");
-        if (KeysMayFillIt && space.Bulk is { } bulk)
+        if (KeysMayFillIt && Risk is null && space.Bulk is { } bulk)
             yield return Finding(bulk.LiveBytes, $"deleting the {SpaceText.Keys(bulk.Keys)} with the prefix {SpaceText.Name(bulk.Name)}");
+        foreach (SpaceRow row in KeysMayFillIt && Risk is not null ? LargePrefixes() : [])
+            yield return Finding(row.LiveBytes, $"held by the {SpaceText.Keys(row.Keys)} with the prefix {SpaceText.Name(row.Name)}");
         yield return "A larger --quota-backend-bytes on all members gives space too.";
 
         static string Finding(long bytes, string step) => $"{ByteCounts.Format(bytes),8}  {step}";
     }
+
+    /// <summary>The largest parts of the largest prefix, or that prefix itself if the count does not divide it.</summary>
+    private SpaceRow[] LargePrefixes()
+    {
+        SpaceRow[] parts = [.. space.Prefixes.Where(row => !row.IsKey && row.Keys > 0 && row.Name.Span.StartsWith(space.Bulk.Name.Span))];
+        return parts.Length > 0 ? [.. parts.OrderByDescending(static row => row.LiveBytes).Take(NamedPrefixesMax)] : [space.Bulk];
+    }
+
+    private SpaceRemedy Growing(bool isSecond)
+    {
+        string reason = isSecond ? "If that is not enough, the keys need more space." : "The keys themselves fill the database.";
+        string step = $"{reason} Restart the members one by one with a larger quota, such as --quota-backend-bytes={2 * Math.Max(Quota, space.DatabaseBytes)}";
+        return space.HasNoSpaceAlarm ? new($"{step}, and then run:", [Command("alarm disarm")]) : new($"{step}.", []);
+    }
+
+    private SpaceRemedy Choosing() => new($"{Risk} If you delete keys, these commands free their space. Older revisions cannot be read afterwards:", AfterDeletion());
+
+    /// <summary>Each deletion raises the revision, so its number is not known in advance.</summary>
+    private string[] AfterDeletion() => [Slow("compaction --physical now"), .. LastSteps()];
 
     private SpaceRemedy Cleaning()
     {
@@ -82,8 +111,7 @@ internal sealed class SpaceAdvisor(GlobalFlags globals, SpaceResponse space, boo
     private SpaceRemedy Deleting(bool isSecond)
     {
         string reason = isSecond ? "If that is not enough, keys must go." : "The keys themselves fill the database.";
-        // Each deletion raises the revision, so its number is not known in advance.
-        string[] steps = [Slow("compaction --physical now"), .. LastSteps()];
+        string[] steps = AfterDeletion();
         if (Bulk is not { } bulk)
             return new($"{reason} Delete those that are not needed, and then run these commands:", steps);
         string deletion = Slow($"del --prefix {(bulk.Name[0] == '-' ? "-- " : "")}{UndoCommand.Quoted(bulk.Name.Span)}");

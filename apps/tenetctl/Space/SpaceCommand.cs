@@ -10,6 +10,7 @@ using Tenet.Offline.Space;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;
+using Tenet.Protocol.Wire;
 
 namespace Tenet.Ctl.Space;
 
@@ -90,7 +91,24 @@ internal static class SpaceCommand
             return report with { Advice = SpaceAdvisor.WithoutPrefix };
         MemberListResponse members = await session.TryCallAsync(ClusterMethods.MemberList, new(), session.Bounded);
         bool isCorrupt = status is not null && PagedSpace.HasAlarm(status, AlarmType.Corrupt);
-        return report with { Advice = isCorrupt ? SpaceAdvisor.WhileCorrupt : new SpaceAdvisor(globals, whole, report.KnowsHistory, members.Members.Count).Advise() };
+        if (isCorrupt)
+            return report with { Advice = SpaceAdvisor.WhileCorrupt };
+        ByteString? sample = whole.Bulk is { } bulk ? await FirstValueAsync(session, bulk.Name) : null;
+        return report with { Advice = new SpaceAdvisor(globals, whole, report.KnowsHistory, members.Members.Count, sample).Advise() };
+    }
+
+    /// <returns>Null if it cannot be read.</returns>
+    private static async Task<ByteString?> FirstValueAsync(Session session, ByteString prefix)
+    {
+        try
+        {
+            RangeRequest first = new() { Key = prefix, RangeEnd = PrefixRange.EndOf(prefix), Limit = 1, Serializable = true };
+            return (await session.TryCallAsync(KvMethods.Range, first, session.Bounded)).Kvs.FirstOrDefault()?.Value;
+        }
+        catch (CallException)
+        {
+            return null;
+        }
     }
 
     private static async Task<SpaceReport> ReadAsync(Session session, SpaceRequest request, StatusResponse? status, bool isByWrites) => isByWrites

@@ -69,7 +69,7 @@ export function spaceTable(space, list, count) {
 }
 
 /**
- * What would free how much, while the database is full or nearly so.
+ * What would free how much, while the database is full or nearly so. It names the large prefixes, and leaves the choice of a deletion to a person.
  * @param {Space} space A count of all keys.
  * @returns {HTMLElement | null}
  */
@@ -78,15 +78,20 @@ export function remedies({ database, total, bulk, prefixes }) {
   const { file, used, quota, hasAlarm, countsUse } = database;
   const isNear = quota > 0 && (countsUse ? used : file) >= 0.8 * quota;
   if (!hasAlarm && !isNear) return null;
-  const largest = bulk ?? [...prefixes].sort((a, b) => b.live - a.live)[0];
-  const link = largest && h('a', { class: 'mono', href: largest.isKey ? linkToKey(largest.name) : linkToPrefix(largest.name) }, show(largest.name));
+  const inside = prefixes.filter(row => !bulk || (!row.isKey && row.name.startsWith(bulk.name)));
+  const largest = bulk && inside.length === 0 ? [bulk] : inside.sort((a, b) => b.live - a.live).slice(0, 3);
   /** @type {[number, ...(Node | string)[]][]} */
   const ways = [[total.history, 'Compacting the history']];
-  if (largest && link) ways.push([largest.live, 'Deleting ', link, largest.isKey ? '' : ` (${counted(largest.keys, 'key')})`, ' and compacting']);
+  for (const row of largest) {
+    const link = h('a', { class: 'mono', href: row.isKey ? linkToKey(row.name) : linkToPrefix(row.name) }, show(row.name));
+    ways.push([row.live, 'Held by ', link, row.isKey ? '' : ` (${counted(row.keys, 'key')})`]);
+  }
   if (!countsUse) ways.push([file - used, 'Defragmenting alone']);
   const useful = ways.filter(([bytes]) => bytes > 0).sort((a, b) => b[0] - a[0]);
   return h('div', { class: 'remedies', 'data-level': hasAlarm ? 'bad' : 'warn' },
     h('h3', {}, 'What would free how much'),
     h('ul', {}, useful.map(([bytes, ...text]) => h('li', {}, h('span', {}, ...text), h('strong', {}, size(bytes))))),
+    h('p', {}, 'If the keys are needed, raise ', h('code', {}, '--quota-backend-bytes'), ' on all members. Otherwise delete some, and compact. ',
+      'Delete objects of Kubernetes only with kubectl.'),
     h('p', {}, countsUse ? 'Free pages do not count for this quota.' : 'The file shrinks only when each member is defragmented afterwards.'));
 }

@@ -11,6 +11,8 @@ namespace Tenet.Ctl.Tests.Space;
 /// <summary>An operator follows the printed commands.</summary>
 public sealed class SpaceAdviceTests
 {
+    private const int Settings = 40;
+
     [Theory]
     [InlineData(QuotaMode.File)]
     [InlineData(QuotaMode.InUse)]
@@ -39,13 +41,49 @@ public sealed class SpaceAdviceTests
         await using SpaceSubject member = await SpaceSubject.TenetAsync();
         foreach (string key in (string[])["/registry/pods/a", "/calico/b", prefix[..^1]])
             await member.PutAsync(key, 10);
+        await PutSettingsAsync(member);
         await member.FloodAsync(i => $"{prefix}{i}");
 
         string[] commands = (await RemediesAsync(member))[^1];
         await SpaceSubject.FollowAsync(commands);
 
         Assert.EndsWith(" alarm disarm", commands[^1]);
-        Assert.Equal(3, await KeysAfterRecoveryAsync(member));
+        Assert.Equal(3 + Settings, await KeysAfterRecoveryAsync(member));
+    }
+
+    [Theory]
+    [InlineData("/shop/", "plain", "has nearly all keys")]
+    [InlineData("/tenant-7/", "k8s\0", "only with kubectl")]
+    public async Task Data_that_fills_the_database_evenly_gets_a_larger_quota_and_no_deletion(string root, string value, string reason)
+    {
+        await using SpaceSubject member = await SpaceSubject.TenetAsync();
+        await member.PutAsync("compact_rev_key", 1);
+        await member.PutAsync($"{root}kind0/!", System.Text.Encoding.UTF8.GetBytes(value));
+        await member.FloodAsync(i => $"{root}kind{i % 6}/{i}");
+
+        string text = await member.RunAsync("usage");
+
+        Assert.DoesNotContain(" del ", text);
+        Assert.Matches($@"(?s)keys with the prefix {root}kind0/\n.*--quota-backend-bytes=\d+.*{reason}", text);
+    }
+
+    [Theory]
+    [InlineData("/registry/", 5, false)]
+    [InlineData("/reg", 5, false)]
+    [InlineData("/registry/secrets/", 1, false)]
+    [InlineData("/registry/pods/events/", 1, false)]
+    [InlineData("/registry/events.example.com/", 1, false)]
+    [InlineData("/kubernetes.io/secrets/", 1, false)]
+    [InlineData("/registry/events/", 9, true)]
+    [InlineData("/registry/events/team/", 1, true)]
+    [InlineData("/jobs/", 9, false)]
+    [InlineData("/jobs/", 8, true)]
+    public void A_deletion_is_printed_only_for_events_or_a_part_of_other_keys(string prefix, int keysOfTen, bool isPrinted)
+    {
+        SpaceResponse space = Full(prefix);
+        space.Bulk.Keys = keysOfTen;
+
+        Assert.Equal(isPrinted, Advise(space).Remedies.SelectMany(static remedy => remedy.Commands).Any(static command => command.Contains(" del ", StringComparison.Ordinal)));
     }
 
     [RealEtcdFact]
@@ -56,13 +94,14 @@ public sealed class SpaceAdviceTests
         await SpaceSubject.FollowAsync(Assert.Single(await RemediesAsync(etcd)));
         Assert.Equal(3, await KeysAfterRecoveryAsync(etcd));
 
+        await PutSettingsAsync(etcd);
         await etcd.FloodAsync(static i => $"/flood/{i}");
         string[][] remedies = await RemediesAsync(etcd);
         Assert.Contains("Run usage without a prefix", await etcd.RunAsync("usage", "/status/"));
         await SpaceSubject.FollowAsync(remedies[1]);
 
         Assert.DoesNotContain(remedies[0], static command => command.Contains(" del ", StringComparison.Ordinal));
-        Assert.Equal(4, await KeysAfterRecoveryAsync(etcd));
+        Assert.Equal(4 + Settings, await KeysAfterRecoveryAsync(etcd));
     }
 
     [Fact]
@@ -86,11 +125,14 @@ public sealed class SpaceAdviceTests
         Assert.Equal(["tenetctl --command-timeout=10m compaction --physical now", "tenetctl --command-timeout=10m defrag --cluster", "tenetctl alarm disarm"], remedy.Commands);
     }
 
+    /// <summary>Enough other keys that a flood is not nearly all.</summary>
+    private static Task PutSettingsAsync(SpaceSubject member) => Task.WhenAll(Enumerable.Range(0, Settings).Select(i => member.PutAsync($"/settings/{i}", 10)));
+
     private static SpaceResponse Full(string? bulk) => new()
     {
         Header = new() { Revision = 9 },
         Total = new() { Keys = 10, LiveBytes = 900_000 },
-        Bulk = bulk is null ? null : new() { Name = ByteString.CopyFromUtf8(bulk), Keys = 9, LiveBytes = 800_000 },
+        Bulk = bulk is null ? null : new() { Name = ByteString.CopyFromUtf8(bulk), Keys = 5, LiveBytes = 800_000 },
         DatabaseBytes = 990_000,
         DatabaseBytesInUse = 990_000,
         QuotaBytes = 1_000_000,
@@ -98,7 +140,7 @@ public sealed class SpaceAdviceTests
     };
 
     private static SpaceAdvice Advise(SpaceResponse space) =>
-        new SpaceAdvisor(new GlobalFlags(new Command("test", "").Flags, static () => throw new InvalidOperationException()), space, knowsHistory: true, members: 3).Advise();
+        new SpaceAdvisor(new GlobalFlags(new Command("test", "").Flags, static () => throw new InvalidOperationException()), space, knowsHistory: true, members: 3, ByteString.Empty).Advise();
 
     private static async Task<string[][]> RemediesAsync(SpaceSubject member) =>
     [
