@@ -185,6 +185,31 @@ public sealed class HealthTests(Browser browser)
         await Expect(archive.Locator("[data-level=warn]").First).ToBeVisibleAsync();
     }
 
+    [BrowserFact]
+    public async Task An_archive_in_a_directory_of_each_machine_is_not_well()
+    {
+        using TemporaryDirectory directory = new();
+        TenetMember[] members = await Task.WhenAll(Browser.ClusterIn(directory).Select(one =>
+        {
+            SimFileSystem disk = new();
+            disk.CreateDirectory("/archive");
+            return TenetMember.StartAsync(one with { Archive = new DirectoryStore(disk, "/archive"), Member = one.Member with { ArchiveInterval = TimeSpan.FromSeconds(1) } });
+        }));
+        try
+        {
+            await Browser.LeaderOfAsync(members);
+            await using Window window = await browser.OpenAsync(members[0].Urls[0], "overview");
+            await Expect(window.Card("Archive").GetByText("could not continue the archive: it does not find the writer's last objects")).ToHaveCountAsync(2);
+            await Expect(window.Card("Health")).ToContainTextAsync("A directory must be shared by their machines.");
+            await members[2].StopAsync();
+            await Expect(window.Card("Archive")).ToContainTextAsync("Cannot tell whether m3 could continue the archive.");
+        }
+        finally
+        {
+            await Task.WhenAll(members.Select(member => member.DisposeAsync().AsTask()));
+        }
+    }
+
     /// <summary>Answers with the member's own answer, in which some fields are replaced.</summary>
     private static async Task AnswerAsync(IRoute route, string change)
     {

@@ -10,8 +10,17 @@ namespace Tenet.Ctl.Backups;
 /// <param name="List">The members; null if no endpoint has listed them.</param>
 internal sealed record ArchiveSurvey(IReadOnlyList<ArchiveAnswer> Answers, IReadOnlyList<ArchiveAnswer> Writers, MemberListResponse? List)
 {
+    /// <summary>One sentence for each member that could not continue the archive.</summary>
+    public IReadOnlyList<string> Obstacles { get; init; } = [];
+
+    /// <summary>One sentence for each member of which that is not known.</summary>
+    public IReadOnlyList<string> Doubts { get; init; } = [];
+
+    /// <summary>All that keeps the archive from being well.</summary>
+    public IReadOnlyList<string> Problems => [.. WriterProblems, .. Obstacles, .. Doubts];
+
     /// <summary>The problems of all writers. If there are several writers, each problem begins with a name.</summary>
-    public IReadOnlyList<string> Problems =>
+    public IReadOnlyList<string> WriterProblems =>
         [.. Writers.SelectMany(writer => writer.Status!.Problems.Select(problem => (Writers.Count > 1 ? $"{NameOf(writer)}: " : "") + PrintedText.Sentence(problem)))];
 
     /// <summary>Gets the name of a member that has answered, or its ID.</summary>
@@ -34,7 +43,7 @@ internal sealed record ArchiveSurvey(IReadOnlyList<ArchiveAnswer> Answers, IRead
                select $"{NameOf(member)} at {string.Join(" and ", tried.Select(Failed))}";
     }
 
-    private static string NameOf(Member member) => member.Name.Length > 0 ? PrintedText.Name(member.Name) : HexId.Text(member.ID);
+    public static string NameOf(Member member) => member.Name.Length > 0 ? PrintedText.Name(member.Name) : HexId.Text(member.ID);
 
     private static string Failed(ArchiveAnswer answer) => $"{PrintedText.Name(answer.Endpoint)} ({answer.Failure ?? "another member answers there"})";
 }

@@ -24,13 +24,15 @@ internal static class BackupCommands
         Description = $"""
             Shows whether the archive is well, and what can be restored.
 
-            The exit code is 0 only if the writer has answered and has no problems.
+            The exit code is 0 only if the writer has no problems, and every member confirms that it could continue the archive.
 
             {Search}
             """,
         Run = invocation => RunAsync(globals, invocation, static async (session, calls) =>
         {
             ArchiveSurvey survey = await WriterSearch.RunAsync(session, calls);
+            if (survey.Writers.Count > 0)
+                survey = await TakeoverSurvey.RunAsync(session, calls, survey);
             Verdict verdict = Verdict.Of(survey);
             session.Display.Show(BackupReports.Status(survey, verdict));
             if (survey.Writers.Count == 0)

@@ -11,11 +11,13 @@ internal sealed record Verdict(string Code, string Text)
 
     public bool IsWell => this == Well;
 
-    public static Verdict Of(ArchiveSurvey survey) => (survey.Writers.Count, survey.Problems.Count) switch
+    public static Verdict Of(ArchiveSurvey survey) => survey switch
     {
-        (0, _) => WithoutWriter(survey),
-        (_, 0) => Well,
-        (_, int count) => new("problems", $"the archive is not well: {count} problem{(count == 1 ? "" : "s")}. The writer's log has more"),
+        { Writers: [] } => WithoutWriter(survey),
+        { WriterProblems: [_, ..], Problems.Count: int count } => new("problems", $"the archive is not well: {count} problem{(count == 1 ? "" : "s")}. The writer's log has more"),
+        { Obstacles: [_, ..] } => new("problems", "the archive is not well: it is written now, but not every member could continue it"),
+        { Doubts: [_, ..] } => new("cannot_tell", "cannot tell whether the archive is well: it is written now, but not every member has confirmed that it could continue it"),
+        _ => Well,
     };
 
     private static Verdict WithoutWriter(ArchiveSurvey survey)

@@ -60,6 +60,10 @@ internal sealed class WriterSearch : IAsyncDisposable
         return survey;
     }
 
+    /// <summary>A password or token must not travel in the clear because a member has said so. Null if the URL may be asked.</summary>
+    public static ArchiveAnswer? RefusalToAsk(string url, IEnumerable<string> givenEndpoints) =>
+        givenEndpoints.All(UsesTls) && !UsesTls(url) ? new(url, Failure: "not asked, because it has no TLS") : null;
+
     public async ValueTask DisposeAsync()
     {
         await _ended.CancelAsync();
@@ -111,14 +115,8 @@ internal sealed class WriterSearch : IAsyncDisposable
 
     private void AskOthers(MemberListResponse list)
     {
-        bool needsTls = _session.Addresses.All(UsesTls);
         foreach (string url in list.Members.SelectMany(static member => member.ClientURLs).Where(url => !_questions.ContainsKey(url)))
-        {
-            // The password must not travel in the clear because a member has said so.
-            _questions[url] = needsTls && !UsesTls(url)
-                ? Task.FromResult<ArchiveAnswer>(new(url, Failure: "not asked, because it has no TLS"))
-                : AskAsync(url, list.Header?.ClusterId ?? 0);
-        }
+            _questions[url] = RefusalToAsk(url, _session.Addresses) is { } refusal ? Task.FromResult(refusal) : AskAsync(url, list.Header?.ClusterId ?? 0);
     }
 
     /// <param name="endpoint">The address.</param>

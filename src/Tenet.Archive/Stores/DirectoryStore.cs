@@ -81,6 +81,17 @@ public sealed class DirectoryStore(IFileSystem files, string directory) : IArchi
     /// <summary>The space for a copy of the database. The reserve is for entries, and for a member on the same volume.</summary>
     internal CopySpace SpaceForCopy() => new(files, directory) { Reserve = CopySpace.WriteReserve };
 
+    /// <summary>Creates and deletes an empty file beside an object. It is never listed, and the next writer deletes what a crash leaves.</summary>
+    /// <param name="name">The object.</param>
+    /// <param name="member">Keeps the files of several members apart.</param>
+    internal void ProbeWrite(string name, ulong member)
+    {
+        string path = PathOf($"{name[..name.LastIndexOf('/')]}/probe-{member:x}{Writing}");
+        files.DeleteFile(path);
+        files.Open(path, FileOpenMode.CreateNew, FileAccess.ReadWrite).Dispose();
+        files.DeleteFile(path);
+    }
+
     private void RequireDirectory()
     {
         if (!files.DirectoryExists(directory))

@@ -152,7 +152,7 @@ const laggards = survey => survey.members.filter(member => member.status && lagO
 
 /** @type {(survey: Survey) => Finding[]} */
 function space(survey) {
-  const advice = survey.isQuotaForUse ? 'Delete what is not needed, and compact.' : 'Delete what is not needed, compact, and defragment each member.';
+  const advice = `Raise the quota, or delete what is not needed${survey.isQuotaForUse ? ' and compact' : ', compact, and defragment each member'}.`;
   if (hasAlarm(survey, 'NOSPACE')) {
     const text = 'The alarm NOSPACE is raised, so the cluster refuses writes. Reads and deletions work.';
     return [{ level: 'bad', title: 'Out of space', text, advice: `${advice} Then clear the alarm.`, section: 'cluster' }];
@@ -166,7 +166,7 @@ function space(survey) {
     level: 'warn',
     title: 'Near the quota',
     text: `The database of ${fullest.title} has ${size(fullest.used)} of ${size(fullest.quota)}. At the quota, the cluster refuses writes.`,
-    advice: `${advice} Or raise \`--quota-backend-bytes\`.`,
+    advice: `${advice} The quota is \`--quota-backend-bytes\`.`,
     section: 'cluster',
   }];
 }
@@ -241,6 +241,23 @@ function archive({ archives }) {
   }];
 }
 
+/** @type {(reply: Survey['takeovers'][number]) => Finding[]} */
+export function takeoverOf({ member, answer, gap }) {
+  if (answer?.obstacle) {
+    return [{ level: 'warn', title: 'The archive is not well', text: `${member.title} could not continue the archive: ${answer.obstacle}.` }];
+  }
+
+  if (answer?.is_checked) return [];
+  const cause = gap?.text ?? 'It runs an older Tenet.';
+  return [{ level: 'unknown', title: 'Cannot tell', text: `Cannot tell whether ${member.title} could continue the archive. ${cause}` }];
+}
+
+/**
+ * A member without a status has a finding of its own.
+ * @type {(survey: Survey) => Finding[]}
+ */
+const takeovers = survey => survey.takeovers.filter(({ member }) => member.status).flatMap(takeoverOf);
+
 /**
  * Judges a survey. It is good only if every member has answered and none has a complaint.
  * @param {Survey} survey
@@ -248,7 +265,7 @@ function archive({ archives }) {
  */
 export function findingsOf(survey) {
   if (survey.failure) return [unlisted(survey.failure)];
-  const checks = [leadership, corruption, space, healing, absences, newcomers, laggards, otherErrors, doubts, archive];
+  const checks = [leadership, corruption, space, healing, absences, newcomers, laggards, otherErrors, doubts, archive, takeovers];
   const [worst, ...others] = checks.flatMap(check => check(survey)).sort((a, b) => worstFirst.indexOf(a.level) - worstFirst.indexOf(b.level));
   if (worst) return [worst, ...others];
   const { length } = survey.members;

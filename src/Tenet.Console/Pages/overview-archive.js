@@ -1,7 +1,7 @@
 import { ago, dateOf, listed } from './amounts.js';
 import { number } from './bytes.js';
 import { h } from './dom.js';
-import { sentence } from './health.js';
+import { sentence, takeoverOf } from './health.js';
 import { Card, footnote, lacking, warning } from './overview-card.js';
 
 /** @typedef {import('./survey.js').ArchiveStatus} ArchiveStatus */
@@ -28,14 +28,14 @@ const factsOf = ({ now_unix_nanos: now, archived, proof, copy, oldest, is_provin
   ['Restorable from', pointOf(oldest, now, 'not known')],
 ];
 
-/** The continuous archive, as its writer sees it. */
+/** The continuous archive, as its writer sees it, and the members that could not continue it. */
 export class ArchiveCard extends Card {
   constructor() {
     super('Archive');
   }
 
   /** @param {import('./survey.js').Survey} survey */
-  update({ archives, leader }) {
+  update({ archives, leader, takeovers }) {
     if (this.isInUse || this.explain(archives, 'how the archive is')) return;
     const writers = archives.filter(({ answer }) => answer?.is_writer);
     const status = (writers.find(({ member }) => member === leader) ?? writers[0])?.answer;
@@ -48,6 +48,7 @@ export class ArchiveCard extends Card {
     const names = listed(writers.map(({ member }) => member.title));
     this.show('ready',
       ...problems.map(text => warning(sentence(text))),
+      ...takeovers.flatMap(takeoverOf).map(({ text }) => warning(text)),
       h('dl', { class: 'pairs' }, factsOf(status).map(([name, value]) => h('div', {}, h('dt', {}, name), h('dd', {}, ...value)))),
       footnote(`Written by ${names} to `, h('span', { class: 'mono' }, status.place), status.key_id ? ', encrypted. ' : ', not encrypted. ',
         'A proof restores the archive and compares it with the live data.'));

@@ -4,6 +4,7 @@ import { call, callAt, codes, isMissing } from './api.js';
 import { clusterFacts, noteMembers, readAbout } from './cluster-name.js';
 
 const answerMilliseconds = 4000;
+const takeoverMilliseconds = 30_000;
 
 /**
  * @typedef {object} Status
@@ -54,6 +55,9 @@ const answerMilliseconds = 4000;
  * @property {ArchivePoint} [proof]
  * @property {boolean} [is_proving]
  * @property {string[]} [problems]
+ * @property {string[]} [last_objects]
+ * @property {boolean} [is_checked]
+ * @property {string} [obstacle]
  */
 
 /**
@@ -61,6 +65,7 @@ const answerMilliseconds = 4000;
  * @property {number} time When it was made, by `performance.now()`.
  * @property {Member[]} members By name. Empty if they could not be listed.
  * @property {Reply<ArchiveStatus>[]} archives
+ * @property {Reply<ArchiveStatus>[]} takeovers Whether each member could continue the archive. Empty if nobody writes one.
  * @property {Member} [leader] The one that the members name for the latest term.
  * @property {boolean} [isQuotaForUse] Whether free pages are known not to count for the quota.
  * @property {Error & { code?: number, needsSignIn?: boolean }} [failure] Why the members could not be listed.
@@ -100,14 +105,15 @@ function gapOf(failure) {
  * @template T
  * @param {Member} member
  * @param {string} method
+ * @param {object} [request]
  * @returns {Promise<Reply<T>>}
  */
-async function askMember(member, method) {
+async function askMember(member, method, request = {}) {
   const signal = AbortSignal.timeout(answerMilliseconds);
   try {
-    let answer = member.isOwn ? await call(method, {}, signal) : null;
+    let answer = member.isOwn ? await call(method, request, signal) : null;
     // Behind a load balancer, each call may reach another member.
-    if (answer?.header?.member_id !== member.ID) answer = await callAt(member.ID, method, {}, signal);
+    if (answer?.header?.member_id !== member.ID) answer = await callAt(member.ID, method, request, signal);
     if (answer.header?.member_id === member.ID) return { member, answer };
     return { member, gap: { kind: 'unclear', text: 'Another member answers at its address for clients. Set --advertise-client-urls.' } };
   } catch (failure) {
@@ -176,6 +182,28 @@ async function askQuotaMode(members) {
   return await quotaMode ?? false;
 }
 
+/** @type {{ basis: string, time: number, replies: Promise<Reply<ArchiveStatus>[]> } | null} */
+let lastTakeovers = null;
+
+/**
+ * Has each member try whether it could continue the archive. That costs requests to the store, so the answers are kept for a while, unless a member changes.
+ * @param {Reply<ArchiveStatus>[]} archives
+ * @param {Member} [leader]
+ * @returns {Promise<Reply<ArchiveStatus>[]>}
+ */
+async function askTakeovers(archives, leader) {
+  const writers = archives.filter(({ answer }) => answer?.is_writer);
+  const writer = (writers.find(({ member }) => member === leader) ?? writers[0])?.answer;
+  if (!writer) return [];
+  const basis = JSON.stringify(archives.map(({ member, answer, gap }) => [member.ID, gap?.kind, answer?.place, answer?.key_id, answer?.last_objects?.length]));
+  if (lastTakeovers?.basis === basis && performance.now() - lastTakeovers.time < takeoverMilliseconds) return lastTakeovers.replies;
+  const check = { objects: writer.last_objects, key_ids: archives.flatMap(({ answer }) => answer?.key_id || []) };
+  /** @type {(reply: Reply<ArchiveStatus>) => Promise<Reply<ArchiveStatus>>} */
+  const ask = async reply => reply.answer ? askMember(reply.member, 'tenet/backup/status', { check }) : reply;
+  lastTakeovers = { basis, time: performance.now(), replies: Promise.all(archives.map(ask)) };
+  return lastTakeovers.replies;
+}
+
 /** @returns {Promise<Survey>} */
 async function askCluster() {
   /** @type {{ header: { member_id: string, cluster_id: string }, members: Member[] }} */
@@ -184,7 +212,7 @@ async function askCluster() {
     [list] = await Promise.all([call('cluster/member/list', {}, AbortSignal.timeout(2 * answerMilliseconds)), readAbout()]);
   } catch (failure) {
     await readAbout();
-    return { time: performance.now(), members: [], archives: [], failure: /** @type {Error} */ (failure) };
+    return { time: performance.now(), members: [], archives: [], takeovers: [], failure: /** @type {Error} */ (failure) };
   }
 
   noteMembers(list);
@@ -194,7 +222,8 @@ async function askCluster() {
   const led = members.flatMap(member => Number(member.status?.leader ?? 0) ? member.status ?? [] : []);
   const [newest] = led.sort((a, b) => Number(b.raftTerm) - Number(a.raftTerm));
   const [archives, isQuotaForUse] = await Promise.all([askAll(members, 'tenet/backup/status'), askQuotaMode(members)]);
-  return { time, members, leader: members.find(member => member.ID === newest?.leader), archives, isQuotaForUse };
+  const leader = members.find(member => member.ID === newest?.leader);
+  return { time, members, leader, archives, takeovers: await askTakeovers(archives, leader), isQuotaForUse };
 }
 
 /** Makes a new survey. One that is overtaken by a later one is dropped. */

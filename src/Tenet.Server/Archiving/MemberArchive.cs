@@ -55,6 +55,7 @@ internal sealed class MemberArchive
         ProofResources resources = new(member.Options, plan, environment.Files, environment.WalSegmentBytes, data, discard) { Preferred = forClients };
         ArchiveProof proof = new(_archive, healing.ReportDamage, environment.Files, data.Store, resources);
         _upkeep = new ArchiveUpkeep(_archive, _copies, proof, [resources.Remove, Past.Tidy]);
+        Takeover = new TakeoverCheck(_archive);
         Watchdog = new ArchiveWatchdog(_archive, _writer);
         Shells =
         [
@@ -71,6 +72,8 @@ internal sealed class MemberArchive
 
     /// <summary>Past states, for clients.</summary>
     public PastReads Past { get; }
+
+    public TakeoverCheck Takeover { get; }
 
     public ArchiveStatus Status => _archive.Status;
 

@@ -126,7 +126,7 @@ internal sealed class CallGate(
             TResult result;
             try
             {
-                Enter(context, "unary", request is StatusRequest or RangeRequest { Serializable: true } or TopRequest or SpaceRequest or EventsRequest or DisconnectRequest);
+                Enter(context, "unary", request is StatusRequest or RangeRequest { Serializable: true } or TopRequest or SpaceRequest or EventsRequest or DisconnectRequest or BackupStatusRequest);
                 RequireLeader(context);
                 if (isAudited && audit!.IsStrictFor(route, request))
                     await audit.RecordBeforeAsync(route, request, context);

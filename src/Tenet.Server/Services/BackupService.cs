@@ -14,26 +14,14 @@ internal sealed class BackupService(MemberOptions options, TimeProvider clock, M
     /// <summary>A copy and a proof are made each day. One may be missed before the status is bad.</summary>
     private const int DaysMax = 2;
 
-    public ValueTask<BackupStatusResponse> Status(BackupStatusRequest request, CallContext context)
+    public async ValueTask<BackupStatusResponse> Status(BackupStatusRequest request, CallContext context)
     {
-        BackupStatusResponse response = new() { Header = requests.Headers.New(), NowUnixNanos = UnixNanos.Of(clock.GetUtcNow()) };
-        if (archive is null)
-            return new(response);
-        ArchiveFacts facts = archive.Status.Facts;
-        response.Place = archive.Objects.Store.Place;
-        response.KeyId = archive.Objects.Keys.CurrentId ?? "";
-        response.IsWriter = facts.IsWriter;
-        if (!facts.IsWriter)
-            return new(response);
-        response.Oldest = PointOf(facts.Oldest);
-        response.Archived = facts is { Archived: { } archived, CompleteAt: { } time } ? PointOf(archived with { Time = time }) : null;
-        response.Copy = PointOf(facts.Copy);
-        response.Proof = PointOf(facts.Proof);
-        response.IsProving = facts.IsProving;
-        response.Problems.AddRange(archive.Status.Troubles.Select(static trouble => $"{trouble.Kind.Begins}: {trouble.Cause}"));
-        if (response.Problems.Count == 0 && Doubt(facts) is { } doubt)
-            response.Problems.Add(doubt);
-        return new(response);
+        BackupStatusResponse response = OwnStatus();
+        if (request.Check is not { } check)
+            return response;
+        response.Obstacle = archive is null ? "it has no --backup-url. Give all members the same one" : await archive.Takeover.FindObstacleAsync(check, context.Cancellation) ?? "";
+        response.IsChecked = true;
+        return response;
     }
 
     public async ValueTask<BackupCopyResponse> Copy(BackupCopyRequest request, CallContext context)
@@ -52,6 +40,29 @@ internal sealed class BackupService(MemberOptions options, TimeProvider clock, M
             EtcdError refusal = archive.Status.Facts.IsWriter ? HistoryErrors.CopyFailed(failure.Message) : HistoryErrors.WriterChanged(failure.Message);
             throw refusal.ToException();
         }
+    }
+
+    private BackupStatusResponse OwnStatus()
+    {
+        BackupStatusResponse response = new() { Header = requests.Headers.New(), NowUnixNanos = UnixNanos.Of(clock.GetUtcNow()) };
+        if (archive is null)
+            return response;
+        ArchiveFacts facts = archive.Status.Facts;
+        response.Place = archive.Objects.Store.Place;
+        response.KeyId = archive.Objects.Keys.CurrentId ?? "";
+        response.IsWriter = facts.IsWriter;
+        if (!facts.IsWriter)
+            return response;
+        response.Oldest = PointOf(facts.Oldest);
+        response.Archived = facts is { Archived: { } archived, CompleteAt: { } time } ? PointOf(archived with { Time = time }) : null;
+        response.Copy = PointOf(facts.Copy);
+        response.Proof = PointOf(facts.Proof);
+        response.IsProving = facts.IsProving;
+        response.LastObjects.AddRange(archive.Takeover.LastObjects(facts));
+        response.Problems.AddRange(archive.Status.Troubles.Select(static trouble => $"{trouble.Kind.Begins}: {trouble.Cause}"));
+        if (response.Problems.Count == 0 && Doubt(facts) is { } doubt)
+            response.Problems.Add(doubt);
+        return response;
     }
 
     /// <summary>An archive of which nothing is known is not well, even if nothing has failed.</summary>

@@ -10,7 +10,7 @@ public class BackupStatusTests
     private const string ShortTimeout = "--command-timeout=4s";
 
     [Fact]
-    public async Task A_writer_among_the_endpoints_is_shown_and_no_other_member_is_asked()
+    public async Task A_writer_among_the_endpoints_is_shown_and_the_other_members_are_asked_too()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync(2);
         cluster[1].Write();
@@ -27,7 +27,7 @@ public class BackupStatusTests
 
                 """, ""),
             await StatusAsync(cluster[1].Url));
-        Assert.False(cluster[2].Asked.IsCompleted);
+        Assert.True(cluster[2].Asked.IsCompleted);
     }
 
     [Fact]
@@ -56,9 +56,29 @@ public class BackupStatusTests
         (cluster.NeedsLogin, cluster[1].Hangs) = (true, true);
         await cluster[2].StopAsync();
         cluster[4].Write();
-        (int code, string output, string error) = await StatusAsync($"{cluster[1].Url},{cluster[2].Url},{cluster[3].Url}", "--user=root:secret", "--command-timeout=10s");
-        Assert.Equal((0, ""), (code, error));
+        (int code, string output, string error) = await StatusAsync($"{cluster[1].Url},{cluster[2].Url},{cluster[3].Url}", "--user=root:secret", ShortTimeout);
+        Assert.Equal((1, ""), (code, error));
+        Assert.Matches("whether m1 .*\n.*whether m2 .*\n.*whether m3 .*etcd.*\nVerdict: +cannot tell", output);
         Assert.Contains("Writer:           m4\n", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Only_a_member_that_confirms_the_check_counts()
+    {
+        await using FakeCluster cluster = await FakeCluster.StartAsync(5);
+        cluster[1].Write();
+        cluster[2].Status.IsChecked = false;
+        cluster[3].Listed.ClientURLs.Clear();
+        (cluster[4].Listed.ClientURLs[0], cluster[5].Listed.ClientURLs[0]) = (cluster[1].Url, "ftp://x");
+        (int code, string output, _) = await StatusAsync(cluster[1].Url, "-w", "json");
+        Assert.Equal(1, code);
+        Assert.Matches("cannot_tell.*m2 .*older Tenet.*m3 .*has not started.*m4 .*another member answers.*m5 .*ftp", output);
+
+        cluster[2].Status.IsChecked = true;
+        string all = string.Join(',', Enumerable.Range(1, 5).Select(number => cluster[number].Url));
+        Assert.Equal(0, (await StatusAsync(all)).ExitCode);
+        cluster[5].Status.Obstacle = "it has no key";
+        Assert.Matches("m5 could not continue the archive: it has no key\nVerdict: +the archive is not well", (await StatusAsync(all)).Out);
     }
 
     [Fact]
@@ -84,6 +104,7 @@ public class BackupStatusTests
         await using FakeCluster cluster = await FakeCluster.StartAsync(1);
         (cluster[1].Status.Place, cluster[1].Status.KeyId, cluster[1].Listed.Name) = (Hostile, Hostile, Hostile);
         cluster[1].Status.Problems.Add(Hostile);
+        cluster[1].Status.Obstacle = Hostile;
         (_, string output, string error) = await StatusAsync(cluster[1].Url, "-w", format);
         cluster[1].Write();
         string all = output + error + (await StatusAsync(cluster[1].Url, "-w", format)).Out;

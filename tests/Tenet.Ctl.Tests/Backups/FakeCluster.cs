@@ -63,7 +63,7 @@ internal sealed class FakeCluster : IAsyncDisposable
         /// <summary>Its row in the member list.</summary>
         public Member Listed { get; } = new() { ID = id, Name = $"m{id}" };
 
-        public BackupStatusResponse Status { get; } = new() { Header = new() { ClusterId = 7, MemberId = id, Revision = 1250 }, Place = Place, NowUnixNanos = Now };
+        public BackupStatusResponse Status { get; } = new() { Header = new() { ClusterId = 7, MemberId = id, Revision = 1250 }, Place = Place, NowUnixNanos = Now, IsChecked = true };
 
         /// <summary>Whom it takes for the leader, and in which term.</summary>
         public StatusResponse Raft { get; set; } = new();
