@@ -68,12 +68,19 @@ internal sealed class TakeoverSurvey(Session atWriter, ArchiveSurvey search, IRe
             members.Zip(answers, (member, answer) => (Name: ArchiveSurvey.NameOf(member), Text: textOf(answer))).Where(static one => one.Text is not null);
     }
 
-    /// <summary>Takes the first of a member's addresses at which it answers.</summary>
+    /// <summary>The address at which a member has answered comes first: behind a forwarded port, its client URLs lead elsewhere.</summary>
     private async Task<ArchiveAnswer> FindAsync(Member member)
     {
-        string[] urls = [.. member.ClientURLs.Union(search.Answers.Where(answer => answer.MemberId == member.ID).Select(static answer => answer.Endpoint))];
-        if (urls.Length == 0)
-            return new("", Failure: "it has been added, and has not started. Start it, or remove it");
+        string[] known = [.. search.Answers.Where(answer => answer.MemberId == member.ID).Select(static answer => answer.Endpoint)];
+        ArchiveAnswer? again = await FirstAsync(member, known);
+        if (again?.Status is not null)
+            return again;
+        return await FirstAsync(member, member.ClientURLs.Except(known)) ?? again ?? new("", Failure: "it has been added, and has not started. Start it, or remove it");
+    }
+
+    /// <summary>Takes the first address at which the member answers, or else the first failure. Null if there is no address.</summary>
+    private async Task<ArchiveAnswer?> FirstAsync(Member member, IEnumerable<string> urls)
+    {
         using CancellationTokenSource isFound = CancellationTokenSource.CreateLinkedTokenSource(atWriter.Cancellation);
         ArchiveAnswer[] answers = await Task.WhenAll(urls.Select(async url =>
         {
@@ -82,7 +89,7 @@ internal sealed class TakeoverSurvey(Session atWriter, ArchiveSurvey search, IRe
                 await isFound.CancelAsync();
             return answer;
         }));
-        return answers.FirstOrDefault(static answer => answer.Status is not null) ?? answers[0];
+        return answers.FirstOrDefault(static answer => answer.Status is not null) ?? answers.FirstOrDefault();
     }
 
     private async Task<ArchiveAnswer> AskAsync(Member member, string url, BackupCheck? check, CancellationToken cancellation)
