@@ -12,6 +12,7 @@ internal sealed class EnvFile
     private const string UseQuotes = "Put the value in single quotes to keep it as written.";
 
     private static readonly SearchValues<byte> NameBytes = SearchValues.Create("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.-:"u8);
+    private static readonly SearchValues<byte> ShellBytes = SearchValues.Create(" \t\"';&|<>()"u8);
 
     private readonly CountedNote _escapes = new(@"In double quotes, \n and \r become line breaks, and \"" and \\ lose their first backslash");
     private ReadOnlyMemory<byte> _rest;
@@ -98,7 +99,7 @@ internal sealed class EnvFile
         ReadOnlySpan<byte> value = WithoutComment(Take(RestOfLine.Length)).Trim(Blanks);
         if (value.Contains((byte)'\\'))
             throw Refusal($"A backslash without quotes is an escape to some programs only. {UseQuotes}");
-        if (isForShell && (value.ContainsAny(" \t\"';&|<>()"u8) || value.StartsWith("~"u8)))
+        if (isForShell && (value.ContainsAny(ShellBytes) || value.StartsWith("~"u8)))
             throw Refusal($"A shell would split or change this value, and other programs would not. {UseQuotes}");
         for (int at = 0; at < value.Length; at++)
             RefuseExpansion(value[at..]);

@@ -67,11 +67,15 @@ public sealed class TakeoverTests : IAsyncLifetime
 
     [Fact]
     [Trait("Run", "Long")]
-    public async Task Another_path_to_the_same_directory_is_well_and_the_check_leaves_no_file()
+    public async Task Another_path_to_the_same_directory_is_well_if_the_member_can_create_files_there()
     {
         await RestartAsync(1, new DirectoryStore(OsFileSystem.Instance, Directory.CreateSymbolicLink(_directory["link"], Shared.Place).FullName), "a");
         await RunAsync("backup", "status");
         Assert.Empty(Directory.GetFiles(Shared.Place, "probe-*", SearchOption.AllDirectories));
+
+        // Permissions do not stop root, so a directory takes the file's name.
+        Directory.CreateDirectory($"{Assert.Single(Directory.GetDirectories(Shared.Place))}/log/probe-{_learnerId}.writing");
+        await AssertProblemAsync("m2 could not .*it cannot use .*permissions");
     }
 
     [Fact]
