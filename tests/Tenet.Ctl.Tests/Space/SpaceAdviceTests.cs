@@ -126,7 +126,7 @@ public sealed class SpaceAdviceTests
     }
 
     /// <summary>Enough other keys that a flood is not nearly all.</summary>
-    private static Task PutSettingsAsync(SpaceSubject member) => Task.WhenAll(Enumerable.Range(0, Settings).Select(i => member.PutAsync($"/settings/{i}", 10)));
+    private static async Task PutSettingsAsync(SpaceSubject member) => await Task.WhenAll(Enumerable.Range(0, Settings).Select(i => member.PutAsync($"/settings/{i}", 10)));
 
     private static SpaceResponse Full(string? bulk) => new()
     {
