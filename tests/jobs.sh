@@ -42,6 +42,7 @@ gate hosting          30s  project=Hosting
 gate fuzz             25s  project=Fuzz
 long wal-long         15s  project=Wal needs=etcd
 long bolt-long        20s  project=Bolt needs=etcd
+long server-long      10s  project=Server
 long transport-long   15s  project=Transport
 long rpc-long         15s  project=Rpc
 

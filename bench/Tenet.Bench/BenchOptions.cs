@@ -11,7 +11,7 @@ internal sealed record Scale(
 internal sealed class BenchOptions
 {
     public const string Usage = """
-        usage: ./dev bench [footprint|kubernetes|rotation|audit|single|cluster|restart|defrag|size|logins|archive|client|overload] [options]
+        usage: ./dev bench [footprint|kubernetes|rotation|audit|single|cluster|restart|defrag|size|logins|archive|history|client|overload] [options]
 
           footprint        the sizes of the programs, a start, an idle member, a get on the command line; under a minute
           kubernetes       the load of a Kubernetes API server with TLS, on three members and on one; its options are at the end
@@ -23,6 +23,7 @@ internal sealed class BenchOptions
           size             one server with a database of --megabytes: what takes longer the larger it is
           logins           one server: wrong logins come in while a user puts
           archive          three members with a continuous archive beside three without: puts at an even pace, then a restore
+          history          tenetctl history among --changes puts (default 1000000) on a member with --limit MiB (default 512); the cost of authors
           client           Tenet.Client beside dotnet-etcd: puts and gets of one client, and what each takes of processors and memory in the client
           overload         ten loads that end or stall a server, beside a second client; its options are at the end
 
@@ -98,6 +99,9 @@ internal sealed class BenchOptions
     /// <summary>The objects of a large Kubernetes cluster.</summary>
     public int Objects => Number("objects", Quick ? 100_000 : 400_000);
 
+    /// <summary>The puts before history is searched.</summary>
+    public int Changes => Number("changes", Quick ? 100_000 : 1_000_000);
+
     /// <summary>The sizes of the overload benchmark.</summary>
     public OverloadScale Overload => new(
         Keys: Number("keys", Quick ? 30_000 : 300_000),
@@ -131,12 +135,13 @@ internal sealed class BenchOptions
         for (int i = 0; i < arguments.Length; i++)
         {
             string name = arguments[i].TrimStart('-');
-            if (arguments[i] is "footprint" or "kubernetes" or "rotation" or "audit" or "single" or "cluster" or "restart" or "defrag" or "size" or "logins" or "archive" or "client" or "overload")
+            if (arguments[i] is "footprint" or "kubernetes" or "rotation" or "audit" or "single" or "cluster" or "restart" or "defrag" or "size" or "logins" or "archive"
+                or "history" or "client" or "overload")
                 options._group = arguments[i];
             else if (name is "quick" or "help" or "heap-limit")
                 options._values[name] = "";
             else if (name is "only" or "servers" or "seconds" or "keys" or "repetitions" or "rounds" or "rate" or "megabytes" or "tenet" or "tenetctl" or "tenetutl" or "directory"
-                or "members" or "value-bytes" or "leases" or "limit" or "objects" && i + 1 < arguments.Length)
+                or "members" or "value-bytes" or "leases" or "limit" or "objects" or "changes" && i + 1 < arguments.Length)
                 options._values[name] = arguments[++i];
             else
                 return null;

@@ -43,14 +43,15 @@ internal static class Load
         return result;
     }
 
-    /// <summary>The first <see cref="ColdCalls"/> calls to a server.</summary>
-    public static async Task<LoadResult> RunColdAsync(BenchServer target, IReadOnlyList<BenchServer> measured, string path, Func<int, Func<bool>, NextRequest> requests)
+    /// <summary>The first calls to a server.</summary>
+    public static async Task<LoadResult> RunColdAsync(
+        BenchServer target, IReadOnlyList<BenchServer> measured, string path, Func<int, Func<bool>, NextRequest> requests, int count = ColdCalls)
     {
         Requests.Counter calls = new();
-        UnaryConnection[] connections = await ConnectAsync([target], path, number => requests(number, () => calls.Take(1) >= ColdCalls));
+        UnaryConnection[] connections = await ConnectAsync([target], path, number => requests(number, () => calls.Take(1) >= count));
         Reading before = new(0, measured);
         await ConnectionLoop.RunAsync(connections);
-        LoadResult result = new Reading(ColdCalls, measured).Since(before);
+        LoadResult result = new Reading(count, measured).Since(before);
         Close(connections);
         return result;
     }

@@ -18,7 +18,7 @@ string etcdName = etcdServer.Exists ? $"etcd {etcdServer.VersionField("etcd Vers
 ServerProgram etcd = new(etcdName, etcdServer, new(Path.Combine(etcdHome, "sid", "etcdctl")), new(Path.Combine(etcdHome, "sid", "etcdutl")));
 ServerProgram tenet = new(ServerProgram.TenetName, new(options.Tenet), new(options.TenetCtl), new(options.TenetUtl));
 ServerProgram[] wanted = [.. ((ServerProgram[])[etcd, tenet]).Where(program => options.WantsServer(program.Name))];
-ServerProgram[] needed = options.Groups is ["client" or "rotation" or "audit"] ? [tenet] : wanted;
+ServerProgram[] needed = options.Groups is ["client" or "rotation" or "audit" or "history"] ? [tenet] : wanted;
 if (needed.FirstOrDefault(static program => !program.Server.Exists) is { } missing)
 {
     Console.Error.WriteLine($"bench: {missing.Server.Path} is missing; run ./dev {(missing == etcd ? "etcd" : "publish")}");
@@ -49,6 +49,7 @@ Task<Report> RunAsync(string group, ResultTable table) => group switch
     "audit" => new AuditBench(options, tenet, table).RunAsync(),
     "client" => new ClientBench(options, tenet).RunAsync(),
     "archive" => new ArchiveBench(options, tenet, etcd).RunAsync(),
+    "history" => new HistoryBench(options, tenet).RunAsync(),
     "overload" => new OverloadBench(options, wanted).RunAsync(),
     _ => throw new ArgumentOutOfRangeException(nameof(group), group, "there is no such benchmark"),
 };

@@ -75,7 +75,7 @@ internal sealed class MemberEngine
         ApplyLoop applyLoop = new(
             member, Environment, State, Healing, Data, Requests.Pending, Requests.Applied, _inboxes, NewApplyEvents(), history, recovered.SnapshotFiles, recovered.Snapshot);
         SnapshotDispatch dispatch = new(member, Healing, Environment.Peers, Requests, _inboxes.Consensus);
-        CommitLoop commitLoop = new(member, recovered.Snapshot.Index, Data.Backend, recovered.SnapshotFiles, dispatch.Send, _inboxes) { Times = Tasks.Times };
+        CommitLoop commitLoop = new(member, recovered.Snapshot.Index, Data.Backend, recovered.SnapshotFiles, dispatch.Send, _inboxes) { Entries = Data.Times?.Entries };
         StateGauges.Register(member, State, Data, Requests.Pending);
         UsageMetrics.Register(member.Metrics.Registry, Usage, Data, Requests);
         Audit.AuditLog.Register(member.Metrics.Registry, environment.Audit);

@@ -21,7 +21,7 @@ internal sealed class CommitLoop(
     private ulong _lastSnapshot = lastSnapshot;
 
     /// <summary>Null if the member keeps no times.</summary>
-    public required TimesLoop? Times { get; init; }
+    public required EntryRecorder? Entries { get; init; }
 
     public string Name => "commit";
 
@@ -78,7 +78,7 @@ internal sealed class CommitLoop(
             new LogField("local-member-snapshot-count", member.Options.SnapshotCount),
             new LogField("snapshot-forced", snapshot.Index - _lastSnapshot < member.Options.SnapshotCount));
         _lastSnapshot = snapshot.Index;
-        Times?.BeforeSnapshot();
+        Entries?.SaveForSnapshot();
         long startedAt = member.Clock.GetTimestamp();
         SnapshotSaveTimes times = snapshotFiles.Save(snapshot);
         member.Metrics.SnapSave.Observe(member.Clock.GetElapsedTime(startedAt).TotalSeconds);

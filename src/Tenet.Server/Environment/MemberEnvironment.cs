@@ -114,7 +114,7 @@ public record MemberEnvironment
     /// <summary>Observes what the member applies; null if there is no observer.</summary>
     internal IMemberObserver? Observer { get; init; }
 
-    /// <summary>True if the member keeps the times of its revisions in <c>member/times</c>.</summary>
+    /// <summary>True if the member keeps the times and authors of its revisions, in <c>member/times</c> and <c>member/journal</c>.</summary>
     internal bool KeepsTimes { get; init; }
 
     /// <summary>The audit log; null for none. It outlives the member, which restarts to heal.</summary>

@@ -1,4 +1,5 @@
 using Tenet.Foundation.Files;
+using Tenet.Foundation.Logging;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
 using Tenet.Server.Messages;
@@ -63,6 +64,20 @@ internal sealed class EntryRecorder(LocalMember member, IFileSystem files, Curre
     {
         lock (guard)
             Add(new EntryRecord(snapshot.Index, revision, _before.Time, IsLate: true), snapshot.Term, requestId: 0);
+        SaveForSnapshot();
+    }
+
+    /// <summary>Makes the journal durable, if the disk allows it. A start trusts it only if it reaches the Raft snapshot.</summary>
+    public void SaveForSnapshot()
+    {
+        try
+        {
+            Save(syncs: true);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            member.Log.Warn("failed to save the journal of entries", new LogField("error", failure.Message));
+        }
     }
 
     /// <summary>Takes a reading of the clock. The caller holds the lock.</summary>

@@ -41,35 +41,20 @@ internal sealed class TimesLoop(ILog log, TimeProvider clock, RevisionTimes time
         Save(isLast: true);
     }
 
-    /// <summary>Makes the journal durable: a start trusts it only if it reaches the Raft snapshot. Commit loop.</summary>
-    public void BeforeSnapshot() => TryWrite(() => times.Entries.Save(syncs: true));
-
     private void Save(bool isLast)
-    {
-        bool syncs = isLast || ++_turns % TurnsPerSync == 0;
-        if (!TryWrite(() => Write(isLast, syncs)))
-            _retryAt = clock.GetTimestamp() + clock.TimestampsOf(RetryPause);
-    }
-
-    private void Write(bool isLast, bool syncs)
-    {
-        times.Save(isLast);
-        if (syncs)
-            times.Sync();
-        times.Entries.Save(syncs);
-    }
-
-    private bool TryWrite(Action write)
     {
         try
         {
-            write();
-            return true;
+            times.Save(isLast);
+            bool syncs = isLast || ++_turns % TurnsPerSync == 0;
+            if (syncs)
+                times.Sync();
+            times.Entries.Save(syncs);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
+            _retryAt = clock.GetTimestamp() + clock.TimestampsOf(RetryPause);
             log.Warn("failed to save the times of revisions", new LogField("error", failure.Message));
-            return false;
         }
     }
 }

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Tenet.Archive;
 using Tenet.Foundation.Files.Simulation;
 using Tenet.Foundation.Logging;
@@ -5,6 +6,9 @@ using Tenet.Foundation.Text;
 using Tenet.Offline.Archives;
 using Tenet.Offline.Output;
 using Tenet.Offline.Snapshots;
+using Tenet.Protocol.Errors;
+using Tenet.Protocol.Etcdserverpb;
+using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Archiving;
 using Tenet.Server.Startup;
 using Tenet.Server.Tests.Support;
@@ -39,6 +43,52 @@ public sealed class TimelineTests : ArchiveTestBase
         third.RunFor(TimeSpan.FromMinutes(4));
         Assert.Equal([.. new[] { strange, Id(third) }.Order()], Clusters());
         Assert.Empty(Status(third).Problems);
+    }
+
+    [Fact]
+    public async Task Changes_and_points_follow_the_line_of_restores_and_leave_out_what_was_abandoned()
+    {
+        TestMember first = Started();
+        first.RunFor(Interval);
+        DateTimeOffset time = PutSpaced(first, "a", "b", "ruined")[1];
+        first.Dispose();
+        TestMember second = await RestoredAsync(first, "restored-1", new(3, null));
+        PutSpaced(second, "c", "ruined");
+        second.Dispose();
+        using TestMember third = await RestoredAsync(second, "restored-2", new(1_004, null));
+        PutSpaced(third, "d", "e");
+        long last = third.Member.Engine.Data.Store.CurrentRevision;
+        third.Run(third.Member.Kv.Compact(new CompactionRequest { Revision = last - 1 }, third.Call));
+
+        string[] all = ["2 k ->a", "3 k a>b", "1004 k b>c", $"{last - 1} k c>d", $"{last} k d>e"];
+        Assert.Equal(all, ChangeList.Of(third, ChangeList.Request(1)).Events);
+        Assert.Equal(all[2..3], ChangeList.Of(third, ChangeList.Request(500, 1_500)).Events);
+        List<string> backwards = [];
+        for (long until = last; until > 1;)
+        {
+            ChangeList older = ChangeList.Of(third, ChangeList.Request(0, until));
+            backwards.InsertRange(0, older.Events);
+            Assert.InRange(older.Responses[^1].AfterRevision, 1, until - 1);
+            until = older.Responses[^1].AfterRevision;
+        }
+
+        Assert.Equal(all, backwards);
+        ulong timeline = first.Member.Engine.Local.ClusterId;
+        IReadOnlyList<ArchivedRangeResponse> keys = Read(new() { Revision = 3, Timeline = timeline });
+        IReadOnlyList<ArchivedRangeResponse> point = Read(new() { Moment = new Moment { UnixNanos = UnixNanos.Of(time) }, IsPointOnly = true });
+        Assert.Equal("b", Assert.Single(keys.Concat(point).SelectMany(static each => each.Kvs)).Value.ToStringUtf8());
+        Assert.NotEqual(0UL, keys[^1].Entry);
+        Assert.Equal((timeline, 3, keys[^1].Entry, UnixNanos.Of(time)), (point[^1].Timeline, point[^1].Revision, point[^1].Entry, point[^1].UnixNanos));
+        foreach ((long revision, ulong of) in new[] { (4L, timeline), (last, timeline), (3L, 7UL) })
+            Assert.Equal(StatusCode.OutOfRange, Assert.Throws<RefusalException>(() => Read(new() { Revision = revision, Timeline = of, IsPointOnly = true })).Error.Code);
+
+        IReadOnlyList<ArchivedRangeResponse> Read(ArchivedRangeRequest request)
+        {
+            CollectingWriter<ArchivedRangeResponse, ArchivedRangeResponse> responses = new(static each => each);
+            request.Key = ByteString.CopyFromUtf8("k");
+            third.Run(third.Member.ArchivedRanges.ArchivedRange(request, responses, third.Call));
+            return responses.Items;
+        }
     }
 
     [Fact]
