@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs the programs that the field tests run against Tenet. Does nothing if they are there, and starts no service.
 #   from Debian        Patroni, PostgreSQL, Prometheus, Python's gRPC (needs root)
-#   from conda-forge   kube-apiserver and kubectl, in ~/.cache/tenet-field/kubernetes (needs micromamba)
+#   from conda-forge   kube-apiserver, kube-controller-manager and kubectl, in ~/.cache/tenet-field/kubernetes (needs micromamba)
 set -euo pipefail
 kubernetes=$HOME/.cache/tenet-field/kubernetes
 # shellcheck source=eng/debian.sh
@@ -14,7 +14,7 @@ packages=(patroni prometheus python3-etcd python3-etcd3 python3-grpcio)
 compgen -G '/usr/lib/postgresql/*/bin/postgres' >/dev/null || packages+=(postgresql)
 debian_install "${packages[@]}"
 
-if [[ ! -x $kubernetes/bin/kube-apiserver || ! -x $kubernetes/bin/kubectl ]]; then
-  command -v micromamba >/dev/null || fail "this needs micromamba. Without it, put kube-apiserver and kubectl 1.34 into $kubernetes/bin."
+if [[ ! -x $kubernetes/bin/kube-apiserver || ! -x $kubernetes/bin/kube-controller-manager || ! -x $kubernetes/bin/kubectl ]]; then
+  command -v micromamba >/dev/null || fail "this needs micromamba. Without it, put kube-apiserver, kube-controller-manager and kubectl 1.34 into $kubernetes/bin."
   micromamba create --quiet --yes --prefix "$kubernetes" --override-channels --channel conda-forge kubernetes-server=1.34 kubernetes-client=1.34 >&2
 fi

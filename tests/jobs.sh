@@ -102,7 +102,7 @@ long console-long    300s  project=Console needs='etcd clients'
 area tools
 gate app              10s  project=App
 gate commandline       5s  project=CommandLine
-gate ctl              60s  project=Ctl needs=etcd
+gate ctl              60s  project=Ctl needs=etcd reads=tests/Tenet.Console.Tests/Kubernetes
 gate proxy            25s  project=Proxy
 long ctl-takeover     60s  project=Ctl tests=.TakeoverTests.
 long app-long         30s  project=App needs=etcd
@@ -124,6 +124,7 @@ gate production       65s  project=Interop needs='native etcd field' tests=.Fiel
 long busy-host       190s  project=Interop needs='native etcd field' tests=.FieldTests. alone=yes
 long upgrades        150s  project=Interop needs='native etcd field' tests=.UpgradeTests. reads=eng/get-released.sh
 long kubernetes       40s  project=Interop needs='native etcd field clients' tests='.KubernetesObjectTests. .CertificateUserTests.' reads=tests/Tenet.Console.Tests/Modules
+long namespace       100s  project=Interop needs='native etcd field' tests=.DeletedNamespaceTests. reads=docs/operations/undo-kubernetes.md
 
 area checkout
 # These run the gate's tests. The other pages are left to the gate, because their tests need no program.

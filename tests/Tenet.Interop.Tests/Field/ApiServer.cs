@@ -13,7 +13,9 @@ internal sealed class ApiServer(Site site)
 
     public static string Kubectl { get; } = Path.Combine(Programs, "kubectl");
 
-    public static string[] Needs => [Server, Kubectl];
+    public static string ControllerManager { get; } = Path.Combine(Programs, "kube-controller-manager");
+
+    public static string[] Needs => [Server, Kubectl, ControllerManager];
 
     /// <summary>The server's certificate, for its clients and for the cluster.</summary>
     public TestPair Pair { get; } = site.Issue(Kubernetes.User, Kubernetes.User);

@@ -6,7 +6,7 @@ using Xunit.Abstractions;
 
 namespace Tenet.Interop.Tests.Field;
 
-/// <summary>The console's reading of what kube-apiserver stores, compared with that server's own JSON.</summary>
+/// <summary>The console's and tenetctl's reading of what kube-apiserver stores, compared with that server's own JSON.</summary>
 [Collection(nameof(FieldTests))]
 public sealed class KubernetesObjectTests(ITestOutputHelper output)
 {
@@ -59,5 +59,6 @@ public sealed class KubernetesObjectTests(ITestOutputHelper output)
         string said = await Tool.OutputAsync(Node, Path.Combine(SourceTree.Root, "tests/Tenet.Console.Tests/Modules/kubernetes-pairs.mjs"), pairs);
         output.WriteLine(said);
         Assert.InRange(int.Parse(Regex.Match(said, @"of (\d+) kinds").Groups[1].Value, CultureInfo.InvariantCulture), 55, 100);
+        Ctl.Tests.Values.KubernetesPairs.AssertEqual(pairs);
     }
 }
