@@ -24,6 +24,12 @@ internal sealed class ConsoleSite(ConsoleMode mode, Func<bool> authenticationIsO
     /// <summary>The samples for the charts.</summary>
     public const string Samples = Root + "samples";
 
+    /// <summary>The routes of <see cref="ConsoleUndo"/> are below this path.</summary>
+    public const string Undo = Root + "undo/";
+
+    /// <summary>The only one of them that changes keys.</summary>
+    public const string Write = Undo + "write";
+
     /// <summary>The files that the build has bundled with npm packages have names that start with this. A build without Node.js has none.</summary>
     public const string Bundles = "bundles/";
 
@@ -82,7 +88,8 @@ internal sealed class ConsoleSite(ConsoleMode mode, Func<bool> authenticationIsO
         if (isFile && !request.IsFromPage)
             return request.Method is "GET" or "HEAD" ? File(request.Path[Root.Length..]) : null;
         string call = CallOf(request.Path, out _);
-        return mode == ConsoleMode.Read && call.StartsWith("/v3", StringComparison.Ordinal) && !Reads.Contains(call)
+        bool changes = call == Write || (call.StartsWith("/v3", StringComparison.Ordinal) && !Reads.Contains(call));
+        return mode == ConsoleMode.Read && changes
             ? ConsoleReply.Refusal(403, 7, "This console is read-only. To change data, start tenet with --console=write, or tenetctl console with --write.")
             : null;
     }

@@ -56,6 +56,9 @@ internal sealed class ConsoleAtMember : IDisposable
         _sampling = Guard.Timer(TimeProvider.System, Sample, TimeSpan.FromSeconds(1), SampleRing.Interval, log);
     }
 
+    /// <summary>The member's <c>--max-request-bytes</c>.</summary>
+    public required long RequestBytesMax { get; init; }
+
     /// <summary>Answers a request that is the console's; null for all others.</summary>
     public async ValueTask<EndpointReply?> AnswerAsync(IFeatureCollection features, string path)
     {
@@ -72,6 +75,8 @@ internal sealed class ConsoleAtMember : IDisposable
             reply = await RefusalAsync(features, path);
         if (reply is null && isFromPage && ConsoleFiles.Serves(request.Method, path))
             return await FilesAtMember.AnswerAsync(features, path, _member.Engine.Memory.HeapBytes);
+        if (reply is null && isFromPage && ConsoleUndo.Serves(request.Method, path))
+            return UndoAtMember.Answer(features, path, ConsoleUndo.ForMember(_member.Engine.Memory.HeapBytes, RequestBytesMax));
         if (reply is null && isFromPage && path == ConsoleAbout.Path)
             reply = ConsoleAbout.Reply(_name, "member", user: "");
         if (reply is null && isFromPage && path.StartsWith(ConsoleSite.Root, StringComparison.Ordinal))

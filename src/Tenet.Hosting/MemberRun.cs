@@ -136,7 +136,7 @@ internal sealed class MemberRun : IAsyncDisposable
             InProcessHost host = options.Host ?? new InProcessNetwork().AddHost(TenetOptions.OwnAddress);
             console = options.Console == ConsoleMode.Off || !options.JsonGateway
                 ? null
-                : new ConsoleAtMember(options.Console, options.ClusterName, member, metrics, plan, options.PeerTls.TrustedCaFile, log);
+                : new ConsoleAtMember(options.Console, options.ClusterName, member, metrics, plan, options.PeerTls.TrustedCaFile, log) { RequestBytesMax = options.Member.MaxRequestBytes };
             GrpcServer server = await GrpcServer.StartAsync(ServerOptions(options, plan, member, pages, names, console, host, metrics, log), cancellation);
             // Unlike etcd 3.5: a plain peer port must not be a way around client certificates.
             if (!plan.DemandsCertificates && !options.SameUserOnly)
@@ -212,6 +212,7 @@ internal sealed class MemberRun : IAsyncDisposable
         HttpAccess access = plan.Access(log) with
         {
             NamesAreUsers = options.Member.ClientCertAuth && options.JsonGateway ? () => member.AuthenticationIsOn : null,
+            CallingPages = ConsoleSite.Undo,
         };
         IReadOnlyList<HttpEndpoint> forClients = names.AtClientUrl(ClientListeners.Limited(options.EnablePprof ? [.. pages.ForClients, .. ProfilePages.All] : pages.ForClients));
         return new GrpcServerOptions

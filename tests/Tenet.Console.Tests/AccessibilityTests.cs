@@ -22,7 +22,7 @@ public sealed class AccessibilityTests(Browser browser) : IAsyncLifetime
     private static IReadOnlyList<(string Name, string Place, string Text)> Sections { get; } =
     [
         ("keys", "keys/" + Settings, "\"max\""), ("live", "live", "4 changes"), ("cluster", "cluster", "leader"), ("leases", "leases", "node-7"), ("users", "users", "read /config/…"),
-        ("overview", "overview", "Calls/s"),
+        ("overview", "overview", "Calls/s"), ("changes", "history", "There are no older changes."),
     ];
 
     public async Task InitializeAsync()

@@ -96,8 +96,8 @@ public sealed class DeletionTests(Browser browser) : MemberTestBase(browser)
         await Store.Kv.PutAsync("/a/again", "new");
 
         await window.ChooseAsync("More", "Undo \"Delete keys\"…");
-        await window.SeesAsync("somebody has changed it since");
-        await window.SeesAsync("Left out: 1 key whose lease has ended.");
+        await window.SeesAsync("Kept as they are, because they were written since (1)");
+        await window.SeesAsync("Left out, because their lease has ended (1)");
         await window.AcceptAsync("1 to create, 2 left out", "Undo");
         await Store.HoldsAsync("/a/again=new", $"/a/lasting=2 lease {lasting}", "/b=");
     }

@@ -38,9 +38,10 @@ public sealed class DeployedKeysTests(Browser browser)
         await using Window window = await ImportAndDeleteAsync(deployment, async () => $"{await deployment.Client.RevisionAsync()}");
         await deployment.Client.Kv.CompactAsync(await deployment.Client.RevisionAsync());
         await window.OpenRollbackAsync("/app/", "5m");
-        await window.SeesAsync("This cluster does not know the times of its revisions. Give a revision.");
+        await window.SeesAsync("this endpoint keeps no times of revisions");
         await window.Field("Back to").FillAsync("2");
-        await window.SeesAsync("Revision 2 is compacted, and this cluster has no archive.");
+        await window.SeesAsync("Revision 2 has been compacted");
+        await window.SeesAsync("This endpoint cannot read an archive");
     }
 
     [BrowserAndEtcdFact]
@@ -90,15 +91,25 @@ public sealed class DeployedKeysTests(Browser browser)
         await window.AcceptAsync("1 to change, 2 equal", "Roll back");
         await client.HoldsAsync(first);
 
-        // The member says so of a time that it has forgotten.
         await ArchivedAsync(client);
         string time = await KeySteps.TimeBetweenWritesAsync();
         await client.Kv.DeleteAsync("/app/1");
         await ArchivedAsync(client);
-        await window.Page.RouteAsync("**/revision-at", route => route.FulfillAsync(new() { Status = 400, Body = """{"code":11,"message":"not known"}""" }));
+        await client.Kv.CompactAsync(await client.RevisionAsync());
         await window.OpenRollbackAsync("/app/", time);
         await window.AcceptAsync("1 to create, 2 equal", "Roll back");
         await client.HoldsAsync(first);
+
+        await window.GoToAsync("keys//app/0");
+        await window.Field("As of").FillAsync($"{revision + 1}");
+        await window.Page.Keyboard.PressAsync("Enter");
+        await Expect(window.Page.Locator(".foot")).ToContainTextAsync(new Regex("^3 keys that alice may read.*from the archive"));
+        await Expect(window.Page.GetByRole(AriaRole.Treeitem).Locator(".name")).ToHaveTextAsync(["/app/", "0", "1", "2"]);
+        await window.SeesAsync("later");
+
+        await window.GoToAsync($"history/?since={revision}&until={revision + 1}");
+        await window.Page.GetByTitle("Show the differences").ClickAsync();
+        await Expect(window.Page.Locator(".removed, .added")).ToHaveTextAsync(["-0", "+later"]);
     }
 
     private static async Task ArchivedAsync(TenetClient client)

@@ -55,7 +55,7 @@ public sealed class LiveTests(Browser browser)
         await window.SeesAsync("3 changes · some are missing");
         await window.Field("Since").FillAsync("soon");
         await window.Page.Keyboard.PressAsync("Enter");
-        await window.SeesAsync("\"soon\" is neither a revision nor a time.");
+        await window.SeesAsync("'soon' is not a time such as");
     }
 
     [BrowserFact]
@@ -101,7 +101,7 @@ public sealed class LiveTests(Browser browser)
         await Expect(window.TableRow("/before").Locator(".time")).ToBeEmptyAsync();
         await window.Field("Since").FillAsync("5m");
         await window.Page.Keyboard.PressAsync("Enter");
-        await window.SeesAsync("This cluster does not know the times of its revisions.");
+        await window.SeesAsync("this endpoint keeps no times of revisions");
     }
 
     [BrowserFact]

@@ -59,8 +59,8 @@ public sealed class RollbackTests(Browser browser) : MemberTestBase(browser)
         await window.OpenRollbackAsync("/app/", "");
         (string When, string Reason)[] cases =
         [
-            ("soon", "\"soon\" is neither a revision nor a time"), ("3 hours ago", "It knows the times from"),
-            ("2026-02-30", "is neither a revision nor a time"), ("99", "has not reached revision 99"), ("2", "Revision 2 is compacted, and "),
+            ("soon", "'soon' is not a time"), ("3 hours ago", "It knows the times from"),
+            ("2026-02-30", "is not a time"), ("99", "Revision 99 is in the future"), ("2", "Revision 2 has been compacted, and "),
         ];
         foreach ((string when, string reason) in cases)
         {
@@ -88,6 +88,26 @@ public sealed class RollbackTests(Browser browser) : MemberTestBase(browser)
     }
 
     [BrowserFact]
+    public async Task A_service_that_has_registered_again_keeps_its_lease_and_leased_keys_can_be_kept()
+    {
+        long old = (await Store.Leases.GrantAsync(TimeSpan.FromMinutes(10))).Id;
+        long fresh = (await Store.Leases.GrantAsync(TimeSpan.FromMinutes(10))).Id;
+        await Store.Kv.PutAsync("/gone", "x", new PutOptions { LeaseId = old });
+        await Store.Kv.PutAsync("/leader", "node-1", new PutOptions { LeaseId = old });
+        await Store.Leases.RevokeAsync(old);
+        await Store.Kv.PutAsync("/leader", "node-1", new PutOptions { LeaseId = fresh });
+        await Store.Kv.PutAsync("/lock", "", new PutOptions { LeaseId = fresh });
+        await using Window window = await OpenAsync();
+        await window.OpenRollbackAsync("/", "3");
+        await window.Field("Also write keys whose lease has ended").CheckAsync();
+        await window.CountsAsync("1 to delete, 1 to create, 1 equal");
+        await window.PictureAsync("log-leases");
+        await window.Field("Keep keys that have a lease as they are").CheckAsync();
+        await window.AcceptAsync("1 to create, 2 left out", "Roll back");
+        await Store.HoldsAsync("/gone=x", $"/leader=node-1 lease {fresh}", $"/lock= lease {fresh}");
+    }
+
+    [BrowserFact]
     public async Task A_key_and_its_history_have_times()
     {
         DateTimeOffset start = DateTimeOffset.UtcNow;
@@ -106,14 +126,17 @@ public sealed class RollbackTests(Browser browser) : MemberTestBase(browser)
     public async Task Times_are_read_as_people_type_them_in_the_zone_of_the_browser()
     {
         await using Window window = await OpenAsync(options: new() { TimezoneId = "Europe/Berlin" });
+        TimeZoneInfo berlin = TimeZoneInfo.FindSystemTimeZoneById("Europe/Berlin");
+        DateTime yesterday = TimeZoneInfo.ConvertTime(DateTimeOffset.UtcNow, berlin).Date.AddDays(-1) + new TimeSpan(14, 5, 30);
         Dictionary<string, string> meanings = new()
         {
             ["1,234"] = "1234",
             ["5 Minutes ago"] = "300 s",
             ["an hour ago"] = "3600 s",
             ["1h30m"] = "5400 s",
-            ["0:05"] = "2026-02-28T23:05:00.000Z",
-            ["yesterday 14:05:30"] = "2026-02-28T13:05:30.000Z",
+            ["2026-03-01 0:05"] = "2026-02-28T23:05:00.000Z",
+            ["2025-10-26 02:30"] = "refused",
+            ["yesterday 14:05:30"] = $"{TimeZoneInfo.ConvertTimeToUtc(yesterday, berlin):s}.000Z",
             ["2025-07-01"] = "2025-06-30T22:00:00.000Z",
             ["2025-07-01T14:05:00+01:00"] = "2025-07-01T13:05:00.000Z",
             ["@1700000000"] = "2023-11-14T22:13:20.000Z",
@@ -126,15 +149,10 @@ public sealed class RollbackTests(Browser browser) : MemberTestBase(browser)
         string[] read = await window.Page.EvaluateAsync<string[]>(
             """
             async texts => {
-              const { parseMoment } = await import('/console/moment.js');
-              return texts.map(text => {
-                try {
-                  const moment = parseMoment(text, new Date('2026-02-28T23:30:00Z'));
-                  return moment.toISOString?.() ?? (moment.agoSeconds ? `${moment.agoSeconds} s` : String(moment));
-                } catch (failure) {
-                  return failure.message.includes('neither a revision nor a time') ? 'refused' : failure.message;
-                }
-              });
+              const { callUndo } = await import('/console/undo-calls.js');
+              return Promise.all(texts.map(at => callUndo('moment', { at }).then(
+                ({ revision, agoSeconds, time }) => revision ? String(revision) : agoSeconds ? `${Math.round(agoSeconds / 10) * 10} s` : new Date(time).toISOString(),
+                failure => failure.code === 3 ? 'refused' : failure.message)));
             }
             """,
             meanings.Keys.ToArray());

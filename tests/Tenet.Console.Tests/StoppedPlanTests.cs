@@ -4,7 +4,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Tenet.WebConsole.Tests;
 
-/// <summary>Changes of many keys that do not go through. The page writes 100 keys with each transaction.</summary>
+/// <summary>Changes of many keys that do not go through. The page has 128 keys written with each request.</summary>
 [Collection(BrowserGroup.Name)]
 [Trait("Run", "Long")]
 public sealed class StoppedPlanTests(Browser browser) : MemberTestBase(browser)
@@ -16,25 +16,25 @@ public sealed class StoppedPlanTests(Browser browser) : MemberTestBase(browser)
         await Store.Kv.PutAsync("/a/150", "newer");
         await Store.Kv.PutAsync("/a/new", "unseen");
         await window.InDialog("Delete").ClickAsync();
-        await window.CountsAsync("100 of 250 done");
-        await Expect(window.Dialog().Locator(".plan-group > summary")).ToHaveTextAsync(["1 changed by somebody else and left alone", "100 done", "149 not done"]);
+        await window.CountsAsync("128 of 300 done");
+        await Expect(window.Dialog().Locator(".plan-group > summary")).ToHaveTextAsync(["1 skipped, because they changed after the preview", "128 done", "171 not done"]);
         await window.SeesAsync("/a/150");
-        Assert.Equal(152, (await Store.ContentAsync()).Length);
+        Assert.Equal(174, (await Store.ContentAsync()).Length);
 
         await window.InDialog("Go on without changed keys").ClickAsync();
-        await window.CountsAsync("249 of 250 done");
+        await window.CountsAsync("299 of 300 done");
         await Store.HoldsAsync("/a/150=newer", "/a/new=unseen", "/b=");
     }
 
     [BrowserTheory]
-    [InlineData(true, "200 to create")]
-    [InlineData(false, "100 to create")]
+    [InlineData(true, "256 to create")]
+    [InlineData(false, "128 to create")]
     public async Task A_write_without_an_answer_is_called_uncertain_and_Undo_finds_out(bool arrives, string undone)
     {
         await using Window window = await PreviewDeletionAsync();
         string[] before = await Store.ContentAsync();
         int writes = 0;
-        await window.Page.RouteAsync("**/v3/kv/txn", async route =>
+        await window.Page.RouteAsync("**/console/undo/write", async route =>
         {
             if (++writes != 2)
             {
@@ -48,7 +48,7 @@ public sealed class StoppedPlanTests(Browser browser) : MemberTestBase(browser)
         });
         await window.InDialog("Delete").ClickAsync();
         await window.SeesAsync("Stopped: The member does not answer.");
-        await Expect(window.Dialog().Locator(".plan-group > summary")).ToHaveTextAsync(["100 not confirmed, so perhaps done", "100 done", "50 not done"]);
+        await Expect(window.Dialog().Locator(".plan-group > summary")).ToHaveTextAsync(["128 not confirmed, so perhaps done", "128 done", "44 not done"]);
         await window.InDialog("Undo…").ClickAsync();
         await window.AcceptAsync(undone, "Undo");
         await Store.HoldsAsync(before);
@@ -59,20 +59,53 @@ public sealed class StoppedPlanTests(Browser browser) : MemberTestBase(browser)
     {
         await using Window window = await PreviewDeletionAsync();
         TaskCompletionSource isStopped = new();
-        await window.Page.RouteAsync("**/v3/kv/txn", async route =>
+        await window.Page.RouteAsync("**/console/undo/write", async route =>
         {
             await isStopped.Task;
             await route.ContinueAsync();
         });
         await window.InDialog("Delete").ClickAsync();
-        await window.SeesAsync("Writing: 0 of 250 keys");
+        await window.SeesAsync("Writing: 0 of 300 keys");
         await window.InDialog("Stop").ClickAsync();
         isStopped.SetResult();
-        await window.CountsAsync("100 of 250 done");
-        Assert.Equal(151, (await Store.ContentAsync()).Length);
+        await window.CountsAsync("128 of 300 done");
+        Assert.Equal(173, (await Store.ContentAsync()).Length);
         await window.InDialog("Go on").ClickAsync();
-        await window.SeesAsync("Deleted 250 keys");
+        await window.SeesAsync("Deleted 300 keys");
         await Store.HoldsAsync("/b=");
+    }
+
+    [BrowserFact]
+    public async Task A_rollback_goes_on_past_a_changed_key_as_tenetctl_does()
+    {
+        await Store.PutAllAsync(300, i => $"/a/{i:000}");
+        await Store.Kv.DeleteAsync(Client.KeyRange.All);
+        await using Window window = await OpenAsync();
+        await window.OpenRollbackAsync("/a/", "4");
+        await window.CountsAsync("300 to create");
+        await Store.Kv.PutAsync("/a/007", "newer");
+        await window.InDialog("Roll back").ClickAsync();
+        await window.CountsAsync("299 of 300 done");
+        await Store.HoldsAsync([.. Enumerable.Range(0, 300).Select(i => i == 7 ? "/a/007=newer" : $"/a/{i:000}={i}")]);
+    }
+
+    [BrowserFact]
+    public async Task Neither_a_rename_nor_its_undo_writes_half_of_a_move()
+    {
+        await Store.PutAllAsync(3, i => $"/old/{i}");
+        await using Window window = await OpenAsync("keys/?prefix=/old/");
+        await window.SeesAsync("3 keys at revision");
+        await window.ChooseAsync("More for this folder", "Rename the folder…");
+        await window.Field("New name").FillAsync("/new/");
+        await window.CountsAsync("3 to delete, 3 to create");
+        await Store.Kv.PutAsync("/new/0", "taken");
+        await window.InDialog("Rename").ClickAsync();
+        await window.InDialog("Go on without changed keys").ClickAsync();
+        await window.CountsAsync("2 of 3 done");
+        await Store.Kv.PutAsync("/old/1", "again");
+        await window.InDialog("Undo…").ClickAsync();
+        await window.AcceptAsync("1 to delete, 1 to create, 2 left out", "Undo");
+        await Store.HoldsAsync("/new/0=taken", "/new/1=1", "/old/0=0", "/old/1=again", "/old/2=2");
     }
 
     /// <summary>A forwarded port or a proxy leads elsewhere while the dialog is open.</summary>
@@ -116,11 +149,11 @@ public sealed class StoppedPlanTests(Browser browser) : MemberTestBase(browser)
 
     private async Task<Window> PreviewDeletionAsync()
     {
-        await Store.PutAllAsync(250, i => $"/a/{i:000}");
+        await Store.PutAllAsync(300, i => $"/a/{i:000}");
         await Store.Kv.PutAsync("/b", "");
         Window window = await OpenAsync();
         await window.OpenDeletionAsync("/a/");
-        await window.Page.GetByLabel("Type 250 to go on").FillAsync("250");
+        await window.Page.GetByLabel("Type 300 to go on").FillAsync("300");
         return window;
     }
 }

@@ -17,6 +17,10 @@ internal sealed class ClusterCalls(ClientInvoker calls, CallOptions options)
     /// <summary>Methods that may take minutes in a large database.</summary>
     private static readonly HashSet<string> LongMethods = ["Defragment", "Compact", "Hash", "HashKV", "DeleteRange", "Space"];
 
+    public ICallInvoker Invoker => calls;
+
+    public CallOptions Options => options;
+
     /// <summary>The largest request that the connections send.</summary>
     public int SendBytesMax => calls.SendBytesMax;
 

@@ -96,8 +96,22 @@ internal sealed class ConsoleServer : IDisposable
         {
             ConsoleSite.Samples => new ConsoleReply(200, "application/json", _samples.ToJson(), IsGzip: false),
             ConsoleAbout.Path => ConsoleAbout.Reply(_cluster.Name, "tenetctl", _cluster.User ?? ""),
+            _ when ConsoleUndo.Serves(request.HttpMethod, path) => await UndoAsync(context, path, calls, cancellation),
             _ => await PageGateway.AnswerAsync(context, path, calls, cancellation),
         };
+    }
+
+    private static async Task<ConsoleReply?> UndoAsync(HttpListenerContext context, string path, ClusterCalls calls, CancellationToken cancellation)
+    {
+        if (ConsoleUndo.ForTool.RefuseLength(context.Request.ContentLength64) is { } refusal)
+            return refusal;
+        HttpListenerResponse response = context.Response;
+        (response.ContentType, response.SendChunked) = ("application/json", true);
+        foreach ((string name, string value) in ConsoleSite.Headers)
+            response.Headers[name] = value;
+        await ConsoleUndo.ForTool.AnswerAsync(path, context.Request.InputStream, response.OutputStream, calls.Invoker, calls.Options, cancellation);
+        response.Close();
+        return null;
     }
 
     /// <summary>Behind a reverse proxy, the page's own origin differs from the Host. Browsers then vouch for it in a header that no script can set.</summary>

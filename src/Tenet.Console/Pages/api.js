@@ -1,5 +1,6 @@
 // Calls of the JSON gateway. The token of a signed-in user is only kept here, so it ends with the tab.
 
+import { archivedRange } from './archived-keys.js';
 import { hearCluster, isClusterInDoubt, whyStopped } from './same-cluster.js';
 
 let token = '';
@@ -31,7 +32,7 @@ export class Refusal extends Error {
   }
 }
 
-export const codes = { invalid: 3, notFound: 5, denied: 7, precondition: 9, outOfRange: 11, unimplemented: 12, unavailable: 14, unauthenticated: 16 };
+export const codes = { invalid: 3, notFound: 5, denied: 7, exhausted: 8, precondition: 9, outOfRange: 11, unimplemented: 12, unavailable: 14, unauthenticated: 16 };
 
 /** Whether a failure says that the server lacks the call, as etcd and older members lack Tenet's own. */
 export const isMissing = failure => failure?.code === codes.unimplemented;
@@ -45,7 +46,7 @@ export async function samples() {
   return response.ok ? response.json() : null;
 }
 
-const changes = /(kv\/(put|txn|deleterange|compaction)|grant|revoke|add|delete|remove|update|promote|changepw|enable|disable|defragment|transfer-leadership)$/;
+const changes = /(kv\/(put|txn|deleterange|compaction)|undo\/write|grant|revoke|add|delete|remove|update|promote|changepw|enable|disable|defragment|transfer-leadership)$/;
 
 function checkCluster(answer = undefined, askedAt = -Infinity) {
   hearCluster(answer?.header, askedAt);
@@ -60,6 +61,8 @@ async function post(method, request, signal) {
   const askedAt = performance.now();
   return { askedAt, response: await send(method.startsWith('console/') ? method : 'v3/' + method, JSON.stringify(request), signal) };
 }
+
+const needsSignIn = ({ code, message }) => code === codes.unauthenticated || /invalid auth token|user name is empty|revision of auth store is old/.test(message);
 
 /** Posts a text or a file to a path below the page, and returns the response. Throws a Refusal unless it succeeds. */
 export async function send(path, body, signal = undefined) {
@@ -87,7 +90,7 @@ export async function send(path, body, signal = undefined) {
   }
   // A lease that does not exist is a 404 too, but its answer says so.
   if (response.status === 404 && (!refusal.code || refusal.message === 'Not Found')) refusal.code = codes.unimplemented;
-  refusal.needsSignIn = refusal.code === codes.unauthenticated || /invalid auth token|user name is empty|revision of auth store is old/.test(refusal.message);
+  refusal.needsSignIn = needsSignIn(refusal);
   // Somebody has signed in since the call went out. It was not carried out, and its refusal must not ask for the password again.
   if (refusal.needsSignIn && token !== (headers.Authorization ?? '')) return send(path, body, signal);
   // Another member forgets tokens when it restarts. That must not interrupt the work at this one.
@@ -105,6 +108,7 @@ export const callAt = (id, method, request = {}, signal = undefined) => call(`co
 
 /** The answers of a stream, one after another, until it ends or is aborted. */
 export async function* stream(method, request, signal) {
+  const sentToken = token;
   const { askedAt, response } = await post(method, request, signal);
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
   let rest = '';
@@ -117,6 +121,7 @@ export async function* stream(method, request, signal) {
       for (const line of lines) {
         if (!line) continue;
         const answer = JSON.parse(line);
+        if (answer.error && method.startsWith('console/') && needsSignIn(answer.error) && token === sentToken) dispatchEvent(new CustomEvent('sign-in-needed'));
         if (answer.error) throw new Refusal(answer.error.message, answer.error.code ?? answer.error.grpc_code);
         yield checkCluster(answer.result, askedAt);
       }
@@ -139,6 +144,8 @@ export const record = kv => ({
 
 /** Reads keys. Keys and ends of ranges are bytes. */
 export async function range(key, { end, signal, ...options } = {}) {
+  const archived = archivedRange(key, { end, ...options });
+  if (archived) return archived;
   const answer = await call('kv/range', { key: btoa(key || '\0'), ...(end && { range_end: btoa(end) }), ...options }, signal);
   return { records: (answer.kvs ?? []).map(record), count: Number(answer.count ?? 0), more: answer.more === true, revision: Number(answer.header.revision) };
 }

@@ -9,6 +9,7 @@ const icons = {
   cluster: 'M12 3v6M12 9l-6 7M12 9l6 7M9 3h6v4H9zM3 16h6v5H3zM15 16h6v5h-6z',
   leases: 'M12 7v5l3 2M12 3a9 9 0 1 0 0 18 9 9 0 0 0 0-18z',
   users: 'M12 4a4 4 0 1 0 0 8 4 4 0 0 0 0-8zM4 21c0-4 3.6-6 8-6s8 2 8 6',
+  history: 'M4 11a8 8 0 1 1 2 6M4 5v6h5M13 8v4l3 2',
   folder: 'M3 6h6l2 2h10v11H3z',
   chevron: 'M9 6l6 6-6 6',
   copy: 'M8 8h12v12H8zM16 8V4H4v12h4',

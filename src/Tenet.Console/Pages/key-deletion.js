@@ -19,7 +19,7 @@ async function planDeletion(scope, work) {
   const { count } = await readableRange('', { end: '\0', count_only: true, revision, signal: work.signal });
   const notes = [...notesOnRights(scope), 'Undo can bring them back until the history is compacted. After that it needs an archive.'];
   const plan = planOf(records.map(before => ({ key: before.key, before, after: null })), records.length > 0 ? notes : []);
-  return { ...plan, valuesAt: revision, isEverything: count === records.length };
+  return { ...plan, scope, valuesAt: revision, isEverything: count === records.length };
 }
 
 /**

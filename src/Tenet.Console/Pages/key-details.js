@@ -5,9 +5,11 @@ import { moveKey } from './key-actions.js';
 import { editValue } from './key-editing.js';
 import { KeyHistory } from './key-history.js';
 import { rollBackScope } from './key-rollback.js';
-import { linkToKey } from './links.js';
+import { isCompacted } from './key-scope.js';
+import { linkToHistory, linkToKey } from './links.js';
 import { mayWrite, mayWriteSome } from './rights.js';
 import { timeOfRevision } from './times.js';
+import { quietly, readState } from './undo-calls.js';
 import { copyOf, formsOf, showValue } from './values.js';
 
 /** The key that is open: its value, its history, and what can be done with it. */
@@ -84,7 +86,10 @@ export class KeyDetails {
     const key = this.#key;
     const revision = this.#atRevision;
     try {
-      const record = await read(key, revision);
+      const record = await read(key, revision).catch(async failure => {
+        if (!isCompacted(failure)) throw failure;
+        return (await readState({ prefixes: [], keys: [key] }, revision, quietly))[0] ?? null;
+      });
       if (key !== this.#key || revision !== this.#atRevision || this.#editor) return;
       const isSame = this.#record !== undefined && record?.revision === this.#record?.revision;
       this.#record = record;
@@ -110,6 +115,7 @@ export class KeyDetails {
       h('button', { type: 'button', role: 'tab', 'aria-selected': String(this.#tab === name), click: () => this.#turnTo(name) }, title)));
     const fact = (name, value, title = undefined) => h('span', { class: 'fact', title }, h('span', {}, name), ' ', value);
     const dated = revision => h('b', {}, number(revision), timeOfRevision(revision));
+    const authors = h('a', { href: linkToHistory({ prefix: show(key), exact: '1' }) }, 'Who changed it?');
     this.element.replaceChildren(
       h('header', {},
         h('div', { class: 'title' }, button(() => this.closed(), { icon: 'back', title: 'Back to the list', class: 'quiet only-narrow' }), h('h1', {}, show(key)),
@@ -117,7 +123,7 @@ export class KeyDetails {
         record ? h('div', { class: 'facts' },
           fact('size', size(record.value.length)), fact('revision', dated(record.revision), 'Revision of the last change'), fact('created', dated(record.created), 'Revision at which the key was created'),
           fact('version', number(record.version), 'Number of writes since it was created'), record.lease !== '' && this.#leaseOf(record),
-          this.#atRevision > 0 && h('span', { class: 'tag' }, `as of revision ${number(this.#atRevision)}`)) : h('div', { class: 'facts' }, '\u00a0'),
+          this.#atRevision > 0 && h('span', { class: 'tag' }, `as of revision ${number(this.#atRevision)}`), authors) : h('div', { class: 'facts' }, authors),
         h('div', { class: 'bar' }, tabs, h('span', { class: 'grow' }),
           record ? this.#actions(record) : record === null && mayWrite(key) && button(() => this.#rollBack(), { icon: 'restore', text: 'Roll back…' }))),
       this.#body);

@@ -107,7 +107,7 @@ async function planImport({ entries, notes }, prefix, replaces, work) {
     const before = existing.get(key) ?? null;
     return { key, before, after: { value: atob(entries[i].value ?? ''), lease: before?.lease ?? '' } };
   }), notes);
-  return replaces ? plan : leaveOut(plan, change => change.before !== null, 'it exists with another value');
+  return replaces ? plan : leaveOut(plan, change => change.before !== null, 'they exist with another value');
 }
 
 /** @returns {void} */

@@ -6,6 +6,7 @@ import { deleteKeys, deleteSelection } from './key-deletion.js';
 import { exportPrefix, exportSelection, importKeys } from './key-files.js';
 import { renameFolder } from './key-rename.js';
 import { rollBackPrefix, rollBackScope, showChangesSince } from './key-rollback.js';
+import { linkToHistory } from './links.js';
 import { lastUndo } from './plan-dialog.js';
 import { mayWriteSome } from './rights.js';
 
@@ -46,8 +47,9 @@ export class PlaceBar {
   /** @type {Context} */
   #context = { place: '', revision: 0, renamed: () => {} };
   #name = h('span', { class: 'mono grow' });
+  #history = h('a', { title: 'Who changed these keys, and when' }, 'History');
   #count = h('span', { class: 'grow', role: 'status' });
-  #ofPlace = h('div', { class: 'bar small' }, icon('folder'), this.#name,
+  #ofPlace = h('div', { class: 'bar small' }, icon('folder'), this.#name, this.#history,
     button(() => showChangesSince(this.#context.place, whenOf(this.#context.revision)), { icon: 'clock', text: 'What changed…' }),
     menu('More for this folder', () => placeActions(this.#context)));
   #delete = button(() => this.deleteSelected(), { icon: 'trash', text: 'Delete…', class: 'danger-text' });
@@ -75,6 +77,7 @@ export class PlaceBar {
     const bar = isOn ? this.#ofSelection : this.#ofPlace;
     if (this.element.firstChild !== bar) this.element.replaceChildren(bar);
     this.#name.textContent = show(context.place) || 'all keys';
+    this.#history.href = linkToHistory({ prefix: show(context.place) });
     this.#count.textContent = text;
     this.#delete.hidden = isEmpty || !mayWriteSome();
     this.#more.hidden = isEmpty;

@@ -28,7 +28,7 @@ async function planRename(from, to, work) {
   const notes = [...notesOnRights(scope), 'The keys keep their values and leases. Their history stays under the old names.'];
   if (from.at(-1) !== to.at(-1) && /\W$/.test(from)) notes.push(`The old name ends with "${show(from.slice(-1))}", and the new one does not.`);
   if (existing.size > 0) notes.push('The keys listed as changed exist already, and are overwritten.');
-  return { steps, equal: [], leftOut: [], notes };
+  return { steps, equal: 0, leftOut: [], notes };
 }
 
 /**

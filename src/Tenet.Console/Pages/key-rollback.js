@@ -3,16 +3,14 @@
 import { number, show, typed } from './bytes.js';
 import { field, h } from './dom.js';
 import { bytesInput } from './key-fields.js';
-import { readPast } from './key-past.js';
-import { notesOnRights, readScope, scopeOfPrefix } from './key-scope.js';
-import { changesBetween, planOf } from './plan.js';
+import { notesOnRights, scopeOfPrefix } from './key-scope.js';
 import { openPlan } from './plan-dialog.js';
 import { mayWriteSome } from './rights.js';
-import { recentTime, timesOf, timeText } from './times.js';
+import { recentTime, timeText } from './times.js';
+import { rangesOf, readPlan } from './undo-calls.js';
 
 /** @typedef {import('./key-scope.js').Scope} Scope */
 /** @typedef {import('./key-scope.js').Work} Work */
-/** @typedef {import('./readable.js').Stored} Stored */
 
 /**
  * @param {string} label
@@ -25,23 +23,43 @@ async function momentField(label, when) {
   const input = h('input', { value: when || recent, autofocus: true, autocomplete: 'off', spellcheck: 'false', 'aria-label': label });
   // Typing replaces the suggested time.
   input.addEventListener('focus', () => input.select(), { once: true });
-  const hint = hasTimes ? 'Such as 5m, 14:05, 2026-03-01 14:05, or a revision' : 'A revision. This cluster does not know their times.';
+  const hint = hasTimes ? 'Such as 5m, 14:05, 2026-03-01 14:05, a revision or a point' : 'A revision. This cluster does not know their times.';
   return { element: field(label, input, hint), input, question: hasTimes ? 'Enter a time or a revision.' : 'Enter a revision.' };
 }
 
 /**
+ * @param {'difference' | 'rollback'} route
  * @param {Scope} scope
- * @param {string} when
+ * @param {object} request
  * @param {Work} work
- * @returns {Promise<{ past: Stored[], now: Stored[], revision: number, notes: string[] }>}
+ * @returns {ReturnType<typeof readPlan>}
  */
-async function readBoth(scope, when, work) {
-  const { records, revision, isArchived } = await readPast(scope, when, work);
-  const now = await readScope(scope, work);
-  const time = (await timesOf([revision])).get(revision);
-  const compared = `Revision ${number(revision)}${time ? ` (written ${timeText(time)})` : ''} is compared with the present, revision ${number(now.revision)}.`;
-  const notes = [compared, ...isArchived ? ['The past values come from the archive.'] : [], ...notesOnRights(scope)];
-  return { past: records, now: now.records, revision, notes };
+async function compare(route, scope, request, work) {
+  const plan = await readPlan(route, { ...request, ranges: rangesOf(scope) }, work);
+  const { revision, time, isArchived } = plan.from;
+  const written = time ? ` (written ${timeText(new Date(time))})` : '';
+  const compared = `Revision ${number(revision)}${written} is compared with the present, revision ${number(plan.to.revision)}.`;
+  return { ...plan, notes: [compared, ...isArchived ? ['The past values come from the archive.'] : [], ...notesOnRights(scope)] };
+}
+
+/**
+ * Undoes some changes, and keeps what was written since.
+ * @param {string} title
+ * @param {object} selection
+ * @param {string[]} notes
+ * @returns {void}
+ */
+export function undoChanges(title, selection, notes) {
+  openPlan({
+    title,
+    make: async (work, choices) => {
+      const plan = await readPlan('rollback', { ...selection, ...choices }, work);
+      return { ...plan, notes: [...notes, ...plan.notes] };
+    },
+    isRollback: true,
+    yes: 'Undo',
+    done: 'Rolled back',
+  });
 }
 
 /**
@@ -56,13 +74,13 @@ async function openRollback(title, scopeField, scopeOf, when) {
   openPlan({
     title,
     fields: [scopeField, moment.element],
-    make: async work => {
+    make: async (work, choices) => {
       const scope = scopeOf();
       if (!scope) return 'Enter the beginning of the keys to roll back.';
       if (!moment.input.value.trim()) return moment.question;
-      const { past, now, notes } = await readBoth(scope, moment.input.value, work);
-      return planOf(changesBetween(now, past).map(change => ({ ...change, dated: change.before?.revision })), notes);
+      return compare('rollback', scope, { since: moment.input.value, ...choices }, work);
     },
+    isRollback: true,
     yes: 'Roll back',
     done: 'Rolled back',
   });
@@ -105,9 +123,9 @@ export async function showChangesSince(place, when = '') {
     make: async work => {
       shown = '';
       if (!moment.input.value.trim()) return moment.question;
-      const { past, now, revision, notes } = await readBoth(scopeOfPrefix(typed(prefix.value)), moment.input.value, work);
-      if (!work.signal.aborted) shown = String(revision);
-      return planOf(changesBetween(past, now).map(change => ({ ...change, dated: change.after?.revision })), notes);
+      const plan = await compare('difference', scopeOfPrefix(typed(prefix.value)), { since: moment.input.value }, work);
+      if (!work.signal.aborted) shown = plan.from.point;
+      return plan;
     },
     next: mayWriteSome() && { text: 'Roll back…', run: () => rollBackPrefix(typed(prefix.value), shown || moment.input.value) },
   });

@@ -124,7 +124,7 @@ export const codeOf = failure => /** @type {{ code?: number }} */ (failure).code
 export const messageOf = failure => /** @type {Error} */ (failure).message;
 
 /** @type {(failure: unknown) => boolean} Whether a member refused a transaction for its size, before it did anything. */
-export const isTooLarge = failure => /too many operations|request is too large|larger than max/.test(messageOf(failure));
+const isTooLarge = failure => /too many operations|request is too large|larger than max/.test(messageOf(failure));
 
 /** @type {(failure: unknown) => boolean} */
 export const isCompacted = failure => codeOf(failure) === codes.outOfRange && messageOf(failure).includes('compacted');

@@ -1,18 +1,20 @@
 import { codes, user } from './api.js';
+import { holdArchived, isArchived } from './archived-keys.js';
 import { encode, endOfPrefix, fromAddress, number, show, typed } from './bytes.js';
-import { attempt, button, h, icon, isInUse, menu, tell, tellProblem } from './dom.js';
+import { attempt, button, copy, h, icon, isInUse, menu, tell, tellProblem } from './dom.js';
 import { KeyDetails } from './key-details.js';
 import { newKey } from './key-actions.js';
 import { PlaceBar, placeActions } from './key-place.js';
 import { readLeasesOf } from './key-leases.js';
 import { KeyList } from './key-list.js';
-import { isCompacted, keysText } from './key-scope.js';
+import { isCompacted, keysText, scopeOfPrefix } from './key-scope.js';
 import { KeySelection } from './key-selection.js';
 import { KeyTree } from './key-tree.js';
 import { linkToKey, linkToPrefix, prefixOfLink } from './links.js';
 import { mayReadAll } from './readable.js';
 import { mayWriteSome, only, readableParts } from './rights.js';
-import { revisionOf, timeOfRevision } from './times.js';
+import { timeOfRevision } from './times.js';
+import { findPoint, readState } from './undo-calls.js';
 import { steps, VirtualList } from './virtual-list.js';
 
 /** A finger needs more height than a mouse. */
@@ -31,6 +33,8 @@ class KeysView {
   #newest = 0;
   /** The revision that somebody wants to see; 0 for now. */
   #at = 0;
+  #point;
+  #restoring;
   #selection = new KeySelection();
   #placeBar = new PlaceBar(this.#selection, () => this.#paint());
   /** A key that a link has opened, until the list has moved to it. */
@@ -45,7 +49,7 @@ class KeysView {
     this.#where = h('select', { 'aria-label': 'Where to search', hidden: true, change: restart }, h('option', { value: '' }, 'In keys'), h('option', { value: 'values' }, 'In keys and values'));
     this.#revision = h('input', {
       class: 'revision', placeholder: 'now', 'aria-label': 'As of', autocomplete: 'off', change: () => this.#travel(),
-      title: 'Shows the keys as they were at a revision or a time, such as 1234, 5m or 14:05; empty for now',
+      title: 'Shows the keys as they were at a point, a revision or a time, such as 1234, 5m or 14:05; empty for now',
     });
     this.#status = h('span', { class: 'count', role: 'status' });
     this.#refresh = button(restart, { icon: 'refresh', title: 'Read again (r)', class: 'quiet' });
@@ -80,6 +84,7 @@ class KeysView {
       this.#details.element);
     addEventListener('revision', event => this.#hear(event.detail));
     addEventListener('signed-in', () => {
+      holdArchived(null);
       this.#linked = this.#selected;
       restart();
     });
@@ -106,9 +111,10 @@ class KeysView {
   async #travel() {
     const text = this.#revision.value;
     try {
-      const revision = ['', '0', 'now'].includes(text.trim()) ? 0 : await revisionOf(text);
+      const { revision, point } = ['', '0', 'now'].includes(text.trim()) ? { revision: 0 } : await findPoint(text);
       if (text !== this.#revision.value) return;
       this.#at = revision;
+      this.#point = point;
       this.#restart();
     } catch (failure) {
       tellProblem(failure);
@@ -237,6 +243,9 @@ class KeysView {
     // Whatever contains a text is listed without folders.
     this.#separator.hidden = text !== '';
     this.#where.hidden = text === '';
+    this.#restoring?.abort();
+    this.#restoring = null;
+    if (!isArchived(this.#at)) holdArchived(null);
     const isRepeated = this.#next?.isToRepeat;
     const tree = new (settings.separator || text ? KeyTree : KeyList)({
       ...settings,
@@ -247,12 +256,16 @@ class KeysView {
           this.#restart();
           return;
         }
+        if (isCompacted(failure)) {
+          if (tree === this.#next && !this.#restoring) this.#readArchive(tree, settings);
+          return;
+        }
         const isPartial = failure.code === codes.denied && user;
         const isPast = failure.code === codes.outOfRange;
         if (!isPartial && !isRepeated && !isPast) tellProblem(failure);
         tree.isToRepeat = failure.code === codes.unavailable;
         tree.refusal = isPartial ? readableParts(user, from => { this.#prefix.value = show(from); this.#restart(); }) : [failure.message];
-        if (isPast) tree.refusal = [`Revision ${number(settings.revision)} ${isCompacted(failure) ? 'is compacted. "What changed" and "Roll back" can read it from an archive' : 'is in the future'}.`];
+        if (isPast) tree.refusal = [`Revision ${number(settings.revision)} is in the future.`];
         if (this.#tree === tree) this.#paint();
       },
     });
@@ -280,6 +293,25 @@ class KeysView {
     });
   }
 
+  /** Fetches a compacted state, and lists it then. */
+  async #readArchive(tree, { prefix, revision }) {
+    const stop = this.#restoring = new AbortController();
+    const progress = h('span', {}, 'Reading the archive…');
+    tree.refusal = [progress, ' ', button(() => stop.abort(), { text: 'Stop', class: 'link' })];
+    tree.isRestoring = true;
+    this.#paint();
+    try {
+      const records = await readState(scopeOfPrefix(prefix), revision, { signal: stop.signal, report: text => { progress.textContent = text; } });
+      stop.signal.throwIfAborted();
+      holdArchived({ revision, prefix, records });
+      this.#restart();
+    } catch (failure) {
+      tree.refusal = [stop.signal.aborted ? 'Stopped.' : failure.message];
+      tree.isRestoring = false;
+      this.#paint();
+    }
+  }
+
   #next;
   #settings;
 
@@ -292,7 +324,7 @@ class KeysView {
       const { length, isLoaded, refusal, text } = this.#tree;
       this.#list.length = isLoaded ? length : 0;
       this.#blank.hidden = this.#list.length > 0;
-      this.#blank.textContent = refusal ? 'The list could not be read.' : !isLoaded ? 'Reading…' : text ? 'Nothing was found.' : 'There is nothing to list.';
+      this.#blank.textContent = refusal && !this.#tree.isRestoring ? 'The list could not be read.' : !isLoaded ? 'Reading…' : text ? 'Nothing was found.' : 'There is nothing to list.';
       this.#list.element.classList.toggle('selecting', this.#selection.isOn);
       this.#placeBar.show(this.#context);
       this.#tell();
@@ -316,6 +348,7 @@ class KeysView {
     const rest = isReading ? ', searching' : scanned < count ? ` (scroll to search ${number(count - scanned)} more)` : '';
     const what = text ? `${number(matches)} of ${number(scanned)} keys${rest}` : count === 0 ? 'No keys' : keysText(count);
     this.#status.replaceChildren(what, mayReadAll(prefix, endOfPrefix(prefix)) ? '' : ` that ${user} may read`, revision ? ` at revision ${number(revision)}` : '', this.#at ? timeOfRevision(revision) : '',
+      ...this.#at ? [isArchived(revision) ? ', from the archive · ' : ' · ', button(() => copy(this.#point), { text: 'Copy the point', title: this.#point, class: 'link' })] : [],
       ...revision && behind > 0 ? [' · ', button(() => this.#restart(), { text: `${number(behind)} ${behind === 1 ? 'revision' : 'revisions'} behind, read again`, class: 'link' })] : []);
   }
 

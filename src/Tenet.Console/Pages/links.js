@@ -18,3 +18,9 @@ export const linkToPrefix = prefix => `#keys/?prefix=${toAddress(prefix)}`;
  * @returns {string | null} The prefix, if the address is that of one.
  */
 export const prefixOfLink = rest => rest.startsWith('?prefix=') ? fromAddress(rest.slice('?prefix='.length)) : null;
+
+/**
+ * @param {import('./history-filter.js').Filter} filter
+ * @returns {string} The address that lists these changes.
+ */
+export const linkToHistory = filter => `#history/?${String(new URLSearchParams(filter)).replaceAll('%2F', '/')}`;

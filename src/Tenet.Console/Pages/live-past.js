@@ -1,8 +1,8 @@
 // The times of the changes in the section Live.
 
 import { call } from './api.js';
-import { parseMoment } from './moment.js';
-import { keepsTimes, revisionAt, timesOf, timeText } from './times.js';
+import { keepsTimes, timesOf, timeText } from './times.js';
+import { callUndo, findPoint } from './undo-calls.js';
 
 /** @typedef {import('./live-change.js').Change} Change */
 
@@ -26,6 +26,9 @@ export async function addTimes(changes) {
   return times.size > 0;
 }
 
+/** @type {(at: string) => Promise<number>} */
+const revisionAt = async at => (await findPoint(at)).revision;
+
 /**
  * The first revision of the last seconds. If the member's times do not reach so far back, it is the first one whose time is known.
  * @param {number} agoSeconds
@@ -34,9 +37,9 @@ export async function addTimes(changes) {
 async function startOfLast(agoSeconds) {
   const { header, oldest_unix_seconds: seconds = 0, now_unix_nanos: nanos } = await call('tenet/history/times');
   const [oldest, now] = [Number(seconds), Number(nanos) / 1e9];
-  if (oldest <= now - agoSeconds) return { revision: await revisionAt({ agoSeconds }) + 1 };
+  if (oldest <= now - agoSeconds) return { revision: await revisionAt(`${agoSeconds.toFixed(3)}s`) + 1 };
   // The oldest time is a whole second. Revisions of the second in which the member started come before it, and have a time too.
-  const last = oldest <= now ? await revisionAt(new Date(oldest * 1000)) : Number(header.revision);
+  const last = oldest <= now ? await revisionAt(`@${oldest}`) : Number(header.revision);
   const earlier = await timesOf(Array.from({ length: Math.min(last - 1, 10_000) }, (_, i) => last - i));
   const revision = Math.min(last + 1, ...earlier.keys());
   if (revision <= firstWrite) return { revision };
@@ -45,13 +48,12 @@ async function startOfLast(agoSeconds) {
 }
 
 /**
- * @param {string} typed A time or a revision. Nothing means now.
+ * @param {string} typed A time, a revision or a point. Nothing means now.
  * @returns {Promise<{ revision: number, note?: string }>} The first revision to show, which is 0 for now, and what is lacking before it.
  */
 export async function startOf(typed) {
   if (['', '0', 'now'].includes(typed.trim())) return { revision: 0 };
-  const moment = parseMoment(typed);
-  if (typeof moment === 'number') return { revision: moment };
-  if (moment instanceof Date || !await keepsTimes()) return { revision: await revisionAt(moment) + 1 };
-  return startOfLast(moment.agoSeconds);
+  const { revision, agoSeconds } = await callUndo('moment', { at: typed });
+  if (revision) return { revision };
+  return agoSeconds && await keepsTimes() ? startOfLast(agoSeconds) : { revision: await revisionAt(typed) + 1 };
 }

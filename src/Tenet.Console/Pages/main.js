@@ -10,6 +10,7 @@ const sections = [
   ['cluster', 'Cluster', () => import('./cluster.js')],
   ['leases', 'Leases', () => import('./leases.js')],
   ['users', 'Users', () => import('./users.js')],
+  ['history', 'History', () => import('./history.js')],
 ];
 
 const views = new Map();

@@ -2,20 +2,22 @@
 
 import { number } from './bytes.js';
 import { button, clusterLine, field, h, tell } from './dom.js';
+import { checkbox } from './key-fields.js';
 import { keysText, messageOf } from './key-scope.js';
-import { requireRights, settleLeases } from './plan.js';
+import { requireRights } from './plan.js';
 import { showAccount, showPlan } from './plan-preview.js';
-import { PlanRun } from './plan-run.js';
-import { planUndo } from './plan-undo.js';
+import { SentPlan } from './plan-sending.js';
 
 /** @typedef {import('./plan.js').Plan} Plan */
+/** @typedef {{ restoresExpired: boolean, keepsLeased: boolean }} LeaseChoices */
 
 /**
  * @typedef {object} PlanOptions
  * @property {string} title
  * @property {(HTMLElement | false)[]} [fields] An input in any of them makes the plan anew.
- * @property {(work: import('./key-scope.js').Work) => Promise<Plan | string>} make Gives the plan, or a text that asks for what is missing.
+ * @property {(work: import('./key-scope.js').Work, choices: LeaseChoices) => Promise<Plan | string>} make Gives the plan, or asks for what is missing.
  * @property {string} [yes] The button that writes. Without it, the plan is only shown.
+ * @property {boolean} [isRollback] Whether it offers the choices for leases, and goes on past keys that change meanwhile, as tenetctl does.
  * @property {string} [done] Such as "Deleted". The count follows.
  * @property {{ text: string, run: () => void } | false} [next] A button that leads on to another dialog.
  * @property {() => void} [completed] Called if all of the plan was written.
@@ -24,7 +26,7 @@ import { planUndo } from './plan-undo.js';
 // To delete or overwrite more keys, one has to type their number.
 const untypedMax = 100;
 
-/** @type {{ title: string, run: PlanRun } | null} */
+/** @type {{ title: string, run: SentPlan } | null} */
 let last = null;
 
 /** @returns {{ text: string, run: () => void } | null} A menu item that undoes the last plan that this tab wrote. */
@@ -35,11 +37,11 @@ export function lastUndo() {
 
 /**
  * @param {string} title
- * @param {PlanRun} run
+ * @param {SentPlan} run
  * @returns {void}
  */
 function openUndo(title, run) {
-  openPlan({ title: `Undo: ${title.replace(/^Undo: /, '')}`, make: work => planUndo(run, work), yes: 'Undo', done: 'Restored' });
+  openPlan({ title: `Undo: ${title.replace(/^Undo: /, '')}`, make: run.readUndo.bind(run), isRollback: true, yes: 'Undo', done: 'Restored' });
 }
 
 /**
@@ -57,14 +59,15 @@ class PlanDialog {
   #plan = null;
   #stop = new AbortController();
   #isWriting = false;
-  #dropsLeases = h('input', { type: 'checkbox' });
-  #leaseChoice = h('label', { class: 'check', hidden: true }, this.#dropsLeases, ' Also write keys whose lease has ended');
+  #expired = checkbox('Also write keys whose lease has ended', false);
+  #leased = checkbox('Keep keys that have a lease as they are', false);
+  #stopped = checkbox('All controller managers and operators are stopped', false);
   #fields = h('fieldset', { input: () => this.#preview(300) });
   #shown = h('div', { class: 'plan-shown' });
   #progress = h('p', { class: 'hint', role: 'status' });
   #problem = h('p', { class: 'problem', role: 'alert' });
-  #typed = h('input', { inputmode: 'numeric', autocomplete: 'off', input: () => this.#enable() });
-  #question = h('div');
+  #typed = h('input', { inputmode: 'numeric', autocomplete: 'off' });
+  #question = h('div', { class: 'plan-question', input: () => this.#enable() });
   #wanted = '';
   #accept = h('button', { type: 'submit' });
   #footer = h('footer');
@@ -79,11 +82,13 @@ class PlanDialog {
   open() {
     const { title, fields = [], yes = '' } = this.#options;
     this.#accept.textContent = yes;
-    this.#fields.append(...fields.filter(Boolean), this.#leaseChoice);
+    this.#fields.append(...fields.filter(Boolean), this.#expired.element, this.#leased.element);
+    this.#expired.element.hidden = true;
+    this.#leased.element.hidden = true;
     const form = h('form', {}, h('h2', {}, title), clusterLine(), this.#fields, this.#shown, this.#progress, this.#problem, this.#question, this.#footer);
     form.addEventListener('submit', (/** @type {Event} */ event) => {
       event.preventDefault();
-      if (this.#plan && !this.#accept.disabled) this.#write(new PlanRun(this.#plan), false);
+      if (this.#plan && !this.#accept.disabled) this.#write(new SentPlan(this.#plan), !this.#options.isRollback);
     });
     this.#dialog.setAttribute('aria-label', title);
     this.#dialog.addEventListener('cancel', (/** @type {Event} */ event) => {
@@ -138,8 +143,7 @@ class PlanDialog {
     await new Promise(resolve => { setTimeout(resolve, delay); });
     try {
       work.signal.throwIfAborted();
-      const made = await make(work);
-      const plan = typeof made !== 'string' && yes ? await settleLeases(made, this.#dropsLeases.checked, work) : made;
+      const plan = await make(work, { restoresExpired: this.#expired.input.checked, keepsLeased: this.#leased.input.checked });
       work.signal.throwIfAborted();
       work.report(typeof plan === 'string' ? plan : '');
       if (typeof plan !== 'string') this.#offer(plan);
@@ -157,9 +161,10 @@ class PlanDialog {
    */
   #offer(plan) {
     this.#shown.replaceChildren(showPlan(plan, !this.#options.yes));
-    this.#leaseChoice.hidden = !plan.endedLeases;
     if (!this.#options.yes) return;
     const changes = plan.steps.flat();
+    this.#expired.element.hidden = !this.#expired.input.checked && !plan.leftOut.some(note => note.name === 'left_out_expired');
+    this.#leased.element.hidden = !this.#leased.input.checked && !(this.#options.isRollback && changes.some(one => one.before?.lease));
     requireRights(changes.map(one => one.key));
     if (changes.length === 0) this.#progress.textContent = 'There is nothing to write.';
     const lost = changes.filter(one => one.before).length;
@@ -169,6 +174,8 @@ class PlanDialog {
     this.#wanted = isLarge ? String(lost) : '';
     this.#typed.value = '';
     if (isLarge) this.#question.replaceChildren(field(`${warning} Type ${lost} to go on.`, this.#typed));
+    this.#stopped.input.checked = !plan.controllers;
+    if (plan.controllers) this.#question.prepend(h('div', { class: 'plan-caution' }, h('p', {}, `${plan.controllers}.`), this.#stopped.element));
     this.#accept.className = lost > 0 ? 'danger' : 'primary';
     this.#plan = changes.length > 0 ? plan : null;
     this.#enable();
@@ -176,15 +183,15 @@ class PlanDialog {
 
   /** @returns {void} */
   #enable() {
-    this.#accept.disabled = this.#plan === null || this.#typed.value.replace(/[,\s]/g, '') !== this.#wanted;
+    this.#accept.disabled = this.#plan === null || !this.#stopped.input.checked || this.#typed.value.replace(/[,\s]/g, '') !== this.#wanted;
   }
 
   /**
-   * @param {PlanRun} run
-   * @param {boolean} skipsOvertaken
+   * @param {SentPlan} run
+   * @param {boolean} stopsAtConflict
    * @returns {Promise<void>}
    */
-  async #write(run, skipsOvertaken) {
+  async #write(run, stopsAtConflict) {
     const work = this.#begin();
     /** @type {(event: Event) => void} */
     const stay = event => event.preventDefault();
@@ -192,7 +199,7 @@ class PlanDialog {
     this.#footer.replaceChildren(button(() => this.#stop.abort(), { text: 'Stop' }));
     this.#isWriting = true;
     addEventListener('beforeunload', stay);
-    await run.write(work, skipsOvertaken);
+    await run.write(work, stopsAtConflict);
     removeEventListener('beforeunload', stay);
     this.#isWriting = false;
     dispatchEvent(new CustomEvent('keys-changed'));
@@ -200,29 +207,30 @@ class PlanDialog {
   }
 
   /**
-   * @param {PlanRun} run
+   * @param {SentPlan} run
    * @returns {void}
    */
   #account(run) {
-    const { title, done, completed } = this.#options;
+    const { title, done, completed, isRollback } = this.#options;
     const undo = () => openUndo(title, run);
-    const mayHaveWritten = run.done.length + run.uncertain.length > 0;
+    const mayHaveWritten = run.written.length > 0;
     // An Undo that fails at once must stay in the menu.
-    if (run.done.length > 0) last = { title, run };
-    if (run.isComplete) {
+    if (mayHaveWritten && run.done.size > 0) last = { title, run };
+    if (run.done.size === run.plan.steps.length) {
       this.#dialog.close();
-      tell(`${done} ${keysText(run.done.length)}. The revision before was ${number(run.done[0].revision - 1)}.`, { text: 'Undo', run: undo });
+      if (mayHaveWritten) tell(`${done} ${keysText(run.done.size)}. The revision before was ${number(run.revisionBefore)}.`, { text: 'Undo', run: undo });
+      else tell('Somebody else has made the same changes meanwhile.');
       completed?.();
       return;
     }
     this.#progress.textContent = '';
     this.#problem.textContent = run.reason ? `Stopped: ${run.reason}` : 'Some keys were not written.';
     this.#shown.replaceChildren(showAccount(run));
-    const isOvertaken = run.overtaken.length > 0;
     this.#footer.replaceChildren(...[
       mayHaveWritten && this.#closer('Undo…', undo),
       button(() => this.#preview(0), { text: 'Preview again' }),
-      run.waiting.length > 0 && button(() => this.#write(run, isOvertaken), { text: isOvertaken ? 'Go on without changed keys' : 'Go on' }),
+      run.waiting.length > 0
+        && button(() => this.#write(run, !isRollback && !run.hasConflicts), { text: run.hasConflicts ? 'Go on without changed keys' : 'Go on' }),
       this.#closer('Close'),
     ].filter(Boolean));
     // A browser lets a second Escape close any dialog.

@@ -29,3 +29,6 @@ export const whyStopped = () => other && `This address leads to the cluster ${ot
 
 /** @returns {boolean} Whether a change should first ask which cluster answers. */
 export const isClusterInDoubt = () => first !== '' && performance.now() - confirmedAt > trustedMilliseconds;
+
+/** @returns {string} The ID of the cluster that the page shows, in decimal. */
+export const clusterOfPage = () => BigInt(`0x0${first}`).toString();

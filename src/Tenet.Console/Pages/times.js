@@ -1,6 +1,5 @@
 import { call, isMissing } from './api.js';
 import { h } from './dom.js';
-import { parseMoment } from './moment.js';
 
 const askedMax = 10_000;
 const keptMax = 100_000;
@@ -77,26 +76,6 @@ export async function recentTime() {
   return oldest * 1000 > Date.now() + clockAhead - 300_000 ? timeText(new Date(oldest * 1000)) : '5 minutes ago';
 }
 
-/** @type {(milliseconds: number) => string} */
-const nanos = milliseconds => String(BigInt(Math.round(milliseconds)) * 1_000_000n);
-
-/** @type {(moment: Date | { agoSeconds: number }) => object} A time as the members' calls take it. */
-export const momentMessage = moment => moment instanceof Date ? { unix_nanos: nanos(moment.getTime()) } : { ago_nanos: nanos(moment.agoSeconds * 1000) };
-
-/**
- * The revision that was current at a time. It may be compacted. A time that is not known is refused, with the range that is.
- * @param {Date | { agoSeconds: number }} moment
- * @returns {Promise<number>}
- */
-export async function revisionAt(moment) {
-  try {
-    return Number((await call('tenet/history/revision-at', { moment: momentMessage(moment) })).revision);
-  } catch (failure) {
-    if (isMissing(failure)) throw new Error('This cluster does not know the times of its revisions. Give a revision.', { cause: failure });
-    throw failure;
-  }
-}
-
 /** @type {(value: number) => string} */
 const two = value => String(value).padStart(2, '0');
 
@@ -134,15 +113,6 @@ export function timeElement(date) {
   const element = h('time', { datetime: utc, title: utc }, timeText(date));
   element.addEventListener('pointerenter', () => { element.title = `${ageText(date)}, ${utc}`; });
   return element;
-}
-
-/**
- * @param {string} typed A revision or a time, as `parseMoment` reads them.
- * @returns {Promise<number>}
- */
-export async function revisionOf(typed) {
-  const moment = parseMoment(typed);
-  return typeof moment === 'number' ? moment : revisionAt(moment);
 }
 
 /**

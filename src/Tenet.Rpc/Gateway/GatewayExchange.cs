@@ -27,14 +27,14 @@ internal sealed record GatewayExchange(
     /// <summary>Turns what a handler threw into a status.</summary>
     public EtcdError Judge(Exception failure, GatewayCall call)
     {
-        EtcdError error = WhatOf(failure, call);
+        EtcdError error = WhatOf(failure, call, Services.Log);
         call.Failure = error;
         return error;
     }
 
-    private EtcdError WhatOf(Exception failure, GatewayCall call)
+    public static EtcdError WhatOf(Exception failure, GatewayCall call, ILog log)
     {
-        if (Account.Call.ShedReason is { } shed && failure is RefusalException or OperationCanceledException or IOException)
+        if (call.Account.ShedReason is { } shed && failure is RefusalException or OperationCanceledException or IOException)
             return shed;
         switch (failure)
         {
@@ -49,7 +49,7 @@ internal sealed record GatewayExchange(
             case OutOfMemoryException:
                 return Refusals.NoMemory;
             default:
-                Services.Log.Error("a call failed", new LogField("method", call.Method), new LogField("error", failure));
+                log.Error("a call failed", new LogField("method", call.Method), new LogField("error", failure));
                 return Refusals.HandlerFailed;
         }
     }

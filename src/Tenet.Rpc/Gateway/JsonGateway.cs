@@ -80,6 +80,8 @@ internal sealed class JsonGateway
         }
     }
 
+    public PageCalls CallsOf(IFeatureCollection features) => new(features, _services);
+
     public static IPEndPoint? CallerOf(IFeatureCollection features) =>
         features.Get<IHttpConnectionFeature>() is { RemoteIpAddress: { } address } connection ? new IPEndPoint(address, connection.RemotePort) : null;
 

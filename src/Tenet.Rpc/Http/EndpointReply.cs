@@ -1,4 +1,5 @@
 using System.Text;
+using Tenet.Rpc.Gateway;
 
 namespace Tenet.Rpc.Http;
 
@@ -14,6 +15,9 @@ public sealed record EndpointReply(int Status, string ContentType, ReadOnlyMemor
 
     /// <summary>A large body, used instead of <see cref="Body"/>. It is disposed after it has been sent.</summary>
     public PooledBody? Pooled { get; init; }
+
+    /// <summary>Writes a body of unknown length, instead of <see cref="Body"/>. It may make calls as its caller. The listener must have the gateway.</summary>
+    internal Func<PageCalls, Stream, Task>? Streamed { get; init; }
 
     /// <summary>Is disposed when the answer has been sent, or the caller has gone.</summary>
     internal IDisposable? Held { get; init; }

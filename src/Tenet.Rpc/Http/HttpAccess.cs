@@ -31,6 +31,9 @@ public sealed record HttpAccess(IReadOnlyList<string> AllowedOrigins, IReadOnlyL
     /// <summary>The member's advertised client URLs. A page at one of their names is the member's own.</summary>
     internal IReadOnlyList<string> OwnUrls { get; init; } = [];
 
+    /// <summary>The prefix of pages that make calls for their caller. The gateway's rules hold for them.</summary>
+    internal string? CallingPages { get; init; }
+
     /// <summary>True on metrics addresses. As in etcd, they take any host, send no CORS headers, and leave OPTIONS to the page.</summary>
     internal bool ChecksOnlyOrigin { get; init; }
 
@@ -58,7 +61,7 @@ public sealed record HttpAccess(IReadOnlyList<string> AllowedOrigins, IReadOnlyL
             return EndpointReply.Error(403, "Web pages of this origin may not call the member. To allow them, add the origin to --cors.");
         }
 
-        if (tls?.CommonName is not { Length: > 0 } || !path.StartsWith(JsonGateway.Root, StringComparison.Ordinal) || NamesAreUsers?.Invoke() != true)
+        if (tls?.CommonName is not { Length: > 0 } || !MakesCalls(path) || NamesAreUsers?.Invoke() != true)
             return null;
         Report(features, path, "the gateway takes no certificate that names a user");
         return EndpointReply.Error(400, "CommonName of client sending a request against gateway will be ignored and not used as expected");
@@ -75,6 +78,9 @@ public sealed record HttpAccess(IReadOnlyList<string> AllowedOrigins, IReadOnlyL
         response.AccessControlAllowOrigin = origin;
         response.AccessControlAllowHeaders = "accept, content-type, authorization";
     }
+
+    private bool MakesCalls(string path) =>
+        path.StartsWith(JsonGateway.Root, StringComparison.Ordinal) || (CallingPages is not null && path.StartsWith(CallingPages, StringComparison.Ordinal));
 
     private void Report(IFeatureCollection features, string path, string reason) => Refused?.Invoke(features.GetRequiredFeature<ConnectionAccount>(), path, reason);
 

@@ -60,6 +60,14 @@ internal sealed class PageTable(RpcListener options, Lazy<JsonGateway>? gateway)
             response.Headers.ContentEncoding = reply.ContentEncoding;
         foreach ((string name, string value) in reply.Headers)
             response.Headers[name] = value;
+        if (reply.Streamed is { } write)
+            await write(gateway!.Value.CallsOf(features), features.GetRequiredFeature<IHttpResponseBodyFeature>().Stream);
+        else
+            await SendBodyAsync(features, request, response, reply);
+    }
+
+    private static async Task SendBodyAsync(IFeatureCollection features, IHttpRequestFeature request, IHttpResponseFeature response, EndpointReply reply)
+    {
         using PooledBody? pooled = reply.Pooled;
         response.Headers.ContentLength = pooled?.Length ?? reply.Body.Length;
         if (HttpMethods.IsHead(request.Method))

@@ -90,6 +90,9 @@ internal static class Routes
         // The member's memory limits a file.
         new("/console/files/", User, Any, AuditClass.None),
 
+        // Each call that these make passes the gate by its own row. --max-request-bytes limits the body.
+        new("/console/undo/", User, Any, AuditClass.None),
+
         // The other member checks the right to the call that is passed on.
         new("/console/at/", Anyone, Tiny, AuditClass.Admin),
         .. Open(Tiny, "/console/"),

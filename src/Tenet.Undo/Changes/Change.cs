@@ -8,6 +8,9 @@ namespace Tenet.Undo.Changes;
 /// <param name="After">The key in the second state; null if it does not exist there.</param>
 internal readonly record struct Change(KeyValue? Before, KeyValue? After)
 {
+    /// <summary>True if it is written in one transaction with the change before it, or neither is. The halves of a move are tied.</summary>
+    public bool IsTied { get; init; }
+
     public ByteString Key => (After ?? Before)!.Key;
 
     public ChangeKind Kind => AreEqual(Before, After) ? ChangeKind.Equal : WrittenKind;

@@ -16,7 +16,7 @@ internal static partial class TimeAgo
             return plain.Duration();
         if (Parts().Match(Article().Replace(text, "1 ")) is not { Success: true } parts)
             return null;
-        string asGo = string.Concat(parts.Groups["number"].Captures.Zip(parts.Groups["unit"].Captures, static (number, unit) => AsGo(number.Value, unit.Value)));
+        string asGo = string.Concat(parts.Groups["number"].Captures.Zip(parts.Groups["unit"].Captures, static (number, unit) => AsGo(number.Value, unit.Value.ToLowerInvariant())));
         return GoDurationReader.TryParse(asGo, out TimeSpan ago, out _) ? ago : throw TooLong();
     }
 
@@ -35,10 +35,10 @@ internal static partial class TimeAgo
 
     private static FormatException TooLong() => new("is too long ago: type a duration such as 2d3h");
 
-    [GeneratedRegex(@"\Aan? ")]
+    [GeneratedRegex(@"\A[Aa]n? ")]
     private static partial Regex Article();
 
-    /// <summary>Units are in lower case, because <c>1M</c> may be meant as a month.</summary>
-    [GeneratedRegex(@"\A[-+]?(?:(?<number>[0-9]+(?:\.[0-9]+)?|(?<![0-9])\.[0-9]+) ?(?<unit>weeks?|days?|hours?|hrs?|minutes?|mins?|seconds?|secs?|[nuµμm]s|[wdhms]) ?)+(?:(?<= )ago)?\z")]
+    /// <summary>Short units are in lower case, because <c>1M</c> may be meant as a month.</summary>
+    [GeneratedRegex(@"\A[-+]?(?:(?<number>[0-9]+(?:\.[0-9]+)?|(?<![0-9])\.[0-9]+) ?(?<unit>(?i:weeks?|days?|hours?|hrs?|minutes?|mins?|seconds?|secs?)|[nuµμm]s|[wdhms]) ?)+(?:(?<= )ago)?\z")]
     private static partial Regex Parts();
 }

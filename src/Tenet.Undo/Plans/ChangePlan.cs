@@ -20,6 +20,9 @@ internal sealed class ChangePlan(ResponseHeader read, MemoryAllowance? allowance
 
     public long Revision { get; } = read.Revision;
 
+    /// <summary>True to keep the live keys whole, for a preview that shows values.</summary>
+    public bool KeepsLiveValues { get; init; }
+
     public long EqualKeys { get; private set; }
 
     /// <summary>The number of keys to write.</summary>
@@ -51,13 +54,13 @@ internal sealed class ChangePlan(ResponseHeader read, MemoryAllowance? allowance
         if (live is { Lease: not 0 } && wanted is not { Lease: not 0 })
             Notes[wanted is null ? 0 : 1].Add(change.Key);
         _written.Add(change.Key);
-        KeyValue? guard = live is null ? null : new() { Key = live.Key, ModRevision = live.ModRevision };
+        KeyValue? guard = live is null || KeepsLiveValues ? live : new() { Key = live.Key, ModRevision = live.ModRevision };
         _spools[(int)kind].Add(new(guard, wanted));
     }
 
     public long CountOf(ChangeKind kind) => _spools[(int)kind].Count;
 
-    /// <summary>Reads the changes of a kind. Of the live keys they have only the mod revision.</summary>
+    /// <summary>Reads the changes of a kind. Of the live keys they have only the mod revision, unless <see cref="KeepsLiveValues"/> is set.</summary>
     public IEnumerable<Change> Read(ChangeKind kind) => _spools[(int)kind].Read();
 
     /// <summary>Ends the adding, so that a full disk shows before anything is written to the cluster.</summary>

@@ -15,12 +15,12 @@ namespace Tenet.Undo.Plans;
 /// </summary>
 /// <param name="calls">The cluster.</param>
 /// <param name="options">The time limit of each call.</param>
-/// <param name="plan">The plan.</param>
+/// <param name="preview">The cluster and the revision that the preview saw.</param>
+/// <param name="writes">The changes in the order of writing.</param>
 /// <param name="interruption">Stops the run between two calls. A call that is under way is awaited, so that its outcome is known.</param>
-internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, ChangePlan plan, CancellationToken interruption)
+internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, ResponseHeader preview, IEnumerable<Change> writes, CancellationToken interruption)
 {
     private const int AttemptsMax = 4;
-    private const int ReadsAtOnce = 16;
     private const int OverheadBytes = 64;
 
     private readonly PlanOutcome _outcome = new();
@@ -31,17 +31,30 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Change
     private long _bytesMax = 1 << 20;
 
     /// <summary>The newest revision that is known to be older than the next write.</summary>
-    private long _revision = plan.Revision;
+    private long _revision = preview.Revision;
 
     /// <summary>The changes that may have been written without an answer.</summary>
     private Change[] _inDoubt = [];
+
+    public PlanWriter(ICallInvoker calls, CallOptions options, ChangePlan plan, CancellationToken interruption)
+        : this(calls, options, new() { ClusterId = plan.ClusterId, Revision = plan.Revision }, ChangePlan.Kinds.SelectMany(plan.Read), interruption)
+    {
+    }
+
+    public int ReadsAtOnce { get; init; } = 16;
+
+    /// <summary>True to end the run at a key that has changed after the preview, instead of going on without it.</summary>
+    public bool StopsAtConflict { get; init; }
+
+    /// <summary>Gets each key that is now as planned, with the revision of its write. That is 0 if it is not known, and null if somebody else has written the key.</summary>
+    public Action<Change, long?> Settled { get; init; } = static (_, _) => { };
 
     /// <summary>Writes as much as it can. A failure or an interruption is in the outcome.</summary>
     public async Task<PlanOutcome> RunAsync(Action<long> progress)
     {
         try
         {
-            foreach (Change[] batch in Batches(ChangePlan.Kinds.SelectMany(plan.Read)))
+            foreach (Change[] batch in Batches(writes))
             {
                 if (_outcome.Reached == 0)
                     await ReadAsync(batch[0]);
@@ -82,13 +95,45 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Change
         return request;
     }
 
+    /// <summary>Groups the changes that are tied. No transaction has only a part of a step.</summary>
+    private static IEnumerable<Change[]> Steps(IEnumerable<Change> changes)
+    {
+        List<Change> step = [];
+        foreach (Change change in changes)
+        {
+            if (!change.IsTied && step.Count > 0)
+            {
+                yield return [.. step];
+                step.Clear();
+            }
+
+            step.Add(change);
+        }
+
+        if (step.Count > 0)
+            yield return [.. step];
+    }
+
+    /// <summary>A step whose keys are in different states is a conflict as a whole.</summary>
+    private static IEnumerable<KeyState> BySteps(Change[] batch, List<KeyState> states)
+    {
+        int at = 0;
+        foreach (int length in Steps(batch).Select(static step => step.Length))
+        {
+            KeyState common = states.GetRange(at, length).Distinct().Count() == 1 ? states[at] : KeyState.Other;
+            for (int i = 0; i < length; i++)
+                yield return common;
+            at += length;
+        }
+    }
+
     private IEnumerable<Change[]> Batches(IEnumerable<Change> changes)
     {
         List<Change> batch = [];
         long bytes = 0;
-        foreach (Change change in changes)
+        foreach (Change[] step in Steps(changes))
         {
-            bool isFull = batch.Count >= _operationsMax || bytes + SizeOf(change) > _bytesMax;
+            bool isFull = batch.Count + step.Length > _operationsMax || bytes + step.Sum(SizeOf) > _bytesMax;
             if (isFull && batch.Count > 0)
             {
                 yield return [.. batch];
@@ -96,8 +141,8 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Change
                 bytes = 0;
             }
 
-            batch.Add(change);
-            bytes += SizeOf(change);
+            batch.AddRange(step);
+            bytes += step.Sum(SizeOf);
         }
 
         if (batch.Count > 0)
@@ -110,7 +155,11 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Change
         try
         {
             while (batch.Length > 0 && !await TrySendAsync(batch))
+            {
                 batch = await SortOutAsync(batch);
+                if (StopsAtConflict && _outcome.Conflicts.Count > 0)
+                    throw new IOException("somebody has changed keys after the preview");
+            }
         }
         catch (CallException refusal) when (MayConcernSome(refusal, batch))
         {
@@ -162,19 +211,20 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Change
         bool mayBeWritten = _inDoubt.Length > 0 && !ShowsNoWrite(batch, states);
         _inDoubt = [];
         List<Change> rest = [];
-        foreach ((Change change, KeyState state) in batch.Zip(states))
+        foreach ((Change change, KeyState state) in batch.Zip(BySteps(batch, states)))
         {
             switch (state, mayBeWritten)
             {
                 case (KeyState.AsPlanned, true):
                     _outcome.Revisions = null;
-                    CountDone(change);
+                    CountDone(change, revision: 0);
                     break;
                 case (_, true):
                     CountUnknown(change);
                     break;
                 case (KeyState.AsPlanned, _):
                     _outcome.AlreadyDone++;
+                    Settled(change, null);
                     break;
                 case (KeyState.Other, _):
                     _outcome.Conflicts.Add(change.Key);
@@ -214,7 +264,8 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Change
     /// <summary>Writes the halves of a transaction that was refused, until the key that causes it is alone.</summary>
     private async Task SplitAsync(Change[] batch, CallException refusal)
     {
-        if (batch is [Change only])
+        Change[][] steps = [.. Steps(batch)];
+        if (steps is [Change[] only])
         {
             Skip(only, refusal);
             return;
@@ -225,34 +276,29 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Change
             _operationsMax = Math.Min(_operationsMax, half);
         else if (refusal is TooLargeException)
             _bytesMax = Math.Min(_bytesMax, batch.Sum(SizeOf) / 2);
-        foreach (Change[] part in batch.Chunk(half))
-            await WriteAsync(part);
+        foreach (Change[][] part in steps.Chunk((steps.Length + 1) / 2))
+            await WriteAsync([.. part.SelectMany(static step => step)]);
     }
 
-    private void Skip(Change change, CallException refusal)
+    private void Skip(Change[] step, CallException refusal)
     {
-        if (refusal is TooLargeException)
+        KeyNote note = refusal switch
         {
-            _outcome.TooLarge.Add(change.Key);
-            return;
-        }
-
-        if (refusal.Code == StatusCode.PermissionDenied)
-        {
-            _outcome.Denied.Add(change.Key);
-            return;
-        }
-
-        _endedLeases.Add(change.After!.Lease);
-        _outcome.LeaseEnded.Add(change.Key);
+            TooLargeException => _outcome.TooLarge,
+            { Code: StatusCode.PermissionDenied } => _outcome.Denied,
+            _ => _outcome.LeaseEnded,
+        };
+        Array.ForEach(step, change => note.Add(change.Key));
+        if (note == _outcome.LeaseEnded && Array.FindAll(step, static change => change.After is { Lease: not 0 }) is [Change leased])
+            _endedLeases.Add(leased.After!.Lease);
     }
 
     private Change[] WithoutEndedLeases(Change[] batch)
     {
-        ILookup<bool, Change> byEnd = batch.ToLookup(change => _endedLeases.Contains(change.After?.Lease ?? 0));
-        foreach (Change change in byEnd[true])
+        ILookup<bool, Change[]> byEnd = Steps(batch).ToLookup(step => step.Any(change => _endedLeases.Contains(change.After?.Lease ?? 0)));
+        foreach (Change change in byEnd[true].SelectMany(static step => step))
             _outcome.LeaseEnded.Add(change.Key);
-        return [.. byEnd[false]];
+        return [.. byEnd[false].SelectMany(static step => step)];
     }
 
     private void CountWritten(Change[] batch, ResponseHeader header)
@@ -260,13 +306,14 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Change
         _inDoubt = [];
         _revision = header.Revision - 1;
         _outcome.Revisions?.Add(header.Revision, header.Revision);
-        Array.ForEach(batch, CountDone);
+        Array.ForEach(batch, change => CountDone(change, header.Revision));
     }
 
-    private void CountDone(Change change)
+    private void CountDone(Change change, long revision)
     {
         KeepRevision();
         _outcome.CountDone(change);
+        Settled(change, revision);
     }
 
     private void CountUnknown(Change change)
@@ -285,10 +332,10 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Change
     /// <summary>Mod revisions mean nothing in another cluster, or in one that was restored from a backup.</summary>
     private void CheckCluster(ResponseHeader header)
     {
-        if (header.ClusterId != plan.ClusterId)
-            throw new IOException($"an endpoint belongs to cluster {HexId.Text(header.ClusterId)}, but the preview was of cluster {HexId.Text(plan.ClusterId)}");
-        if (header.Revision < plan.Revision)
-            throw new IOException($"the cluster went back from revision {plan.Revision} to {header.Revision} after the preview");
+        if (header.ClusterId != preview.ClusterId)
+            throw new IOException($"an endpoint belongs to cluster {HexId.Text(header.ClusterId)}, but the preview was of cluster {HexId.Text(preview.ClusterId)}");
+        if (header.Revision < preview.Revision)
+            throw new IOException($"the cluster went back from revision {preview.Revision} to {header.Revision} after the preview");
     }
 
     private enum KeyState

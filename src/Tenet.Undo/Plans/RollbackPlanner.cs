@@ -11,8 +11,6 @@ namespace Tenet.Undo.Plans;
 /// <summary>Decides for each key what a rollback writes. A lease is a client's promise to be alive, so none is made up or dropped unasked.</summary>
 internal sealed class RollbackPlanner(ClusterLink link)
 {
-    private const int ReadsAtOnce = 16;
-
     private readonly Dictionary<long, bool> _isAlive = [];
 
     /// <summary>True to leave live keys that have a lease as they are.</summary>
@@ -21,29 +19,49 @@ internal sealed class RollbackPlanner(ClusterLink link)
     /// <summary>True to bring back keys whose lease has ended.</summary>
     public bool RestoresExpired { get; init; }
 
+    /// <inheritdoc cref="ChangePlan.KeepsLiveValues"/>
+    public bool KeepsLiveValues { get; init; }
+
     /// <exception cref="UndoException">The past is not known or cannot be read.</exception>
     /// <exception cref="CallException">A call failed.</exception>
     public async Task<Rollback> PlanAsync(Selection selection)
     {
         if (selection.IsAllSince)
-            return await StateComparison.RunAsync(link, selection, compared => FillAsync(new(new(compared.Header, link.Allowance), compared.From, compared.To), compared.Keys));
+            return await StateComparison.RunAsync(link, selection, compared => FillAsync(new(NewPlan(compared.Header), compared.From, compared.To), compared.Keys));
         using ChangeRuns runs = new(link, selection);
         (ResponseHeader header, PastState from, PastState to) = await runs.FindAsync(looksAtLater: true);
-        Rollback rollback = new(new(header, link.Allowance), from, to) { Omissions = runs.Omissions };
+        Rollback rollback = new(NewPlan(header), from, to) { Omissions = runs.Omissions };
         foreach (Google.Protobuf.ByteString key in runs.InDoubt)
             rollback.InDoubt.Add(key);
+        return await FillAsync(rollback, StillInForce(runs.Read(), rollback.WrittenSince));
+    }
+
+    /// <summary>Plans the way back from changes that the caller has written itself. It needs no history.</summary>
+    /// <param name="written">At least one. A written key has its mod revision, or else its value and lease.</param>
+    /// <exception cref="CallException">A call failed.</exception>
+    public async Task<Rollback> InvertAsync(IReadOnlyList<Change> written)
+    {
+        ResponseHeader header = await link.HeaderAsync(new(KeySpan.Single(written[0].Key)));
+        PastState now = new(new(header.ClusterId, header.Revision), Written: null, IsArchived: false);
+        Rollback rollback = new(NewPlan(header), now, now);
+        IEnumerable<ChangeRun> runs = written.Select(static change => new ChangeRun(change.Key, change, new(0), IsLatest: true, IsOverwritten: false));
         return await FillAsync(rollback, StillInForce(runs, rollback.WrittenSince));
     }
 
+    /// <summary>A write whose answer was lost has no known revision, so its content tells.</summary>
+    private static bool IsAsWritten(KeyValue? live, KeyValue? written) => written is { ModRevision: 0 } ? Change.AreEqual(live, written) : live?.ModRevision == written?.ModRevision;
+
+    private ChangePlan NewPlan(ResponseHeader header) => new(header, link.Allowance) { KeepsLiveValues = KeepsLiveValues };
+
     /// <summary>Pairs what each key was before its last selected changes with what it is. A key that somebody has written since is noted instead.</summary>
-    private async IAsyncEnumerable<Change> StillInForce(ChangeRuns runs, KeyNote writtenSince)
+    private async IAsyncEnumerable<Change> StillInForce(IEnumerable<ChangeRun> runs, KeyNote writtenSince)
     {
         long count = 0;
-        foreach (ChangeRun[] some in runs.Read().Where(static run => run.IsLatest).Chunk(ReadsAtOnce))
+        foreach (ChangeRun[] some in runs.Where(static run => run.IsLatest).Chunk(link.ReadsAtOnce))
         {
             foreach ((ChangeRun run, KeyValue? live) in some.Zip(await Task.WhenAll(some.Select(ReadLiveAsync))))
             {
-                bool isUntouched = !run.IsOverwritten && live?.ModRevision == run.Sum.After?.ModRevision;
+                bool isUntouched = !run.IsOverwritten && IsAsWritten(live, run.Sum.After);
                 if (isUntouched || Change.AreEqual(run.Sum.Before, live))
                     yield return new Change(run.Sum.Before, live);
                 else

@@ -55,6 +55,9 @@ internal sealed class ChangeList
 
     public Omissions Omissions => new(_reader.IsRestricted, _hasUnknownAuthors);
 
+    /// <summary>A longer key is only counted.</summary>
+    private int KeyBytesMax { get; init; }
+
     private bool WantsMore => !IsComplete && _revisions.Count < _revisionsMax;
 
     /// <param name="link">The cluster.</param>
@@ -66,7 +69,10 @@ internal sealed class ChangeList
     public static async Task<ChangeList> ReadAsync(ClusterLink link, Selection selection, int revisionsMax, long keysMax)
     {
         PointFinder points = new(link, selection.Keys, await link.HeaderAsync(selection.Keys));
-        ChangeList list = new(link, selection, await points.FindAsync(selection.End), Math.Min(revisionsMax, RevisionsMax), keysMax);
+        ChangeList list = new(link, selection, await points.FindAsync(selection.End), Math.Min(revisionsMax, RevisionsMax), keysMax)
+        {
+            KeyBytesMax = link.Allowance is null ? int.MaxValue : 4096,
+        };
         if (selection.Start is { } start)
             await list.FindStartAsync(points, start);
         await list.ReadLiveAsync();
@@ -134,7 +140,7 @@ internal sealed class ChangeList
                 return;
             if (found.First?.Value.Stamp.Revision != stamp.Revision)
                 found.AddFirst(new ListedRevision(stamp));
-            found.First!.Value.Add(change, _keysMax);
+            found.First!.Value.Add(change, change.Kv.Key.Length <= KeyBytesMax ? _keysMax : 0);
             if (_revisions.Count + found.Count <= _revisionsMax)
                 return;
             dropped = found.Last!.Value.Stamp.Revision;

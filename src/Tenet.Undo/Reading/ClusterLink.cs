@@ -32,6 +32,9 @@ internal sealed class ClusterLink(ICallInvoker calls, CallOptions bounded, Cance
     /// <summary>Null if long lists may go to temporary files.</summary>
     public MemoryAllowance? Allowance { get; init; }
 
+    /// <summary>How many single keys are read at a time. Each may be large.</summary>
+    public int ReadsAtOnce => Allowance is null ? 16 : 2;
+
     /// <summary>True if a member without a majority may say what the present is.</summary>
     public bool IsSerializable { get; init; }
 

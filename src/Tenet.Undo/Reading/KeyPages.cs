@@ -11,11 +11,12 @@ namespace Tenet.Undo.Reading;
 /// <summary>Reads a range of any size as it was at one revision, in pages of a few megabytes.</summary>
 internal sealed class KeyPages(ClusterLink link, KeySpan range)
 {
-    private const long PageBytes = 4 << 20;
-    private const int PageBytesMax = 64 << 20;
-
     // etcd counts the rest of the range for each page, so small pages are slow.
     private const long PageKeysMax = 20_000;
+
+    private long PageBytes => link.Allowance is null ? 4 << 20 : 128 << 10;
+
+    private int PageBytesMax => link.Allowance is null ? 64 << 20 : 1 << 20;
 
     /// <summary>Reads the keys in order.</summary>
     /// <param name="revision">The revision, which is above 0.</param>

@@ -19,6 +19,14 @@ internal readonly record struct KeySpan(ByteString Key, ByteString End)
 
     public bool Contains(ByteString key) => End.IsEmpty ? key == Key : Order.Compare(key, Key) >= 0 && (End == Zero || Order.Compare(key, End) < 0);
 
+    /// <summary>The part that is in another range too; null if there is none. Both have an end.</summary>
+    public KeySpan? Within(KeySpan other)
+    {
+        bool endsFirst = other.End == Zero || (End != Zero && Order.Compare(End, other.End) < 0);
+        KeySpan common = new(Order.Compare(Key, other.Key) > 0 ? Key : other.Key, endsFirst ? End : other.End);
+        return common.Contains(common.Key) ? common : null;
+    }
+
     /// <summary>The smallest range that has this one and another, which does not begin earlier.</summary>
     public KeySpan Through(KeySpan later)
     {

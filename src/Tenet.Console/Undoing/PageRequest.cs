@@ -1,0 +1,88 @@
+using System.Globalization;
+using System.Numerics;
+using System.Text.Json;
+using Google.Protobuf;
+
+namespace Tenet.WebConsole.Undoing;
+
+/// <summary>A JSON object from the page. A missing field is empty, and one of the wrong type throws <see cref="FormatException"/>.</summary>
+internal readonly struct PageRequest(JsonElement fields)
+{
+    public const string TooLarge = "The request is too large. Select fewer keys, or use tenetctl.";
+
+    /// <summary>A parsed token takes many times the memory of its text.</summary>
+    private const int TokensMax = 100_000;
+
+    /// <exception cref="FormatException">It is too large.</exception>
+    /// <exception cref="JsonException">It is no JSON.</exception>
+    public static async Task<JsonDocument> ReadAsync(Stream body, int bytesMax, CancellationToken cancellation)
+    {
+        using MemoryStream text = new();
+        byte[] piece = new byte[16 << 10];
+        while (await body.ReadAsync(piece, cancellation) is > 0 and int length)
+        {
+            if (text.Length + length > bytesMax)
+                throw new FormatException(TooLarge);
+            await text.WriteAsync(piece.AsMemory(0, length), cancellation);
+        }
+
+        return Parse(text.GetBuffer().AsMemory(0, (int)text.Length));
+    }
+
+    public bool Is(string name) => Find(name)?.ValueKind switch
+    {
+        null or JsonValueKind.False => false,
+        JsonValueKind.True => true,
+        _ => throw Wrong(name),
+    };
+
+    public string Text(string name)
+    {
+        try
+        {
+            return Find(name) is { ValueKind: JsonValueKind.Number } number ? number.GetRawText() : Find(name)?.GetString() ?? "";
+        }
+        catch (InvalidOperationException)
+        {
+            throw Wrong(name);
+        }
+    }
+
+    /// <summary>A number may come as a string, because JavaScript's numbers have 53 bits.</summary>
+    public T Number<T>(string name)
+        where T : struct, IBinaryInteger<T> => Text(name) switch
+        {
+            "" => T.Zero,
+            string text => T.TryParse(text, CultureInfo.InvariantCulture, out T number) ? number : throw Wrong(name),
+        };
+
+    public ByteString Bytes(string name) => Find(name) switch
+    {
+        null => ByteString.Empty,
+        { ValueKind: JsonValueKind.String } text when text.TryGetBytesFromBase64(out byte[]? bytes) => UnsafeByteOperations.UnsafeWrap(bytes),
+        _ => throw Wrong(name),
+    };
+
+    public PageRequest? Part(string name) => Find(name) is { } part ? new(part) : null;
+
+    public IEnumerable<PageRequest> List(string name) =>
+        Find(name) is { ValueKind: JsonValueKind.Array } list ? list.EnumerateArray().Select(static item => new PageRequest(item)) : throw Wrong(name);
+
+    private static FormatException Wrong(string name) => new($"the request has no valid \"{name}\". Reload the page");
+
+    private static JsonDocument Parse(ReadOnlyMemory<byte> text)
+    {
+        Utf8JsonReader reader = new(text.Span);
+        int tokens = 0;
+        while (reader.Read())
+            tokens++;
+        return tokens <= TokensMax ? JsonDocument.Parse(text) : throw new FormatException(TooLarge);
+    }
+
+    private JsonElement? Find(string name)
+    {
+        if (fields.ValueKind != JsonValueKind.Object)
+            throw Wrong(name);
+        return fields.TryGetProperty(name, out JsonElement value) && value.ValueKind != JsonValueKind.Null ? value : null;
+    }
+}
