@@ -103,7 +103,7 @@ public class JsonWritingTests
     {
         string[] without = [.. GatewayBindings.Methods.Keys.Except(GatewayBindings.ByPath.Values).Order()];
         Assert.Equal(["/etcdserverpb.KV/RangeStream", "/tenetpb.Backup/Copy", "/tenetpb.Usage/Disconnect"], without);
-        Assert.Equal(52, GatewayBindings.All.Count);
+        Assert.Equal(51, GatewayBindings.All.Count);
         Assert.All(GatewayBindings.All, binding => Assert.True(GatewayBindings.Methods.ContainsKey(binding.Method), binding.Method));
     }
 
