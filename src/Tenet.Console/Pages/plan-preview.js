@@ -107,7 +107,7 @@ export function showPlan(plan, isPast) {
     h('p', {}, h('strong', { class: 'plan-counts' }, counts.join(', ') || 'No keys')),
     plan.notes.map(note => h('p', { class: 'hint' }, note)),
     list.children.length > 0 && list,
-    plan.from && pointLine(isPast ? 'Since the point' : 'Undoes changes after the point', plan.from));
+    plan.from && pointLine(isPast ? 'Since the point' : 'Point before the first undone change:', plan.from));
 }
 
 /**
