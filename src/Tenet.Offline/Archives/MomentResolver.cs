@@ -63,7 +63,7 @@ internal sealed class MomentResolver(ArchiveReader archive, string path, IProgre
     private ArchivedState AtEntry(Timeline timeline, long revision, ulong index)
     {
         ArchivedState built = Replay(timeline, new ArchiveTarget(null, null, index));
-        return built.State.Revision == revision ? built : throw Foreign($"its entry is {built.Point}");
+        return built.State.Revision == revision ? WarnOfLaterAccess(built) : throw Foreign($"its entry is {built.Point}");
     }
 
     private ArchivedState AtTimedRevision(Timeline timeline, long revision, DateTimeOffset time)
@@ -89,9 +89,11 @@ internal sealed class MomentResolver(ArchiveReader archive, string path, IProgre
     private bool IsFarFrom(Timeline timeline, long revision, DateTimeOffset time) =>
         MarkAt(timeline, time + PointTolerance)?.Revision < revision || MarkAt(timeline, time - PointTolerance)?.Revision > revision;
 
-    private ArchivedState AtRevision(Timeline timeline, long revision)
+    private ArchivedState AtRevision(Timeline timeline, long revision) => WarnOfLaterAccess(Replay(timeline, new ArchiveTarget(revision, null)));
+
+    /// <summary>A point gets the warning too, because it may have been made from a revision.</summary>
+    private ArchivedState WarnOfLaterAccess(ArchivedState built)
     {
-        ArchivedState built = Replay(timeline, new ArchiveTarget(revision, null));
         try
         {
             if (WithLaterAccess(built) is { } later)

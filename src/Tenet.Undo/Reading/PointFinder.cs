@@ -44,7 +44,7 @@ internal sealed class PointFinder(ClusterLink link, KeySelector keys, ResponseHe
     {
         PastMoment start = selection.Start ?? throw new UndoException("the changes have no beginning: name a revision or a period") { IsBadRequest = true };
         PastPoint? end = selection.End is null ? null : await FindAsync(selection.End);
-        PastPoint from = await FindAsync(start);
+        PastPoint from = await JustBeforeAsync(selection.Only) ?? await FindAsync(start);
         PastPoint to = end ?? await OfRevisionAsync(Math.Max(now.Revision, from.Revision));
         RequireOrder(from, to);
         return (from, to);
@@ -66,6 +66,11 @@ internal sealed class PointFinder(ClusterLink link, KeySelector keys, ResponseHe
     private static Moment MessageOf(DateTimeOffset time) => new() { UnixNanos = Nanos(time - DateTimeOffset.UnixEpoch) };
 
     private static long Nanos(TimeSpan span) => Math.Clamp(span.Ticks, 0, long.MaxValue / TimeSpan.NanosecondsPerTick) * TimeSpan.NanosecondsPerTick;
+
+    /// <summary>The last state before some revisions. It has the changes of users since the revision before, so a restore to it loses nothing else.</summary>
+    /// <returns>Null if the entry is not known.</returns>
+    private async Task<PastPoint?> JustBeforeAsync(RevisionSet? only) =>
+        only is { First: > 1 } && await OfRevisionAsync(only.First) is { Entry: > 1 } first ? first with { Revision = first.Revision - 1, Entry = first.Entry - 1 } : null;
 
     private async Task<PastPoint> OfRevisionAsync(long revision)
     {

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using Tenet.Protocol.Authpb;
+using Tenet.Undo.Moments;
 using Tenet.Undo.Selecting;
 
 namespace Tenet.Ctl.Tests.Undoing;
@@ -46,6 +47,21 @@ public sealed class SelectorTests
         (await stage.RunAsync("history /a/ --user writer:password")).Says(0, "writer  created  /a/k", "root    deleted  /a/k");
         (await stage.RunAsync("history /b/ --user writer:password")).Says(1, "permission denied");
         (await stage.RunAsync("diff /b/ --from 3 --user root:password")).Says(0, ")  by root\n");
+    }
+
+    [Fact]
+    public async Task The_point_before_a_mistake_has_all_entries_before_it()
+    {
+        await using Stage stage = await Stage.StartAsync();
+        await stage.PutAsync("/a/k", "v");
+        await stage.Client.Auth.AddUserAsync("ann", "password");
+        await stage.DeleteAsync("/a/");
+        PastPoint written = PastPoint.Parse(Points.First((await stage.RunAsync("get k --at 2")).Error))!;
+        PastPoint before = PastPoint.Parse(Points.First((await stage.RunAsync("rollback --only 3 --dry-run")).Out))!;
+        Assert.Equal(2, before.Revision);
+        Assert.True(before.Entry > written.Entry, $"{before} lacks the user that was added after {written}");
+        (await stage.RunAsync($"get /a/k --at {before}")).Says(0, "v\n");
+        (await stage.RunAsync($"get /a/k --at {written with { Revision = 3 }}")).Says(1, "is of another history");
     }
 
     [Fact]
