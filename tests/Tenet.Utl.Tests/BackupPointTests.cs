@@ -68,6 +68,7 @@ public sealed class BackupPointTests : IDisposable
         });
         Assert.Contains($"The point that has them is {WithRole}", (await Run("restore", "--data-dir=/new", "--to-revision=2")).Errors, StringComparison.Ordinal);
         Assert.Contains("The point that has them is a-r5-e10-untimed", (await Run("get", "k", "--at=5")).Errors, StringComparison.Ordinal);
+        Assert.Contains("The point that has them is a-r5-e10-untimed", (await Run("get", "k", "--at=a-r5-e9-untimed")).Errors, StringComparison.Ordinal);
         foreach (string complete in (string[])["3", "4", "6"])
             Assert.DoesNotContain("warn", (await Run("get", "k", "--at", complete)).Errors, StringComparison.Ordinal);
 

@@ -48,7 +48,7 @@ internal static class PlanReports
 
         if (shown.IsRestricted)
             output.Line($"{Omissions.Restriction}.\n");
-        if (shown.NeedsStoppedControllers)
+        if (shown is { NeedsStoppedControllers: true, HasStoppedControllers: false })
             output.Line($"{Rollback.ControllersWarning}.\n");
         output.Line($"{string.Join(", ", ChangePlan.Kinds.Select(kind => $"{plan.CountOf(kind):N0} to {Verb(kind)}"))}, {plan.EqualKeys:N0} equal.");
         output.Flush();

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Tenet.CommandLine;
 using Tenet.Ctl.Changes;
 using Tenet.Ctl.Connection;
@@ -5,6 +6,7 @@ using Tenet.Ctl.Keys;
 using Tenet.Ctl.Output;
 using Tenet.Ctl.Times;
 using Tenet.Ctl.Usage;
+using Tenet.Undo.Changes;
 using Tenet.Undo.Reading;
 using Tenet.Undo.Selecting;
 
@@ -16,6 +18,8 @@ internal sealed class HistoryCommand(GlobalFlags globals, FlagSet flags)
     private readonly SelectorFlags _selector = new(flags);
     private readonly Flag<uint> _limit = flags.Unsigned32("limit", 20, "number of revisions to list (0 lists up to a million)");
     private readonly Flag<uint> _show = flags.Unsigned32("show", 10, "number of keys to list for each revision (0 lists all)");
+
+    private static ReadOnlySpan<byte> Namespaces => "/registry/namespaces/"u8;
 
     public static Command Create(GlobalFlags globals)
     {
@@ -40,6 +44,9 @@ internal sealed class HistoryCommand(GlobalFlags globals, FlagSet flags)
         command.Run = new HistoryCommand(globals, command.Flags).RunAsync;
         return command;
     }
+
+    private static ByteString? DeletedNamespace(ChangeList list) =>
+        list.Revisions.SelectMany(static each => each.Keys).FirstOrDefault(static each => each.Kind == ChangeKind.Delete && each.Key.Span.StartsWith(Namespaces)).Key;
 
     private async Task<int> RunAsync(Invocation invocation)
     {
@@ -75,8 +82,14 @@ internal sealed class HistoryCommand(GlobalFlags globals, FlagSet flags)
             output.Line($"Nothing older can be listed: {PrintedText.Sentence(list.Lack)}.");
         if (list.Revisions.Count == 0)
             return;
+        if (DeletedNamespace(list) is { } key)
+        {
+            output.Line("Kubernetes deletes a namespace in many revisions. To bring it back, take the revision before it got a deletionTimestamp:");
+            output.Line($"  {UndoCommand.Text(globals, "rollback", [], [$"--namespace {UndoCommand.Quoted(key.Span[Namespaces.Length..])} --to REVISION"])}");
+        }
+
         string only = list.Revisions is [var single] ? $"--only {single.Stamp.Revision}" : "--only REVISION";
-        output.Line("To see what a revision did, and to undo it:");
+        output.Line("To see what one revision did, and to undo it:");
         foreach (string command in (string[])["diff", "rollback"])
             output.Line($"  {UndoCommand.Text(globals, command, Bytes.Of(prefix).Span, [.. _selector.FilterWords, only])}");
     }

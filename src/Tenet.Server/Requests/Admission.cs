@@ -109,10 +109,10 @@ internal sealed class Admission(LocalMember member, Quota quota, StateMemory mem
     /// <remarks>The note of the author does not count, so the limit is the same as in etcd.</remarks>
     public static byte[]? Encode(InternalRaftRequest request, int bytesMax, EntryAuthor noted)
     {
-        int room = AuthorNote.SizeOf(noted);
-        byte[]? data = request.Put is { } put ? PutEntry.Encode(put, request.Header, bytesMax, room) : EncodeAny(request, bytesMax, room);
+        int noteBytes = AuthorNote.SizeOf(noted);
+        byte[]? data = request.Put is { } put ? PutEntry.Encode(put, request.Header, bytesMax, noteBytes) : EncodeAny(request, bytesMax, noteBytes);
         if (data is not null)
-            AuthorNote.Write(data.AsSpan(data.Length - room), noted);
+            AuthorNote.Write(data.AsSpan(data.Length - noteBytes), noted);
         return data;
     }
 
@@ -129,12 +129,12 @@ internal sealed class Admission(LocalMember member, Quota quota, StateMemory mem
             member.Log.Warn("failed to raise alarm", new LogField("error", error.Message));
     }
 
-    private static byte[]? EncodeAny(InternalRaftRequest request, int bytesMax, int room)
+    private static byte[]? EncodeAny(InternalRaftRequest request, int bytesMax, int noteBytes)
     {
         int size = request.CalculateSize();
         if (size > bytesMax)
             return null;
-        byte[] data = LargeArrays.Allocate(size + room);
+        byte[] data = LargeArrays.Allocate(size + noteBytes);
         request.WriteTo(data.AsSpan(0, size));
         return data;
     }

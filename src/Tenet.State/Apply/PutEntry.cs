@@ -23,17 +23,17 @@ public static class PutEntry
     /// <param name="header">The header with the request ID.</param>
     /// <param name="bytesMax">The maximum size in bytes.</param>
     /// <returns>The entry's data; null if it would exceed <paramref name="bytesMax"/>.</returns>
-    public static byte[]? Encode(PutRequest put, RequestHeader header, long bytesMax) => Encode(put, header, bytesMax, room: 0);
+    public static byte[]? Encode(PutRequest put, RequestHeader header, long bytesMax) => Encode(put, header, bytesMax, noteBytes: 0);
 
-    /// <summary>Encodes a put, and leaves <paramref name="room"/> bytes at the end that do not count against the maximum.</summary>
-    internal static byte[]? Encode(PutRequest put, RequestHeader header, long bytesMax, int room)
+    /// <summary>Encodes a put, and leaves <paramref name="noteBytes"/> bytes at the end that do not count against the maximum.</summary>
+    internal static byte[]? Encode(PutRequest put, RequestHeader header, long bytesMax, int noteBytes)
     {
         int putLength = put.CalculateSize();
         int headerLength = header.CalculateSize();
         long size = SizeOf(PutTag, putLength) + SizeOf(HeaderTag, headerLength);
         if (size > bytesMax)
             return null;
-        byte[] data = LargeArrays.Allocate((int)size + room);
+        byte[] data = LargeArrays.Allocate((int)size + noteBytes);
         int at = Write(data, 0, PutTag, put, putLength);
         Write(data, at, HeaderTag, header, headerLength);
         return data;

@@ -11,7 +11,7 @@ namespace Tenet.Undo.Moments;
 /// <param name="Cluster">The ID of the cluster, which names the timeline.</param>
 /// <param name="Revision">The revision of the keys.</param>
 /// <param name="Entry">The index of the last applied entry, which also fixes users, roles and leases; 0 if it is not known.</param>
-/// <param name="Time">A time at which this state was current; null if none is known. Without an entry, a restore finds the entry by it.</param>
+/// <param name="Time">When this state was current, to the millisecond; null if that is not known. A restore goes by it only if there is no entry.</param>
 internal sealed partial record PastPoint(ulong Cluster, long Revision, ulong Entry = 0, DateTimeOffset? Time = null)
 {
     private const string TimeForm = "yyyyMMdd'T'HHmmss.fff'Z'";

@@ -89,9 +89,10 @@ public sealed class SelectorTests
     public async Task Kubernetes_objects_come_back_only_when_the_controllers_are_stopped()
     {
         await using Stage stage = await Stage.StartAsync();
-        await stage.PutAsync("/registry/statefulsets/shop/db", "k8s\0");
+        await stage.PutAsync("/registry/namespaces/shop", "k8s\0");
         await stage.PutAsync("/registry/persistentvolumeclaims/shop/data", "k8s\0");
         await stage.DeleteAsync("/registry/");
+        (await stage.RunAsync("history")).Says(0, "rollback --namespace shop --to REVISION");
         (await stage.RunAsync("rollback --namespace shop --to 3 --dry-run")).Says(0, "Stop all controller managers");
         (await stage.RunAsync("rollback /registry/ --to 3 --yes")).Says(1, "add --controllers-stopped");
         (await stage.RunAsync("rollback --only 4", static () => Task.FromResult("n\ny\n"))).Says(1, "Are the controller managers stopped?");
