@@ -16,7 +16,7 @@ internal sealed class TakeoverCheck(ArchiveContext archive)
     private const int ObjectsMax = 8;
 
     /// <summary>Less than tenetctl and the console wait for an answer.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(3);
 
     // A store may never return. Then it keeps one thread, and no more.
     private readonly SemaphoreSlim _turn = new(1);
@@ -40,7 +40,7 @@ internal sealed class TakeoverCheck(ArchiveContext archive)
         ObjectName[] names = [.. check.Objects.Take(ObjectsMax).Select(ObjectName.Parse).OfType<ObjectName>().Where(name => name.Cluster == archive.Cluster)];
         if (names.Length < check.Objects.Count)
             return "the check names objects that it does not know as this cluster's. Run the same release on all members";
-        using Deadline deadline = new(archive.Member.Clock, Patience, cancellation, archive.Member.StoppingToken);
+        using Deadline deadline = new(archive.Member.Clock, ProbeTimeout, cancellation, archive.Member.StoppingToken);
         try
         {
             await _turn.WaitAsync(deadline.Token);
@@ -61,7 +61,7 @@ internal sealed class TakeoverCheck(ArchiveContext archive)
         return $"{cause}, so it cannot read what other members encrypt. Give all members one file with all their keys, and restart them";
     }
 
-    private string Silence() => $"{Place} has not answered it within {GoDuration.Format(Patience)}. Check its network and mounts";
+    private string Silence() => $"{Place} has not answered it within {GoDuration.Format(ProbeTimeout)}. Check its network and mounts";
 
     private Task<string?> StartProbe(ObjectName[] names, CancellationToken cancellation)
     {
