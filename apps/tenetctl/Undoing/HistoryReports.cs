@@ -51,10 +51,11 @@ internal static class HistoryReports
         output.Line("]}");
     }
 
+    /// <summary>People paste these times to go back before a change. Members apply it milliseconds apart, so on some a finer time would be after it.</summary>
     private static IEnumerable<string[]> Rows(ListedRevision revision)
     {
         Stamp stamp = revision.Stamp;
-        string[] start = [$"{stamp.Revision}", stamp.Time is { } time ? PastText.Millisecond(time) : "(unknown)", PastText.Author(stamp)];
+        string[] start = [$"{stamp.Revision}", stamp.Time is { } time ? PastText.Second(time) : "(unknown)", PastText.Author(stamp)];
         foreach ((ChangeKind kind, ByteString key) in revision.Keys)
             yield return [.. start, PastText.Word(kind), PrintedText.Name(key.Span)];
         foreach (ChangeKind kind in ChangePlan.Kinds)

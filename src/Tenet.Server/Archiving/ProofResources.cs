@@ -70,7 +70,8 @@ internal sealed class ProofResources(
         if (memoryBytes > spareMemory)
         {
             throw new ProofPostponedException(
-                $"it needs {ByteCounts.Format(memoryBytes)} of memory for a second key index, and the member can spare {ByteCounts.Format(spareMemory)}; raise its memory limit");
+                $"it needs at least {ByteCounts.Format(memoryBytes)} of memory for a second key index, which is more than the member can spare "
+                + $"({ByteCounts.Format(spareMemory)}); raise its memory limit");
         }
 
         Volatile.Write(ref _memoryBytes, memoryBytes);

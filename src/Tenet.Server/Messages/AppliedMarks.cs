@@ -40,7 +40,7 @@ internal sealed class AppliedMarks(MemberOptions options, TimeProvider clock, En
     public void Applied(ulong index, ulong term, long revision, long compactRevision)
     {
         long now = clock.GetTimestamp();
-        ArchivePoint point = new(index, revision, clock.GetUtcNow());
+        ArchivePoint point = new(index, revision, RoundedUp(clock.GetUtcNow()));
         lock (_lock)
         {
             ArchiveMark previous = _latest;
@@ -79,6 +79,9 @@ internal sealed class AppliedMarks(MemberOptions options, TimeProvider clock, En
             _marks[0] = _marks[0] with { IsTimed = false };
         }
     }
+
+    /// <summary>The archive keeps milliseconds. Cut off, a mark would put a write into the state of a time just before it.</summary>
+    private static DateTimeOffset RoundedUp(DateTimeOffset time) => DateTimeOffset.FromUnixTimeMilliseconds(time.AddTicks(TimeSpan.TicksPerMillisecond - 1).ToUnixTimeMilliseconds());
 
     /// <summary>
     /// True if clients may have seen the entries long before now: the member applies its log again after a start, they come from an earlier leader, or a

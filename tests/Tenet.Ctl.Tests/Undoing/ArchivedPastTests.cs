@@ -44,6 +44,19 @@ public sealed class ArchivedPastTests : IDisposable
     }
 
     [Fact]
+    public async Task The_time_of_a_change_is_before_it_in_the_archive_too()
+    {
+        await using Stage stage = await StartAsync();
+        for (int i = 0; i < 3; i++)
+        {
+            long revision = await stage.PutAsync("/a/k", "bad");
+            RevisionAtResponse written = await stage.Client.Invoker.UnaryAsync(HistoryMethods.RevisionAt, new() { Revision = revision }, CallOptions.None);
+            ArchivedRangeRequest request = new() { Key = Keys.Bytes.Of("/a/k"), Moment = new() { UnixNanos = written.UnixNanos }, IsPointOnly = true };
+            Assert.Equal(revision - 1, (await stage.Client.Invoker.ServerStreamAsync(HistoryMethods.ArchivedRange, request, CallOptions.None).LastAsync()).Revision);
+        }
+    }
+
+    [Fact]
     public async Task A_user_gets_from_the_archive_only_what_it_may_read()
     {
         await using Stage stage = await StartAsync();
