@@ -1,8 +1,10 @@
+using Tenet.Client.Calls;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Output;
 using Tenet.Ctl.Processes;
 using Tenet.Foundation.Text;
+using Tenet.Protocol.Errors;
 using Tenet.Undo.Plans;
 
 namespace Tenet.Ctl.Changes;
@@ -46,11 +48,15 @@ internal sealed class PlanRunner(Session session, GlobalFlags globals, PlanFlags
         PlanOutcome outcome = await WriteAsync(plan, interruption.Token);
         Show(shown, outcome);
         if (outcome.Stop is { } stop)
-            throw new CommandException(ExitCode.Error, $"{PlanReports.Reason(stop)}. {outcome.Done:N0} of {PlanReports.Keys(plan.Count)} written. {shown.Repetition} for the rest");
+            throw new CommandException(ExitCode.Error, $"{PlanReports.Reason(stop)}. {outcome.Done:N0} of {PlanReports.Keys(plan.Count)} written. {AfterStop(stop, shown)}");
         long open = outcome.Notes.Sum(static note => note.Count);
         if (open > 0)
             throw new CommandException(ExitCode.Error, $"{open:N0} of {PlanReports.Keys(plan.Count)} skipped or in doubt. {shown.Repetition} for a new preview");
     }
+
+    private static string AfterStop(Exception stop, ShownPlan shown) => stop is CallException { Code: StatusCode.PermissionDenied }
+        ? $"This user may not write all of them. {shown.Repetition} as a user who may, or select fewer keys"
+        : $"{shown.Repetition} for the rest";
 
     private void ShowUnwritten(ShownPlan shown)
     {

@@ -12,8 +12,8 @@ namespace Tenet.Ctl.Undoing;
 /// <summary><c>rollback</c></summary>
 internal sealed class RollbackCommand(GlobalFlags globals, FlagSet flags)
 {
-    /// <summary>A longer list of revisions would not make a command that people can paste.</summary>
-    private const int UndoRangesMax = 200;
+    /// <summary>Keeps a printed command below the 4,096 characters that a terminal takes in one line.</summary>
+    private const int UndoRangesMax = 150;
 
     private readonly SelectorFlags _selector = new(flags) { SinceAlias = flags.Text("to", "", "the state to go back to: a revision, a time, how long ago it was, or a point") };
     private readonly Flag<bool> _all = flags.Switch("all", false, "roll back all keys of the cluster, instead of a prefix");
@@ -76,7 +76,12 @@ internal sealed class RollbackCommand(GlobalFlags globals, FlagSet flags)
             HasStoppedControllers = _controllersStopped.Value,
             WayBack = outcome => WayBackOf(outcome, prefix, selection),
         });
-        return rollback.Omissions.HasUnknownAuthors ? throw new CommandException(ExitCode.Error, Omissions.UnknownAuthors) : ExitCode.Success;
+        if (rollback.Omissions.HasUnknownAuthors)
+            throw new CommandException(ExitCode.Error, Omissions.UnknownAuthors);
+
+        // A mistyped name or revision must not look like a mistake that is undone.
+        bool isAimed = !selection.IsAllSince || !_selector.IsPrefix;
+        return isAimed && rollback.IsEmpty ? throw new CommandException(ExitCode.Error, "nothing is selected. Check the keys, the revision and the author with `history`") : ExitCode.Success;
     }
 
     private string Title(string prefix, Selection selection, Rollback rollback)
@@ -89,15 +94,18 @@ internal sealed class RollbackCommand(GlobalFlags globals, FlagSet flags)
     }
 
     /// <summary>An aimed rollback is undone by its own revisions, so that this too keeps what others write.</summary>
-    private WayBack? WayBackOf(PlanOutcome outcome, string prefix, Selection selection)
+    private WayBack WayBackOf(PlanOutcome outcome, string prefix, Selection selection)
     {
         if (selection.IsAllSince && _selector.IsPrefix)
             return WayBack.To(outcome.RevisionBefore, [Bytes.Of(prefix)], globals);
-        if (outcome.Revisions is { RangeCount: <= UndoRangesMax } revisions)
-            return new("To undo this", Line($"--only {revisions}"));
-        return _selector.IsPrefix ? null : new("To undo this, and all later changes of the selected keys", Line($"--to {outcome.RevisionBefore}"));
+        string[] lines = [.. outcome.Revisions.Parts(UndoRangesMax).Select(part => Line("rollback", $"--only {part}"))];
+        if (!outcome.HasLostAnswers)
+            return new("To undo this", string.Join('\n', lines));
+        return new(
+            "To undo this, except for writes whose answer was lost. `history` shows their revisions",
+            string.Join('\n', lines.Append(Line("history", $"--since {outcome.RevisionBefore} --limit 0 --show 1"))));
 
-        string Line(string changes) => UndoCommand.Text(globals, "rollback", Bytes.Of(prefix).Span, [.. _selector.KeyWords, changes]);
+        string Line(string command, string changes) => UndoCommand.Text(globals, command, Bytes.Of(prefix).Span, [.. _selector.KeyWords, changes]);
     }
 
     /// <summary>An unset variable in a script gives an empty prefix, which must not mean all keys.</summary>

@@ -29,8 +29,11 @@ internal sealed class PlanOutcome
     /// <summary>Why the run ended early; null if it did not.</summary>
     public Exception? Stop { get; set; }
 
-    /// <summary>The revisions that the run has written. Null if an answer was lost, so that one is not known.</summary>
-    public RevisionSet? Revisions { get; set; } = new();
+    /// <summary>The revisions that the run is known to have written.</summary>
+    public RevisionSet Revisions { get; } = new();
+
+    /// <summary>True if it may have written others too.</summary>
+    public bool HasLostAnswers { get; set; }
 
     public long Done => _done.Sum();
 

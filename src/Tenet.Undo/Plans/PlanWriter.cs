@@ -216,7 +216,7 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Respon
             switch (state, mayBeWritten)
             {
                 case (KeyState.AsPlanned, true):
-                    _outcome.Revisions = null;
+                    _outcome.HasLostAnswers = true;
                     CountDone(change, revision: 0);
                     break;
                 case (_, true):
@@ -305,7 +305,7 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Respon
     {
         _inDoubt = [];
         _revision = header.Revision - 1;
-        _outcome.Revisions?.Add(header.Revision, header.Revision);
+        _outcome.Revisions.Add(header.Revision, header.Revision);
         Array.ForEach(batch, change => CountDone(change, header.Revision));
     }
 
@@ -319,7 +319,7 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Respon
     private void CountUnknown(Change change)
     {
         KeepRevision();
-        _outcome.Revisions = null;
+        _outcome.HasLostAnswers = true;
         _outcome.Unknown.Add(change.Key);
     }
 

@@ -32,6 +32,9 @@ internal sealed class Rollback : IDisposable
     /// <summary>True if the plan must not be written until somebody confirms that. One object alone has nothing to wait for.</summary>
     public bool NeedsStoppedControllers => _bringsBackObjects && Plan.Count > 1;
 
+    /// <summary>True if the selection has met no key at all, not even one that is equal or kept.</summary>
+    public bool IsEmpty => Plan.Count + Plan.EqualKeys + Plan.Notes.Sum(static note => note.Count) == 0;
+
     public KeyNote Regained { get; } = new("lease_regained", "Keys that get their lease back. A lock among them is held again until that lease ends");
 
     public KeyNote Permanent { get; } = new("made_permanent", "Keys that come back without their lease, and never expire. A lock among them is held for ever");

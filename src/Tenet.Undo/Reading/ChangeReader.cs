@@ -39,7 +39,7 @@ internal sealed class ChangeReader(ClusterLink link, KeySelector keys)
         }
         catch (CallException refusal) when (!request.IsLiveOnly && refusal.Code is StatusCode.FailedPrecondition or StatusCode.OutOfRange or StatusCode.Aborted)
         {
-            throw WatchedChanges.Compacted(request, refusal);
+            throw WatchedChanges.Compacted(request, HistoryCalls.Explain(refusal));
         }
     }
 

@@ -18,10 +18,10 @@ internal sealed class WatchedChanges(ClusterLink link, ChangesRequest request, A
     private long _reached;
     private KeySpan _range = KeySpan.All;
 
-    public static UndoException Compacted(ChangesRequest request, CallException refusal)
+    public static UndoException Compacted(ChangesRequest request, string reason)
     {
         string changes = request.AfterRevision > 0 ? $"changes after revision {request.AfterRevision}" : $"the changes up to revision {request.UntilRevision}";
-        return new($"{changes} have been compacted. {HistoryCalls.Explain(refusal)}", refusal);
+        return new($"{changes} have been compacted. {reason}");
     }
 
     /// <returns>The revision after which all changes were read.</returns>
@@ -48,7 +48,7 @@ internal sealed class WatchedChanges(ClusterLink link, ChangesRequest request, A
         if (cancelled.CompactRevision > _after && request.IsLiveOnly && _reached == 0)
             _after = cancelled.CompactRevision;
         else if (cancelled.CompactRevision > 0)
-            throw Compacted(request, new CallException(StatusCode.Unimplemented, ""));
+            throw Compacted(request, "This endpoint cannot list changes from an archive, because it is etcd, an older Tenet or a gRPC proxy");
         else if (_range != asked && _reached == 0)
             _range = asked;
         else

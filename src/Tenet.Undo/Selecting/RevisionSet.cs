@@ -9,9 +9,6 @@ internal sealed partial class RevisionSet
     // In order, and apart from each other.
     private readonly List<(long First, long Last)> _runs = [];
 
-    /// <summary>The number of ranges that its text has.</summary>
-    public int RangeCount => _runs.Count;
-
     public long First => _runs[0].First;
 
     public long Last => _runs[^1].Last;
@@ -42,7 +39,13 @@ internal sealed partial class RevisionSet
         return following > 0 && _runs[following - 1].Last >= revision;
     }
 
-    public override string ToString() => Unambiguous(string.Join(',', _runs.Select(static run => run.First == run.Last ? $"{run.First}" : $"{run.First}-{run.Last}")));
+    public override string ToString() => TextOf(_runs);
+
+    /// <summary>Its text in parts, each of which is a set.</summary>
+    public IEnumerable<string> Parts(int rangesMax) => _runs.Chunk(rangesMax).Select(TextOf);
+
+    private static string TextOf(IEnumerable<(long First, long Last)> runs) =>
+        Unambiguous(string.Join(',', runs.Select(static run => run.First == run.Last ? $"{run.First}" : $"{run.First}-{run.Last}")));
 
     private static string Unambiguous(string text) => Thousands().IsMatch(text) ? $"{text.Split(',')[0]}-{text}" : text;
 

@@ -65,6 +65,30 @@ public sealed class SelectorTests
     }
 
     [Fact]
+    public async Task The_way_back_from_many_transactions_keeps_what_others_wrote_between_them()
+    {
+        await using Stage stage = await Stage.StartAsync(static options => options with { MaxTransactionOperations = 1 });
+        long full = await stage.FillAsync(160);
+        await stage.DeleteAsync("/a/");
+        (string member, int good) = (stage.Endpoint, 0);
+        await stage.RelayAsync();
+        stage.AroundTxn = async send =>
+        {
+            await stage.PutAsync($"/a/good{good++}", "good");
+            return await send();
+        };
+        string printed = (await stage.RunAsync($"rollback --match /a/* --to {full} --yes")).Says(0, "Created 160,").Out;
+
+        stage.Endpoint = member;
+        MatchCollection commands = Regex.Matches(printed, @"--only \S+");
+        Assert.Equal(2, commands.Count);
+        foreach (Match command in commands)
+            (await stage.RunAsync($"rollback {command} --yes")).Says(0);
+        Assert.Equal(Enumerable.Range(0, good).Select(static i => $"/a/good{i}=good").Order(), (await stage.KeysAsync()).Order());
+        (await stage.RunAsync("rollback --author typo --since 1 --yes")).Says(1, "nothing is selected");
+    }
+
+    [Fact]
     public async Task A_list_goes_on_where_it_says_and_tells_what_it_lacks()
     {
         await using Stage stage = await Stage.StartAsync();

@@ -11,6 +11,9 @@ internal sealed record ModelSelection(string Words, Func<ModelChange, bool> Has)
         "/registry/namespaces/shop", "/registry/pods/shop/x", "/registry/pods/shop2/x", "/registry/minions/shop", "/registry/a.io/things/shop/x",
     ];
 
+    /// <summary>True if only the states at both ends count, and not the changes in between.</summary>
+    public bool ComparesStates => !Words.Split(' ').Intersect(["--only", "--until", "--author", "--deletions"]).Any();
+
     public static ModelSelection Choose(Random random, ModelState state)
     {
         string author = random.Pick(Authors);

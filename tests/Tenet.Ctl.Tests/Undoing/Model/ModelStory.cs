@@ -171,7 +171,7 @@ internal sealed class ModelStory(int seed) : IAsyncDisposable
 
     private async Task NoteMomentAsync()
     {
-        // A member notes the time of an entry after it has answered. It applies this one only after that.
+        // A member makes the archive's mark for an entry after it has answered. It applies this one only after that.
         await RunAsync("del absent");
         await PauseAsync(Quiet);
         string time = $"{DateTime.UtcNow:O}";
@@ -195,7 +195,11 @@ internal sealed class ModelStory(int seed) : IAsyncDisposable
         ModelState before = _state;
         _state = _state.With("root", selection.Undone(_state));
         Undone += _state.Changes.Count - before.Changes.Count;
-        await RunAsync($"rollback {selection.Words} --yes");
+        ToolRun run = await Stage.RunAsync($"rollback {selection.Words} --yes --user root:password");
+        if (before.Changes.Exists(selection.Has.Invoke) && !selection.ComparesStates)
+            run.Says(0);
+        else if (run.ExitCode != 0 || !selection.ComparesStates)
+            run.Says(1, "nothing is selected");
         Same($"rollback {selection.Words}", _state.Keys, Exported(await RunAsync("export")));
         Same(
             $"the keys written by rollback {selection.Words}",
