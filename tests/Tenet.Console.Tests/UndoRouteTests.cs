@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.IO.Pipelines;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json;
@@ -111,6 +112,26 @@ public sealed class UndoRouteTests
         using MemoryStream request = new(Encoding.UTF8.GetBytes(Everything)), answer = new();
         await new ConsoleUndo(1000, allowanceBytes: 5000).AnswerAsync("/console/undo/rollback", request, answer, store.Invoker, CallOptions.None, CancellationToken.None);
         Assert.EndsWith("Select fewer, or use tenetctl\"}}\n", Encoding.UTF8.GetString(answer.ToArray()));
+    }
+
+    [Fact]
+    public async Task A_third_search_waits_and_a_write_does_not()
+    {
+        await using TenetMember member = await Browser.StartMemberAsync();
+        await using TenetClient store = member.CreateClient();
+        using Page page = new(member.Urls[0]);
+        Pipe[] slow = [new(), new()];
+        Task[] searches = [.. slow.Select(body => SearchAsync(body.Reader.AsStream(), Stream.Null))];
+        using MemoryStream request = new(Encoding.UTF8.GetBytes(Everything)), answer = new();
+        Task third = SearchAsync(request, answer);
+        await page.UndoAsync("write", Creation(member, "a"));
+        long readMeanwhile = request.Position;
+        Array.ForEach(slow, body => body.Writer.Complete());
+        await Task.WhenAll([.. searches, third]);
+        Assert.Equal(0, readMeanwhile);
+        Assert.Contains("\"created\":1", Encoding.UTF8.GetString(answer.ToArray()));
+
+        Task SearchAsync(Stream body, Stream lines) => ConsoleUndo.ForTool.AnswerAsync("/console/undo/history", body, lines, store.Invoker, CallOptions.None, CancellationToken.None);
     }
 
     [Fact]

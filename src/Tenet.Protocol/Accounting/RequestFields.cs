@@ -63,7 +63,8 @@ internal static class RequestFields
     private static Shape ShapeOf<T>() =>
         typeof(T) == typeof(TxnRequest) ? Shape.Transaction
         : typeof(T) == typeof(WatchRequest) ? Shape.Watch
-        : typeof(T) == typeof(ProclaimRequest) || typeof(T) == typeof(ResignRequest) || typeof(T) == typeof(RevisionAtRequest) ? Shape.MessageInField1
+        : typeof(T) == typeof(ProclaimRequest) || typeof(T) == typeof(ResignRequest) ? Shape.MessageInField1
+        : typeof(T) == typeof(RevisionAtRequest) || typeof(T) == typeof(BackupStatusRequest) ? Shape.MessageInField1
         : typeof(T) == typeof(AuthRoleGrantPermissionRequest) ? Shape.MessageInField2
         : typeof(T) == typeof(AuthUserAddRequest) ? Shape.MessageInField3
         : typeof(T) == typeof(ArchivedRangeRequest) ? Shape.MessageInField4

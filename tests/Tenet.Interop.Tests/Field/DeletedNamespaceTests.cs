@@ -8,7 +8,7 @@ using Xunit.Abstractions;
 
 namespace Tenet.Interop.Tests.Field;
 
-/// <summary>Runs the commands of undo-kubernetes.md, as they are printed, beside kube-apiserver and kube-controller-manager.</summary>
+/// <summary>Runs the commands of docs/operations/undo-kubernetes.md, as they are printed, beside kube-apiserver and kube-controller-manager.</summary>
 [Collection(nameof(FieldTests))]
 public sealed class DeletedNamespaceTests(ITestOutputHelper output) : IAsyncLifetime
 {

@@ -76,6 +76,8 @@ public sealed class LimitsPageTests
         ("HTTP", "file that the console converts", "FileEndpointTests.A_member_and_tenetctl_refuse_a_declared_excess_before_the_body_comes"),
         ("HTTP", "call of the console that is passed on", "FileEndpointTests.A_member_and_tenetctl_refuse_a_declared_excess_before_the_body_comes"),
         ("HTTP", "call of the console that is passed on", "FileEndpointTests.A_call_through_tenetctl_is_refused_for_its_message_and_not_for_its_escapes"),
+        ("HTTP", "comparison, rollback or archived state in a member's console", "UndoRouteTests.Bad_and_large_requests_are_refused_with_a_reason"),
+        ("HTTP", "requests of the console for the past", "UndoRouteTests.A_third_search_waits_and_a_write_does_not"),
         ("HTTP", "depth of JSON; of messages", "RequestLimitTests.JSON_has_a_largest_size_and_depth"),
         ("HTTP", "answer to a caller that has closed its side", "ListeningTests.A_client_that_half_closes_the_connection_gets_its_answer"),
         ("HTTP", "answer to a caller that has closed its side", "ListeningTests.Work_for_a_caller_who_is_gone_ends"),

@@ -37,7 +37,7 @@ public sealed class BackupOperationTests
                 member.Launch(cluster.InitialCluster, "new");
             }
 
-            await WellAsync(cluster.Members[0]);
+            await WrittenAsync(cluster.Members[0]);
             ClusterMember third = cluster.Members[2];
             Assert.Contains($"--to-index {same[1]} --bump-revision 1000000000", (await Tenetutl.RunAsync([.. Restore(third), .. same[..2]])).Errors, StringComparison.Ordinal);
             await Tenetutl.OutputAsync([.. Restore(third), .. same]);
@@ -69,7 +69,7 @@ public sealed class BackupOperationTests
             await cluster.MoveLeaderAsync(cluster.Members[0]);
             long revision = (await cluster.Members[0].Client.PutAsync("k", "v")).Value.Header.Revision;
             await Eventually.TrueAsync("the follower stands in", async _ => await cluster.Members[2].MetricAsync("tenet_archive_revision") >= revision);
-            await WellAsync(cluster.Members[0]);
+            await WrittenAsync(cluster.Members[0]);
             Assert.Equal(0, await cluster.Members[2].MetricAsync("etcd_server_is_leader"));
             Assert.Equal("k\nv\n", await Tenetutl.OutputAsync("backup", "get", "k", "--backup-url", url));
         });
@@ -137,6 +137,10 @@ public sealed class BackupOperationTests
     }
 
     private static Task WellAsync(ClusterMember asked) => Eventually.TrueAsync("the archive is well", async _ => (await TenetctlAsync(asked, "status")).ExitCode == 0);
+
+    /// <summary>The writer has no problem, and another member is down or runs etcd.</summary>
+    private static Task WrittenAsync(ClusterMember asked) => Eventually.TrueAsync("the archive is written", async _ =>
+        await TenetctlAsync(asked, "status") is { ExitCode: 1 } status && status.Errors.Contains("cannot tell whether the archive is well: it is written now", StringComparison.Ordinal));
 
     private static Task<ToolResult> TenetctlAsync(ClusterMember asked, string command)
     {

@@ -31,6 +31,7 @@ public sealed class BoundaryTests
         { "Tenet.Server", "56741b9e9e00" },
         { "Tenet.State", "f2ef24aea232" },
         { "Tenet.Transport", "67ed1814bd00" },
+        { "Tenet.Undo", "3c3b422dddb1" },
         { "Tenet.Wal", "d14788ff9dbb" },
     };
 
