@@ -35,6 +35,7 @@ internal sealed class MomentResolver(ArchiveReader archive, string path, IProgre
                 { Revision: { } revision, Index: { } index } => AtEntry(timeline, revision, index),
                 { Revision: { } revision, Time: { } time } => AtTimedRevision(timeline, revision, time),
                 { Revision: { } revision } => AtRevision(timeline, revision),
+                { Time: not null } => WarnOfLaterAccess(Replay(timeline, target)),
                 _ => Replay(timeline, target),
             };
         }
@@ -70,7 +71,7 @@ internal sealed class MomentResolver(ArchiveReader archive, string path, IProgre
     {
         ArchivePoint? mark = MarkAt(timeline, time);
         if (mark?.Revision == revision)
-            return Replay(timeline, new ArchiveTarget(null, time));
+            return WarnOfLaterAccess(Replay(timeline, new ArchiveTarget(null, time)));
         if (mark is { } other && IsFarFrom(timeline, revision, time))
             throw Foreign($"its time gives {ArchiveMoment.PointOf(timeline.Cluster, other)}");
 
@@ -91,7 +92,7 @@ internal sealed class MomentResolver(ArchiveReader archive, string path, IProgre
 
     private ArchivedState AtRevision(Timeline timeline, long revision) => WarnOfLaterAccess(Replay(timeline, new ArchiveTarget(revision, null)));
 
-    /// <summary>A point gets the warning too, because it may have been made from a revision.</summary>
+    /// <summary>A point may have been made from a revision, and a time's mark may be a little early. So they get the warning too.</summary>
     private ArchivedState WarnOfLaterAccess(ArchivedState built)
     {
         try

@@ -3,7 +3,10 @@ using Tenet.Foundation;
 
 namespace Tenet.Server.Messages;
 
-/// <summary>Notes ten times a second how far the member has applied, so that an archive can tell which state was current at a time.</summary>
+/// <summary>
+/// Notes how far the member has applied, so that an archive can tell which state was current at a time. It makes ten marks a second under a lasting load.
+/// Marks that a quiet time leaves unused are saved up, so a script's writes get one for each millisecond.
+/// </summary>
 /// <param name="options">The member's options.</param>
 /// <param name="clock">The member's clock.</param>
 /// <param name="state">What its loops publish.</param>
@@ -13,6 +16,7 @@ namespace Tenet.Server.Messages;
 internal sealed class AppliedMarks(MemberOptions options, TimeProvider clock, EngineState state, int countMax = 36_000)
 {
     private const ulong CatchUpEntries = 500;
+    private const int SavedMarksMax = 1_000;
 
     private readonly long _interval = clock.TimestampsOf(TimeSpan.FromMilliseconds(100));
     private readonly long _catchUpTime = clock.TimestampsOf(2 * options.ElectionTimeout);
@@ -49,11 +53,12 @@ internal sealed class AppliedMarks(MemberOptions options, TimeProvider clock, En
             bool hasJumped = (point.Time - previous.Point.Time - clock.GetElapsedTime(_latestAt, now)).Duration() > TimeSearch.Skew;
             _latest = new ArchiveMark(point, IsTimed: !IsLate(previous.Point.Index, term, now) && !hasJumped);
             (_latestAt, _term, _compactRevision) = (now, term, compactRevision);
-            if (previous.Point.Index == 0 || (now < _nextAt && previous.IsTimed == _latest.IsTimed))
+            bool isTooSoon = now < _nextAt || point.Time == previous.Point.Time;
+            if (previous.Point.Index == 0 || (isTooSoon && previous.IsTimed == _latest.IsTimed))
                 return;
             if (_marks.Count >= countMax)
                 Thin();
-            _nextAt = now + _interval;
+            _nextAt = Math.Clamp(_nextAt, now - SavedMarksMax * _interval, now) + _interval;
 
             // The last state of an interval gets the mark, not the first: it may have been current for a long time.
             _marks.Add(previous);

@@ -22,8 +22,10 @@ public sealed class RepeatedRestoreTests
             await ArchivedAsync(last);
             foreach (string command in (string[])["put k good", "user add root:pw", "user grant-role root root", "auth enable"])
                 await OutputAsync(last, command.Split(' '));
-            string time = DateTime.UtcNow.ToString("O");
+
+            // The writer may apply an entry after another member has answered. The next write follows the time at once.
             await ArchivedAsync(last);
+            string time = DateTime.UtcNow.ToString("O");
             await OutputAsync(last, Root, "put", "k", "ruined");
 
             long billions = 0;

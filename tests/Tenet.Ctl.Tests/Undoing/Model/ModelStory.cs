@@ -10,8 +10,8 @@ namespace Tenet.Ctl.Tests.Undoing.Model;
 /// <summary>Clusters that are restored from each other through one archive. All is done with the tools, and every answer is compared with a model.</summary>
 internal sealed class ModelStory(int seed) : IAsyncDisposable
 {
-    /// <summary>The archive has a mark for each tenth of a second, so a moment needs that much quiet after it.</summary>
-    private static readonly TimeSpan Quiet = TimeSpan.FromMilliseconds(120);
+    /// <summary>Times are kept in milliseconds, so no write may share one with a moment.</summary>
+    private static readonly TimeSpan Quiet = TimeSpan.FromMilliseconds(2);
 
     private readonly Random _random = new(seed);
     private readonly TemporaryDirectory _scratch = new();
