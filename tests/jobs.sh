@@ -104,7 +104,7 @@ gate app              10s  project=App
 gate commandline       5s  project=CommandLine
 gate ctl              60s  project=Ctl needs=etcd reads=tests/Tenet.Console.Tests/Kubernetes
 gate proxy            25s  project=Proxy
-long ctl-takeover     60s  project=Ctl tests=.TakeoverTests.
+long ctl-long         60s  project=Ctl
 long app-long         30s  project=App needs=etcd
 long tool-scenes     180s  project=Interop needs='native etcd' tests=.Tools.
 

@@ -59,6 +59,7 @@ public sealed class DiffTests
     }
 
     [Fact]
+    [Trait("Run", "Long")]
     public async Task Each_key_of_a_mass_deletion_tells_when_it_was()
     {
         await using Stage stage = await Stage.StartAsync(static options => options with { MaxTransactionOperations = 1_000 });

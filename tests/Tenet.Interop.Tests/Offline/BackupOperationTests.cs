@@ -140,7 +140,7 @@ public sealed class BackupOperationTests
 
     /// <summary>The writer has no problem, and another member is down or runs etcd.</summary>
     private static Task WrittenAsync(ClusterMember asked) => Eventually.TrueAsync("the archive is written", async _ =>
-        await TenetctlAsync(asked, "status") is { ExitCode: 1 } status && status.Errors.Contains("cannot tell whether the archive is well: it is written now", StringComparison.Ordinal));
+        await TenetctlAsync(asked, "status") is { ExitCode: 1 } status && status.Output.Contains("cannot tell whether the archive is well: it is written now", StringComparison.Ordinal));
 
     private static Task<ToolResult> TenetctlAsync(ClusterMember asked, string command)
     {
