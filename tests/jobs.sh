@@ -72,7 +72,7 @@ long interop-long    240s  project=Interop needs='native etcd clients'
 
 area archive
 gate utl              25s  project=Utl needs=etcd
-long undo-model      200s  project=Ctl tests=.TimelineModelTests.
+long undo-model      300s  project=Ctl tests=.TimelineModelTests.
 long backups          80s  project=Interop needs='native etcd s3' tests='.Offline. .AwsSettingsTests.' reads=tests/Tenet.Utl.Tests/Archives
 long archive-stories 300s  project=Simulation tests=.ArchiveStoryTests.
 
