@@ -159,7 +159,7 @@ public sealed partial class MvccStore
                 if (_pins.AnyBefore(job.Revision))
                     return;
                 bool anyKept = job.AnyKept;
-                job.NextKey = _index.Compact(job.NextKey, job.Revision, Math.Min(left, SliceKeys), ref anyKept, job.Kept);
+                job.NextKey = _index.Compact(job.NextKey, job.Revision, Math.Min(left, SliceKeys), ref anyKept);
                 job.AnyKept = anyKept;
             }
             finally

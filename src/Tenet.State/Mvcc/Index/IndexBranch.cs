@@ -11,6 +11,7 @@ internal sealed class IndexBranch
     private readonly object[] _children = new object[Capacity];
     private readonly byte[][] _separators = new byte[Capacity][];
     private readonly int[] _live = new int[Capacity];
+    private SlotBits _changed;
 
     public int Count { get; private set; }
 
@@ -21,6 +22,14 @@ internal sealed class IndexBranch
     public int LiveAt(int index) => _live[index];
 
     public void AddLive(int index, int change) => _live[index] += change;
+
+    /// <summary>True if a key below a child has a history or is deleted.</summary>
+    public bool HasChangesAt(int index) => _changed[index];
+
+    public void MarkChanged(int index) => _changed[index] = true;
+
+    public void RefreshChanges(int index) =>
+        _changed[index] = _children[index] is IndexBranch branch ? branch._changed.Any : ((IndexLeaf)_children[index]).HasChanges;
 
     /// <summary>Finds the child whose range contains a key.</summary>
     public int Find(ReadOnlySpan<byte> key)
@@ -63,6 +72,9 @@ internal sealed class IndexBranch
         Array.Copy(_separators, index, _separators, at, Count - at);
         (_children[at], _live[at], _separators[index]) = (child, live, separator);
         Count++;
+        _changed.Insert(at);
+        RefreshChanges(index);
+        RefreshChanges(at);
     }
 
     /// <summary>Removes a child (not the first). Its range is added to the one before it.</summary>
@@ -74,12 +86,14 @@ internal sealed class IndexBranch
         Array.Copy(_separators, index, _separators, index - 1, Count - index);
         _children[Count] = null!;
         _separators[Count - 1] = null!;
+        _changed.Remove(index);
+        RefreshChanges(index - 1);
     }
 
     /// <summary>Moves the children from <paramref name="index"/> on into a new node.</summary>
     public IndexBranch SplitAt(int index, out byte[] separator)
     {
-        IndexBranch right = new();
+        IndexBranch right = new() { _changed = _changed.SplitAt(index) };
         separator = _separators[index - 1];
         int moved = Count - index;
         Array.Copy(_children, index, right._children, 0, moved);
@@ -99,6 +113,7 @@ internal sealed class IndexBranch
         Array.Copy(right._children, 0, _children, Count, right.Count);
         Array.Copy(right._live, 0, _live, Count, right.Count);
         Array.Copy(right._separators, 0, _separators, Count, right.Count - 1);
+        _changed.Append(Count, right._changed);
         Count += right.Count;
     }
 

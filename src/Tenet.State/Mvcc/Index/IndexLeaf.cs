@@ -21,6 +21,10 @@ internal sealed class IndexLeaf
 
     public bool IsFull => Count == Capacity;
 
+    public bool HasChanges => Enumerable.Range(0, Count).Any(HasChangesAt);
+
+    public bool HasChangesAt(int index) => _entries[index].History != null || !_entries[index].IsLive;
+
     public ref KeyEntry this[int index] => ref _entries[index];
 
     public ReadOnlySpan<byte> KeyAt(int index) => _keys.AsSpan(_entries[index].KeyOffset, _entries[index].KeyLength);

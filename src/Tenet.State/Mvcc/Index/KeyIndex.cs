@@ -1,4 +1,5 @@
 using Tenet.Foundation;
+using Tenet.State.Backends;
 
 namespace Tenet.State.Mvcc.Index;
 
@@ -58,6 +59,7 @@ internal sealed class KeyIndex
         _historyBytes -= entry.HistoryBytes;
         entry.Put(revision);
         _historyBytes += entry.HistoryBytes;
+        MarkChanged();
         return before;
     }
 
@@ -72,6 +74,7 @@ internal sealed class KeyIndex
         _historyBytes -= entry.HistoryBytes;
         entry.Delete(revision);
         _historyBytes += entry.HistoryBytes;
+        MarkChanged();
         LatestRevision = Math.Max(LatestRevision, revision.Main);
         AddLive(-1);
         return true;
@@ -88,6 +91,8 @@ internal sealed class KeyIndex
             // If a deletion comes first, a compaction has removed the puts before it.
             entry.Begin(deleted ? new KeyVersion(revision, 0, 1) : version, deleted);
             AddLive(deleted ? 0 : 1);
+            if (deleted)
+                MarkChanged();
             return;
         }
 
@@ -98,6 +103,7 @@ internal sealed class KeyIndex
         else
             entry.Put(revision);
         _historyBytes += entry.HistoryBytes;
+        MarkChanged();
         AddLive((entry.IsLive ? 1 : 0) - (wasLive ? 1 : 0));
     }
 
@@ -159,50 +165,27 @@ internal sealed class KeyIndex
     /// <param name="start">The key to start at.</param>
     /// <param name="at">The revision of the compaction.</param>
     /// <param name="limit">The maximum number of keys to visit.</param>
-    /// <param name="anyKept">Set to true if a revision is kept.</param>
-    /// <param name="kept">Receives the revisions that are kept.</param>
+    /// <param name="anyKept">Set to true if a revision is kept. While it is true, only keys with a history or a deletion are visited.</param>
+    /// <param name="dropped">Receives the revisions that are dropped, in the order of their keys.</param>
     /// <returns>The key to continue at; null at the end.</returns>
-    public byte[]? Compact(ReadOnlySpan<byte> start, long at, int limit, ref bool anyKept, KeptRevisions? kept = null)
+    public byte[]? Compact(ReadOnlySpan<byte> start, long at, int limit, ref bool anyKept, List<StoredRevision>? dropped = null)
     {
-        IndexLeaf leaf = FindLeaf(start);
-        int index = leaf.LowerBound(start, out _);
-        List<byte[]>? gone = null;
-        byte[]? next = null;
-        for (int visited = 0; ; index++)
-        {
-            while (index >= leaf.Count && leaf.Next != null)
-                (leaf, index) = (leaf.Next, 0);
-            if (index >= leaf.Count)
-                break;
-            if (visited++ == limit)
-            {
-                next = leaf.KeyAt(index).ToArray();
-                break;
-            }
+        CompactionWalk walk = new(at, limit, prunes: true, dropped) { AnyKept = anyKept };
+        walk.Visit(_root, start);
+        anyKept = walk.AnyKept;
+        _historyBytes -= walk.FreedBytes;
+        foreach (byte[] key in walk.Gone)
+            Remove(key);
+        return walk.Next;
+    }
 
-            ref KeyEntry entry = ref leaf[index];
-            CompactionChoice choice = entry.Choose(at);
-            anyKept |= choice.HasKept;
-            if (choice.HasKept)
-                kept?.Add(at - choice.Kept.Main, choice.Kept.Sub);
-            _historyBytes -= entry.HistoryBytes;
-            if (choice.RemoveKey)
-            {
-                (gone ??= []).Add(leaf.KeyAt(index).ToArray());
-                continue;
-            }
-
-            entry.DropOldest(choice.Drop);
-            _historyBytes += entry.HistoryBytes;
-        }
-
-        if (gone != null)
-        {
-            foreach (byte[] key in gone)
-                Remove(key);
-        }
-
-        return next;
+    /// <summary>Reports the same as <see cref="Compact"/> at the same cost, and changes nothing.</summary>
+    public byte[]? ListDropped(ReadOnlySpan<byte> start, long at, int limit, ref bool anyKept, List<StoredRevision> dropped)
+    {
+        CompactionWalk walk = new(at, limit, prunes: false, dropped) { AnyKept = anyKept };
+        walk.Visit(_root, start);
+        anyKept = walk.AnyKept;
+        return walk.Next;
     }
 
     /// <summary>True if a compaction at a revision would keep anything that the hash includes (docs/spec/storage.md, 6.2, Keep).</summary>
@@ -274,6 +257,12 @@ internal sealed class KeyIndex
         LiveCount += change;
         for (int i = 0; i < _depth; i++)
             _path[i].AddLive(_slots[i], change);
+    }
+
+    private void MarkChanged()
+    {
+        for (int i = 0; i < _depth; i++)
+            _path[i].MarkChanged(_slots[i]);
     }
 
     private int LiveBefore(ReadOnlySpan<byte> key)
@@ -355,6 +344,8 @@ internal sealed class KeyIndex
         leaf.Remove(index);
         KeyCount--;
         _keyBytes -= key.Length;
+        for (int level = _depth - 1; level >= 0; level--)
+            _path[level].RefreshChanges(_slots[level]);
         for (int level = _depth - 1; level >= 0; level--)
         {
             if (!TryMerge(_path[level], _slots[level]))

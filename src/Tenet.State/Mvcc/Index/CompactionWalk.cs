@@ -1,0 +1,84 @@
+using Tenet.State.Backends;
+
+namespace Tenet.State.Mvcc.Index;
+
+/// <summary>
+/// One slice of a compaction's way through the index. A compaction drops nothing of a key that has only one put, so the walk leaves such keys out
+/// as soon as it knows that a revision is kept. The keys that it visits before were all deleted, or created after the compaction's revision.
+/// </summary>
+/// <param name="at">The revision of the compaction.</param>
+/// <param name="limit">The slice ends after this many keys.</param>
+/// <param name="prunes">False to leave the index as it is.</param>
+/// <param name="dropped">Receives the revisions that the compaction drops.</param>
+internal sealed class CompactionWalk(long at, int limit, bool prunes, List<StoredRevision>? dropped)
+{
+    private int _visited;
+
+    /// <summary>True if a revision at or before that of the compaction is kept.</summary>
+    public bool AnyKept { get; set; }
+
+    /// <summary>The key to continue at; null at the end.</summary>
+    public byte[]? Next { get; private set; }
+
+    /// <summary>The keys of which nothing remains. The caller removes them.</summary>
+    public List<byte[]> Gone { get; } = [];
+
+    /// <summary>The memory that pruning has freed.</summary>
+    public long FreedBytes { get; private set; }
+
+    /// <summary>Visits the keys below a node from <paramref name="start"/> on.</summary>
+    public void Visit(object node, ReadOnlySpan<byte> start)
+    {
+        if (node is not IndexBranch branch)
+        {
+            VisitLeaf((IndexLeaf)node, start);
+            return;
+        }
+
+        for (int slot = branch.Find(start); slot < branch.Count && Next == null; slot++, start = [])
+        {
+            if (AnyKept && !branch.HasChangesAt(slot))
+                continue;
+            Visit(branch.ChildAt(slot), start);
+            if (prunes)
+                branch.RefreshChanges(slot);
+        }
+    }
+
+    private void VisitLeaf(IndexLeaf leaf, ReadOnlySpan<byte> start)
+    {
+        for (int index = leaf.LowerBound(start, out _); index < leaf.Count; index++)
+        {
+            if (AnyKept && !leaf.HasChangesAt(index))
+                continue;
+            if (_visited++ == limit)
+            {
+                Next = leaf.KeyAt(index).ToArray();
+                return;
+            }
+
+            VisitKey(leaf, index);
+        }
+    }
+
+    private void VisitKey(IndexLeaf leaf, int index)
+    {
+        ref KeyEntry entry = ref leaf[index];
+        CompactionChoice choice = entry.Choose(at);
+        AnyKept |= choice.HasKept;
+        int count = choice.RemoveKey ? entry.CountUpTo(at) : choice.Drop;
+        for (int i = 0; dropped != null && i < count; i++)
+            dropped.Add(new StoredRevision(entry.RevisionAt(i), entry.IsDeletionAt(i)));
+        if (!prunes || count == 0)
+            return;
+        FreedBytes += entry.HistoryBytes;
+        if (choice.RemoveKey)
+        {
+            Gone.Add(leaf.KeyAt(index).ToArray());
+            return;
+        }
+
+        entry.DropOldest(count);
+        FreedBytes -= entry.HistoryBytes;
+    }
+}
