@@ -11,10 +11,11 @@ internal sealed record Scale(
 internal sealed class BenchOptions
 {
     public const string Usage = """
-        usage: ./dev bench [footprint|kubernetes|rotation|audit|single|cluster|restart|defrag|size|logins|archive|history|client|overload] [options]
+        usage: ./dev bench [footprint|kubernetes|fleet|rotation|audit|single|cluster|restart|defrag|size|logins|archive|history|client|overload] [options]
 
           footprint        the sizes of the programs, a start, an idle member, a get on the command line; under a minute
           kubernetes       the load of a Kubernetes API server with TLS, on three members and on one; its options are at the end
+          fleet            thousands of agents, each with a TLS connection, a lease, a key and a watch; its options are at the end
           rotation         a change of CA on three members of Tenet under that load; it fails if a call does
           audit            that load on three members with an audit log beside three without; --only 200, 1000, full or strict
           single, cluster  one server alone, or three members; footprint and these two unless told
@@ -57,6 +58,14 @@ internal sealed class BenchOptions
           --objects N      how many objects are many (default 400000)
           --seconds N      how long each load is measured (default 30)
 
+        fleet takes --servers, --tenet, --directory, and:
+
+          --only A,B       some of the scenarios: steady (10,000 agents, 64 at a time, in 1 GiB), crowd (3,000 at once), restart (3,000 on three members,
+                           and a follower is killed), excess (Tenet alone: twice the agents that fit in 256 and in 512 MiB)
+          --agents N       how many agents come instead; ulimit -n must be higher
+          --limit N        Tenet's --memory-limit in MiB instead; 0 for none
+          --seconds N      how long the excess lasts (default 35, which is longer than a lease)
+
         overload takes --servers, --tenet, --directory, and:
 
           --members A,B    1, 3 or both (default 1,3). The load and the second client call the leader
@@ -95,6 +104,9 @@ internal sealed class BenchOptions
 
     /// <summary>How long each load of an API server is measured.</summary>
     public TimeSpan KubernetesTime => TimeSpan.FromSeconds(Number("seconds", Quick ? 15 : 30));
+
+    /// <summary>How long a member has more agents than fit.</summary>
+    public TimeSpan FleetTime => TimeSpan.FromSeconds(Number("seconds", Quick ? 5 : 35));
 
     /// <summary>The objects of a large Kubernetes cluster.</summary>
     public int Objects => Number("objects", Quick ? 100_000 : 400_000);
@@ -136,12 +148,12 @@ internal sealed class BenchOptions
         {
             string name = arguments[i].TrimStart('-');
             if (arguments[i] is "footprint" or "kubernetes" or "rotation" or "audit" or "single" or "cluster" or "restart" or "defrag" or "size" or "logins" or "archive"
-                or "history" or "client" or "overload")
+                or "history" or "client" or "overload" or "fleet")
                 options._group = arguments[i];
             else if (name is "quick" or "help" or "heap-limit")
                 options._values[name] = "";
             else if (name is "only" or "servers" or "seconds" or "keys" or "repetitions" or "rounds" or "rate" or "megabytes" or "tenet" or "tenetctl" or "tenetutl" or "directory"
-                or "members" or "value-bytes" or "leases" or "limit" or "objects" or "changes" && i + 1 < arguments.Length)
+                or "members" or "value-bytes" or "leases" or "limit" or "agents" or "objects" or "changes" && i + 1 < arguments.Length)
                 options._values[name] = arguments[++i];
             else
                 return null;
@@ -158,6 +170,10 @@ internal sealed class BenchOptions
         .Select(static option => $"--{option.Key} {option.Value}".TrimEnd())
         .Order(StringComparer.Ordinal)
         .Prepend(group));
+
+    public int Agents(int standard) => Number("agents", Quick ? standard / 10 : standard);
+
+    public int Limit(int standard) => Number("limit", standard);
 
     public bool WantsServer(string name) => Wants("servers", name.Split(' ')[0].ToLowerInvariant());
 

@@ -1,5 +1,6 @@
 using Tenet.Bench;
 using Tenet.Bench.Cluster;
+using Tenet.Bench.Fleet;
 using Tenet.Bench.Kubernetes;
 using Tenet.Bench.Overload;
 using Tenet.Bench.Pages;
@@ -45,6 +46,7 @@ Task<Report> RunAsync(string group, ResultTable table) => group switch
     "size" => SizeBench.RunAsync(options, wanted, table),
     "cluster" => new ClusterBench(options, wanted, table).RunAsync(),
     "kubernetes" => new KubernetesBench(options, wanted, table).RunAsync(),
+    "fleet" => new FleetBench(options, wanted, table).RunAsync(),
     "rotation" => new RotationBench(options, tenet, table).RunAsync(),
     "audit" => new AuditBench(options, tenet, table).RunAsync(),
     "client" => new ClientBench(options, tenet).RunAsync(),

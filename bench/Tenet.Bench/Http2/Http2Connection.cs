@@ -12,15 +12,16 @@ namespace Tenet.Bench.Http2;
 /// </summary>
 /// <param name="path">The method that every stream calls.</param>
 /// <param name="streamWindow">How many bytes the server may send on a stream. It never gets more.</param>
-internal abstract class Http2Connection(string path, int streamWindow = int.MaxValue) : IDisposable
+/// <param name="bufferBytes">The first size of the input buffer. The output buffer has a quarter of it.</param>
+internal abstract class Http2Connection(string path, int streamWindow = int.MaxValue, int bufferBytes = 256 * 1024) : IDisposable
 {
     private const int FrameHeaderBytes = 9;
     private const int DataBytesMax = 16_384;
 
     private readonly Socket _socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
     private readonly byte[] _path = Encoding.ASCII.GetBytes(path);
-    private byte[] _input = new byte[256 * 1024];
-    private byte[] _output = new byte[64 * 1024];
+    private byte[] _input = new byte[bufferBytes];
+    private byte[] _output = new byte[bufferBytes / 4];
     private int _held;
     private int _outputLength;
     private int _sent;
@@ -37,6 +38,8 @@ internal abstract class Http2Connection(string path, int streamWindow = int.MaxV
     public bool HasUnsent => _sent < _outputLength;
 
     public int Descriptor => (int)_socket.Handle;
+
+    protected Socket Socket => _socket;
 
     /// <summary>How many more bytes of data the server takes on this connection.</summary>
     protected long SendWindow { get; private set; } = 65_535;
@@ -62,7 +65,7 @@ internal abstract class Http2Connection(string path, int streamWindow = int.MaxV
         AppendPreface();
     }
 
-    private void AppendPreface()
+    protected void AppendPreface()
     {
         Append("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8);
         // SETTINGS: no push; the stream window.
@@ -102,20 +105,24 @@ internal abstract class Http2Connection(string path, int streamWindow = int.MaxV
     protected abstract void OnBatch();
 
     /// <summary>Opens a stream; the answer is its number.</summary>
-    protected int AppendHeaders()
+    protected int AppendHeaders() => AppendIndexedHeaders(_path);
+
+    private int AppendIndexedHeaders(byte[] method)
     {
         int stream = _nextStream;
         _nextStream += 2;
         Span<byte> block = stackalloc byte[256];
-        int length = WriteHeaderBlock(block);
+        int length = WriteHeaderBlock(block, method);
         AppendFrameHeader(length, 1, 4, stream); // HEADERS, END_HEADERS
         Append(block[..length]);
         return stream;
     }
 
-    /// <summary>Opens a stream of another method. It must not be the first stream.</summary>
+    /// <summary>Opens a stream of another method. If the first stream names its method, all must.</summary>
     protected int AppendHeaders(string otherPath)
     {
+        if (!_knowsHeaders)
+            return AppendIndexedHeaders(Encoding.ASCII.GetBytes(otherPath));
         int stream = _nextStream;
         _nextStream += 2;
         byte[] block = [0x83, 0x86, 0x04, (byte)otherPath.Length, .. Encoding.ASCII.GetBytes(otherPath), 0xc0, 0xbf, 0xbe];
@@ -141,7 +148,7 @@ internal abstract class Http2Connection(string path, int streamWindow = int.MaxV
     }
 
     /// <summary>The first block teaches the server the fields, later ones name them by number, as clients with HPACK do.</summary>
-    private int WriteHeaderBlock(Span<byte> block)
+    private int WriteHeaderBlock(Span<byte> block, byte[] method)
     {
         if (_knowsHeaders)
         {
@@ -154,7 +161,7 @@ internal abstract class Http2Connection(string path, int streamWindow = int.MaxV
         int at = 0;
         block[at++] = 0x83; // POST
         block[at++] = 0x86; // http
-        WriteLiteral(block, ref at, [0x44], _path);
+        WriteLiteral(block, ref at, [0x44], method);
         WriteLiteral(block, ref at, [0x41], "127.0.0.1"u8);
         WriteLiteral(block, ref at, [0x5f], "application/grpc"u8);
         WriteLiteral(block, ref at, [0x40, 2, (byte)'t', (byte)'e'], "trailers"u8);
@@ -283,8 +290,18 @@ internal abstract class Http2Connection(string path, int streamWindow = int.MaxV
         Take(read);
     }
 
-    private void TakePlain(ReadOnlySpan<byte> bytes)
+    /// <summary>Gives what was appended to a connection that sends it itself.</summary>
+    protected ReadOnlySpan<byte> TakeOutput()
     {
+        ReadOnlySpan<byte> output = _output.AsSpan(0, _outputLength);
+        _outputLength = 0;
+        return output;
+    }
+
+    protected void TakePlain(ReadOnlySpan<byte> bytes)
+    {
+        if (_input.Length - _held < bytes.Length)
+            Array.Resize(ref _input, _held + bytes.Length);
         bytes.CopyTo(_input.AsSpan(_held));
         Take(bytes.Length);
     }

@@ -86,6 +86,19 @@ internal sealed class TlsCluster : IDisposable
         return sum;
     }
 
+    /// <summary>The number of a member that does not lead.</summary>
+    public async Task<int> FollowerAsync() =>
+        Metric((await _http.GetStringAsync(new Uri(_metricsUrls[0] + "/metrics"))).Split('\n'), "etcd_server_is_leader ") == 0 ? 0 : 1;
+
+    /// <summary>Kills a member and starts it again. Does not wait until it serves.</summary>
+    public void Restart(int member)
+    {
+        using Process killed = _processes[member];
+        killed.Kill();
+        killed.WaitForExit();
+        _processes[member] = Process.Start(killed.StartInfo)!;
+    }
+
     public void Dispose()
     {
         foreach (Process process in _processes)
