@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Tenet.Foundation;
 using Tenet.State.Backends;
 using Tenet.State.Mvcc.Index;
@@ -6,13 +5,11 @@ using Tenet.State.Mvcc.Index;
 namespace Tenet.State.Mvcc;
 
 /// <summary>
-/// Rebuilds the key index from the stored history (docs/spec/storage.md, 6.4). Parts of the history are decoded and sorted by key in
-/// parallel, while the parts before them are added to the index. They are added in key order, because neighbouring keys are close together
-/// in memory.
+/// Rebuilds the key index from the stored history (docs/spec/storage.md, 6.4). One part of it is read while the one before is sorted by key, and
+/// the one before that is added to the index. Key order is faster, because neighbouring keys are close together in memory.
 /// </summary>
 internal sealed class HistoryRestore(Backend backend, IParallelRunner runner)
 {
-    private const int RecordsPerPart = 16 * 1024;
     private readonly SortedDictionary<byte[], long> _leases = new(Comparer<byte[]>.Create((left, right) => left.AsSpan().SequenceCompareTo(right)));
 
     public KeyIndex Index { get; } = new();
@@ -30,10 +27,10 @@ internal sealed class HistoryRestore(Backend backend, IParallelRunner runner)
         using BackendRead read = backend.OpenRead();
         FinishedCompaction = ReadMetaRevision(read, MetaKeys.FinishedCompactRevision);
         ScheduledCompaction = ReadMetaRevision(read, MetaKeys.ScheduledCompactRevision);
-        long last = RestoreRecords(new Revision(FirstRevision(read), 0));
 
         // The scheduled compaction counts too: if the newest record was a deletion that got compacted, nothing else remembers the revision.
-        CurrentRevision = Math.Max(Math.Max(1, last), Math.Max(FinishedCompaction, ScheduledCompaction));
+        CurrentRevision = Math.Max(1, Math.Max(FinishedCompaction, ScheduledCompaction));
+        RestoreRecords(new HistorySummaries(read, backend.Path));
     }
 
     /// <summary>Attaches keys to their leases. Missing leases are skipped: their revocation deletes the keys.</summary>
@@ -43,95 +40,41 @@ internal sealed class HistoryRestore(Backend backend, IParallelRunner runner)
             leases.Attach(lease, key);
     }
 
-    private static long FirstRevision(BackendRead read)
+    private void RestoreRecords(HistorySummaries summaries)
     {
-        var start = new byte[Revision.KeyLength];
-        new Revision(1, 0).Write(start);
-        BackendCursor cursor = read.Scan(Bucket.Key, start);
-        return cursor.MoveNext() && cursor.Key.Length >= sizeof(long) ? BinaryPrimitives.ReadInt64BigEndian(cursor.Key) : long.MaxValue;
+        (RestorePart reading, RestorePart sorting, RestorePart indexing) = (new(), new(), new());
+        Action[] stages = [() => AddToIndex(indexing), () => sorting.SortByKey(), () => Read(summaries, reading)];
+        do
+        {
+            runner.Run(stages.Length, stage => stages[stage]());
+            (reading, sorting, indexing) = (indexing, reading, sorting);
+        }
+        while (sorting.Count + indexing.Count > 0);
     }
 
-    // The next parts are decoded while the previous ones are indexed. The number of revisions in a part depends on how many records the previous
-    // parts had, so compacted revisions cost almost nothing.
-    private long RestoreRecords(Revision next)
+    private void Read(HistorySummaries summaries, RestorePart part)
     {
-        int parallelism = Math.Max(1, runner.Parallelism);
-        RestorePart[] decoded = [];
-        long last = 0;
-        long width = RecordsPerPart;
-        while (next.Main < long.MaxValue || decoded.Length > 0)
+        while (!part.IsFull && summaries.TryRead(out RecordSummary summary))
         {
-            RestorePart[] indexing = decoded;
-            var parts = new RestorePart[next.Main < long.MaxValue ? parallelism : 0];
-            for (int i = 0; i < parts.Length; i++)
-            {
-                long end = next.Main > long.MaxValue - width ? long.MaxValue : next.Main + width;
-                parts[i] = new RestorePart(next, end);
-                next = new Revision(end, 0);
-            }
+            part.Add(summary);
+            CurrentRevision = Math.Max(CurrentRevision, summary.Revision.Revision.Main);
+        }
+    }
 
-            runner.Run(parts.Length + 1, job =>
-            {
-                if (job == 0)
-                    AddToIndex(indexing);
-                else
-                    parts[job - 1].Decode(backend);
-            });
-            if (parts.Length == 0)
-                break;
-            decoded = UpToFirstFull(parts);
-            foreach (RestorePart part in decoded)
-                last = Math.Max(last, part.LastRevision);
-            if (decoded[^1].Rest is { } rest)
-                (next, width) = (rest, Math.Max(1, width / 8));
-            else if (decoded[^1].ReachedEnd)
-                next = new Revision(long.MaxValue, 0);
-            else
-                width = NextWidth(width, decoded);
+    private void AddToIndex(RestorePart part)
+    {
+        for (int i = 0; i < part.Count; i++)
+        {
+            ref readonly RestoredRecord record = ref part.InKeyOrder(i);
+            ReadOnlySpan<byte> key = part.KeyOf(record);
+            Index.Restore(key, record.Version, record.IsTombstone);
+            if (record.Lease != 0 && !record.IsTombstone)
+                _leases[key.ToArray()] = record.Lease;
+            else if (_leases.Count > 0)
+                _leases.Remove(key.ToArray());
         }
 
-        return last;
-    }
-
-    /// <summary>A part that is full leaves a gap, so those after it are decoded again.</summary>
-    private static RestorePart[] UpToFirstFull(RestorePart[] parts)
-    {
-        int full = Array.FindIndex(parts, static part => part.Rest is not null);
-        if (full < 0)
-            return parts;
-        foreach (RestorePart part in parts[(full + 1)..])
-            part.Release();
-        return parts[..(full + 1)];
-    }
-
-    private static long NextWidth(long width, RestorePart[] parts)
-    {
-        long records = 0;
-        foreach (RestorePart part in parts)
-            records += part.Count;
-        long average = records / parts.Length;
-        if (average < RecordsPerPart / 2)
-            return Math.Min(width, long.MaxValue / 4) * 2;
-        return average > RecordsPerPart * 2 ? Math.Max(1, width / 2) : width;
-    }
-
-    private void AddToIndex(RestorePart[] parts)
-    {
-        foreach (RestorePart part in parts)
-        {
-            for (int i = 0; i < part.Count; i++)
-            {
-                ref readonly RestoredRecord record = ref part.InKeyOrder(i);
-                ReadOnlySpan<byte> key = part.KeyOf(record);
-                Index.Restore(key, record.Version, record.IsTombstone);
-                if (record.Lease != 0 && !record.IsTombstone)
-                    _leases[key.ToArray()] = record.Lease;
-                else if (_leases.Count > 0)
-                    _leases.Remove(key.ToArray());
-            }
-
-            part.Release();
-        }
+        part.Clear();
     }
 
     private long ReadMetaRevision(BackendRead read, ReadOnlySpan<byte> key)
