@@ -10,7 +10,7 @@ namespace Tenet.Bench.Fleet;
 internal sealed partial class OpenSsl : IDisposable
 {
     private const string Library = "libssl.so.3";
-    private const int Pem = 1, WantsRead = 2, WantsWrite = 3, SetMode = 33, SetReadAhead = 41, NoAutoChain = 8, ReleaseBuffers = 16;
+    private const int Pem = 1, WantsRead = 2, WantsWrite = 3, SetMode = 33, SetReadAhead = 41, SetGroups = 92, NoAutoChain = 8, ReleaseBuffers = 16;
 
     private readonly nint _context = NewContext(ClientMethod());
 
@@ -19,8 +19,11 @@ internal sealed partial class OpenSsl : IDisposable
         if (UseCertificate(_context, files.CertFile, Pem) != 1 || UseKey(_context, files.KeyFile, Pem) != 1)
             throw new InvalidOperationException($"OpenSSL cannot read {files.CertFile} or its key");
         _ = SetProtocols(_context, "\u0002h2"u8, 3);
-        _ = Control(_context, SetMode, NoAutoChain | ReleaseBuffers, 0);
-        _ = Control(_context, SetReadAhead, 1, 0);
+        _ = Control(_context, SetMode, NoAutoChain | ReleaseBuffers, null);
+        _ = Control(_context, SetReadAhead, 1, null);
+
+        // The order of Go. A machine's own configuration may put a far more expensive group first.
+        _ = Control(_context, SetGroups, 0, "X25519:P-256:P-384");
     }
 
     /// <summary>Goes on with the handshake. Returns 1 when it is done, 0 while it waits, and -1 if it failed.</summary>
@@ -72,8 +75,8 @@ internal sealed partial class OpenSsl : IDisposable
     [LibraryImport(Library, EntryPoint = "SSL_CTX_set_alpn_protos")]
     private static partial int SetProtocols(nint context, ReadOnlySpan<byte> names, int length);
 
-    [LibraryImport(Library, EntryPoint = "SSL_CTX_ctrl")]
-    private static partial nint Control(nint context, int command, nint number, nint address);
+    [LibraryImport(Library, EntryPoint = "SSL_CTX_ctrl", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial nint Control(nint context, int command, nint number, string? text);
 
     [LibraryImport(Library, EntryPoint = "SSL_new")]
     private static partial nint NewSession(nint context);
