@@ -11,7 +11,7 @@ internal sealed record Scale(
 internal sealed class BenchOptions
 {
     public const string Usage = """
-        usage: ./dev bench [footprint|kubernetes|fleet|rotation|audit|single|cluster|restart|defrag|size|logins|archive|history|client|overload] [options]
+        usage: ./dev bench [footprint|kubernetes|fleet|rotation|audit|single|cluster|restart|defrag|size|cold|keys|quiet|logins|archive|history|client|overload] [options]
 
           footprint        the sizes of the programs, a start, an idle member, a get on the command line; under a minute
           kubernetes       the load of a Kubernetes API server with TLS, on three members and on one; its options are at the end
@@ -22,6 +22,9 @@ internal sealed class BenchOptions
           restart          one server: 3,000,000 keys are stored, it is killed and started again
           defrag           one server: a large database is defragmented while puts come in
           size             one server with a database of --megabytes: what takes longer the larger it is
+          cold             a start and a small compaction with --objects of 2 KB (default 400000), on a slow disk with an empty page cache; run it as root
+          keys             Tenet with --keys (default 10000000) and --limit MiB (default 2048): memory, updates, a restart, a snapshot from the leader
+          quiet            one server: the bytes written for five updates a second, during --seconds (default 50)
           logins           one server: wrong logins come in while a user puts
           archive          three members with a continuous archive beside three without: puts at an even pace, then a restore
           history          tenetctl history among --changes puts (default 1000000) on a member with --limit MiB (default 512); the cost of authors
@@ -29,8 +32,8 @@ internal sealed class BenchOptions
           overload         ten loads that end or stall a server, beside a second client; its options are at the end
 
           --quick          short runs and a tenth of the keys: about three minutes for single and cluster
-          --only A,B       some of the scenarios; footprint: size, start, idle, ctl; single: put, get, range, latency, watch, lease, delay;
-                           cluster: idle, put, get, pause, failover; size: join, defrag
+          --only A,B       some of the scenarios; footprint: size, start, idle, ctl, large; single: put, get, range, latency, watch, lease, delay;
+                           cluster: idle, put, get, pause, failover; size: join, defrag; cold: start, compact, rebuild; keys: update, restart, snapshot
           --servers A      etcd or tenet alone
           --seconds N      how long each scenario is measured (default 8)
           --keys N         how many keys are stored before the restart (default 3000000)
@@ -38,12 +41,13 @@ internal sealed class BenchOptions
           --megabytes N    how large that database is (default 2048); size takes several: A,B
           --rate N         how many puts a second the clusters of the archive scenario take (default 2000)
           --rounds N       how many leaders are killed in all (default 20)
+          --keep           cold leaves its data, and the next run uses it
           --tenet FILE     the program that is measured: a native one, or tenet.dll (default artifacts/publish/tenet/tenet)
           --tenetctl FILE  the same for its command line (default artifacts/publish/tenetctl/tenetctl; left out if there is none)
           --tenetutl FILE  the same for its tool for files (default artifacts/publish/tenetutl/tenetutl)
           --directory DIR  where the data directories are made (default artifacts/bench): the disk that is measured
 
-        A run of the native programs writes its table into the manual, if its options are exactly those in the table's marker there. The last four
+        A run of the native programs writes its table into the manual, if its options are exactly those in the table's marker there. The last five
         options do not count. Any other run only prints its table. See docs/performance.md.
 
         How to read the table: one row for each figure, with the ratio of Tenet's to etcd's, and the ratio that is wanted. Loads are 16 connections
@@ -111,6 +115,18 @@ internal sealed class BenchOptions
     /// <summary>The objects of a large Kubernetes cluster.</summary>
     public int Objects => Number("objects", Quick ? 100_000 : 400_000);
 
+    /// <summary>The keys of the benchmark of that name.</summary>
+    public int ManyKeys => Number("keys", Quick ? 1_000_000 : 10_000_000);
+
+    /// <summary>The memory limit for those keys, in MiB.</summary>
+    public int ManyKeysLimit => Number("limit", 2_048);
+
+    /// <summary>How long a quiet member is measured.</summary>
+    public int QuietSeconds => Number("seconds", Quick ? 10 : 50);
+
+    /// <summary>Whether the aged database stays for another run.</summary>
+    public bool Keep => _values.ContainsKey("keep");
+
     /// <summary>The puts before history is searched.</summary>
     public int Changes => Number("changes", Quick ? 100_000 : 1_000_000);
 
@@ -148,9 +164,9 @@ internal sealed class BenchOptions
         {
             string name = arguments[i].TrimStart('-');
             if (arguments[i] is "footprint" or "kubernetes" or "rotation" or "audit" or "single" or "cluster" or "restart" or "defrag" or "size" or "logins" or "archive"
-                or "history" or "client" or "overload" or "fleet")
+                or "cold" or "keys" or "quiet" or "history" or "client" or "overload" or "fleet")
                 options._group = arguments[i];
-            else if (name is "quick" or "help" or "heap-limit")
+            else if (name is "quick" or "help" or "keep" or "heap-limit")
                 options._values[name] = "";
             else if (name is "only" or "servers" or "seconds" or "keys" or "repetitions" or "rounds" or "rate" or "megabytes" or "tenet" or "tenetctl" or "tenetutl" or "directory"
                 or "members" or "value-bytes" or "leases" or "limit" or "agents" or "objects" or "changes" && i + 1 < arguments.Length)
@@ -164,9 +180,11 @@ internal sealed class BenchOptions
         return options._group == "overload" && !options.Overload.IsValid ? null : options;
     }
 
+    public static bool IsTenetAlone(string group) => group is "client" or "rotation" or "audit" or "history" or "keys";
+
     /// <summary>The group with every option that changes what is measured, in alphabetical order. It names the run's table in the manual.</summary>
     public string Command(string group) => string.Join(' ', _values
-        .Where(static option => option.Key is not ("tenet" or "tenetctl" or "tenetutl" or "directory"))
+        .Where(static option => option.Key is not ("keep" or "tenet" or "tenetctl" or "tenetutl" or "directory"))
         .Select(static option => $"--{option.Key} {option.Value}".TrimEnd())
         .Order(StringComparer.Ordinal)
         .Prepend(group));

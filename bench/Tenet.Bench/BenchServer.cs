@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using Google.Protobuf;
@@ -17,6 +16,8 @@ internal sealed record ServerProgram(string Name, Executable Server, Executable 
 /// <summary>A server under load: a process, with its own data directory.</summary>
 internal sealed class BenchServer : IDisposable
 {
+    public const string LargeQuota = "--quota-backend-bytes=68719476736";
+
     private static readonly TimeSpan StartLimit = TimeSpan.FromMinutes(5);
     private readonly ServerProgram _program;
     private readonly Process _process;
@@ -31,6 +32,14 @@ internal sealed class BenchServer : IDisposable
 
     /// <summary>Where it serves clients.</summary>
     public int Port { get; }
+
+    public int ProcessId => _process.Id;
+
+    /// <summary>The bytes that it has fetched from a disk, through mapped files too.</summary>
+    public long ReadBytes => ProcFile.Field($"/proc/{_process.Id}/io", "read_bytes:");
+
+    /// <summary>The bytes of page cache that it has made dirty, or written past it.</summary>
+    public long WrittenBytes => ProcFile.Field($"/proc/{_process.Id}/io", "write_bytes:");
 
     public bool HasExited => _process.HasExited;
 
@@ -131,9 +140,5 @@ internal sealed class BenchServer : IDisposable
         }
     }
 
-    private double Kibibytes(string name)
-    {
-        string line = File.ReadLines($"/proc/{_process.Id}/status").First(line => line.StartsWith(name, StringComparison.Ordinal));
-        return double.Parse(line.AsSpan()[name.Length..^"kB".Length], CultureInfo.InvariantCulture);
-    }
+    private long Kibibytes(string name) => ProcFile.Field($"/proc/{_process.Id}/status", name);
 }

@@ -62,10 +62,12 @@ internal sealed class Executable(string path)
         for (int i = 0; i < times; i++)
         {
             using Process process = Start(arguments, silent: true);
+            Task reading = process.StandardOutput.BaseStream.CopyToAsync(Stream.Null);
             // Polled while the process runs: its peak memory cannot be read after it has exited.
             while (PeakKibibytes(process.Id) is { } kibibytes)
                 largest = Math.Max(largest, kibibytes / 1024);
             process.WaitForExit();
+            reading.GetAwaiter().GetResult();
             if (process.ExitCode != 0)
                 throw new InvalidOperationException($"{path} ended with {process.ExitCode}");
         }

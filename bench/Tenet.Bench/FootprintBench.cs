@@ -1,4 +1,5 @@
 using System.Globalization;
+using Tenet.Bench.Capacity;
 
 namespace Tenet.Bench;
 
@@ -7,6 +8,8 @@ internal sealed class FootprintBench(BenchOptions options, ServerProgram program
 {
     /// <summary>The processor time of child processes is counted in ticks of 10 ms, so it takes many runs.</summary>
     private const int ClientRuns = 40;
+
+    private const int LargeMebibytes = 200;
 
     public async Task RunAsync()
     {
@@ -28,6 +31,8 @@ internal sealed class FootprintBench(BenchOptions options, ServerProgram program
             await WithServerAsync((server, _) => IdleAsync(server));
         if (options.WantsScenario("ctl") && program.Client.Exists)
             await WithServerAsync((server, _) => GetAsync(server));
+        if (options.WantsScenario("large") && program.Client.Exists)
+            await WithServerAsync((server, _) => GetLargeAsync(server));
     }
 
     private Task WithServerAsync(Func<BenchServer, TimeSpan, Task> work) => BenchServer.UseAsync(program, DataDirectory.Fresh(options.Directory, "footprint"), work);
@@ -53,6 +58,16 @@ internal sealed class FootprintBench(BenchOptions options, ServerProgram program
         (TimeSpan processorTime, double mebibytes) = program.Client.Run(ClientRuns, ["--endpoints", endpoint, "get", Requests.Key(1)]);
         Note("`get` on the command line, CPU time", "ms", processorTime.TotalMilliseconds, 0.3);
         Note("`get` on the command line, memory", "MiB", mebibytes, 0.5);
+    }
+
+    private async Task GetLargeAsync(BenchServer server)
+    {
+        const int ValueBytes = 2_048;
+        await new ObjectSet((LargeMebibytes << 20) / ValueBytes, ValueBytes).StoreAsync(server.Port);
+        (TimeSpan processorTime, double mebibytes) =
+            program.Client.Run(1, ["--endpoints", BenchServer.Url(server.Port), "--command-timeout", "1m", "get", "/", "--prefix", "-w", "json"]);
+        Note($"`get -w json` of {LargeMebibytes} MiB, CPU time", "ms", processorTime.TotalMilliseconds, 0);
+        Note($"`get -w json` of {LargeMebibytes} MiB, peak memory", "MiB", mebibytes, 0);
     }
 
     private void NoteSize(string name, Executable file)

@@ -1,4 +1,5 @@
 using Tenet.Bench;
+using Tenet.Bench.Capacity;
 using Tenet.Bench.Cluster;
 using Tenet.Bench.Fleet;
 using Tenet.Bench.Kubernetes;
@@ -19,7 +20,12 @@ string etcdName = etcdServer.Exists ? $"etcd {etcdServer.VersionField("etcd Vers
 ServerProgram etcd = new(etcdName, etcdServer, new(Path.Combine(etcdHome, "sid", "etcdctl")), new(Path.Combine(etcdHome, "sid", "etcdutl")));
 ServerProgram tenet = new(ServerProgram.TenetName, new(options.Tenet), new(options.TenetCtl), new(options.TenetUtl));
 ServerProgram[] wanted = [.. ((ServerProgram[])[etcd, tenet]).Where(program => options.WantsServer(program.Name))];
-ServerProgram[] needed = options.Groups is ["client" or "rotation" or "audit" or "history"] ? [tenet] : wanted;
+ServerProgram[] needed = options.Groups switch
+{
+    [string only] when BenchOptions.IsTenetAlone(only) => [tenet],
+    ["cold"] => [etcd, tenet],
+    _ => wanted,
+};
 if (needed.FirstOrDefault(static program => !program.Server.Exists) is { } missing)
 {
     Console.Error.WriteLine($"bench: {missing.Server.Path} is missing; run ./dev {(missing == etcd ? "etcd" : "publish")}");
@@ -44,6 +50,9 @@ Task<Report> RunAsync(string group, ResultTable table) => group switch
     "defrag" => InTurnAsync(table, program => new DefragmentationBench(options, program, table).RunAsync()),
     "logins" => InTurnAsync(table, program => new LoginBench(options, program, table).RunAsync()),
     "size" => SizeBench.RunAsync(options, wanted, table),
+    "cold" => new ColdBench(options, tenet, etcd, table).RunAsync(),
+    "keys" => new KeysBench(options, tenet).RunAsync(),
+    "quiet" => new QuietBench(options, wanted, table).RunAsync(),
     "cluster" => new ClusterBench(options, wanted, table).RunAsync(),
     "kubernetes" => new KubernetesBench(options, wanted, table).RunAsync(),
     "fleet" => new FleetBench(options, wanted, table).RunAsync(),

@@ -14,7 +14,6 @@ internal sealed class SizeBench(BenchOptions options, ServerProgram program, Res
 {
     private const int PutsPerSecond = 1_000;
     private const int Keys = 10_000;
-    private const string Quota = "--quota-backend-bytes=68719476736";
     private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(30);
 
     private string _what = "";
@@ -37,7 +36,7 @@ internal sealed class SizeBench(BenchOptions options, ServerProgram program, Res
         string peerUrl = BenchServer.Url(BenchServer.FreePort());
         string[] flags =
         [
-            "--name", "first", "--listen-peer-urls", peerUrl, "--initial-advertise-peer-urls", peerUrl, "--initial-cluster", $"first={peerUrl}", Quota,
+            "--name", "first", "--listen-peer-urls", peerUrl, "--initial-advertise-peer-urls", peerUrl, "--initial-cluster", $"first={peerUrl}", BenchServer.LargeQuota,
         ];
         using (BenchServer server = BenchServer.Start(program, data, BenchServer.FreePort(), flags))
         {
@@ -80,7 +79,8 @@ internal sealed class SizeBench(BenchOptions options, ServerProgram program, Res
         MemberAddResponse added = await calls.CallAsync("/etcdserverpb.Cluster/MemberAdd", request, MemberAddResponse.Parser, MaxWait)
             ?? throw new InvalidOperationException($"{program.Name} did not add a member");
         using (BenchServer second = BenchServer.Start(program, data, BenchServer.FreePort(),
-            ["--name", "second", "--listen-peer-urls", peerUrl, "--initial-advertise-peer-urls", peerUrl, "--initial-cluster", $"{cluster},second={peerUrl}", "--initial-cluster-state=existing", Quota]))
+            ["--name", "second", "--listen-peer-urls", peerUrl, "--initial-advertise-peer-urls", peerUrl, "--initial-cluster", $"{cluster},second={peerUrl}", "--initial-cluster-state=existing",
+                BenchServer.LargeQuota]))
         {
             using MemberCalls learner = new(second.Port);
             TimeSpan[] taken = await puts.DuringAsync(() => MeasureAsync("time until a new member has it", async () =>

@@ -36,6 +36,16 @@ internal sealed class MemberCalls(int port, string token = "") : IDisposable
     public async Task<bool> TryDefragmentAsync(TimeSpan timeout) =>
         await CallAsync("/etcdserverpb.Maintenance/Defragment", new DefragmentRequest(), DefragmentResponse.Parser, timeout) is not null;
 
+    /// <summary>Compacts all history, and waits until it is removed from the database.</summary>
+    public async Task CompactAsync()
+    {
+        TimeSpan timeout = TimeSpan.FromMinutes(10);
+        StatusResponse status = await StatusAsync(timeout) ?? throw new InvalidOperationException("the member did not tell its revision");
+        CompactionRequest request = new() { Revision = status.Header.Revision, Physical = true };
+        if (await CallAsync("/etcdserverpb.KV/Compact", request, CompactionResponse.Parser, timeout) is null)
+            throw new InvalidOperationException($"the member did not compact to revision {request.Revision}");
+    }
+
     /// <returns>The answer; null if there was none, or if it was an error.</returns>
     public async Task<T?> CallAsync<T>(string path, IMessage request, MessageParser<T> parser, TimeSpan timeout)
         where T : class, IMessage<T>

@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Tenet.Bench.Kubernetes;
 
 /// <summary>What the members of a cluster have used since they started, as Linux counts it.</summary>
@@ -15,12 +13,12 @@ internal sealed record Usage(TimeSpan CpuTime, TimeSpan DriverTime, Dictionary<s
         cluster.ProcessIds.Aggregate(TimeSpan.Zero, static (sum, id) => sum + ProcessorClock.Read(id)),
         Environment.CpuUsage.TotalTime,
         cluster.ProcessIds.SelectMany(static id => Directory.GetDirectories($"/proc/{id}/task")).ToDictionary(static thread => thread, SleepsOf),
-        cluster.ProcessIds.Sum(static id => Field($"/proc/{id}/io", "write_bytes:")),
-        Field("/proc/vmstat", "pgpgout ") * 1024,
+        cluster.ProcessIds.Sum(static id => ProcFile.Field($"/proc/{id}/io", "write_bytes:")),
+        ProcFile.Field("/proc/vmstat", "pgpgout ") * 1024,
         await cluster.SyncsAsync());
 
     /// <summary>The memory of the largest member now, without mapped files.</summary>
-    public static double LargestMebibytes(TlsCluster cluster) => cluster.ProcessIds.Max(static id => Field($"/proc/{id}/status", "RssAnon:")) / 1024.0;
+    public static double LargestMebibytes(TlsCluster cluster) => cluster.ProcessIds.Max(static id => ProcFile.Field($"/proc/{id}/status", "RssAnon:")) / 1024.0;
 
     /// <summary>The sleeps since an earlier reading. A thread that has ended meanwhile is left out.</summary>
     public long SleepsSince(Usage earlier) => Sleeps.Sum(thread => Math.Max(0, thread.Value - earlier.Sleeps.GetValueOrDefault(thread.Key)));
@@ -29,17 +27,11 @@ internal sealed record Usage(TimeSpan CpuTime, TimeSpan DriverTime, Dictionary<s
     {
         try
         {
-            return Field(thread + "/status", "voluntary_ctxt_switches:");
+            return ProcFile.Field(thread + "/status", "voluntary_ctxt_switches:");
         }
         catch (IOException)
         {
             return 0;
         }
-    }
-
-    private static long Field(string file, string name)
-    {
-        string line = File.ReadLines(file).First(line => line.StartsWith(name, StringComparison.Ordinal));
-        return long.Parse(line[name.Length..].Trim().Split(' ')[0], CultureInfo.InvariantCulture);
     }
 }

@@ -26,7 +26,7 @@ internal sealed class PageWriter(string command, string caption)
             return Refuse($"{tenet.Server.Path} does not name its commit; run ./dev publish");
         bool edited = commit == head && Git.Output("status", "--porcelain", "--", ".", ":!*.md", ":!tests").Length > 0;
         string changes = edited ? " with uncommitted changes" : "";
-        string beside = group is not ("client" or "history") && options.WantsServer(etcd.Name) ? $", beside {etcd.Name}" : "";
+        string beside = !BenchOptions.IsTenetAlone(group) && options.WantsServer(etcd.Name) ? $", beside {etcd.Name}" : "";
         return new PageWriter(command, $"`./dev bench {command}` at commit {commit[..CommitDigits]}{changes}{beside}, on {Hardware.Describe(options.Directory)}.");
     }
 
