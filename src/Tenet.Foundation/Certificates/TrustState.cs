@@ -38,6 +38,7 @@ internal sealed class TrustState
             caNames?.AddRange(Parse(TrustPart.Cas, files.Ca, _ => CasToName()));
         }
 
+        NamedCas = [.. caNames ?? []];
         if (earlier is null)
             return;
         RequireWhole(TrustPart.Pair, files.Cert, earlier);
@@ -52,6 +53,9 @@ internal sealed class TrustState
 
     /// <summary>The same for outgoing connections.</summary>
     public SslStreamCertificateContext? OutgoingPair { get; }
+
+    /// <summary>The CAs that a server's handshake names.</summary>
+    public IReadOnlyList<X509Certificate2> NamedCas { get; }
 
     public CertificateVerifier Verifier { get; } = CertificateVerifier.OfSystem;
 

@@ -4,18 +4,24 @@ using System.Runtime.CompilerServices;
 namespace Tenet.Rpc.Http2;
 
 /// <summary>
-/// The received bytes of a connection that are not consumed yet. The buffer is small unless much data is expected: ten thousand idle connections
-/// would otherwise cost hundreds of megabytes.
+/// The received bytes of a connection that are not consumed yet. A quiet connection waits without a buffer, and a busy one with a small
+/// buffer: ten thousand connections would otherwise cost hundreds of megabytes.
 /// </summary>
 internal sealed class ReceiveBuffer(Stream stream)
 {
     private const int Small = 4 * 1024;
     private const int Large = 64 * 1024;
 
+    /// <summary>A connection is busy after this many reads without a pause. It keeps its buffer then, which saves a system call for each read.</summary>
+    private const int BusyReads = 16;
+    private const int PauseMilliseconds = 250;
+
     private byte[] _bytes = [];
     private int _start;
     private int _end;
     private bool _expectsMuch;
+    private int _readsInARow;
+    private long _readAt;
 
     /// <summary>The bytes that are not consumed yet. Valid until the next read.</summary>
     public ArraySegment<byte> Unused => new(_bytes, _start, _end - _start);
@@ -32,12 +38,13 @@ internal sealed class ReceiveBuffer(Stream stream)
         if (_start == _end)
         {
             _start = _end = 0;
-            if (_expectsMuch || _bytes.Length >= Large)
+            bool wasMuch = _expectsMuch || _bytes.Length >= Large;
+            if (wasMuch || _readsInARow < BusyReads)
             {
-                // Callers send much at once, or nothing for a long time. So wait without a buffer, and rent a large one when data arrives.
+                // Callers send much at once, or nothing for a long time. So wait without a buffer, and rent one when data arrives.
                 Return();
                 _ = await stream.ReadAsync(Memory<byte>.Empty);
-                _bytes = ArrayPool<byte>.Shared.Rent(Large);
+                _bytes = ArrayPool<byte>.Shared.Rent(wasMuch ? Large : Small);
             }
         }
 
@@ -47,6 +54,7 @@ internal sealed class ReceiveBuffer(Stream stream)
         int read = await stream.ReadAsync(_bytes.AsMemory(_end));
         _end += read;
         _expectsMuch = read == free || read > Small;
+        CountRead();
         return read > 0;
     }
 
@@ -56,6 +64,13 @@ internal sealed class ReceiveBuffer(Stream stream)
         if (_bytes.Length > 0)
             ArrayPool<byte>.Shared.Return(_bytes);
         (_bytes, _start, _end) = ([], 0, 0);
+    }
+
+    private void CountRead()
+    {
+        long now = Environment.TickCount64;
+        _readsInARow = now - _readAt < PauseMilliseconds ? Math.Min(_readsInARow + 1, BusyReads) : 0;
+        _readAt = now;
     }
 
     private void EnsureCapacity(int wanted)

@@ -1,4 +1,3 @@
-using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Connections;
 using Tenet.Protocol.Accounting;
 using Tenet.Transport.Tls;
@@ -12,7 +11,7 @@ internal static class ConnectionAccounts
     public static ConnectionAccount Connect(this UsageLedger usage, ConnectionContext connection, Action close)
     {
         TlsSession? tls = connection.Features.Get<TlsSession>();
-        string? name = tls?.CommonName ?? tls?.ClientCertificate?.GetNameInfo(X509NameType.SimpleName, forIssuer: false);
+        string? name = tls?.CommonName ?? tls?.DisplayName;
         ConnectionAccount account = usage.Connect(connection.RemoteEndPoint, name, isTls: tls is not null, close);
         connection.Features.Set(account);
         return account;

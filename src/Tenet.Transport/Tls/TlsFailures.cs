@@ -7,6 +7,7 @@ namespace Tenet.Transport.Tls;
 internal static class TlsFailures
 {
     public const string EndOfFile = "EOF";
+    public const string NotTls = "tls: first record does not look like a TLS handshake";
 
     public static string Text(Exception failure)
     {
@@ -16,7 +17,7 @@ internal static class TlsFailures
             return EndOfFile;
         // The runtime interprets the first bytes as a TLS record header, whatever they are.
         if (failure.Message.Contains("frame size", StringComparison.Ordinal) || failure.Message.Contains("frame was received", StringComparison.Ordinal))
-            return "tls: first record does not look like a TLS handshake";
+            return NotTls;
         return failure is AuthenticationException && failure.InnerException is { } inner ? $"tls: {inner.GetBaseException().Message}" : failure.Message;
     }
 }

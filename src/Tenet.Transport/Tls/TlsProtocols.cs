@@ -47,6 +47,8 @@ public static class TlsProtocols
         return settings.MaxVersion == Tls12 ? versions : versions | SslProtocols.Tls13;
     }
 
+    internal static bool IsOfTls13(TlsCipherSuite suite) => Array.IndexOf(OfTls13, suite) >= 0;
+
     /// <summary>Gets the policy; null lets the system choose.</summary>
     internal static CipherSuitesPolicy? Suites(TlsSettings settings) => settings.CipherSuites.Count == 0 || OperatingSystem.IsWindows() || OperatingSystem.IsAndroid()
         ? null

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Security;
+using System.Runtime.Versioning;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Connections;
 using Tenet.Foundation.Certificates;
@@ -7,6 +8,7 @@ using Tenet.Foundation.Certificates.Verification;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Net.Names;
 using Tenet.Transport.Listening;
+using Tenet.Transport.Tls.Direct;
 
 namespace Tenet.Transport.Tls;
 
@@ -28,6 +30,10 @@ public sealed class TlsServer
     private readonly TimeProvider _clock;
     private readonly CipherSuitesPolicy? _suites;
     private readonly PendingHandshakes _pending;
+
+    [SupportedOSPlatformGuard("linux")]
+    private readonly bool _callsOpenSsl;
+    private volatile ServerContext? _context;
 
     /// <summary>Overload for programs that use the former name of <see cref="ListenerKind"/>.</summary>
     [Obsolete("Use ListenerKind.")]
@@ -61,6 +67,7 @@ public sealed class TlsServer
         _log = watch.Log;
         _clock = watch.Clock;
         _suites = TlsProtocols.Suites(settings);
+        _callsOpenSsl = kind == ListenerKind.Clients && LibSsl.IsUsable;
         _pending = new PendingHandshakes(pendingMax);
         if (settings.TrustedCaFile.Length > 0)
             _log.Info("Loading cert pool", new("cs", new[] { settings.TrustedCaFile }), new("tlsinfo", settings.ToString()));
@@ -86,7 +93,7 @@ public sealed class TlsServer
     {
         Caller caller = new();
         LinkedListNode<ConnectionContext> pending = _pending.Enter(connection);
-        TrustedStream stream = new(connection.PlainStream());
+        ITlsStream stream = StreamOver(connection.PlainStream());
         // Handshakes are counted on the accept loop, so that their order is that of their connections. Their work is done on the pool.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         (string? problem, bool gone) = await ProblemAsync(stream, caller, connection.RemoteEndPoint);
@@ -109,10 +116,10 @@ public sealed class TlsServer
 
     private string? NameOf(Certificate? leaf) => leaf is null ? null : CertificateNames.NameOf(_settings, leaf);
 
-    private void Admit(ConnectionContext connection, TrustedStream stream, Caller caller)
+    private void Admit(ConnectionContext connection, ITlsStream stream, Caller caller)
     {
         string? name = NameOf(caller.Leaf);
-        TlsSession session = new(stream, caller.Shown, _settings.ClientCertAuth ? name : null);
+        TlsSession session = new(stream, caller.Admission?.Verdict.Leaf, _settings.ClientCertAuth ? name : null);
         session.Attach(connection);
         if (caller.Admission is not (Verdict verdict, TrustState state))
             return;
@@ -129,12 +136,12 @@ public sealed class TlsServer
     }
 
     /// <summary>Gets the reason why the client is refused, or null; and whether it has merely disconnected.</summary>
-    private async Task<(string? Problem, bool Gone)> ProblemAsync(SslStream stream, Caller caller, EndPoint? from)
+    private async Task<(string? Problem, bool Gone)> ProblemAsync(ITlsStream stream, Caller caller, EndPoint? from)
     {
         using CancellationTokenSource timeout = new(HandshakeMax, _clock);
         try
         {
-            await stream.AuthenticateAsServerAsync(Options(caller), timeout.Token);
+            await AuthenticateAsync(stream, caller, timeout.Token);
             caller.Problem = await AddressProblemAsync(caller, from, timeout.Token);
             return (caller.Problem, false);
         }
@@ -149,6 +156,26 @@ public sealed class TlsServer
         }
     }
 
+    private ITlsStream StreamOver(Stream connection) => _callsOpenSsl ? new DirectStream(connection) : new TrustedStream(connection);
+
+    /// <summary>Throws if the handshake fails, or if the client's certificate is refused.</summary>
+    private async Task AuthenticateAsync(ITlsStream stream, Caller caller, CancellationToken cancellation)
+    {
+        if (!_callsOpenSsl)
+            await ((SslStream)stream).AuthenticateAsServerAsync(Options(caller), cancellation);
+        else if (!Verify(caller, await ((DirectStream)stream).AcceptAsync(CurrentContext(), cancellation)))
+            throw new IOException(caller.Problem);
+    }
+
+    [SupportedOSPlatform("linux")]
+    private ServerContext CurrentContext()
+    {
+        TrustState files = Watch.Trust.Refresh();
+        if (_context is { } known && known.Files == files)
+            return known;
+        return _context = new ServerContext(files, TlsProtocols.Versions(_settings), _suites, DemandsCertificate);
+    }
+
     private SslServerAuthenticationOptions Options(Caller caller) => new()
     {
         ServerCertificateContext = Watch.Trust.Refresh().Pair,
@@ -160,19 +187,21 @@ public sealed class TlsServer
         ApplicationProtocols = _callers == ListenerKind.Peers ? [SslApplicationProtocol.Http11] : [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11],
         // A resumed session would not show its certificates again, and they may have been revoked since.
         AllowTlsResume = !DemandsCertificate,
-        RemoteCertificateValidationCallback = (_, certificate, chain, _) => !DemandsCertificate || Verify(caller, certificate as X509Certificate2, chain),
+        RemoteCertificateValidationCallback = (_, certificate, chain, _) => Verify(caller, certificate is X509Certificate2 leaf && chain is not null ? CertificateVerifier.Shown(leaf, chain) : []),
     };
 
-    private bool Verify(Caller caller, X509Certificate2? leaf, X509Chain? chain)
+    private bool Verify(Caller caller, List<byte[]> shown)
     {
-        if (leaf is null || chain is null)
+        if (!DemandsCertificate)
+            return true;
+        if (shown.Count == 0)
         {
             caller.Problem = "tls: client didn't provide a certificate";
             return false;
         }
 
         TrustState state = Watch.Trust.Current;
-        Verdict verdict = state.Verifier.OfClient(leaf, chain, _clock.GetUtcNow());
+        Verdict verdict = state.Verifier.OfClient(shown, _clock.GetUtcNow());
         caller.Leaf = verdict.Leaf;
         if (!verdict.IsTrusted)
             caller.Problem = verdict.Problem;
@@ -182,7 +211,6 @@ public sealed class TlsServer
             caller.Problem = state.Revocation(verdict);
         if (caller.Problem is not null)
             return false;
-        caller.Shown = X509CertificateLoader.LoadCertificate(leaf.RawDataMemory.Span);
         caller.Admission = (verdict, state);
         return true;
     }
@@ -218,9 +246,6 @@ public sealed class TlsServer
     private sealed class Caller
     {
         public Certificate? Leaf { get; set; }
-
-        /// <summary>The same certificate, for the session.</summary>
-        public X509Certificate2? Shown { get; set; }
 
         /// <summary>What has admitted the certificate; null if nothing has.</summary>
         public (Verdict Verdict, TrustState State)? Admission { get; set; }

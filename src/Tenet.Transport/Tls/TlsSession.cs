@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
+using Tenet.Foundation.Certificates.Verification;
 
 namespace Tenet.Transport.Tls;
 
@@ -19,12 +20,14 @@ public sealed class TlsSession : ITlsConnectionFeature, ITlsApplicationProtocolF
     /// <summary>The time limit for sending the end of TLS to the client.</summary>
     private static readonly TimeSpan CloseMax = TimeSpan.FromSeconds(1);
 
-    private readonly SslStream _stream;
+    private readonly ITlsStream _stream;
+    private Certificate? _verified;
+    private X509Certificate2? _decoded;
 
-    internal TlsSession(SslStream stream, X509Certificate2? certificate, string? commonName)
+    internal TlsSession(ITlsStream stream, Certificate? certificate, string? commonName)
     {
         _stream = stream;
-        ClientCertificate = certificate;
+        _verified = certificate;
         CommonName = commonName;
     }
 
@@ -35,16 +38,23 @@ public sealed class TlsSession : ITlsConnectionFeature, ITlsApplicationProtocolF
     public string? CommonName { get; }
 
     /// <summary>The decrypted data, for code that does not use the connection's pipes.</summary>
-    public Stream Stream => _stream;
+    public Stream Stream => _stream.Stream;
 
-    /// <summary>The verified certificate; null if none was required.</summary>
-    public X509Certificate2? ClientCertificate { get; set; }
+    /// <summary>The verified certificate; null if none was required. It is decoded at the first use, which is slow.</summary>
+    public X509Certificate2? ClientCertificate
+    {
+        get => _decoded ??= _verified is { } verified ? X509CertificateLoader.LoadCertificate(verified.Raw.Span) : null;
+        set => (_verified, _decoded) = (null, value);
+    }
 
     /// <summary>The negotiated protocol; empty if there is none.</summary>
     public ReadOnlyMemory<byte> ApplicationProtocol => _stream.NegotiatedApplicationProtocol.Protocol;
 
     /// <summary>True if HTTP/2 was negotiated.</summary>
     public bool IsHttp2 => _stream.NegotiatedApplicationProtocol == SslApplicationProtocol.Http2;
+
+    /// <summary>A name of the verified certificate, for reports only; null if there is no certificate.</summary>
+    internal string? DisplayName => _verified is { CommonName: { Length: > 0 } name } ? name : ClientCertificate?.GetNameInfo(X509NameType.SimpleName, forIssuer: false);
 
     /// <summary>Set by the server of the connection's protocol. It asks the client to send its next requests on a new connection.</summary>
     internal Action? Drain { get; set; }
@@ -57,8 +67,8 @@ public sealed class TlsSession : ITlsConnectionFeature, ITlsApplicationProtocolF
     {
         MemoryPool<byte>? pool = connection.Features.Get<IMemoryPoolFeature>()?.MemoryPool;
         connection.Transport = new Pipes(
-            PipeReader.Create(_stream, new StreamPipeReaderOptions(pool, leaveOpen: true)),
-            PipeWriter.Create(_stream, new StreamPipeWriterOptions(minimumBufferSize: RecordBytes, leaveOpen: true)));
+            PipeReader.Create(Stream, new StreamPipeReaderOptions(pool, leaveOpen: true)),
+            PipeWriter.Create(Stream, new StreamPipeWriterOptions(minimumBufferSize: RecordBytes, leaveOpen: true)));
         connection.Features.Set(this);
         connection.Features.Set<ITlsConnectionFeature>(this);
         connection.Features.Set<ITlsApplicationProtocolFeature>(this);

@@ -79,7 +79,7 @@ internal sealed class TrustWatch
     }
 
     /// <summary>Ends the connection if later files do not admit it, until its stream is disposed.</summary>
-    public void Follow(TrustedStream stream, TrustedConnection connection)
+    public void Follow(ITlsStream stream, TrustedConnection connection)
     {
         if (!HasFiles)
             return;

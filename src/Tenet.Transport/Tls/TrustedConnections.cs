@@ -111,9 +111,11 @@ internal sealed class TrustedConnection(Verdict verdict, TrustState admittedBy, 
     public Action? Drain { get; init; }
 }
 
-/// <summary>A TLS stream that tells when it is closed.</summary>
-internal sealed class TrustedStream(Stream connection) : SslStream(connection, leaveInnerStreamOpen: false)
+/// <summary>The runtime's TLS stream. It tells when it is closed.</summary>
+internal sealed class TrustedStream(Stream connection) : SslStream(connection, leaveInnerStreamOpen: false), ITlsStream
 {
+    public Stream Stream => this;
+
     public Action? Closed { get; set; }
 
     public bool IsClosed { get; private set; }

@@ -52,11 +52,13 @@ internal sealed class CertificateVerifier
         return PathProblem(leaf, [.. earlier.Shown.Skip(1)], earlier.Usage, now: null) is { } problem ? Verdict.Refused(leaf, problem) : earlier;
     }
 
+    /// <summary>Gets what the other side has sent in a handshake of the runtime: its certificate, followed by those that came with it.</summary>
+    public static List<byte[]> Shown(X509Certificate2 leaf, X509Chain chain) => [leaf.RawData, .. chain.ChainPolicy.ExtraStore.Select(static one => one.RawData)];
+
     /// <summary>Verifies a client.</summary>
-    /// <param name="leaf">Its certificate.</param>
-    /// <param name="chain">The chain of the handshake.</param>
+    /// <param name="shown">Its certificate, followed by those that came with it.</param>
     /// <param name="now">The current time.</param>
-    public Verdict OfClient(X509Certificate2 leaf, X509Chain chain, DateTimeOffset now) => Verify(leaf, chain, ClientUsage, now);
+    public Verdict OfClient(List<byte[]> shown, DateTimeOffset now) => Verify(shown, ClientUsage, now);
 
     /// <summary>Verifies a server.</summary>
     /// <param name="leaf">Its certificate.</param>
@@ -66,27 +68,27 @@ internal sealed class CertificateVerifier
     /// <param name="needsNoHost">True for a certificate that is known by something else than the host.</param>
     public Verdict OfServer(X509Certificate2 leaf, X509Chain chain, string host, DateTimeOffset now, Func<Certificate, bool>? needsNoHost = null)
     {
-        Verdict verdict = Verify(leaf, chain, ServerUsage, now);
+        Verdict verdict = Verify(Shown(leaf, chain), ServerUsage, now);
         if (!verdict.IsTrusted || verdict.Leaf.Names.Cover(host) || needsNoHost?.Invoke(verdict.Leaf) == true)
             return verdict;
         return Verdict.Refused(verdict.Leaf, $"x509: certificate is not valid for {host}");
     }
 
-    private Verdict Verify(X509Certificate2 shown, X509Chain chain, string usage, DateTimeOffset now)
+    private Verdict Verify(List<byte[]> shown, string usage, DateTimeOffset now)
     {
         Certificate? leaf = null;
         Certificate[] sent;
         try
         {
-            leaf = Certificate.Parse(shown.RawData);
-            sent = [.. chain.ChainPolicy.ExtraStore.Select(static one => Certificate.Parse(one.RawData))];
+            leaf = Certificate.Parse(shown[0]);
+            sent = [.. shown.Skip(1).Select(Certificate.Parse)];
         }
         catch (FormatException failure)
         {
             return Verdict.Refused(leaf, failure.Message);
         }
 
-        string? problem = KeyProblem(leaf, sent) ?? (_asksPlatform ? PlatformProblem(shown, chain, usage, now) : PathProblem(leaf, sent, usage, now));
+        string? problem = KeyProblem(leaf, sent) ?? (_asksPlatform ? PlatformProblem(shown, usage, now) : PathProblem(leaf, sent, usage, now));
         return problem is null ? Verdict.Trusted(leaf, sent, usage) : Verdict.Refused(leaf, problem);
     }
 
@@ -104,12 +106,13 @@ internal sealed class CertificateVerifier
         return problem == PathSearch.UnknownAuthority && trusted.FirstDefect is { } defect ? $"{problem} (a certificate of the CA file was left out: {defect})" : problem;
     }
 
-    private static string? PlatformProblem(X509Certificate2 leaf, X509Chain handshake, string usage, DateTimeOffset now)
+    private static string? PlatformProblem(List<byte[]> shown, string usage, DateTimeOffset now)
     {
+        using X509Certificate2 leaf = X509CertificateLoader.LoadCertificate(shown[0]);
         using X509Chain chain = new() { ChainPolicy = HandshakePolicy() };
         chain.ChainPolicy.TrustMode = X509ChainTrustMode.System;
         chain.ChainPolicy.ApplicationPolicy.Add(new Oid(usage));
-        chain.ChainPolicy.ExtraStore.AddRange(handshake.ChainPolicy.ExtraStore);
+        chain.ChainPolicy.ExtraStore.AddRange(shown.Skip(1).Select(static one => X509CertificateLoader.LoadCertificate(one)).ToArray());
         return chain.Build(leaf) ? null : ChainProblem.Text(ChainProblem.FlagsOf(chain), leaf, now) ?? PathSearch.UnknownAuthority;
     }
 

@@ -90,16 +90,10 @@ internal static class Signatures
     {
         if (scheme.Key == KeyKind.Ed25519)
             return VerifyEd25519(certificate, issuer);
-        if (scheme.Key == KeyKind.Rsa)
-        {
-            using var rsa = RSA.Create();
-            rsa.ImportSubjectPublicKeyInfo(issuer.Key.Raw.Span, out _);
+        using DecodedKeys.Key key = DecodedKeys.Borrow(issuer.Key);
+        if (key.Algorithm is RSA rsa)
             return rsa.VerifyData(certificate.Signed.Span, certificate.Signature, scheme.Hash, scheme.IsPss ? RSASignaturePadding.Pss : RSASignaturePadding.Pkcs1);
-        }
-
-        using var ecdsa = ECDsa.Create();
-        ecdsa.ImportSubjectPublicKeyInfo(issuer.Key.Raw.Span, out _);
-        return ecdsa.VerifyData(certificate.Signed.Span, certificate.Signature, scheme.Hash, DSASignatureFormat.Rfc3279DerSequence);
+        return ((ECDsa)key.Algorithm).VerifyData(certificate.Signed.Span, certificate.Signature, scheme.Hash, DSASignatureFormat.Rfc3279DerSequence);
     }
 
     /// <summary>
