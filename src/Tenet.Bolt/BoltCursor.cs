@@ -81,6 +81,12 @@ public sealed class BoltCursor
         }
     }
 
+    /// <summary>Receives the offset and length of each part of the file, before the cursor touches it in the mapping.</summary>
+    internal Action<long, int>? BeforeRead { get; set; }
+
+    /// <summary>True if the entry is in a page of its bucket that has a checksum.</summary>
+    internal bool HasChecksum => OnEntry() && _frames[_leaf].Node is null && _tree.HasChecksum(_frames[_leaf].Page);
+
     /// <summary>Moves to the smallest key.</summary>
     /// <returns>False if the bucket is empty.</returns>
     public bool First()
@@ -264,6 +270,8 @@ public sealed class BoltCursor
         }
         else
         {
+            if (BeforeRead is { } beforeRead)
+                _tree.Announce(page, beforeRead);
             PageView view = _tree.Enter(page);
             frame.IsLeaf = view.IsLeaf;
             frame.Count = view.Count;

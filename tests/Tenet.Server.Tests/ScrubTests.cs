@@ -35,7 +35,7 @@ public sealed class ScrubTests
         HealingStatus healing = new(local.Options, environment);
         ScrubLoop scrub = new(local, healing, environment.Files, DamageReport.AdviceFor(environment), backend, static () => false);
         Assert.False(scrub.RunTurn());
-        Assert.InRange(Round(scrub), 6, 10);
+        Assert.InRange(Round(scrub), 3, 6);
         Assert.Null(healing.Damage);
 
         using IFile file = _disk.Open(Database, FileOpenMode.Existing, FileAccess.ReadWrite);
@@ -57,6 +57,30 @@ public sealed class ScrubTests
         HealingStatus healing = new(local.Options, environment);
         Round(new ScrubLoop(local, healing, environment.Files, DamageReport.AdviceFor(environment), backend, static () => true));
         Assert.Contains("Input/output error", healing.Damage, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_first_pass_begins_after_a_minute_and_reads_the_whole_file_once()
+    {
+        using (TestMember member = TestMember.Started(_disk))
+        {
+            for (int i = 0; i < 300; i++)
+                member.Put($"k{i}", new string('v', 8_000));
+        }
+
+        using Backend backend = Backend.Open(_disk, Database, new BackendOptions());
+        List<int> pages = [];
+        BrokenFiles files = new(_disk, static _ => false) { Reading = (offset, length) => pages.AddRange(Enumerable.Range((int)(offset / 4096), length / 4096)) };
+        MemberEnvironment environment = new() { Files = files, Clock = _clock, Random = new SeededRandom(1) };
+        LocalMember local = new(TestMember.Options, environment.Clock, environment.Log, new MemberMetrics(environment.Metrics), default, 0, default);
+        ScrubLoop scrub = new(local, new HealingStatus(local.Options, environment), files, DamageReport.AdviceFor(environment), backend, static () => false);
+        Assert.Equal(TimeSpan.FromMinutes(1), _clock.GetElapsedTime(_clock.GetTimestamp(), scrub.WakeAt));
+
+        Round(scrub);
+        int count = (int)(backend.Size / 4096);
+        Assert.Equal(Enumerable.Range(0, count), pages.Distinct().Order());
+        Assert.InRange(pages.Count, count, count * 11 / 10);
+        Assert.InRange(_clock.GetElapsedTime(_clock.GetTimestamp(), scrub.WakeAt).TotalHours, 23, 24);
     }
 
     /// <returns>The number of steps.</returns>

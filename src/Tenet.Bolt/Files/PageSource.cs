@@ -43,6 +43,18 @@ internal sealed class PageSource(Meta meta, IFileMapping mapping, VerifiedPages?
     /// <summary>Gets a branch or leaf page that the caller has just verified.</summary>
     public PageView PageAgain(ulong id) => new(Unverified(id), path, OffsetOf(id));
 
+    public bool HasChecksum(ulong id) => PageChecksum.IsPresent(Unverified(id));
+
+    /// <summary>Reports the place of a page in the file, and then that of its continuation pages, each before it is touched.</summary>
+    public void Announce(ulong id, Action<long, int> beforeRead)
+    {
+        if (id < _highWater)
+            beforeRead(OffsetOf(id), _pageSize);
+        int rest = Unverified(id).Length - _pageSize;
+        if (rest > 0)
+            beforeRead(OffsetOf(id + 1), rest);
+    }
+
     /// <summary>The number of pages that a page and its continuation pages take.</summary>
     public uint CountOf(ulong id) => (uint)(Unverified(id).Length / _pageSize);
 

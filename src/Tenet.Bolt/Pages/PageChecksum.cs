@@ -20,6 +20,8 @@ internal static class PageChecksum
         BinaryPrimitives.WriteUInt32LittleEndian(end[sizeof(uint)..], checksum);
     }
 
+    public static bool IsPresent(ReadOnlySpan<byte> page) => BinaryPrimitives.ReadUInt32LittleEndian(page[^Bytes..]) == Mark && !EndsWithin(page, Bytes);
+
     /// <summary>True if a page has no checksum, but space for one.</summary>
     public static bool IsMissing(ReadOnlySpan<byte> page) => !page[^Bytes..].ContainsAnyExcept((byte)0) && !EndsWithin(page, Bytes);
 

@@ -64,6 +64,17 @@ internal sealed partial class Tree
     /// <summary>Gets a page that a cursor has entered.</summary>
     public PageView Entered(ulong page) => page == 0 ? View(0) : _pages.PageAgain(page);
 
+    public bool HasChecksum(ulong page) => page != 0 && _pages.HasChecksum(page);
+
+    /// <inheritdoc cref="PageSource.Announce"/>
+    public void Announce(ulong page, Action<long, int> beforeRead)
+    {
+        if (page == 0)
+            beforeRead(_inlineOffset, InlinePage.Length);
+        else
+            _pages.Announce(page, beforeRead);
+    }
+
     /// <summary>Finds a key.</summary>
     public bool TryFind(scoped ReadOnlySpan<byte> key, out uint flags, out ReadOnlySpan<byte> value)
     {

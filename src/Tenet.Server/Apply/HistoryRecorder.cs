@@ -135,16 +135,8 @@ internal sealed class HistoryRecorder(LocalMember member, EngineState state, IFi
     /// <summary>Covers only what every tool restores alike, and what a compaction that is under way does not change.</summary>
     private ulong ContentHash()
     {
-        try
-        {
-            HashKvResult keys = data.Store.HashKv(0).Response!;
-            long leases = data.Lessor.Ids().Aggregate(0L, static (sum, id) => unchecked(sum + id));
-            return Fnv1a64.Compute(Encoding.ASCII.GetBytes(FormattableString.Invariant($"{keys.Revision:x} {keys.Hash:x} {leases:x} {data.Auth.Current.Revision:x}")));
-        }
-        catch (CorruptionException)
-        {
-            // Whoever reads the damaged part next reports it.
-            return 0;
-        }
+        HashKvResult keys = data.Store.HashFromMemory(0).Response!;
+        long leases = data.Lessor.Ids().Aggregate(0L, static (sum, id) => unchecked(sum + id));
+        return Fnv1a64.Compute(Encoding.ASCII.GetBytes(FormattableString.Invariant($"{keys.Revision:x} {keys.Hash:x} {leases:x} {data.Auth.Current.Revision:x}")));
     }
 }

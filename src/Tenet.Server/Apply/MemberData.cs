@@ -78,7 +78,7 @@ internal sealed class MemberData
         });
         Store.Observer = Watches;
         DefaultShare share = new(member, environment.Files);
-        Memory = new StateMemory(member.Log, budget, share.Fit(plan, Store.IndexBytes + Lessor.MemoryBytes), share, Store, Lessor);
+        Memory = new StateMemory(member.Log, budget, share.Fit(plan, Store.MemoryBytes + Lessor.MemoryBytes), share, Store, Lessor);
         Memory.Update();
     }
 

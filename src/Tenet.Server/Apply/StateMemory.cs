@@ -50,7 +50,7 @@ internal sealed class StateMemory(ILog log, MemoryBudget budget, MemoryPlan plan
     /// <summary>Called by the apply loop after each of its turns, which also follow compactions.</summary>
     public void Update()
     {
-        long bytes = store.IndexBytes + lessor.MemoryBytes;
+        long bytes = store.MemoryBytes + lessor.MemoryBytes;
         Volatile.Write(ref _bytes, bytes);
         bool hasChanged = Math.Abs(bytes - _budgetedBytes) >= StepBytes;
         if (hasChanged || _fullLease != 0)

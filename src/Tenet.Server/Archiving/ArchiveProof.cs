@@ -105,7 +105,7 @@ internal sealed class ArchiveProof(ArchiveContext archive, Action<string> report
         try
         {
             // For the revision of a compaction the store answers with the hash from before it.
-            Outcome<HashKvResult> outcome = live.HashKv(state.Revision == compacted ? 0 : state.Revision, new Pace(_member, LiveRestsMax).Rest);
+            Outcome<HashKvResult> outcome = live.HashVerified(state.Revision == compacted ? 0 : state.Revision, new Pace(_member, LiveRestsMax).Rest);
             bool isOfState = !outcome.IsRefused && outcome.Response.Revision == state.Revision && Math.Max(0, outcome.Response.CompactRevision) == Math.Max(0, compacted);
             return isOfState ? (state, outcome.Response!) : null;
         }
@@ -130,7 +130,7 @@ internal sealed class ArchiveProof(ArchiveContext archive, Action<string> report
             yield return TimeSpan.Zero;
         }
 
-        HashKvResult found = replay.Data!.Store.HashKv(0, pace.Rest).Response!;
+        HashKvResult found = replay.Data!.Store.HashVerified(0, pace.Rest).Response!;
         if (!found.Equals(expected))
             throw new ArchiveException($"the restore of entry {state.Index} has the hash {found.Hash} at revision {found.Revision}; the live data has {expected.Hash} at {expected.Revision}");
     }

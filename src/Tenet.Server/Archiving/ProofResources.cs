@@ -40,7 +40,7 @@ internal sealed class ProofResources(
 
     /// <summary>Checks that the restored state has not grown too much, nor the live one.</summary>
     /// <exception cref="ProofPostponedException">The proof has to end.</exception>
-    public void Check(MemberData? restored) => Require(0, restored is null ? 0 : restored.Store.IndexBytes + restored.Lessor.MemoryBytes);
+    public void Check(MemberData? restored) => Require(0, restored is null ? 0 : restored.Store.MemoryBytes + restored.Lessor.MemoryBytes);
 
     /// <summary>Deletes the files of a proof, also of one that a crash has ended.</summary>
     public void Remove()

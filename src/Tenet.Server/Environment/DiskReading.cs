@@ -16,19 +16,20 @@ internal static class DiskReading
     /// <exception cref="CorruptionException">A place cannot be read.</exception>
     public static void All(IFileSystem files, string path)
     {
-        if (files.FileExists(path))
-            Part(files, path, 0, long.MaxValue);
+        if (!files.FileExists(path))
+            return;
+        using IFile file = files.Open(path, FileOpenMode.Existing, FileAccess.Read);
+        Part(file, 0, long.MaxValue);
     }
 
     /// <summary>Reads a file from one offset up to another, or to its end.</summary>
     /// <exception cref="CorruptionException">A place cannot be read.</exception>
-    public static void Part(IFileSystem files, string path, long from, long to)
+    public static void Part(IFile file, long from, long to)
     {
-        using IFile file = files.Open(path, FileOpenMode.Existing, FileAccess.Read);
         byte[] piece = ArrayPool<byte>.Shared.Rent(PieceBytes);
         try
         {
-            while (from < to && Read(file, piece, from) is var count and > 0)
+            while (from < to && Read(file, piece.AsSpan(0, (int)Math.Min(PieceBytes, to - from)), from) is var count and > 0)
                 from += count;
         }
         finally
@@ -37,7 +38,7 @@ internal static class DiskReading
         }
     }
 
-    private static int Read(IFile file, byte[] piece, long offset)
+    private static int Read(IFile file, Span<byte> piece, long offset)
     {
         try
         {

@@ -26,7 +26,7 @@ internal sealed class Accusation(
 
     public async Task RunAsync()
     {
-        HashKvResult own = await witnesses.OwnHashAsync();
+        HashKvResult own = await witnesses.VerifiedHashAsync();
         Testimony present = await witnesses.HearAsync(own);
 
         // The accusation may rest on the hash that a compaction took, of records that are gone by now.

@@ -12,7 +12,7 @@ namespace Tenet.Server.Healing;
 /// </summary>
 internal sealed class Independence(LocalMember member, EngineState state, HealingStatus healing, Witnesses witnesses) : IHealingTask
 {
-    /// <summary>Pauses after a round that asked something, because a comparison makes every member read its whole database.</summary>
+    /// <summary>Pauses after a round that asked something, because a comparison makes a member of etcd read its whole database.</summary>
     private readonly Backoff _rounds = new(member.Clock, member.Options.ElectionTimeout / 2, TimeSpan.FromMinutes(10));
 
     public bool IsNeeded => (!healing.Lineage.IsIndependent || witnesses.OwesComparison) && witnesses.HasOthers;

@@ -163,7 +163,7 @@ internal sealed class ReplacementSponsor(
     {
         try
         {
-            return healing.Damage is null ? await witnesses.OwnHashAsync() : throw PeerErrors.SponsorDamaged.ToException();
+            return healing.Damage is null ? await witnesses.VerifiedHashAsync() : throw PeerErrors.SponsorDamaged.ToException();
         }
         catch (CorruptionException damage)
         {

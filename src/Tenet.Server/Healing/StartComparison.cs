@@ -1,4 +1,3 @@
-using Tenet.Foundation;
 using Tenet.Server.Apply;
 using Tenet.Server.Messages;
 using Tenet.Server.Peers;
@@ -30,18 +29,6 @@ internal sealed class StartComparison(
     {
         if (!_check.IsDue || !healing.HasDatabase)
             return;
-        try
-        {
-            await CompareAsync();
-        }
-        catch (CorruptionException damage) when (member.Options.SelfHeal)
-        {
-            witnesses.StopServing(damage.Message);
-        }
-    }
-
-    private async Task CompareAsync()
-    {
         HashKvResult own = _check.Begin();
         Asked[] asked = [.. witnesses.Others.Select(other => new Asked(other, MeetAsync(other), _hashes.AskAsync(other, own, member.Options.RequestTimeout, member.StoppingToken)))];
         await WaitAsync(own, asked);

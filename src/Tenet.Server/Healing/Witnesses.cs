@@ -68,9 +68,12 @@ internal sealed class Witnesses(
         member.ClusterId,
         [.. Others.SelectMany(static other => other.PeerUrls).Union(peers.RemoteUrls).Union(PeerSurvey.ConfiguredUrls(member.Options)).Union(healing.Note?.PeerUrls ?? [])]);
 
-    /// <summary>Hashes this member's whole history.</summary>
+    /// <summary>Hashes this member's whole history, without the disk.</summary>
+    public async Task<HashKvResult> OwnHashAsync() => await RunLongAsync(() => data.Store.HashFromMemory(0).OrThrow());
+
+    /// <summary>The same hash from the file, for a decision that relies on this member's copy.</summary>
     /// <exception cref="Foundation.CorruptionException">Its database is damaged.</exception>
-    public async Task<HashKvResult> OwnHashAsync() => await RunLongAsync(() => data.Store.HashKv(0).OrThrow());
+    public async Task<HashKvResult> VerifiedHashAsync() => await RunLongAsync(() => data.Store.HashVerified(0).OrThrow());
 
     /// <summary>Runs work that reads a whole database, away from the thread pool.</summary>
     public ValueTask<T> RunLongAsync<T>(Func<T> work) => requests.WholeReads.RunAsync(work, account: null, member.StoppingToken);

@@ -105,16 +105,12 @@ public sealed class PeerService : IPeerService
     public PeerHash HashKv(long revision)
     {
         RequireServing();
-        try
-        {
-            HashKvResult hash = _data.Store.HashKv(revision).OrThrow();
-            return new PeerHash(hash.Hash, hash.CompactRevision, _data.Store.CurrentRevision, hash.Revision);
-        }
-        catch (CorruptionException damage) when (_member.Options.SelfHeal)
-        {
-            _healing.ReportDamage(damage.Message);
+
+        // The hash would vouch for a database that cannot be read.
+        if (_healing.Damage is not null)
             throw MemberErrors.Damaged.ToException();
-        }
+        HashKvResult hash = _data.Store.HashFromMemory(revision).OrThrow();
+        return new PeerHash(hash.Hash, hash.CompactRevision, _data.Store.CurrentRevision, hash.Revision);
     }
 
     /// <inheritdoc/>

@@ -20,11 +20,10 @@ internal sealed class InitialHashCheck(LocalMember member, MemberData data)
 
     /// <summary>Gets this member's hash.</summary>
     /// <exception cref="MemberStartException">This member has no hash; the text is etcd's.</exception>
-    /// <exception cref="Foundation.CorruptionException">Its database is damaged.</exception>
     public HashKvResult Begin()
     {
         member.Log.Info("starting initial corruption check", member.IdField, new LogField("timeout", member.Options.RequestTimeout));
-        Outcome<HashKvResult> outcome = data.Store.HashKv(0);
+        Outcome<HashKvResult> outcome = data.Store.HashFromMemory(0);
         if (outcome.IsRefused)
             throw new MemberStartException($"{member.MemberId} failed to fetch hash ({outcome.Error.Message})");
 

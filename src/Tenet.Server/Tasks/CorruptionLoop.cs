@@ -21,7 +21,7 @@ namespace Tenet.Server.Tasks;
 /// </summary>
 /// <remarks>
 /// A difference counts only if a second comparison finds it again. Members that do not answer, are behind, or have another compact revision
-/// are skipped. It has its own thread, because a hash over the whole history reads everything.
+/// are skipped. The hashes come from memory, so they show what a member has applied; its scrub compares the file with that.
 /// </remarks>
 internal sealed class CorruptionLoop : ITurn
 {
@@ -166,9 +166,6 @@ internal sealed class CorruptionLoop : ITurn
         {
             case null or OperationCanceledException:
                 return true;
-            case CorruptionException damage when _member.Options.SelfHeal:
-                _healing.ReportDamage(damage.Message);
-                return true;
             case RefusalException or IOException:
                 _member.Log.Warn("failed to check hash KV", new LogField("error", check.Exception.InnerException.Message));
                 return true;
@@ -192,7 +189,7 @@ internal sealed class CorruptionLoop : ITurn
 
     private HashKvResult? Hash(long revision)
     {
-        Outcome<HashKvResult> outcome = _data.Store.HashKv(revision);
+        Outcome<HashKvResult> outcome = _data.Store.HashFromMemory(revision);
         return outcome.IsRefused ? null : outcome.Response;
     }
 

@@ -82,6 +82,7 @@ public sealed partial class Backend
             _committed = next;
             _database = database;
             _open = new WriteBatch();
+            _records = null;
 
             // A later commit of the sealed batch does nothing.
             if (_sealed is { } dropped)

@@ -234,7 +234,7 @@ public sealed partial class Backend : IDisposable
         {
             ObjectDisposedException.ThrowIf(_disposed, this);
             _committed.Acquire();
-            return new BackendRead(_committed, _sealed?.View ?? BatchView.Empty, _open.View());
+            return new BackendRead(_committed, _sealed?.View ?? BatchView.Empty, _open.View()) { Records = _records?.View() ?? default };
         }
     }
 
@@ -299,20 +299,6 @@ public sealed partial class Backend : IDisposable
             committed.CloseDatabaseWithIt();
             committed.Release();
         }
-    }
-
-    /// <summary>Writes a record of the history. The bytes are kept without a copy and must not change.</summary>
-    internal void PutRecord(StoredRevision key, ReadOnlyMemory<byte> value)
-    {
-        lock (_gate)
-            _open.Append(key, value);
-    }
-
-    /// <summary>Deletes records of the history, in ascending order.</summary>
-    internal void DeleteRecords(ReadOnlySpan<StoredRevision> keys)
-    {
-        lock (_gate)
-            _open.Delete(keys);
     }
 
     private static uint HashBucket(BackendRead read, Bucket bucket, uint hash)

@@ -55,18 +55,27 @@ public sealed class BackendCursor
         _ => default,
     };
 
+    /// <summary>Sees every record, and the end.</summary>
+    internal RecordComparison? Comparison { get; init; }
+
+    /// <summary>True if the current record is in a page that has no checksum.</summary>
+    internal bool LacksChecksum => _current == Source.Stored && !_stored!.HasChecksum;
+
     /// <summary>Moves to the first or next record; false after the last.</summary>
     public bool MoveNext()
     {
-        while (true)
+        do
         {
             Leave();
             _current = Smallest();
-            if (_current == Source.None)
-                return false;
-            if (!IsHidden())
-                return true;
         }
+        while (_current != Source.None && IsHidden());
+
+        if (_current == Source.None)
+            Comparison?.RequireEnd();
+        else
+            Comparison?.RequireNext(Key, Value);
+        return _current != Source.None;
     }
 
     private bool IsHidden() => _current switch

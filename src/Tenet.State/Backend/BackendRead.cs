@@ -17,6 +17,7 @@ public sealed class BackendRead : IDisposable
     private readonly BatchView _sealed;
     private readonly BatchView _open;
     private BoltCursor? _records;
+    private RecordBlock? _block;
     private bool _recordsAtLast;
     private long _lastMain;
     private bool _disposed;
@@ -28,13 +29,16 @@ public sealed class BackendRead : IDisposable
         _open = open;
     }
 
+    /// <summary>What bucket <c>key</c> must contain in this view.</summary>
+    internal RecordView Records { get; init; }
+
     /// <summary>Gets the value of a key.</summary>
     public bool TryGet(Bucket bucket, ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value)
     {
         value = default;
         if (bucket == Bucket.Key)
         {
-            return Revision.TryRead(key, out Revision revision, out _) && !_open.Deletes(revision) && !_sealed.Deletes(revision)
+            return Revision.TryRead(key, out Revision revision, out _) && !IsDeleted(revision)
                 && TryGetRecord(new StoredRevision(revision, key.Length == Revision.TombstoneKeyLength), out value);
         }
 
@@ -54,9 +58,30 @@ public sealed class BackendRead : IDisposable
     }
 
     /// <summary>The records of a bucket from <paramref name="start"/> on, in key order.</summary>
-    public BackendCursor Scan(Bucket bucket, ReadOnlySpan<byte> start) => new(
-        Overlay(_open, bucket, start), Overlay(_sealed, bucket, start), _committed.Bucket(bucket)?.Cursor(), start,
-        bucket == Bucket.Key && _open.Deleted.Length + _sealed.Deleted.Length > 0 ? revision => _open.Deletes(revision) || _sealed.Deletes(revision) : null);
+    public BackendCursor Scan(Bucket bucket, ReadOnlySpan<byte> start) => Scan(bucket, start, isCompared: false);
+
+    /// <summary>The same, with checks.</summary>
+    /// <param name="bucket">The bucket.</param>
+    /// <param name="start">The first key. For a comparison it must be empty or a revision.</param>
+    /// <param name="isCompared">True to compare the records of the history with the table.</param>
+    /// <param name="beforeRead">See <see cref="BoltCursor.BeforeRead"/>.</param>
+    internal BackendCursor Scan(Bucket bucket, ReadOnlySpan<byte> start, bool isCompared, Action<long, int>? beforeRead = null)
+    {
+        BoltCursor? stored = _committed.Bucket(bucket)?.Cursor();
+        stored?.BeforeRead = beforeRead;
+        bool hasDeletions = bucket == Bucket.Key && _open.Deleted.Length + _sealed.Deleted.Length > 0;
+        return new BackendCursor(Overlay(_open, bucket, start), Overlay(_sealed, bucket, start), stored, start, hasDeletions ? IsDeleted : null)
+        {
+            Comparison = isCompared && bucket == Bucket.Key ? ComparisonFrom(start) : null,
+        };
+    }
+
+    /// <summary>Brings the pages of some ascending records into memory.</summary>
+    internal void Load(ReadOnlySpan<StoredRevision> records)
+    {
+        foreach (StoredRevision record in records)
+            TryGetNextStored(record, out _, triesMax: 2);
+    }
 
     /// <summary>Gets the record of a revision, even if it was deleted since the last commit: the key index decides what exists.</summary>
     internal bool TryGetRecord(StoredRevision key, out ReadOnlySpan<byte> value)
@@ -70,7 +95,10 @@ public sealed class BackendRead : IDisposable
         Span<byte> bytes = stackalloc byte[Revision.TombstoneKeyLength];
         bytes = bytes[..key.Write(bytes)];
         value = default;
-        return _committed.Bucket(Bucket.Key) is { } stored && stored.TryGet(bytes, out value);
+        if (_committed.Bucket(Bucket.Key) is not { } stored || !stored.TryGet(bytes, out value))
+            return false;
+        Compare(key, value);
+        return true;
     }
 
     /// <summary>
@@ -85,6 +113,25 @@ public sealed class BackendRead : IDisposable
             return true;
         }
 
+        if (!TryGetNextStored(key, out value, triesMax))
+            return false;
+        Compare(key, value);
+        return true;
+    }
+
+    internal BoltReadTransaction Committed => _committed.Transaction;
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        if (_disposed)
+            return;
+        _disposed = true;
+        _committed.Release();
+    }
+
+    private bool TryGetNextStored(StoredRevision key, out ReadOnlySpan<byte> value, int triesMax)
+    {
         Span<byte> bytes = stackalloc byte[Revision.TombstoneKeyLength];
         bytes = bytes[..key.Write(bytes)];
         value = default;
@@ -106,15 +153,18 @@ public sealed class BackendRead : IDisposable
         return _recordsAtLast;
     }
 
-    internal BoltReadTransaction Committed => _committed.Transaction;
+    private bool IsDeleted(Revision revision) => _open.Deletes(revision) || _sealed.Deletes(revision);
 
-    /// <inheritdoc/>
-    public void Dispose()
+    private void Compare(StoredRevision key, ReadOnlySpan<byte> value)
     {
-        if (_disposed)
-            return;
-        _disposed = true;
-        _committed.Release();
+        if (Records.IsUnprotected(key.Revision) && Records.Packed.TryFind(key.Revision, ref _block, out int index))
+            RecordComparison.RequireEqual(_block[index], RecordRow.Of(key, value), _committed.Path);
+    }
+
+    private RecordComparison? ComparisonFrom(ReadOnlySpan<byte> start)
+    {
+        Revision from = Revision.TryRead(start, out Revision revision, out _) ? revision : default;
+        return Records.Table is null ? null : new RecordComparison(Records.All().From(from).GetEnumerator(), _committed.Path);
     }
 
     private static bool TryAdvance(BoltCursor cursor, ReadOnlySpan<byte> key, int triesMax)

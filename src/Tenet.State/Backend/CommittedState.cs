@@ -30,6 +30,8 @@ internal sealed class CommittedState
 
     public BoltReadTransaction Transaction => _transaction;
 
+    public string Path => _database.Path;
+
     public BoltBucket? Bucket(Bucket bucket) => _buckets[(int)bucket];
 
     public void Acquire()

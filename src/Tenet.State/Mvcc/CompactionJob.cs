@@ -1,16 +1,19 @@
+using Tenet.State.Backends;
+
 namespace Tenet.State.Mvcc;
 
-/// <summary>An accepted compaction and its progress.</summary>
+/// <summary>An accepted compaction and its progress. It prunes the index, then computes its hash, then deletes what the index has dropped.</summary>
 /// <param name="revision">The revision to compact at.</param>
 /// <param name="previousRevision">The previous compact revision; −1 if there was none.</param>
 /// <param name="keepsHash">True if the compaction before it was finished, so that this one sees all records that its hash needs.</param>
 internal sealed class CompactionJob(long revision, long previousRevision, bool keepsHash)
 {
+    private readonly Queue<MarkedBlock> _deletions = new();
+    private int _takenOfFirst;
+    private TableHash? _hash;
+    private TableHash? _requestedHash;
+
     public long Revision => revision;
-
-    public long PreviousRevision => previousRevision;
-
-    public bool KeepsHash => keepsHash;
 
     /// <summary>The key at which pruning the index continues; null when it is done.</summary>
     public byte[]? NextKey { get; set; } = [];
@@ -18,15 +21,62 @@ internal sealed class CompactionJob(long revision, long previousRevision, bool k
     /// <summary>True if pruning the index kept any revision.</summary>
     public bool AnyKept { get; set; }
 
-    /// <summary>What pruning the index has kept. It is created on first use, because many compactions can wait.</summary>
-    public KeptRevisions Kept => field ??= new KeptRevisions();
+    /// <summary>What pruning the index has dropped so far; null before and after it.</summary>
+    public RecordSet? Dropped { get; set; }
 
-    /// <summary>The revision at which deleting records continues.</summary>
-    public Revision NextRecord { get; set; }
+    /// <summary>Its hash; null until it is computed, or if it keeps none.</summary>
+    public HashKvResult? Hash { get; private set; }
 
-    /// <summary>The hash of the records passed so far.</summary>
-    public HistoryHash Hash { get; set; } = HistoryHash.Empty;
+    public bool HasDeletions => _deletions.Count > 0;
 
-    /// <summary>The hash that a request before this compaction gets, if no key is live at its revision (<see cref="HashKvResult.Equivalent"/>).</summary>
-    public HistoryHash? RequestedHash { get; set; }
+    /// <summary>Gets the records that the index has dropped and that may still be stored. Only pruning changes the result.</summary>
+    public MarkedBlock[] Undeleted() => [.. Dropped?.InOrder() ?? _deletions];
+
+    /// <param name="hasLiveKey">True if a key exists at the revision. If not, there is a <see cref="HashKvResult.Equivalent"/> hash.</param>
+    public void EndPruning(bool hasLiveKey)
+    {
+        RecordSet dropped = Dropped!;
+        Dropped = null;
+        foreach (MarkedBlock marked in dropped.InOrder())
+            _deletions.Enqueue(marked);
+        if (!keepsHash)
+            return;
+        _hash = new TableHash(dropped.Table, AnyKept ? dropped : null, previousRevision, revision);
+        _requestedHash = hasLiveKey ? null : new TableHash(dropped.Table, dropped: null, previousRevision, revision);
+    }
+
+    /// <inheritdoc cref="TableHash.TryFinish"/>
+    public bool TryFinishHash(long limit)
+    {
+        if (_hash is null)
+            return true;
+        if (!_hash.TryFinish(limit))
+            return false;
+        Hash = HashKvResult.Of(_hash.Finish(), previousRevision, revision) with { Equivalent = _requestedHash?.Finish() };
+
+        // They hold the table as it was, whose blocks the deletions replace.
+        (_hash, _requestedHash) = (null, null);
+        return true;
+    }
+
+    /// <summary>Takes the oldest records to delete. So a key's puts go before its deletion, and a crash in between cannot bring it back.</summary>
+    public StoredRevision[] TakeDeletions(int limit)
+    {
+        List<StoredRevision> taken = [];
+        while (_deletions.TryPeek(out MarkedBlock? first))
+        {
+            foreach (StoredRevision record in first.Records().Skip(_takenOfFirst))
+            {
+                if (taken.Count == limit)
+                    return [.. taken];
+                taken.Add(record);
+                _takenOfFirst++;
+            }
+
+            _deletions.Dequeue();
+            _takenOfFirst = 0;
+        }
+
+        return [.. taken];
+    }
 }

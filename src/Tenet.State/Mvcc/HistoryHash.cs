@@ -1,4 +1,5 @@
 using Tenet.Foundation.Checksums;
+using Tenet.State.Backends;
 
 namespace Tenet.State.Mvcc;
 
@@ -7,6 +8,10 @@ internal readonly record struct HistoryHash(uint Value)
 {
     /// <summary>The hash of the bucket's name, without records.</summary>
     public static HistoryHash Empty { get; } = new(Crc32C.Compute("key"u8));
+
+    /// <summary>Older versions drop the tombstone at the compact revision, newer ones keep it: the hash excludes it in both cases.</summary>
+    public static bool Includes(StoredRevision record, long compactRevision, bool isDropped) =>
+        !(isDropped && record.Revision.Main <= compactRevision) && !(record.IsTombstone && record.Revision.Main == compactRevision);
 
     /// <summary>Adds a record, unless the hash excludes it.</summary>
     /// <param name="stored">The stored key.</param>
@@ -18,8 +23,7 @@ internal readonly record struct HistoryHash(uint Value)
     public HistoryHash Add(
         ReadOnlySpan<byte> stored, ReadOnlySpan<byte> value, Revision revision, bool tombstone, long compactRevision, bool isDropped)
     {
-        // Older versions drop the tombstone at the compact revision, newer ones keep it: the hash excludes it in both cases.
-        if ((isDropped && revision.Main <= compactRevision) || (tombstone && revision.Main == compactRevision))
+        if (!Includes(new StoredRevision(revision, tombstone), compactRevision, isDropped))
             return this;
         return new HistoryHash(Crc32C.Update(Crc32C.Update(Value, stored), value));
     }

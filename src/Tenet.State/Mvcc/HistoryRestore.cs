@@ -14,6 +14,11 @@ internal sealed class HistoryRestore(Backend backend, IParallelRunner runner)
 
     public KeyIndex Index { get; } = new();
 
+    public RecordTable Records { get; } = new();
+
+    /// <summary>Deletions of keys that were deleted already. They are the only records that the index does not refer to.</summary>
+    public List<StoredRevision> RepeatedDeletions { get; } = [];
+
     public long CurrentRevision { get; private set; }
 
     /// <summary>The last finished compaction; −1 if there was none.</summary>
@@ -56,9 +61,17 @@ internal sealed class HistoryRestore(Backend backend, IParallelRunner runner)
     {
         while (!part.IsFull && summaries.TryRead(out RecordSummary summary))
         {
+            AddToTable(new RecordRow(summary.Revision, summary.Length, summary.Checksum));
             part.Add(summary);
             CurrentRevision = Math.Max(CurrentRevision, summary.Revision.Revision.Main);
         }
+    }
+
+    private void AddToTable(in RecordRow row)
+    {
+        if (row.Revision <= Records.Last)
+            throw new CorruptionException(backend.Path, 0, $"a record after revision {Records.Last.Main}_{Records.Last.Sub}", row.ToString());
+        Records.Add(row);
     }
 
     private void AddToIndex(RestorePart part)
@@ -68,6 +81,8 @@ internal sealed class HistoryRestore(Backend backend, IParallelRunner runner)
             ref readonly RestoredRecord record = ref part.InKeyOrder(i);
             ReadOnlySpan<byte> key = part.KeyOf(record);
             Index.Restore(key, record.Version, record.IsTombstone);
+            if (record.IsTombstone && !Index.Holds(key, record.Version.Modified))
+                RepeatedDeletions.Add(new StoredRevision(record.Version.Modified, IsTombstone: true));
             if (record.Lease != 0 && !record.IsTombstone)
                 _leases[key.ToArray()] = record.Lease;
             else if (_leases.Count > 0)

@@ -1,13 +1,15 @@
 using Tenet.Foundation;
 using Tenet.Protocol.Errors;
 using Tenet.State.Backends;
-using Tenet.State.Mvcc.Index;
 
 namespace Tenet.State.Mvcc;
 
 /// <content>Compaction (docs/spec/storage.md, 6.3): accepted at once, then done in batches whose size and timing the owner chooses.</content>
 public sealed partial class MvccStore
 {
+    // So many blocks or records are hashed in the time that one record is deleted.
+    private const long HashedPerRecord = 32;
+
     // Held during a batch, so that none is incomplete when a leader's snapshot replaces its data. Taken before all other locks.
     private readonly Lock _compactionRun = new();
 
@@ -16,6 +18,7 @@ public sealed partial class MvccStore
     private readonly Queue<CompactionJob> _compactions = new();
     private readonly CompactionHashes _hashes = new();
     private long _recordsCompacted;
+    private List<StoredRevision> _repeatedDeletions = [];
 
     /// <summary>The hashes of the last finished compactions (at most 10), ordered by revision.</summary>
     public IReadOnlyList<HashKvResult> CompactionHashes => _hashes.All();
@@ -97,35 +100,34 @@ public sealed partial class MvccStore
     }
 
     /// <summary>The views that the next compaction waits for. Disposing one revokes it. Any thread.</summary>
-    internal List<PinnedView> ViewsInTheWay()
+    internal List<PinnedView> ViewsInTheWay() => NextCompaction() is { } job ? _pins.ViewsBefore(job.Revision) : [];
+
+    private CompactionJob? NextCompaction()
     {
-        CompactionJob? job;
         lock (_compactionGate)
-            _compactions.TryPeek(out job);
-        return job is null ? [] : _pins.ViewsBefore(job.Revision);
+            return _compactions.TryPeek(out CompactionJob? job) ? job : null;
     }
 
     private bool RunBatchNeedsRun(int limit)
     {
-        CompactionJob? job;
-        lock (_compactionGate)
-        {
-            if (!_compactions.TryPeek(out job))
-                return false;
-        }
-
+        if (NextCompaction() is not { } job)
+            return false;
         if (job.NextKey != null)
         {
             PruneIndex(job, limit);
-            if (job.NextKey == null && !KeepsAny(_index, job.Revision))
-                job.RequestedHash = HistoryHash.Empty;
+            if (job.NextKey == null)
+                job.EndPruning(hasLiveKey: KeepsAny(_index, job.Revision));
             return true;
         }
 
-        if (!DeleteRecords(job, limit))
+        if (!job.TryFinishHash(limit * HashedPerRecord))
             return true;
-        if (job.KeepsHash)
-            _hashes.Add(HashKvResult.Of(job.Hash.Value, job.PreviousRevision, job.Revision) with { Equivalent = job.RequestedHash?.Value });
+        DeleteRecords(job.TakeDeletions(limit));
+        if (job.HasDeletions)
+            return true;
+        PutMetaRevision(MetaKeys.FinishedCompactRevision, job.Revision);
+        if (job.Hash is { } hash)
+            _hashes.Add(hash);
         lock (_compactionGate)
         {
             _compactions.Dequeue();
@@ -151,6 +153,8 @@ public sealed partial class MvccStore
     // In slices, so that other threads wait for at most one. A put takes as long as a few dozen keys here.
     private void PruneIndex(CompactionJob job, int limit)
     {
+        job.Dropped ??= RepeatedDeletionsUpTo(job.Revision);
+        List<StoredRevision> dropped = [];
         for (int left = limit; left > 0 && job.NextKey != null; left -= SliceKeys)
         {
             _indexLock.EnterWriteLock();
@@ -159,69 +163,34 @@ public sealed partial class MvccStore
                 if (_pins.AnyBefore(job.Revision))
                     return;
                 bool anyKept = job.AnyKept;
-                job.NextKey = _index.Compact(job.NextKey, job.Revision, Math.Min(left, SliceKeys), ref anyKept);
+                job.NextKey = _index.Compact(job.NextKey, job.Revision, Math.Min(left, SliceKeys), ref anyKept, dropped);
                 job.AnyKept = anyKept;
             }
             finally
             {
                 _indexLock.ExitWriteLock();
             }
+
+            job.Dropped.Add(dropped, job.Revision);
+            dropped.Clear();
         }
     }
 
-    private bool DeleteRecords(CompactionJob job, int limit)
+    private RecordSet RepeatedDeletionsUpTo(long revision)
     {
         using BackendRead read = _backend.OpenRead();
-        var start = new byte[Revision.KeyLength];
-        if (job.NextRecord != default)
-            job.NextRecord.Write(start);
-        BackendCursor cursor = read.Scan(Bucket.Key, start);
-        List<StoredRevision> gone = [];
-        HistoryHash hash = job.Hash;
-        bool ended = true;
-        for (int scanned = 0; cursor.MoveNext(); scanned++)
-        {
-            (Revision revision, bool tombstone) = ReadStoredRevision(cursor.Key);
-            if (revision.Main > job.Revision)
-                break;
-            if (scanned == limit)
-            {
-                ended = false;
-                break;
-            }
-
-            bool isReferred = true;
-            bool kept = job.Kept.Contains(job.Revision - revision.Main, revision.Sub) || IsKept(ReadUserKey(cursor.Value, revision), revision, job.Revision, out isReferred);
-            hash = hash.Add(cursor.Key, cursor.Value, revision, tombstone, job.PreviousRevision, isDropped: job.AnyKept && !kept);
-            job.RequestedHash = job.RequestedHash?.Add(cursor.Key, cursor.Value, revision, tombstone, job.PreviousRevision, isDropped: false);
-            if (!isReferred)
-                gone.Add(new StoredRevision(revision, tombstone));
-            job.NextRecord = revision with { Sub = revision.Sub + 1 };
-        }
-
-        job.Hash = hash;
-        _backend.DeleteRecords(gone.ToArray());
-        Interlocked.Add(ref _recordsCompacted, gone.Count);
-        if (ended)
-            PutMetaRevision(MetaKeys.FinishedCompactRevision, job.Revision);
-        return ended;
+        RecordSet records = new(read.Records.All());
+        records.Add(_repeatedDeletions, revision);
+        return records;
     }
 
-    // "Kept" follows the rule of 6.2, which defines the hash. A record is deleted only if the index does not refer to it either: a transaction that
-    // deletes a key and puts it again has two revisions with the same main part, and the rule covers only the first.
-    private bool IsKept(ReadOnlySpan<byte> key, Revision revision, long at, out bool isReferred)
+    private void DeleteRecords(StoredRevision[] records)
     {
-        _indexLock.EnterReadLock();
-        try
-        {
-            bool kept = _index.TryChoose(key, at, out CompactionChoice choice) && choice.HasKept && choice.Kept == revision;
-            isReferred = kept || _index.Holds(key, revision);
-            return kept;
-        }
-        finally
-        {
-            _indexLock.ExitReadLock();
-        }
+        // The commit needs these pages. Reading them here makes a slow disk delay the compaction instead of the writes of clients.
+        using (BackendRead read = _backend.OpenRead())
+            read.Load(records);
+        _backend.DeleteRecords(records);
+        Interlocked.Add(ref _recordsCompacted, records.Length);
     }
 
     internal (Revision Revision, bool Tombstone) ReadStoredRevision(ReadOnlySpan<byte> key) =>

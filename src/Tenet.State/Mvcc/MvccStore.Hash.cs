@@ -8,13 +8,25 @@ namespace Tenet.State.Mvcc;
 public sealed partial class MvccStore
 {
     /// <summary>
-    /// Computes the hash of the history up to a revision (0: the current one). Any thread. The hash of a finished compaction comes from the
-    /// cache.
+    /// Computes the hash of the history up to a revision (0: the current one). It reads every record, and hashes what it finds, as etcd
+    /// does. Any thread. The hash of a finished compaction comes from the cache.
     /// </summary>
-    public Outcome<HashKvResult> HashKv(long revision) => HashKv(revision, rest: null);
+    public Outcome<HashKvResult> HashKv(long revision) => HashFile(revision, isCompared: false, rest: null);
 
-    /// <summary>The same, with a call after each record, outside the store's locks.</summary>
-    internal Outcome<HashKvResult> HashKv(long revision, Action? rest)
+    /// <summary>The same, as proof that the file has what was written to it.</summary>
+    /// <param name="revision">The last revision; 0 for the current one.</param>
+    /// <param name="rest">Is called after each record, outside the store's locks.</param>
+    /// <exception cref="Foundation.CorruptionException">A record differs from the table.</exception>
+    internal Outcome<HashKvResult> HashVerified(long revision, Action? rest = null) => HashFile(revision, isCompared: true, rest);
+
+    private static EtcdError? RefusalOfHash(long revision, long compact, long current)
+    {
+        if (revision > 0 && revision < compact)
+            return EtcdErrors.Compacted;
+        return revision > current ? EtcdErrors.FutureRevision : null;
+    }
+
+    private Outcome<HashKvResult> HashFile(long revision, bool isCompared, Action? rest)
     {
         if (revision != 0 && _hashes.Find(revision) is { } cached)
             return cached;
@@ -25,10 +37,8 @@ public sealed partial class MvccStore
         try
         {
             compact = _compactRevision;
-            if (revision > 0 && revision < compact)
-                return EtcdErrors.Compacted;
-            if (revision > _currentRevision)
-                return EtcdErrors.FutureRevision;
+            if (RefusalOfHash(revision, compact, _currentRevision) is { } refusal)
+                return refusal;
             if (revision == 0)
                 revision = _currentRevision;
             _pins.Add(revision);
@@ -42,7 +52,7 @@ public sealed partial class MvccStore
 
         try
         {
-            return HashHistory(index, read, compact, revision, rest);
+            return HashHistory(index, read.Scan(Bucket.Key, [], isCompared), compact, revision, rest);
         }
         finally
         {
@@ -51,7 +61,7 @@ public sealed partial class MvccStore
         }
     }
 
-    private HashKvResult HashHistory(KeyIndex index, BackendRead read, long compact, long revision, Action? rest)
+    private HashKvResult HashHistory(KeyIndex index, BackendCursor cursor, long compact, long revision, Action? rest)
     {
         // In the compacted range, the records that are still live at the revision are hashed. If there is none, etcd hashes all records left there,
         // which are those that the finished compaction keeps: a running compaction must not affect the hash.
@@ -59,7 +69,6 @@ public sealed partial class MvccStore
         long keptAt = keepsAny ? revision : compact;
         HistoryHash hash = HistoryHash.Empty;
         HistoryHash? ofCompaction = compact > 0 && !keepsAny ? HistoryHash.Empty : null;
-        BackendCursor cursor = read.Scan(Bucket.Key, []);
         while (cursor.MoveNext())
         {
             (Revision at, bool tombstone) = ReadStoredRevision(cursor.Key);

@@ -126,7 +126,7 @@ public sealed partial class MvccStore
     {
         var start = new byte[Revision.KeyLength];
         from.Write(start);
-        return read.Scan(Bucket.Key, start);
+        return read.Scan(Bucket.Key, start, isCompared: read.Records.IsUnprotected(from));
     }
 
     private MvccEvent ReadEvent(Revision revision, bool tombstone, ReadOnlySpan<byte> stored)

@@ -39,6 +39,8 @@ public sealed partial class MvccStore
     private void Take(HistoryRestore restore)
     {
         Volatile.Write(ref _index, restore.Index);
+        _backend.Keep(restore.Records);
+        _repeatedDeletions = restore.RepeatedDeletions;
         Volatile.Write(ref _currentRevision, restore.CurrentRevision);
         Volatile.Write(ref _compactRevision, Math.Max(restore.FinishedCompaction, restore.ScheduledCompaction));
         foreach (PinnedView view in _pins.ViewsBefore(_compactRevision))

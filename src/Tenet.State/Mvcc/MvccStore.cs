@@ -78,6 +78,9 @@ public sealed partial class MvccStore : IDisposable
     /// <summary>About the memory of the key index. Any thread.</summary>
     internal long IndexBytes => Volatile.Read(ref _index).Bytes;
 
+    /// <summary>About the memory of the key index and the table of records. Any thread.</summary>
+    internal long MemoryBytes => IndexBytes + _backend.RecordTableBytes;
+
     /// <summary>
     /// Rebuilds the index from the backend, and attaches keys to leases, which must be loaded before (docs/spec/storage.md, 6.4).
     /// </summary>

@@ -5,6 +5,7 @@ using Tenet.Foundation.Files;
 using Tenet.Foundation.Files.Simulation;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server.Tests.Cluster;
+using Tenet.State.Backends;
 
 namespace Tenet.Server.Tests.SelfHealing;
 
@@ -46,8 +47,20 @@ internal static class Harm
     /// <summary>Flips a bit in a value of the database.</summary>
     public static void Rot(ClusterMemberUnderTest member, string key = "a") => Places(member, key).ForEach(at => member.Disk.FlipBit(Database, at, 5));
 
-    /// <summary>Changes a value and corrects the checksum of its page, as a fault of memory would.</summary>
+    /// <summary>Changes a value and all its checksums, as a fault of memory would before the value is stored.</summary>
     public static void Miswrite(ClusterMemberUnderTest member, string key = "a")
+    {
+        MiswritePage(member, key);
+        Backend backend = member.Running.Engine.Data.Backend;
+        RecordTable table = new();
+        using BackendRead read = backend.OpenRead();
+        for (BackendCursor cursor = read.Scan(Bucket.Key, []); cursor.MoveNext();)
+            table.Add(RecordRow.Of(RecordSummary.Of(cursor.Key, cursor.Value, backend.Path).Revision, cursor.Value));
+        backend.Keep(table);
+    }
+
+    /// <summary>Changes a value and corrects the checksum of its page, as a fault of memory would in a commit.</summary>
+    public static void MiswritePage(ClusterMemberUnderTest member, string key = "a")
     {
         List<int> places = Places(member, key);
         Rot(member, key);

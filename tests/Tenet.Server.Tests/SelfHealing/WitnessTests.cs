@@ -81,6 +81,18 @@ public sealed class WitnessTests
     }
 
     [Fact]
+    public void A_wrong_value_in_a_sound_page_is_found_by_the_scrub_and_healed_without_an_alarm()
+    {
+        TestCluster cluster = Filled(configure: Comparing);
+        ClusterMemberUnderTest wrong = cluster.FollowerOf(cluster.Leader);
+        MiswritePage(wrong);
+        cluster.RunUntil(() => !wrong.IsSound, "the scrub finds it");
+        Assert.Contains("a record of revision", wrong.Healing.Damage, StringComparison.Ordinal);
+        Assert.Empty(wrong.Running.Status.Alarms);
+        RequireHeals(cluster, wrong, keepsId: true);
+    }
+
+    [Fact]
     public void A_copy_is_a_witness_again_once_all_members_have_agreed_with_it()
     {
         TestCluster cluster = Filled(configure: Comparing);

@@ -7,8 +7,11 @@ namespace Tenet.Server.Tests.Support;
 /// <param name="isUnreadable">Tells which paths.</param>
 internal sealed class BrokenFiles(IFileSystem inner, Predicate<string> isUnreadable) : IFileSystem
 {
+    /// <summary>Receives the offset and the length of each read.</summary>
+    public Action<long, int>? Reading { get; init; }
+
     public IFile Open(string path, FileOpenMode mode, FileAccess access, UnixFileMode permissions = FilePermissions.Private) =>
-        new BrokenFile(inner.Open(path, mode, access, permissions), path, isUnreadable);
+        new BrokenFile(inner.Open(path, mode, access, permissions), path, isUnreadable, Reading);
 
     public bool FileExists(string path) => inner.FileExists(path);
 
@@ -28,13 +31,17 @@ internal sealed class BrokenFiles(IFileSystem inner, Predicate<string> isUnreada
 
     private static IOException Unreadable(string path) => new($"{path}: Input/output error");
 
-    private sealed class BrokenFile(IFile file, string path, Predicate<string> isUnreadable) : IFile
+    private sealed class BrokenFile(IFile file, string path, Predicate<string> isUnreadable, Action<long, int>? reading) : IFile
     {
         public string Path => file.Path;
 
         public long Length => file.Length;
 
-        public int Read(Span<byte> buffer, long offset) => isUnreadable(path) ? throw Unreadable(path) : file.Read(buffer, offset);
+        public int Read(Span<byte> buffer, long offset)
+        {
+            reading?.Invoke(offset, buffer.Length);
+            return isUnreadable(path) ? throw Unreadable(path) : file.Read(buffer, offset);
+        }
 
         public void Write(ReadOnlySpan<byte> buffer, long offset) => file.Write(buffer, offset);
 

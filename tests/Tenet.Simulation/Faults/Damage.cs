@@ -123,7 +123,8 @@ internal sealed class Damage(World world, SeededRandom random) : Fault(world, ra
     {
         victim.Injury.IsMiswritten = World.Healings.HasMiswritten = true;
         FileDamage.Miswrite(victim.Disk, victim.Options.BackendPath, Canary.Right, Canary.Wrong);
-        Struck(victim, "a value changes, and its checksum with it");
+        FileDamage.Conceal(victim.Member!.Engine.Data.Backend);
+        Struck(victim, "a value changes, and its checksums with it");
 
         // A follower that comes back after a while may get a copy of the wrong database.
         if (victim == Leader() && Pick(machine => machine != victim && machine.IsRunning) is { } follower)

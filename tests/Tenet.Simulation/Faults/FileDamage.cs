@@ -3,6 +3,7 @@ using Tenet.Foundation.Checksums;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Files.Simulation;
 using Tenet.Foundation.Randomness;
+using Tenet.State.Backends;
 
 namespace Tenet.Simulation.Faults;
 
@@ -43,6 +44,16 @@ internal static class FileDamage
             for (int bits = content[at] ^ changed[at]; bits != 0; bits &= bits - 1)
                 disk.FlipBit(path, at, int.TrailingZeroCount(bits));
         }
+    }
+
+    /// <summary>Makes a member expect what its file has, as if a value had been wrong before it was stored. Only its peers can tell then.</summary>
+    public static void Conceal(Backend backend)
+    {
+        RecordTable table = new();
+        using BackendRead read = backend.OpenRead();
+        for (BackendCursor cursor = read.Scan(Bucket.Key, []); cursor.MoveNext();)
+            table.Add(RecordRow.Of(RecordSummary.Of(cursor.Key, cursor.Value, backend.Path).Revision, cursor.Value));
+        backend.Keep(table);
     }
 
     /// <returns>Null if the place is in a free page whose beginning was overwritten.</returns>

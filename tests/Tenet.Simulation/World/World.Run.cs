@@ -249,6 +249,8 @@ internal sealed partial class World
             (uint Hash, long Compacted, long Revision) own = (result.Response.Hash, result.Response.CompactRevision, result.Response.Revision);
             if (own != (first ??= own))
                 throw new SimulationFailedException($"{member.Name} has hash {own}, another member {first}");
+            if (store.HashFromMemory(0).Response is var derived && derived != result.Response)
+                throw new SimulationFailedException($"{member.Name} has hash {own} in its file, and {derived} in memory");
         }
     }
 

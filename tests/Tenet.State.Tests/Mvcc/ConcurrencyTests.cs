@@ -62,8 +62,8 @@ public class ConcurrencyTests
         while (!stop.IsCancellationRequested)
         {
             long revision = store.Store.CurrentRevision;
-            Outcome<HashKvResult> first = store.Store.HashKv(revision);
-            Outcome<HashKvResult> second = store.Store.HashKv(revision);
+            Outcome<HashKvResult> first = store.Store.HashVerified(revision);
+            Outcome<HashKvResult> second = store.Store.HashFromMemory(revision);
             if (!first.IsRefused && !second.IsRefused && first.Response.CompactRevision == second.Response.CompactRevision)
                 Assert.Equal(first.Response, second.Response);
         }

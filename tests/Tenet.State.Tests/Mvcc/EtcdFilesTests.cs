@@ -31,6 +31,8 @@ public sealed class EtcdFilesTests : IDisposable
         Assert.Equal(30, store.Store.CompactRevision);
         Assert.Equal(new HashKvResult(latest, 30, revision), store.HashKv());
         Assert.Equal(new HashKvResult(earlier, 30, 35), store.HashKv(35));
+        Assert.Equal(latest, store.Store.HashFromMemory(0).Response!.Hash);
+        Assert.Equal(earlier, store.Store.HashFromMemory(35).Response!.Hash);
         Assert.NotEqual(0ul, store.Backend.ConsistentIndex);
         store.Backend.Defragment();
         Assert.Equal(latest, store.HashKv().Hash);

@@ -12,6 +12,9 @@ namespace Tenet.State.Mvcc.Index;
 /// <param name="dropped">Receives the revisions that the compaction drops.</param>
 internal sealed class CompactionWalk(long at, int limit, bool prunes, List<StoredRevision>? dropped)
 {
+    /// <summary>So many dropped revisions count as one key, so that long histories make short slices.</summary>
+    private const int DroppedPerKey = 16;
+
     private int _visited;
 
     /// <summary>True if a revision at or before that of the compaction is kept.</summary>
@@ -51,7 +54,7 @@ internal sealed class CompactionWalk(long at, int limit, bool prunes, List<Store
         {
             if (AnyKept && !leaf.HasChangesAt(index))
                 continue;
-            if (_visited++ == limit)
+            if (_visited++ >= limit)
             {
                 Next = leaf.KeyAt(index).ToArray();
                 return;
@@ -67,6 +70,7 @@ internal sealed class CompactionWalk(long at, int limit, bool prunes, List<Store
         CompactionChoice choice = entry.Choose(at);
         AnyKept |= choice.HasKept;
         int count = choice.RemoveKey ? entry.CountUpTo(at) : choice.Drop;
+        _visited += count / DroppedPerKey;
         for (int i = 0; dropped != null && i < count; i++)
             dropped.Add(new StoredRevision(entry.RevisionAt(i), entry.IsDeletionAt(i)));
         if (!prunes || count == 0)

@@ -1,0 +1,117 @@
+using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.InteropServices;
+using Tenet.State.Mvcc;
+
+namespace Tenet.State.Backends;
+
+/// <summary>Blocks in the order of their revisions. A change gives a new list that shares the rest, so readers need no lock.</summary>
+internal sealed class RecordBlocks
+{
+    private readonly ImmutableList<Entry> _entries;
+
+    private RecordBlocks(ImmutableList<Entry> entries, long bytes)
+    {
+        _entries = entries;
+        Bytes = bytes;
+    }
+
+    public static RecordBlocks Empty { get; } = new([], 0);
+
+    public int Count => _entries.Count;
+
+    /// <summary>About their memory.</summary>
+    public long Bytes { get; }
+
+    public RecordBlock this[int index] => _entries.ItemRef(index).Block!;
+
+    /// <summary>Gets the index of the first block that does not end before a revision.</summary>
+    public int LowerBound(Revision revision)
+    {
+        int found = _entries.BinarySearch(new Entry(revision, null), ByLast.Instance);
+        return found < 0 ? ~found : found;
+    }
+
+    /// <summary>Finds the row of a revision.</summary>
+    /// <param name="revision">The revision.</param>
+    /// <param name="block">The block of the previous search, which is tried first, or null. Afterwards the block of the row.</param>
+    /// <param name="index">The place of the row in it.</param>
+    public bool TryFind(Revision revision, [NotNullWhen(true)] ref RecordBlock? block, out int index)
+    {
+        if (block is null || revision < block.First || revision > block.Last)
+        {
+            int place = LowerBound(revision);
+            block = place < Count ? this[place] : null;
+        }
+
+        index = block?.LowerBound(revision) ?? 0;
+        return block is not null && block.RevisionAt(index) == revision;
+    }
+
+    /// <summary>The rows from a revision on.</summary>
+    public IEnumerable<RecordRow> From(Revision revision)
+    {
+        for (int place = LowerBound(revision); place < Count; place++)
+        {
+            RecordBlock block = this[place];
+            for (int i = block.LowerBound(revision); i < block.Count; i++)
+                yield return block[i];
+        }
+    }
+
+    /// <summary>Appends a block.</summary>
+    public RecordBlocks With(RecordBlock block) => new(_entries.Add(new Entry(block.Last, block)), Bytes + block.Bytes);
+
+    /// <summary>Removes the rows of some ascending keys. A key without a row is ignored.</summary>
+    public RecordBlocks Without(ReadOnlySpan<StoredRevision> keys)
+    {
+        RecordBlocks blocks = this;
+        List<RecordRow> rows = [];
+        while (!keys.IsEmpty && blocks.LowerBound(keys[0].Revision) is var place && place < blocks.Count)
+        {
+            Revision last = blocks[place].Last;
+            int count = 1;
+            while (count < keys.Length && keys[count].Revision <= last)
+                count++;
+            blocks = blocks.Shrink(place, keys[..count], rows);
+            keys = keys[count..];
+        }
+
+        return blocks;
+    }
+
+    /// <summary>Joins what is left of a block with the neighbours that fit, so that blocks stay about half full or more.</summary>
+    private RecordBlocks Shrink(int place, ReadOnlySpan<StoredRevision> keys, List<RecordRow> rows)
+    {
+        rows.Clear();
+        this[place].CopyTo(rows, keys);
+        (int first, int end, int count) = (place, place + 1, rows.Count);
+        while (first > 0 && count + this[first - 1].Count <= RecordBlock.RowsMax)
+            count += this[--first].Count;
+        while (end < Count && count + this[end].Count <= RecordBlock.RowsMax)
+            count += this[end++].Count;
+        rows.Clear();
+        long bytes = Bytes;
+        for (int i = first; i < end; i++)
+        {
+            this[i].CopyTo(rows, keys);
+            bytes -= this[i].Bytes;
+        }
+
+        ImmutableList<Entry> others = _entries.RemoveRange(first, end - first);
+        if (rows.Count == 0)
+            return new RecordBlocks(others, bytes);
+        RecordBlock joined = new(CollectionsMarshal.AsSpan(rows));
+        return new RecordBlocks(others.Insert(first, new Entry(joined.Last, joined)), bytes + joined.Bytes);
+    }
+
+    /// <summary>The block is null only in what is searched for.</summary>
+    private readonly record struct Entry(Revision Last, RecordBlock? Block);
+
+    private sealed class ByLast : IComparer<Entry>
+    {
+        public static readonly ByLast Instance = new();
+
+        public int Compare(Entry x, Entry y) => x.Last.CompareTo(y.Last);
+    }
+}
