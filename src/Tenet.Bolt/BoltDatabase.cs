@@ -25,7 +25,7 @@ public sealed class BoltDatabase : IDisposable
     private readonly SemaphoreSlim _writer = new(1, 1);
     private readonly SequentialPageWriter _pageWriter = new(new byte[WriteBufferBytes]);
     private readonly VerifiedPages _verified = new();
-    private readonly PageLedger? _ledger;
+    private PageLedger? _ledger;
 
     private readonly Lock _lock = new();
     // Protected by _lock: the newest state, all states that are being read (ascending), and whether the database is closed.
@@ -62,16 +62,14 @@ public sealed class BoltDatabase : IDisposable
         try
         {
             KeepInMemory();
-            if (!options.ReadOnly)
-                _ledger = new PageLedger(FreePageScan.Load(_newest.Pages));
+            if (!options.ReadOnly && !options.DefersScan)
+                ScanPages();
         }
         catch
         {
             _generation.Mapping.Dispose();
             throw;
         }
-
-        _freeBytes = (_ledger?.FreeCount ?? 0) * PageSize;
     }
 
     /// <summary>Opens the file, and creates it unless <see cref="BoltOptions.ReadOnly"/> is set. Waits for the file lock, trying every 50 ms.</summary>
@@ -234,6 +232,26 @@ public sealed class BoltDatabase : IDisposable
 
     internal bool IsStrict => _options.Strict;
 
+    /// <summary>The map of the newest state; null if it has none, or if it is not used. Changes under <c>_lock</c>.</summary>
+    internal PageMap? Map { get; private set; }
+
+    /// <summary>Finds the free pages by reading and verifying all others once. Only before the first write.</summary>
+    /// <exception cref="CorruptionException">A page is damaged, or cannot be read.</exception>
+    internal void ScanPages(ILeafVisitor? visitor = null) => TakeFreePages(FreePageScan.Load(_newest.Pages, new PagePrefetch(_file, PageSize), visitor));
+
+    /// <summary>Takes the free pages from the stored map, in place of <see cref="ScanPages"/>.</summary>
+    /// <param name="accepts">Gets the note that was committed with the map.</param>
+    /// <returns>False if there is no map, or if its note was not accepted.</returns>
+    /// <exception cref="IOException">The file cannot be read.</exception>
+    internal bool TryUseMap(Func<byte[], bool> accepts)
+    {
+        if (PageMap.Read(_file, _newest.Meta) is not { } map || !accepts(map.Note))
+            return false;
+        Map = map;
+        TakeFreePages(map.ToFreePages(_newest.Meta.HighWater));
+        return true;
+    }
+
     internal void EndRead(CommittedSnapshot snapshot)
     {
         lock (_lock)
@@ -255,11 +273,11 @@ public sealed class BoltDatabase : IDisposable
             return null;
         // The ledger is updated directly after a commit is published, under the same lock, so they are always consistent here.
         lock (_lock)
-            return snapshot == _newest ? _ledger.Committed() : null;
+            return snapshot == _newest ? [.. _ledger.Committed(), .. Map?.OwnPages ?? []] : null;
     }
 
     /// <summary>Makes a commit durable, in the order of docs/spec/storage.md 4.7: growth, pages, sync, meta, sync.</summary>
-    internal void Store(in Meta meta, DirtyPages pages)
+    internal void Store(in Meta meta, DirtyPages pages, PageMap? map)
     {
         Meta before = _newest.Meta;
         if (meta.HighWater > before.HighWater)
@@ -276,6 +294,7 @@ public sealed class BoltDatabase : IDisposable
         int slot = (int)(meta.TxId % 2);
         Span<byte> page = _pageWriter.Take(PageSize);
         meta.WritePage(page, (ulong)slot);
+        map?.WriteDirectory(page);
         try
         {
             _file.Write(page, (long)slot * PageSize);
@@ -290,7 +309,7 @@ public sealed class BoltDatabase : IDisposable
     }
 
     /// <summary>Makes a durable commit visible to new transactions.</summary>
-    internal void Publish(in Meta meta, List<PageSpan> extended)
+    internal void Publish(in Meta meta, List<PageSpan> extended, PageMap? map)
     {
         CommittedSnapshot snapshot = new(meta, _generation, _verified, Path);
         _generation.Hold();
@@ -298,6 +317,7 @@ public sealed class BoltDatabase : IDisposable
         {
             CommittedSnapshot before = _newest;
             Volatile.Write(ref _newest, snapshot);
+            Map = map;
             _ledger!.Commit(extended, _read.Count > 0);
             if (before.Readers == 0)
                 before.Generation.LetGo();
@@ -353,6 +373,12 @@ public sealed class BoltDatabase : IDisposable
             return;
         using BoltWriteTransaction transaction = BeginWrite();
         transaction.Commit();
+    }
+
+    private void TakeFreePages(FreePages free)
+    {
+        _ledger = new PageLedger(free);
+        _freeBytes = free.Count * PageSize;
     }
 
     private void Grow(in Meta meta)

@@ -40,4 +40,7 @@ public sealed record BoltOptions
 
     /// <summary>True to check the whole file after each commit and to throw if there is a problem. For tests.</summary>
     public bool Strict { get; init; }
+
+    /// <summary>True if the caller has the free pages found before its first write: see <see cref="BoltDatabase.ScanPages"/>.</summary>
+    internal bool DefersScan { get; init; }
 }

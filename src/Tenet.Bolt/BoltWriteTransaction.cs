@@ -30,6 +30,9 @@ public sealed class BoltWriteTransaction : BoltReadTransaction
 
     internal PageLedger Ledger => _ledger;
 
+    /// <summary>16 bytes to commit together with a <see cref="PageMap"/>; null to commit neither. Not for a file that stores bbolt's list of free pages.</summary>
+    internal byte[]? Note { get; set; }
+
     /// <summary>Creates a top-level bucket.</summary>
     /// <exception cref="InvalidOperationException">The bucket exists.</exception>
     public BoltBucket CreateBucket(ReadOnlySpan<byte> name) => Root.CreateBucket(name);
@@ -53,6 +56,8 @@ public sealed class BoltWriteTransaction : BoltReadTransaction
             long startedAt = Stopwatch.GetTimestamp();
             Root.WriteChanges(pages, isRoot: true);
             ulong freelist = ReplaceFreelist(before, pages);
+            PageMap? map = Note is null ? null : PageMap.Next(Database.Map, Note, _ledger, pages);
+            Database.Map?.Free(_ledger, map);
             long placedAt = Stopwatch.GetTimestamp();
             meta = meta with
             {
@@ -62,8 +67,8 @@ public sealed class BoltWriteTransaction : BoltReadTransaction
                 HighWater = pages.HighWater,
                 TxId = TxId,
             };
-            Database.Store(meta, pages);
-            Database.Publish(meta, pages.Extended);
+            Database.Store(meta, pages, map);
+            Database.Publish(meta, pages.Extended, map);
             Database.LastCommit = new BoltCommitTimes(
                 pages.Merging, Stopwatch.GetElapsedTime(startedAt, placedAt) - pages.Merging, Stopwatch.GetElapsedTime(placedAt));
         }

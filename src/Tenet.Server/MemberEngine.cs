@@ -195,8 +195,10 @@ internal sealed class MemberEngine
         {
             return new MemberEngine(member, environment, stopping, recovered, tokens, archive);
         }
-        catch
+        catch (Exception failure)
         {
+            if (failure is CorruptionException or InvariantException)
+                recovered.Backend.DropCheckpoint(failure.Message);
             recovered.Close();
             throw;
         }
@@ -273,6 +275,8 @@ internal sealed class MemberEngine
         _consensusLoop.Stop();
         if (failure is MemberRemovedException && Volatile.Read(ref _stopped) == 0)
             CommitLast();
+        if (failure is CorruptionException or InvariantException)
+            Data.Backend.DropCheckpoint(failure.Message);
         _failed = true;
         if (Interlocked.Exchange(ref _stopped, 1) == 0)
             Close();
@@ -331,6 +335,7 @@ internal sealed class MemberEngine
         try
         {
             Data.Backend.CommitNow();
+            Data.Backend.ForgetCrashes();
         }
         catch (IOException failure)
         {
@@ -353,6 +358,8 @@ internal sealed class MemberEngine
             Local.Log.Warn("failed to close the write-ahead log", new LogField("error", failure));
         }
 
+        if (Healing.Damage is { } damage)
+            Data.Backend.DropCheckpoint(damage);
         Data.Backend.Dispose();
         Tasks.UnlinkedFiles.Close();
     }

@@ -120,10 +120,7 @@ public sealed partial class WriteAheadLog
     public static IReadOnlyList<WalSnapshot> ValidSnapshots(IFileSystem files, string directory, ILog? log = null)
     {
         directory = directory.TrimEnd('/');
-        List<SegmentName> names = SegmentDirectory.Names(files, directory, log ?? NoLog.Instance);
-        LogContents contents = Inspect(files, directory, names, WalSnapshot.Beginning);
-        contents.Snapshots.RemoveAll(snapshot => snapshot.Index > contents.HardState.Commit);
-        return contents.Snapshots;
+        return CommittedSnapshots(files, directory, SegmentDirectory.Names(files, directory, log ?? NoLog.Instance));
     }
 
     /// <summary>Reads the log from the snapshot on and checks everything except the content of entries. Takes no lock.</summary>
@@ -164,6 +161,29 @@ public sealed partial class WriteAheadLog
         {
             segments.ForEach(segment => segment.Dispose());
         }
+    }
+
+    /// <summary>Gets the last of <see cref="ValidSnapshots"/>. Unless all segments are to be verified, it reads only the newest ones.</summary>
+    internal static WalSnapshot LastSnapshot(IFileSystem files, string directory, ILog log, bool verifiesAll)
+    {
+        directory = directory.TrimEnd('/');
+        List<SegmentName> names = SegmentDirectory.Names(files, directory, log);
+
+        // Each segment begins with the hard state, so the newest ones alone tell which of their snapshots are committed.
+        for (int count = verifiesAll ? names.Count : 1; ; count = Math.Min(2 * count, names.Count))
+        {
+            if (CommittedSnapshots(files, directory, names[^count..]) is [.., var last])
+                return last;
+            if (count == names.Count)
+                return WalSnapshot.Beginning;
+        }
+    }
+
+    private static List<WalSnapshot> CommittedSnapshots(IFileSystem files, string directory, List<SegmentName> names)
+    {
+        LogContents contents = Inspect(files, directory, names, WalSnapshot.Beginning);
+        contents.Snapshots.RemoveAll(snapshot => snapshot.Index > contents.HardState.Commit);
+        return contents.Snapshots;
     }
 
     private static LogContents Inspect(IFileSystem files, string directory, List<SegmentName> names, WalSnapshot from)

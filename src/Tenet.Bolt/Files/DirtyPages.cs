@@ -52,6 +52,14 @@ internal sealed class DirtyPages(PageLedger ledger, int pageSize, ulong highWate
         return id;
     }
 
+    /// <summary>Assigns pages to bytes that belong to no tree. To other programs they look like an old, empty list of free pages.</summary>
+    public ulong AddBytes(byte[] bytes, uint pages)
+    {
+        ulong id = Allocate(pages);
+        _pages.Add(new DirtyPage(id, pages, null, 0, 0, [], bytes));
+        return id;
+    }
+
     /// <summary>Writes all pages in ascending order.</summary>
     public void WriteTo(SequentialPageWriter writer, VerifiedPages verified)
     {
@@ -82,6 +90,7 @@ internal sealed class DirtyPages(PageLedger ledger, int pageSize, ulong highWate
             BinaryPrimitives.WriteUInt64LittleEndian(writer.Take(sizeof(ulong)), (ulong)ids.Length);
         foreach (ulong id in ids)
             BinaryPrimitives.WriteUInt64LittleEndian(writer.Take(sizeof(ulong)), id);
+        writer.Append(page.Bytes);
     }
 
     private ulong Allocate(uint pages)
@@ -95,5 +104,5 @@ internal sealed class DirtyPages(PageLedger ledger, int pageSize, ulong highWate
         return id;
     }
 
-    private readonly record struct DirtyPage(ulong Id, uint Pages, Node? Node, int From, int To, ulong[]? FreeIds);
+    private readonly record struct DirtyPage(ulong Id, uint Pages, Node? Node, int From, int To, ulong[]? FreeIds, byte[]? Bytes = null);
 }

@@ -77,10 +77,15 @@ internal sealed class PageSource(Meta meta, IFileMapping mapping, VerifiedPages?
     /// <summary>Gets unverified bytes of the file below the high water mark.</summary>
     public ReadOnlySpan<byte> Bytes(long offset, int length) => mapping.Slice(offset, length);
 
-    private ReadOnlySpan<byte> Unverified(ulong id)
+    public void ThrowIfOutside(ulong id)
     {
         if (id < 2 || id >= _highWater)
             ThrowOutside(id, 0);
+    }
+
+    private ReadOnlySpan<byte> Unverified(ulong id)
+    {
+        ThrowIfOutside(id);
         ReadOnlySpan<byte> page = mapping.Slice(OffsetOf(id), _pageSize);
         ulong found = BinaryPrimitives.ReadUInt64LittleEndian(page);
         if (found != id)

@@ -1,6 +1,5 @@
 using Tenet.Bolt.Files;
 using Tenet.Bolt.Pages;
-using Tenet.Bolt.Trees;
 using Tenet.Foundation;
 
 namespace Tenet.Bolt.Space;
@@ -14,10 +13,9 @@ namespace Tenet.Bolt.Space;
 /// </remarks>
 internal static class FreePageScan
 {
-    public static FreePages Load(PageSource pages)
+    public static FreePages Load(PageSource pages, PagePrefetch? prefetch = null, ILeafVisitor? visitor = null)
     {
-        FreePages reached = new();
-        Reach(pages, pages.Meta.Root, reached, 0);
+        FreePages reached = new TreeWalk(pages, prefetch, visitor).Run();
         return pages.Meta.Freelist == Meta.NoFreelist ? Unreached(pages, reached) : ReadStored(pages, reached);
     }
 
@@ -59,34 +57,5 @@ internal static class FreePageScan
         }
 
         return free;
-    }
-
-    private static void Reach(PageSource pages, ulong id, FreePages reached, int depth)
-    {
-        long offset = (long)id * pages.Meta.PageSize;
-        if (depth == Tree.DepthMax)
-            throw new CorruptionException(pages.Path, offset, $"a tree of at most {Tree.DepthMax} levels", $"page {id} still deeper");
-        uint count = pages.CountOf(id);
-        for (ulong page = id; page < id + count; page++)
-        {
-            if (reached.Contains(page))
-                throw new CorruptionException(pages.Path, offset, "every page in one place of the trees", $"page {page} in two");
-        }
-
-        reached.Add(id, count);
-        PageView view = pages.Page(id);
-        for (int i = 0; i < view.Count; i++)
-        {
-            if (!view.IsLeaf)
-            {
-                Reach(pages, view.Child(i), reached, depth + 1);
-            }
-            else if ((view.Flags(i) & PageFlags.BucketElement) != 0)
-            {
-                ulong root = BucketHeader.Read(view.Value(i), pages.Path, offset).Root;
-                if (root != 0)
-                    Reach(pages, root, reached, 0);
-            }
-        }
     }
 }

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Numerics;
 using Tenet.Foundation;
 
@@ -65,6 +66,20 @@ internal sealed class FreePages
     {
         FreePages copy = new() { _words = (ulong[])_words.Clone(), Count = Count };
         return copy;
+    }
+
+    /// <summary>Sets the bits of pages in a bitmap of bytes, where the lowest bit comes first.</summary>
+    public static void Mark(Span<byte> bitmap, ulong start, uint count)
+    {
+        for (ulong page = start; page < start + count; page++)
+            bitmap[(int)(page / 8)] |= (byte)(1 << (int)(page % 8));
+    }
+
+    /// <summary>Fills such a bitmap, whose length is a multiple of 8.</summary>
+    public void CopyTo(Span<byte> bitmap)
+    {
+        for (int i = 0; i < bitmap.Length / sizeof(ulong); i++)
+            BinaryPrimitives.WriteUInt64LittleEndian(bitmap[(i * sizeof(ulong))..], i < _words.Length ? _words[i] : 0);
     }
 
     /// <summary>All page ids, ascending.</summary>

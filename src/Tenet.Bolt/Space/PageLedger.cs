@@ -130,6 +130,20 @@ internal sealed class PageLedger(FreePages free)
         return all.ToArray();
     }
 
+    /// <summary>Fills a bitmap with the pages of <see cref="StoredIds"/>, and with all from the high water mark on.</summary>
+    public void MarkUnused(Span<byte> bitmap, ulong highWater)
+    {
+        free.CopyTo(bitmap);
+        foreach (PendingPages pending in _pending.Append(_dropped!))
+        {
+            foreach (PageSpan span in pending.Spans)
+                FreePages.Mark(bitmap, span.Start, span.Count);
+        }
+
+        FreePages.Mark(bitmap, highWater, (uint)(8 - highWater % 8));
+        bitmap[(int)(highWater / 8 + 1)..].Fill(byte.MaxValue);
+    }
+
     /// <summary>Gets the free and pending pages of the newest committed state, without the changes of a running transaction.</summary>
     public ulong[] Committed()
     {

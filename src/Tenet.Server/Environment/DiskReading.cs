@@ -22,6 +22,16 @@ internal static class DiskReading
         Part(file, 0, long.MaxValue);
     }
 
+    /// <summary>Reads a small database, if it exists. Of a large one it reads only the meta pages, and leaves the rest to its scan or to the scrub.</summary>
+    /// <exception cref="CorruptionException">A place cannot be read.</exception>
+    public static void BeforeOpening(IFileSystem files, string path, long largeBytes)
+    {
+        if (!files.FileExists(path))
+            return;
+        using IFile file = files.Open(path, FileOpenMode.Existing, FileAccess.Read);
+        Part(files, path, 0, file.Length < largeBytes ? long.MaxValue : 2 * PieceBytes);
+    }
+
     /// <summary>Reads a file from one offset up to another, or to its end.</summary>
     /// <exception cref="CorruptionException">A place cannot be read.</exception>
     public static void Part(IFile file, long from, long to)

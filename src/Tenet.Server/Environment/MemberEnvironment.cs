@@ -63,6 +63,9 @@ public record MemberEnvironment
     /// <summary>Size at which a segment of the write-ahead log is finished. The default is etcd's.</summary>
     internal long WalSegmentBytes { get; init; } = new Wal.WalOptions().SegmentBytes;
 
+    /// <summary>The size from which a database has a checkpoint. Only simulations lower it.</summary>
+    internal long CheckpointFromBytes { get; init; } = 32 << 20;
+
     /// <summary>Records that a defragmentation copies in one step. Only simulations lower it.</summary>
     internal int DefragmentStepRecords { get; init; } = 10_000;
 

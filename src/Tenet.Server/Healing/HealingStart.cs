@@ -26,7 +26,7 @@ internal sealed class HealingStart(MemberOptions options, MemberEnvironment envi
 
     private bool HasLog => WriteAheadLog.Exists(_files, options.EffectiveWalDirectory);
 
-    /// <summary>Recovers the member and has it assembled, which reads the whole database.</summary>
+    /// <summary>Recovers the member and has it assembled, which builds the key index.</summary>
     /// <exception cref="MemberStartException">The member cannot start, or not now.</exception>
     /// <exception cref="CorruptionException">A file is damaged, and the member cannot heal.</exception>
     public async Task<T> OpenAsync<T>(Func<RecoveredMember, T> assemble)

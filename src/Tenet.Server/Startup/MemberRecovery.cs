@@ -9,6 +9,7 @@ using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
 using Tenet.Server.Apply;
 using Tenet.State.Backends;
+using Tenet.State.Backends.Checkpoints;
 using Tenet.State.Members;
 using Tenet.Wal;
 
@@ -29,6 +30,8 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
         Time = environment.Clock,
     };
     private readonly SnapshotFiles _snapshots = new(environment.Files, options.SnapshotDirectory, environment.Log);
+
+    private string CheckpointPath => Path.Combine(options.MemberDirectory, "checkpoint");
 
     /// <summary>Deletes what a crash has left of files that were being written.</summary>
     public void RemoveLeftovers() => _snapshots.RemoveLeftovers();
@@ -52,7 +55,7 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
     /// <summary>The Raft snapshot at which the log begins. The database must hold everything up to it.</summary>
     /// <exception cref="CorruptionException">The log is damaged.</exception>
     public WalSnapshot LastSnapshot() =>
-        WriteAheadLog.ValidSnapshots(environment.Files, options.EffectiveWalDirectory, environment.Log) is [.., var last] ? last : WalSnapshot.Beginning;
+        WriteAheadLog.LastSnapshot(environment.Files, options.EffectiveWalDirectory, environment.Log, verifiesAll: !environment.Files.FileExists(CheckpointPath));
 
     private static Backend StandIn(WalSnapshot from, ClusterView members)
     {
@@ -264,7 +267,7 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
     {
         try
         {
-            DiskReading.All(environment.Files, options.BackendPath);
+            DiskReading.BeforeOpening(environment.Files, options.BackendPath, environment.CheckpointFromBytes);
             Backend backend = Backend.Open(environment.Files, options.BackendPath, new BackendOptions
             {
                 BatchLimit = options.BackendBatchLimit,
@@ -272,6 +275,7 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
                 UnsafeNoFsync = options.UnsafeNoFsync,
                 LockMemory = options.MemoryLock,
                 LockTimeout = environment.BackendLockTimeout,
+                Checkpoint = options.HasFilesInMemory ? null : new CheckpointOptions(CheckpointPath, environment.CheckpointFromBytes, environment.Log),
             });
 
             // A new file's directory entry must be durable before the log is first cut, because recovery needs the file from then on.

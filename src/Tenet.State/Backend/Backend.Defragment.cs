@@ -89,6 +89,7 @@ public sealed partial class Backend
                 return false;
             ThrowIfFailed();
             defragmentation.CopyRest(_committed);
+            _checkpoint?.CommitNote(defragmentation.Copy);
             FileReplacement.Replace(_files, defragmentation.Copy.Path, _path);
             try
             {

@@ -25,6 +25,9 @@ public sealed partial class Backend
     {
         if (!_files.FileExists(receivedPath))
             throw new FileNotFoundException($"failed to find database snapshot file {receivedPath} (snap: snapshot file doesn't exist)", receivedPath);
+
+        // The received database builds its checkpoint in the place of this one's, which no start will need again.
+        DropCheckpoint(reason: null);
         Backend received = Open(_files, receivedPath, _options);
         if (received.ConsistentIndex >= index)
             return received;
@@ -57,7 +60,7 @@ public sealed partial class Backend
             {
                 FileReplacement.Replace(_files, receivedPath, _path);
                 _files.SyncDirectory(System.IO.Path.GetDirectoryName(_path)!);
-                BoltDatabase database = BoltDatabase.Open(_files, _path, BoltOptionsOf(_options));
+                BoltDatabase database = OpenDatabase(_files, _path, _options, _checkpoint);
                 _committed.CloseDatabaseWithIt(TakesReplaced);
                 CommittedState next = new(database);
                 EntryId lastApplied = ReadLastApplied(next);

@@ -3,6 +3,7 @@ using Tenet.Bolt;
 using Tenet.Foundation;
 using Tenet.Foundation.Checksums;
 using Tenet.Foundation.Files;
+using Tenet.State.Backends.Checkpoints;
 using Tenet.State.Mvcc;
 
 namespace Tenet.State.Backends;
@@ -36,8 +37,10 @@ public sealed partial class Backend : IDisposable
     private int _sendsUnderWay;
     private bool _disposed;
 
-    private Backend(IFileSystem files, string path, BackendOptions options, BoltDatabase database)
+    private Backend(IFileSystem files, string path, BackendOptions options, BoltDatabase database, Checkpoint? checkpoint)
     {
+        _checkpoint = checkpoint;
+        _checkpoint?.Discard = Discard;
         _files = files;
         _path = path;
         _options = options;
@@ -99,19 +102,21 @@ public sealed partial class Backend : IDisposable
     /// </summary>
     public static Backend Open(IFileSystem files, string path, BackendOptions options)
     {
-        BoltDatabase database = BoltDatabase.Open(files, path, BoltOptionsOf(options));
+        Checkpoint? checkpoint = options is { ReadOnly: false, Checkpoint: { } kept } ? new Checkpoint(files, kept, syncs: !options.UnsafeNoFsync) : null;
+        BoltDatabase database = OpenDatabase(files, path, options, checkpoint);
         try
         {
             if (!options.ReadOnly)
             {
                 RemoveLeftovers(files, path);
-                CreateBuckets(database);
+                CreateBuckets(database, checkpoint?.Note);
             }
 
-            return new Backend(files, path, options, database);
+            return new Backend(files, path, options, database, checkpoint);
         }
         catch
         {
+            checkpoint?.Dispose();
             database.Dispose();
             throw;
         }
@@ -296,6 +301,7 @@ public sealed partial class Backend : IDisposable
             }
 
             _defragmentation?.Dispose();
+            _checkpoint?.Dispose();
             committed.CloseDatabaseWithIt();
             committed.Release();
         }
@@ -336,7 +342,7 @@ public sealed partial class Backend : IDisposable
         LockTimeout = options.LockTimeout,
     };
 
-    private static void CreateBuckets(BoltDatabase database)
+    private static void CreateBuckets(BoltDatabase database, byte[]? note)
     {
         bool complete = true;
         using (BoltReadTransaction read = database.BeginRead())
@@ -350,6 +356,7 @@ public sealed partial class Backend : IDisposable
         using BoltWriteTransaction write = database.BeginWrite();
         for (int i = 0; i < BucketNames.Count; i++)
             write.CreateBucketIfMissing(BucketNames.Of((Bucket)i));
+        write.Note = note;
         write.Commit();
     }
 
@@ -413,7 +420,9 @@ public sealed partial class Backend : IDisposable
 
     private void WriteBatchInto(SealedBatch batch)
     {
+        _checkpoint?.Add(_database, batch.View);
         using BoltWriteTransaction transaction = _database.BeginWrite();
+        transaction.Note = _checkpoint?.Note;
         WriteHistory(transaction, batch.View);
         for (int i = 0; i < BucketNames.Count; i++)
         {

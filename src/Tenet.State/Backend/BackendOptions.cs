@@ -30,4 +30,7 @@ public sealed record BackendOptions
 
     /// <summary>The time to wait until another process releases the file; null waits without a limit.</summary>
     public TimeSpan? LockTimeout { get; init; }
+
+    /// <summary>Null to keep no checkpoint.</summary>
+    internal Checkpoints.CheckpointOptions? Checkpoint { get; init; }
 }

@@ -35,7 +35,7 @@ internal sealed class HistoryRestore(Backend backend, IParallelRunner runner)
 
         // The scheduled compaction counts too: if the newest record was a deletion that got compacted, nothing else remembers the revision.
         CurrentRevision = Math.Max(1, Math.Max(FinishedCompaction, ScheduledCompaction));
-        RestoreRecords(new HistorySummaries(read, backend.Path));
+        RestoreRecords(new HistorySummaries(backend, read));
     }
 
     /// <summary>Attaches keys to their leases. Missing leases are skipped: their revocation deletes the keys.</summary>
