@@ -65,7 +65,7 @@ gate processes        80s  project=Interop needs='native etcd clients' tests='.C
 long membership      130s  project=Interop needs='native etcd' tests='.BootstrapTests. .ClusterLifeTests. .DiscoveryTests. ReplacementTests. .NewerEtcdTests.'
 long healing         130s  project=Interop needs='native etcd' tests='HealingTests. .CorruptionTests. .FullDiskTests. .ProcessFaultTests.'
 long runbooks        240s  project=Interop needs='native etcd' tests=.RunbookTests. reads=eng/get-released.sh alone=yes
-long restarts        120s  project=Interop needs='native etcd' tests='.DataDirectory. .Ends.'
+long restarts        120s  project=Interop needs='native etcd' tests='.DataDirectory. .Ends.' reads=eng/get-released.sh
 long overload        240s  project=Interop needs='native etcd' tests='.Limits. .HeavyReadTests.'
 long ca-change       200s  command=tests/change-of-ca.sh needs=native reads='bench tests/change-of-ca.sh :!*.md' alone=yes
 long interop-long    240s  project=Interop needs='native etcd clients'

@@ -102,7 +102,7 @@ public sealed partial class Backend : IDisposable
     /// </summary>
     public static Backend Open(IFileSystem files, string path, BackendOptions options)
     {
-        Checkpoint? checkpoint = options is { ReadOnly: false, Checkpoint: { } kept } ? new Checkpoint(files, kept, syncs: !options.UnsafeNoFsync) : null;
+        Checkpoint? checkpoint = options is { ReadOnly: false, Checkpoint: { } kept } ? new Checkpoint(files, kept with { Syncs = !options.UnsafeNoFsync }) : null;
         BoltDatabase database = OpenDatabase(files, path, options, checkpoint);
         try
         {

@@ -16,7 +16,7 @@ public sealed class CrashTests
     private const int Writers = 16;
     private const int KeysOfEach = 8;
 
-    /// <summary>TENET_CRASH_ROUNDS rounds, 5 unless it says otherwise.</summary>
+    /// <summary>TENET_CRASH_ROUNDS rounds, 5 unless it says otherwise. In the second half, the database has a checkpoint.</summary>
     [InteropFact]
     public async Task Crash_after_crash_nothing_acknowledged_is_lost_and_nothing_refused_appears()
     {
@@ -28,6 +28,8 @@ public sealed class CrashTests
         {
             await using ServerProcess server = await ServerProcess.StartAsync(Binaries.Subject, scratch["data"], "--snapshot-count", "500");
             await CheckAsync(server.Client, ledger, round);
+            if (round == rounds / 2)
+                await Workload.FillForCheckpointAsync(server);
             await LoadAndKillAsync(server, ledger, random);
         }
 

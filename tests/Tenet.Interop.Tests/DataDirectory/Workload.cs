@@ -15,6 +15,15 @@ internal sealed class Workload(ServerProcess server, SeededRandom random)
     /// <summary>The highest revision that the server has acknowledged.</summary>
     public long Acknowledged => Interlocked.Read(ref _acknowledged);
 
+    /// <summary>Makes the database so large that it gets a checkpoint. Only history remains of it.</summary>
+    public static async Task FillForCheckpointAsync(ServerProcess server)
+    {
+        string value = new('x', 1 << 20);
+        for (int i = 0; i < 64; i++)
+            Assert.Equal(0, (await server.Client.PutAsync("filler", value)).Status);
+        Assert.Equal(0, (await server.Client.DeleteAsync(new DeleteRangeRequest { Key = ByteString.CopyFromUtf8("filler") })).Status);
+    }
+
     /// <summary>Runs until so many writes are acknowledged, then kills the server in the midst of more.</summary>
     public async Task RunAndKillAsync(int writes)
     {

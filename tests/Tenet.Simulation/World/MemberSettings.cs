@@ -47,11 +47,14 @@ internal sealed class MemberSettings
         ApplyStepEntries = Draw("entries an apply turn", 1_000, 1, 15, 0.3);
         EntriesPerCut = Draw("entries a cut", 100, 1, 1_000, 0.5);
         DefragmentStepRecords = Draw("records a defragmentation step", 10_000, 1, 100, 0.2);
+        CheckpointFromBytes = Draw("checkpoint from bytes", 32 << 20, 8_192, 200_000, 0.4);
     }
 
     public MemberOptions Options { get; private set; }
 
     public long WalSegmentBytes { get; }
+
+    public long CheckpointFromBytes { get; }
 
     public int ApplyStepEntries { get; }
 

@@ -14,6 +14,7 @@ internal sealed class SimMember
     private readonly World _world;
     private readonly SeededRandom _random;
     private readonly List<(SimProcess Process, Action Action)> _held = [];
+    private readonly CheckpointDamage _checkpoint = new();
 
     public SimMember(World world, int index, SeededRandom random)
     {
@@ -103,6 +104,7 @@ internal sealed class SimMember
             return;
         if (Options.ArchiveKeyFile is not null)
             KeyFile.PutOn(Disk);
+        _checkpoint.Strike(_world, this, _random);
         Process = new SimProcess(_world, this, Lives++);
         Clock.Process = Process;
         Disk.Faults = Process.Disk;

@@ -179,6 +179,7 @@ internal sealed partial class World
         MountTimeout = Plan.MountTimeout,
         HealingFor = TimeSpan.FromTicks(Now - process.Machine.HealingSince ?? 0),
         WalSegmentBytes = Plan.Settings.WalSegmentBytes,
+        CheckpointFromBytes = Plan.Settings.CheckpointFromBytes,
         DefragmentStepRecords = Plan.Settings.DefragmentStepRecords,
         ApplyStepEntries = Plan.Settings.ApplyStepEntries,
         EntriesPerCut = (ulong)Plan.Settings.EntriesPerCut,

@@ -13,13 +13,15 @@ namespace Tenet.State.Backends.Checkpoints;
 /// Each commit first appends its changes here, and then names the file's length and checksum in its meta page. So after a crash at any moment, the
 /// database either names a part of this file that has exactly its records, or nothing that this file has. The backend's <c>_commitGate</c> protects it.
 /// </remarks>
-internal sealed class Checkpoint(IFileSystem files, CheckpointOptions options, bool syncs) : IDisposable
+internal sealed class Checkpoint(IFileSystem files, CheckpointOptions options) : IDisposable
 {
     /// <summary>An unreadable sector ends the process without a trace, again and again. Only a start that reads everything finds it, and can heal.</summary>
     private const int CrashesMax = 3;
 
     /// <summary>A rewrite reads this multiple of what a commit adds, so that it catches up.</summary>
     private const int RewriteFactor = 4;
+
+    private const string DroppedLine = "dropped the checkpoint; the next start reads the whole database";
 
     private CheckpointFile? _file;
     private CheckpointFile? _next;
@@ -70,7 +72,7 @@ internal sealed class Checkpoint(IFileSystem files, CheckpointOptions options, b
                 throw new IOException("its file was deleted");
             long before = _file!.End.Offset;
             AddBatch(batch, _file, database.Path);
-            _file.Flush(syncs);
+            _file.Flush();
             Rewrite(options.StepBytes + RewriteFactor * (_file.End.Offset - before));
         });
     }
@@ -90,11 +92,11 @@ internal sealed class Checkpoint(IFileSystem files, CheckpointOptions options, b
     public bool ForgetCrashes() => Interlocked.Exchange(ref _starts, 0) > 0;
 
     /// <summary>Deletes the checkpoint, and keeps none until <see cref="Open"/>.</summary>
-    /// <param name="reason">For the log; null if a new checkpoint follows.</param>
+    /// <param name="reason">For the log; null for no line.</param>
     public void Drop(string? reason)
     {
-        if (reason is not null && (_file ?? _next) is not null)
-            options.Log.Warn("dropped the checkpoint; the next start reads the whole database", new LogField("reason", reason));
+        if (reason is not null && _file is not null)
+            options.Log.Warn(DroppedLine, new LogField("reason", reason));
         Dispose();
         Delete(options.NextPath);
         Delete(options.Path);
@@ -153,7 +155,7 @@ internal sealed class Checkpoint(IFileSystem files, CheckpointOptions options, b
         if (CheckpointNote.Read(stored) is not { } note)
             return false;
         if (note.Starts >= CrashesMax)
-            throw new IOException($"the member has crashed after each of its last {CrashesMax} starts");
+            throw new IOException($"the member has not stopped in order after any of its last {CrashesMax} starts");
         _file = new CheckpointFile(files, files.Open(options.Path, FileOpenMode.Existing, FileAccess.ReadWrite), options);
         _file.Load(note.End);
         _starts = note.Starts + 1;
@@ -173,7 +175,7 @@ internal sealed class Checkpoint(IFileSystem files, CheckpointOptions options, b
     {
         _next = CheckpointFile.Create(files, options.NextPath, options);
         fill(_next);
-        _next.Flush(syncs);
+        _next.Flush();
         UseNext();
     }
 
@@ -184,7 +186,7 @@ internal sealed class Checkpoint(IFileSystem files, CheckpointOptions options, b
         _next ??= CheckpointFile.Create(files, options.NextPath, options);
         _rewrite ??= new CheckpointRewrite(_file!, _next);
         bool isDone = _rewrite.Step(bytes);
-        _next.Flush(syncs);
+        _next.Flush();
         if (isDone)
             UseNext();
     }
@@ -203,8 +205,10 @@ internal sealed class Checkpoint(IFileSystem files, CheckpointOptions options, b
 
     private void DropOnFailure(Action work)
     {
-        if (FailureOf(work) is { } reason)
-            Drop(reason);
+        if (FailureOf(work) is not { } reason)
+            return;
+        options.Log.Warn(DroppedLine, new LogField("reason", reason));
+        Drop(reason: null);
     }
 
     /// <summary>A file that stays does no harm: only content that the database names is used.</summary>

@@ -83,12 +83,12 @@ internal sealed class CheckpointFile(IFileSystem files, IFile file, CheckpointOp
             Write();
     }
 
-    public void Flush(bool syncs)
+    public void Flush()
     {
         EndBlock(isRemoval: false);
         if (_unwritten.WrittenCount > 0)
             Write();
-        if (!syncs || _synced == End.Offset)
+        if (!options.Syncs || _synced == End.Offset)
             return;
         file.SyncData();
         _synced = End.Offset;
@@ -108,7 +108,11 @@ internal sealed class CheckpointFile(IFileSystem files, IFile file, CheckpointOp
         space.Reserve = options.ReserveBytes;
         if (space.Shortage(_unwritten.WrittenCount) is { } shortage)
             throw new IOException($"the checkpoint {shortage}");
-        file.Write(_unwritten.WrittenSpan, End.Offset - _unwritten.WrittenCount);
+        long offset = End.Offset - _unwritten.WrittenCount;
+        if (options.Syncs)
+            file.WriteEvenly(_unwritten.WrittenSpan, offset);
+        else
+            file.Write(_unwritten.WrittenSpan, offset);
         _unwritten.ResetWrittenCount();
     }
 

@@ -8,6 +8,9 @@ namespace Tenet.State.Backends.Checkpoints;
 /// <param name="Log">Learns why a start is slow.</param>
 internal sealed record CheckpointOptions(string Path, long DatabaseBytesMin, ILog Log)
 {
+    /// <summary>False if nothing has to survive a power failure.</summary>
+    public bool Syncs { get; init; } = true;
+
     /// <summary>A file that is being written, and then takes the place of the checkpoint.</summary>
     public string NextPath => Path + ".tmp";
 

@@ -37,7 +37,7 @@ internal sealed class LeafSorter(IFileSystem files, CheckpointOptions options, s
             return;
         try
         {
-            _unsorted ??= CheckpointFile.Create(files, options.UnsortedPath, options);
+            _unsorted ??= CheckpointFile.Create(files, options.UnsortedPath, options with { Syncs = false });
             _leaves.Add(new Leaf(_first, _unsorted.End.Offset, _unsorted.End.Checksum, Block.HeaderBytes + block.Entries.Length));
             _unsorted.Append(block);
         }
@@ -53,7 +53,7 @@ internal sealed class LeafSorter(IFileSystem files, CheckpointOptions options, s
     {
         if (_failure is not null)
             throw new IOException(_failure.Message, _failure);
-        _unsorted!.Flush(syncs: false);
+        _unsorted!.Flush();
         _leaves.Sort(static (left, right) => left.First.CompareTo(right.First));
         BlockReader reader = new(_unsorted.File);
         BlockDecoder summaries = new();
