@@ -202,7 +202,6 @@ public sealed class CheckpointTests
     public void The_stored_sample_of_version_1_opens()
     {
         string sample = Path.Combine(SourceTree.Root, "tests/Tenet.State.Tests/Backend/Checkpoint1");
-        if (!Directory.Exists(sample)) { Directory.CreateDirectory(sample); Fill(_disk, 10); File.WriteAllBytes(sample + "/db", Content(_disk, StoreFixture.Path)); File.WriteAllBytes(sample + "/checkpoint", Content(_disk, CheckpointPath)); } //GEN
         Store(_disk, StoreFixture.Path, File.ReadAllBytes(Path.Combine(sample, "db")));
         Store(_disk, CheckpointPath, File.ReadAllBytes(Path.Combine(sample, "checkpoint")));
 

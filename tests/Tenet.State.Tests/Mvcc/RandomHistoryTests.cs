@@ -110,8 +110,11 @@ public class RandomHistoryTests
         store.Delete("000", "120");
         store.Put("last", "v");
         store.Backend.CommitNow();
-        RestorePart first = new(new Revision(1, 0), long.MaxValue);
-        first.Decode(store.Backend);
+        RestorePart first = new();
+        using BackendRead read = store.Backend.OpenRead();
+        HistorySummaries summaries = new(store.Backend, read);
+        while (!first.IsFull && summaries.TryRead(out RecordSummary summary))
+            first.Add(summary);
         Assert.InRange(first.Count, 1, transactions * 128 / 2);
 
         using MvccStore restored = MvccStore.Restore(store.Backend, store.Leases, new ThreadedRunner(threads));
