@@ -36,8 +36,8 @@ internal static class StateGauges
         registry.Gauge("os_fd_limit", "Files that the process may have open.", ProcessMetrics.OpenFilesMax);
         registry.Gauge("os_fd_used", "Files that the process has open.", ProcessMetrics.OpenFiles);
 
-        registry.Gauge("etcd_mvcc_db_total_size_in_bytes", "Size of the backend, free pages included.", () => data.Backend.Size);
-        registry.Gauge("etcd_mvcc_db_total_size_in_use_in_bytes", "Size of the backend without free pages.", () => data.Backend.SizeInUse);
+        registry.Gauge("etcd_mvcc_db_total_size_in_bytes", "Size of the backend, free pages included.", () => data.Backend.Expected.Size);
+        registry.Gauge("etcd_mvcc_db_total_size_in_use_in_bytes", "Size of the backend without free pages.", () => data.Backend.Expected.InUse);
         registry.Gauge("etcd_mvcc_db_open_read_transactions", "Read transactions of the backend that are open.", () => data.Backend.OpenReads);
         registry.Counter("etcd_debugging_mvcc_db_compaction_keys_total", "Records that compactions have removed.", () => data.Store.RecordsCompacted);
         registry.Gauge("etcd_debugging_mvcc_current_revision", "The store's revision.", () => data.Store.CurrentRevision);

@@ -121,6 +121,16 @@ public sealed partial class WriteAheadLog : IDisposable
         _failed = false;
     }
 
+    /// <summary>Writes everything saved so far without a sync. It then survives the end of the process, but maybe not a power failure.</summary>
+    /// <exception cref="IOException">A write or sync failed, now or earlier. The log accepts nothing more.</exception>
+    internal void Write()
+    {
+        ThrowIfUnusable();
+        _failed = true;
+        Flush();
+        _failed = false;
+    }
+
     /// <summary>
     /// Creates the file of the next segment in advance, so that the appending thread only has to write its header. The owner calls this
     /// after opening the log and whenever <see cref="NeedsNextSegment"/> is true, on a thread that may wait for the disk. Otherwise the

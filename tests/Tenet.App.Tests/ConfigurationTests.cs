@@ -21,6 +21,8 @@ public sealed class ConfigurationTests
         Assert.Equal(["http://localhost:2380"], alone.PeerUrls);
         Assert.Equal(AutoCompactionMode.Off, options.Member.AutoCompaction);
         Assert.Equal(TimeSpan.FromMilliseconds(100), options.Member.BackendBatchInterval);
+        Assert.Null(options.Member.FixedBatchInterval);
+        Assert.Equal(TimeSpan.FromMilliseconds(100), Configuration.Options(FlagParserTests.Parsed("--backend-batch-interval=100ms")).Member.FixedBatchInterval);
     }
 
     [Fact]

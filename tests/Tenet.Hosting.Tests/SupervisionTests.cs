@@ -24,6 +24,7 @@ public sealed class SupervisionTests : IDisposable
             await using TenetClient client = damaged.CreateClient();
             await client.Kv.PutAsync("kept", Value);
             Member before = members[0].Member;
+            await before.Engine.Requests.Commits.CommitAsync();
             string directory = Path.Combine(_scratch, "n0");
             await Eventually.TrueAsync("the value is in the file", () => Rot(Path.Combine(directory, "member", "snap", "db")));
 
@@ -56,6 +57,7 @@ public sealed class SupervisionTests : IDisposable
 
             await client.Kv.PutAsync("kept", Value);
             Member before = members[0].Member;
+            await before.Engine.Requests.Commits.CommitAsync();
             string directory = Path.Combine(_scratch, "n0");
             await Eventually.TrueAsync("the value is in the file", () => Rot(Path.Combine(directory, "member", "snap", "db")));
             await Eventually.TrueAsync("it has healed", () => members[0].Member != before && HasCopy(directory));

@@ -45,7 +45,8 @@ public sealed class DefragmentationSpaceTests
     [Fact]
     public void A_copy_is_measured_by_its_records_and_not_by_pages_that_are_half_empty()
     {
-        using TestMember member = Filled(keys: 5_000, valueBytes: 500, keepEvery: 2);
+        // Each page keeps two of its three records. Emptier pages would be merged.
+        using TestMember member = Filled(keys: 3_000, valueBytes: 1_100, keepEvery: 3, inARow: 2);
         long inUse = member.Member.Engine.Data.Backend.SizeInUse;
         Leave(inUse - 1);
         member.Run(member.Member.Maintenance.Defragment(new(), member.Call));
@@ -72,12 +73,12 @@ public sealed class DefragmentationSpaceTests
         Assert.Equal("1", member.Get("after"));
     }
 
-    private TestMember Filled(int keys, int valueBytes, int keepEvery)
+    private TestMember Filled(int keys, int valueBytes, int keepEvery, int inARow = 1)
     {
         TestMember member = TestMember.Started(_disk);
         string value = new('.', valueBytes);
         for (int i = 0; i < keys; i++)
-            member.Put(i % keepEvery == 0 ? $"k{i}" : "overwritten", value);
+            member.Put(i % keepEvery < inARow ? $"k{i}" : "overwritten", value);
         member.RunFor(TimeSpan.FromSeconds(1));
         long revision = member.Put("overwritten", "").Header.Revision;
         member.Run(member.Member.Kv.Compact(new CompactionRequest { Revision = revision, Physical = true }, member.Call));

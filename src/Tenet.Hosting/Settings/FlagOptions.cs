@@ -126,7 +126,7 @@ internal static class FlagOptions
             MaxWalFiles = Bounded(flags.Unsigned("max-wals")),
             QuotaBackendBytes = flags.Integer("quota-backend-bytes"),
             QuotaMode = flags.Text("quota-mode") == "in-use" ? QuotaMode.InUse : QuotaMode.File,
-            BackendBatchInterval = OrDefault(flags.Duration("backend-batch-interval"), defaults.BackendBatchInterval),
+            FixedBatchInterval = flags.Duration("backend-batch-interval") is { Ticks: not 0 } interval ? interval : null,
             BackendBatchLimit = OrDefault(flags.Integer("backend-batch-limit"), defaults.BackendBatchLimit),
             MaxTransactionOperations = Bounded(flags.Unsigned("max-txn-ops")),
             MaxRequestBytes = Bounded(flags.Unsigned("max-request-bytes")),

@@ -71,7 +71,7 @@ internal static class FlagTable
         new("quota-mode", Choice, "file", "What --quota-backend-bytes limits: file (its size, as in etcd), or in-use (without free pages, so that a compaction alone ends the alarm). This flag is Tenet's own.")
             { Choices = ["file", "in-use"], ListsChoices = true },
         new("backend-bbolt-freelist-type", Text, "map", "Accepted for compatibility with etcd; has no effect."),
-        new("backend-batch-interval", Duration, "0s", "Maximum time between two commits of the database; 0 means 100ms."),
+        new("backend-batch-interval", Duration, "0s", "Maximum time between two commits of the database; 0 means 100ms, or up to 10s while little is written."),
         new("backend-batch-limit", Integer, "0", "Maximum number of operations between two commits of the database; 0 means 10000."),
         new("max-txn-ops", Unsigned, "128", "Maximum number of comparisons, and of operations in each branch, of a transaction."),
         new("max-request-bytes", Unsigned, "1572864", "Maximum size of a client's request, in bytes."),

@@ -62,7 +62,7 @@ internal sealed partial class ApplyLoop
         _times?.Entries.Begin(snapshot.Index, _store.CurrentRevision);
         ApplyEffects effects = _applier.Install(received, snapshot.Index, snapshot.Data, _environment.Parallel ?? SequentialRunner.Instance);
         _times?.Entries.Installed(snapshot, _store.CurrentRevision);
-        _batchOpenedAt = long.MaxValue;
+        _schedule.Reset();
         _healing.ReportInstalled();
         return effects;
     }

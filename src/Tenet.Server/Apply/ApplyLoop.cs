@@ -56,7 +56,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
     private readonly SnapshotFiles _snapshotFiles;
     private readonly MemberMetrics _metrics;
     private readonly MemberId _memberId;
-    private readonly long _batchInterval;
+    private readonly CommitSchedule _schedule;
 
     private readonly AnswerChain _answers = new();
     private readonly Queue<ApplyWork> _work = new();
@@ -73,7 +73,6 @@ internal sealed partial class ApplyLoop : ISharedTurn
     /// <summary>The last entry in memory that would crash some etcd that may join; 0 if there is none.</summary>
     private ulong _lastUnreadable;
     private bool _commitUnderWay;
-    private long _batchOpenedAt = long.MaxValue;
 
     public ApplyLoop(
         LocalMember member,
@@ -112,7 +111,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
         _snapshotFiles = snapshotFiles;
         _metrics = member.Metrics;
         _memberId = member.MemberId;
-        _batchInterval = member.Clock.TimestampsOf(_options.BackendBatchInterval);
+        _schedule = new CommitSchedule(_options, member.Clock, _backend);
         _confState = snapshot.ConfState;
         _appliedTerm = snapshot.Term;
         _cutIndex = _diskSnapshotIndex = snapshot.Index;
@@ -124,7 +123,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
 
     public long WakeAt => Math.Min(SealAt, _heldEvents.WakeAt);
 
-    private long SealAt => _commitUnderWay || _batchOpenedAt == long.MaxValue ? long.MaxValue : _batchOpenedAt + _batchInterval;
+    private long SealAt => _commitUnderWay ? long.MaxValue : _schedule.DueAt;
 
     public ErrandKinds Kind => ErrandKinds.Apply;
 
@@ -152,10 +151,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
         worked |= _heldEvents.SendDue();
         worked |= TakeSnapshotDemands();
         _memory.Update();
-
-        // Compaction writes to the batch too.
-        if (_batchOpenedAt == long.MaxValue && _backend.PendingOperations > 0)
-            _batchOpenedAt = _environment.Clock.GetTimestamp();
+        _schedule.Update();
         return Seal() || worked;
     }
 
@@ -437,11 +433,11 @@ internal sealed partial class ApplyLoop : ISharedTurn
         bool snapshotDue = SnapshotDue();
         bool forFollowers = CanSendSnapshots;
         bool demanded = snapshotDue || forFollowers || _commitWaiters.Count > 0;
-        if (!demanded && !_backend.WantsCommit && !BatchIsOld())
+        if (!demanded && !_schedule.IsDue)
             return false;
 
         SealedBatch? batch = _backend.Seal(force: demanded);
-        _batchOpenedAt = long.MaxValue;
+        _schedule.Reset();
         if (batch is null && !demanded)
             return false;
         Snapshot? snapshot = snapshotDue ? TakeSnapshot() : null;
@@ -450,8 +446,6 @@ internal sealed partial class ApplyLoop : ISharedTurn
         _commitUnderWay = true;
         return true;
     }
-
-    private bool BatchIsOld() => _batchOpenedAt != long.MaxValue && _environment.Clock.GetTimestamp() >= _batchOpenedAt + _batchInterval;
 
     /// <summary>
     /// True if a Raft snapshot is due. A member reads all entries after its last snapshot into memory when it starts, so their number and

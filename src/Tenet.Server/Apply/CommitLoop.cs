@@ -47,6 +47,9 @@ internal sealed class CommitLoop(
             member.Metrics.CommitRebalance.Observe(times.Rebalance.TotalSeconds);
             member.Metrics.CommitSpill.Observe(times.Spill.TotalSeconds);
             member.Metrics.CommitWrite.Observe(times.Write.TotalSeconds);
+
+            // Otherwise the pages that it has freed would count as used until the next commit, which may be far off.
+            backend.ReleasePages();
         }
 
         foreach (TaskCompletionSource waiter in job.Waiters)

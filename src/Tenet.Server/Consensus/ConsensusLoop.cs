@@ -200,7 +200,7 @@ internal sealed class ConsensusLoop : ISharedTurn
 
         // Ticks that were missed are not repeated: they would only start elections.
         _nextTickAt = Math.Max(_nextTickAt + _tickInterval, now);
-        _log.OnTick();
+        _log.OnTick(_state.LeadsAlone);
         _floor.OnTick();
         _disk.OnTick(now);
         Pool.OnTick(now);

@@ -38,6 +38,7 @@ internal sealed class LogLoop(WriteAheadLog log, SnapshotFiles snapshotFiles, Lo
         // Snapshots are dequeued first and recorded last: the commit index that covers a snapshot was posted before it, so it is among the appends
         // below. Without that commit index the record would be ignored after a crash, while the log before it may be deleted.
         List<WalSnapshot> snapshots = inbox.Snapshots.TakeAll();
+        List<LogFlush> flushes = inbox.Flushes.TakeAll();
         List<StorageAppend> appends = inbox.Appends.TakeAll();
         int from = 0;
         for (int i = 0; i < appends.Count; i++)
@@ -57,7 +58,19 @@ internal sealed class LogLoop(WriteAheadLog log, SnapshotFiles snapshotFiles, Lo
         // A segment was finished: the next one is made ready elsewhere, so that no append has to wait for it.
         if (worked && log.NeedsNextSegment)
             upkeep.Set();
+        worked |= Flush(flushes);
         return Record(snapshots) || worked;
+    }
+
+    private bool Flush(List<LogFlush> flushes)
+    {
+        if (flushes.Count == 0)
+            return false;
+        if (flushes.Contains(LogFlush.Sync))
+            log.Sync();
+        else
+            log.Write();
+        return true;
     }
 
     /// <summary>

@@ -11,11 +11,22 @@ namespace Tenet.Server.Consensus;
 /// <remarks>Belongs to the consensus loop.</remarks>
 internal sealed class LogOutbox(LogInbox log)
 {
+    /// <summary>While writes come more often than this, their syncs are the only ones.</summary>
+    private const int TicksUntilSync = 10;
+
+    /// <summary>The ticks since the commit index last moved without a sync; null if a sync has followed.</summary>
+    private int? _unsyncedTicks;
+
     private AppendResponse? _lastAcknowledgement;
     private StorageAppendResponse? _lastStored;
 
     public void Post(StorageAppend append)
     {
+        if (append.Entries.Count > 0)
+            _unsyncedTicks = null;
+        else if (append.HardState is not null)
+            _unsyncedTicks = 0;
+
         if (append is { Entries.Count: 0, Snapshot: null, MustSync: false, HardState: not null } && OnlyRepeats(append.Responses))
         {
             log.Appends.PostQuietly(new StorageAppend { HardState = append.HardState });
@@ -31,7 +42,21 @@ internal sealed class LogOutbox(LogInbox log)
         log.Appends.TryPost(append);
     }
 
-    public void OnTick() => log.Appends.WakeIfAny();
+    /// <summary>
+    /// Has the last commit index stored. A forced new cluster drops the entries after it, and the database may not have them for seconds. A member
+    /// that is alone keeps all its entries, so it needs no sync.
+    /// </summary>
+    public void OnTick(bool isAlone)
+    {
+        _unsyncedTicks++;
+        if (_unsyncedTicks == 1)
+            log.Flushes.TryPost(LogFlush.Write);
+        if (_unsyncedTicks != TicksUntilSync)
+            return;
+        _unsyncedTicks = null;
+        if (!isAlone)
+            log.Flushes.TryPost(LogFlush.Sync);
+    }
 
     private bool OnlyRepeats(IReadOnlyList<Message> responses)
     {

@@ -139,8 +139,18 @@ public sealed record MemberOptions
     /// <summary>What counts towards <see cref="QuotaBackendBytes"/>. All members should have the same.</summary>
     public QuotaMode QuotaMode { get; init; }
 
-    /// <summary>How long a write may wait for the backend's next commit (it is durable in the log all the while).</summary>
-    public TimeSpan BackendBatchInterval { get; init; } = TimeSpan.FromMilliseconds(100);
+    /// <summary>
+    /// How long a write may wait for the backend's next commit (it is durable in the log all the while). Unless it is set, a small batch of keys and
+    /// leases waits for up to 10 s.
+    /// </summary>
+    public TimeSpan BackendBatchInterval
+    {
+        get => FixedBatchInterval ?? TimeSpan.FromMilliseconds(100);
+        init => FixedBatchInterval = value;
+    }
+
+    /// <summary><see cref="BackendBatchInterval"/> if it was set.</summary>
+    internal TimeSpan? FixedBatchInterval { get; init; }
 
     /// <summary>Operations after which the backend commits without waiting.</summary>
     public int BackendBatchLimit { get; init; } = 10_000;

@@ -57,12 +57,13 @@ public sealed class MaintenanceService
 
     internal ValueTask<StatusResponse> StatusAsync(StatusRequest request, CallContext context)
     {
+        (long size, long inUse) = _data.Backend.Expected;
         StatusResponse response = new()
         {
             Header = _requests.Headers.New(),
             Version = MemberOptions.ServerVersion,
-            DbSize = _data.Backend.Size,
-            DbSizeInUse = _data.Backend.SizeInUse,
+            DbSize = size,
+            DbSizeInUse = inUse,
             DbSizeQuota = _member.Options.QuotaBackendBytes == 0 ? Quota.DefaultBytes : _member.Options.QuotaBackendBytes,
             Leader = _state.Lead,
             RaftIndex = _state.CommittedIndex,

@@ -46,11 +46,10 @@ internal sealed class SpaceService(MemberOptions options, MemoryBudget budget, M
     private async ValueTask DescribeDatabaseAsync(SpaceResponse response, CallContext context)
     {
         response.HasNoSpaceAlarm = data.Alarms.IsRaised(AlarmType.Nospace);
-        // The pages that a compaction has freed count as used until the next commit, and there is none while writes are refused.
+        // Freed pages that a reader still held count as used until the next commit, and there is none while writes are refused.
         if (response.HasNoSpaceAlarm)
             await requests.WholeReads.RunAsync(ReleasePages, context.Account, context.Cancellation);
-        response.DatabaseBytes = data.Backend.Size;
-        response.DatabaseBytesInUse = data.Backend.SizeInUse;
+        (response.DatabaseBytes, response.DatabaseBytesInUse) = data.Backend.Expected;
         response.QuotaBytes = Math.Max(0, data.Quota.Bytes);
         response.IsQuotaForBytesInUse = options.QuotaMode == QuotaMode.InUse;
     }

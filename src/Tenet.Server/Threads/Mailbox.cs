@@ -27,13 +27,6 @@ internal sealed class Mailbox<T>(WakeSignal owner, int capacity = int.MaxValue)
     /// <summary>Adds a message that can wait for the loop's next turn. Only for a mailbox without a capacity.</summary>
     public void PostQuietly(T message) => TryAdd(message);
 
-    /// <summary>Wakes the loop if messages wait.</summary>
-    public void WakeIfAny()
-    {
-        if (_count > 0)
-            owner.Set();
-    }
-
     /// <summary>
     /// All messages waiting. The list belongs to the loop until its next call, which empties it. Empty if there are none. One caller.
     /// </summary>

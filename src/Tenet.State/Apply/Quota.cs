@@ -24,8 +24,8 @@ public sealed class Quota(Backend backend, long configuredBytes, QuotaMode mode)
     /// <summary>The maximum size in bytes; negative for no limit.</summary>
     public long Bytes { get; } = configuredBytes == 0 ? DefaultBytes : configuredBytes;
 
-    /// <summary>The size that counts now, in bytes.</summary>
-    public long UsedBytes => mode == QuotaMode.InUse ? backend.SizeInUse : backend.Size;
+    /// <summary>The size that counts now, in bytes. It includes the revisions that wait for a commit.</summary>
+    public long UsedBytes => mode == QuotaMode.InUse ? backend.Expected.InUse : backend.Expected.Size;
 
     /// <summary>True if a tenth of the quota is free, so that an alarm that is cleared now is not raised again soon.</summary>
     public bool HasSpace => Bytes < 0 || UsedBytes < Bytes - (Bytes / 10);

@@ -185,7 +185,7 @@ public sealed partial class Backend : IDisposable
         {
             if (_sealed != null || (_open.Operations == 0 && !(force && ConsistentIndex != CommittedIndex)))
                 return null;
-            _sealed = new SealedBatch(_open.View(), _open.Operations, _lastApplied);
+            _sealed = new SealedBatch(_open.View(), _open.Operations, _lastApplied) { HistoryBytes = _open.HistoryBytes, InUseBefore = SizeInUse };
             _open = new WriteBatch(expected: _sealed.View.LogCount);
             return _sealed;
         }

@@ -25,5 +25,11 @@ public sealed class SealedBatch
 
     internal BatchView View { get; }
 
+    /// <inheritdoc cref="WriteBatch.HistoryBytes"/>
+    internal long HistoryBytes { get; init; }
+
+    /// <summary>The file's bytes in use when the batch was sealed.</summary>
+    internal long InUseBefore { get; init; }
+
     internal bool IsCommitted { get; set; }
 }

@@ -24,6 +24,12 @@ internal sealed class WriteBatch(int expected = 0)
     /// <summary>The size of keys and values in bytes.</summary>
     public long Bytes { get; private set; }
 
+    /// <summary>The size of the new records of bucket <c>key</c> in bytes.</summary>
+    public long HistoryBytes { get; private set; }
+
+    /// <summary>True if the batch changes more than keys and leases: members, users, alarms, versions or the state of a compaction.</summary>
+    public bool HasMetadata { get; private set; }
+
     public BatchView View() => new(_log, _logCount, _deleted, _others);
 
     public void Append(StoredRevision key, ReadOnlyMemory<byte> value)
@@ -32,6 +38,7 @@ internal sealed class WriteBatch(int expected = 0)
         if (_logCount == _log.Length)
             Array.Resize(ref _log, Math.Max(64, Math.Max(expected, _logCount * 2)));
         _log[_logCount++] = new LogRecord(key, value);
+        HistoryBytes += key.KeyLength + value.Length;
         Count(1, key.KeyLength + value.Length);
     }
 
@@ -54,6 +61,7 @@ internal sealed class WriteBatch(int expected = 0)
         var others = (ImmutableSortedDictionary<byte[], byte[]?>?[])_others.Clone();
         others[(int)bucket] = (others[(int)bucket] ?? NoChanges).SetItem(key, value);
         _others = others;
+        HasMetadata |= bucket != Bucket.Lease;
         Count(1, key.Length + (value?.Length ?? 0));
     }
 

@@ -128,6 +128,15 @@ internal sealed class TestCluster
     public PutResponse Put(ClusterMemberUnderTest member, string key, string value) =>
         Run(member.Running.Kv.Put(TestMember.PutRequest(key, value), Call));
 
+    /// <summary>Brings everything that was written into the database file of each running member.</summary>
+    public void CommitDatabases()
+    {
+        ulong committed = Leader.State.CommittedIndex;
+        RunUntil(() => Running.All(member => member.State.AppliedIndex >= committed));
+        Task[] commits = [.. Running.Select(static member => member.Running.Engine.Requests.Commits.CommitAsync())];
+        RunUntil(() => commits.All(static commit => commit.IsCompleted));
+    }
+
     public void PutMany(ClusterMemberUnderTest member, int count, string prefix = "k")
     {
         for (int i = 0; i < count; i++)

@@ -273,6 +273,7 @@ public sealed class ForkTests
     {
         cluster.Put(cluster.Leader, "k", value);
         cluster.RunFor(TimeSpan.FromSeconds(1));
+        cluster.CommitDatabases();
         return Read(cluster.Leader.Disk, Database);
     }
 

@@ -28,6 +28,7 @@ internal static class Harm
         }
 
         cluster.PutMany(cluster.Leader, 40);
+        cluster.CommitDatabases();
         cluster.RunFor(TimeSpan.FromSeconds(6));
         return cluster;
     }

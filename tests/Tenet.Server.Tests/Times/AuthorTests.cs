@@ -87,7 +87,7 @@ public sealed class AuthorTests
         PutIfAbsent(first, "winner", "lock");
         PutIfAbsent(first, "loser", "lock");
         Put(first, "stored too", "3");
-        first.RunFor(Second);
+        first.RunFor(10 * Second);
         Put(first, "only logged", "4");
 
         using TestMember member = Start(first.Disk.Crash(new SeededRandom(1)));
@@ -159,12 +159,18 @@ public sealed class AuthorTests
     private static void RunFaults(ulong seed)
     {
         SeededRandom random = new(seed);
-        TestCluster cluster = TestCluster.Started(configure: static options => options with { ClientCertAuth = true, SnapshotCount = 15, SnapshotCatchUpEntries = 3 }, seed: seed);
+        TimeSpan? interval = seed % 2 == 0 ? null : Second / 10;
+        TestCluster cluster = TestCluster.Started(
+            configure: options => options with { ClientCertAuth = true, SnapshotCount = 15, SnapshotCatchUpEntries = 3, FixedBatchInterval = interval }, seed: seed);
         List<(string Author, ulong Entry, long After, ClusterMemberUnderTest? Absent)> writes = [];
         for (int round = 0; round < 4; round++)
         {
             cluster.RunFor(random.Next(4) * Second);
             Write(absent: null);
+
+            // The victim must know that the last write is committed: from its database, or else from its log, which takes a second.
+            if (interval is null)
+                cluster.RunFor(Second);
             ClusterMemberUnderTest victim = cluster[random.Next(3)];
             victim.CutPower(random);
             cluster.Settle();

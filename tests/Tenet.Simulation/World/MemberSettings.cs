@@ -28,7 +28,7 @@ internal sealed class MemberSettings
             MaxSnapshotFiles = Draw("max-snapshots", defaults.MaxSnapshotFiles, 1, 10, 0.6),
             MaxWalFiles = Draw("max-wals", defaults.MaxWalFiles, 1, 10, 0.6),
             BackendBatchLimit = Draw("backend-batch-limit", defaults.BackendBatchLimit, 1, 20_000, 0.5),
-            BackendBatchInterval = Draw("backend-batch-interval", defaults.BackendBatchInterval, 1, 2_000, 0.6),
+            FixedBatchInterval = Draw("backend-batch-interval", TimeSpan.Zero, 1, 2_000, 0.6) is { Ticks: > 0 } interval ? interval : null,
             CompactionBatchLimit = Draw("compaction-batch-limit", defaults.CompactionBatchLimit, 1, 1_000, 0.4),
             CompactionSleepInterval = Draw("compaction-sleep-interval", defaults.CompactionSleepInterval, 1, 200, 0.7),
             CompactHashCheckTime = Draw("compact-hash-check-time", defaults.CompactHashCheckTime, 1_000, 60_000, 0.5),

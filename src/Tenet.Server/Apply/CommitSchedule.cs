@@ -1,0 +1,44 @@
+using Tenet.Foundation;
+using Tenet.State.Backends;
+
+namespace Tenet.Server.Apply;
+
+/// <summary>
+/// Decides how long the open batch waits for its commit (docs/spec/storage.md, 5.8). A commit writes about ten pages beside its records, and the log
+/// has those already. So a small batch of keys and leases waits for more, unless the user has set the interval.
+/// </summary>
+/// <remarks>Belongs to the apply loop.</remarks>
+internal sealed class CommitSchedule(MemberOptions options, TimeProvider clock, Backend backend)
+{
+    /// <summary>Larger batches would save little. Their commits would delay the log's syncs, and more of their records would survive a collection.</summary>
+    private const long WorthyBytes = 256 * 1024;
+
+    private const int WorthyOperations = 1_000;
+
+    /// <summary>It leaves the commit time to end within 10 s.</summary>
+    private static readonly TimeSpan QuietInterval = TimeSpan.FromSeconds(9.5);
+
+    private readonly long _interval = clock.TimestampsOf(options.BackendBatchInterval);
+    private readonly long _quietInterval = clock.TimestampsOf(options.FixedBatchInterval ?? QuietInterval);
+    private long? _openedAt;
+
+    /// <summary>When the batch is old enough, as a timestamp; <see cref="long.MaxValue"/> if it is empty.</summary>
+    public long DueAt { get; private set; } = long.MaxValue;
+
+    public bool IsDue => backend.WantsCommit || (DueAt != long.MaxValue && clock.GetTimestamp() >= DueAt);
+
+    /// <summary>Starts and tools read members, users and alarms from the file alone, and a compaction frees no page before its commit.</summary>
+    private bool IsWorthIt => backend.HasPendingMetadata || backend.PendingBytes >= WorthyBytes || backend.PendingOperations >= WorthyOperations;
+
+    /// <summary>Looks at the batch. Called in each turn, because a compaction writes to it too.</summary>
+    public void Update()
+    {
+        if (backend.PendingOperations == 0)
+            return;
+        _openedAt ??= clock.GetTimestamp();
+        DueAt = _openedAt.Value + (IsWorthIt ? _interval : _quietInterval);
+    }
+
+    /// <summary>The batch was sealed or dropped.</summary>
+    public void Reset() => (_openedAt, DueAt) = (null, long.MaxValue);
+}

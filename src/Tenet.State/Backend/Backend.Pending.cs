@@ -1,0 +1,30 @@
+namespace Tenet.State.Backends;
+
+/// <content>What waits for a commit, and the sizes that include it.</content>
+public sealed partial class Backend
+{
+    /// <summary>The bytes of keys and values in the open batch.</summary>
+    internal long PendingBytes => _open.Bytes;
+
+    /// <inheritdoc cref="WriteBatch.HasMetadata"/>
+    internal bool HasPendingMetadata => _open.HasMetadata;
+
+    /// <summary>
+    /// <see cref="Size"/> and <see cref="SizeInUse"/> with the whole pages that the new revisions in the batches will fill. Free pages are taken
+    /// first. Any thread.
+    /// </summary>
+    internal (long Size, long InUse) Expected
+    {
+        get
+        {
+            lock (_gate)
+            {
+                // The file has a sealed batch a moment before that is dropped, and it must not count twice.
+                long inUse = _sealed is null ? SizeInUse : Math.Min(SizeInUse, _sealed.InUseBefore) + _sealed.HistoryBytes;
+                inUse += _open.HistoryBytes;
+                inUse -= inUse % _database.PageSize;
+                return (Math.Max(Size, inUse), inUse);
+            }
+        }
+    }
+}
