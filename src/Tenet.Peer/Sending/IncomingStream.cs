@@ -199,7 +199,7 @@ internal sealed class IncomingStream : IAsyncDisposable
     }
 
     /// <summary>
-    /// Receives on this thread, which also runs the turns that the messages cause (see <see cref="StreamSocket.Read(Span{byte})"/>). Heartbeats come
+    /// Receives on this thread, which also runs the turns that the messages cause (see <see cref="StreamSocket"/>). Heartbeats come
     /// on the message stream, so only the reader of appends may wait for a disk.
     /// </summary>
     private string? ReceiveHere(HttpResponseMessage response, StreamAttempt attempt)

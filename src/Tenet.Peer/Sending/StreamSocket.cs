@@ -15,6 +15,10 @@ internal sealed class StreamSocket(Socket socket) : SequentialStream
     /// <summary>A reader that gets more than this without a pause is behind. The loops' own threads then work while it reads.</summary>
     private const int BurstBytes = 128 * 1024;
 
+    /// <summary>TLS and HTTP ask for a message in several pieces. With this buffer, one system call gets them all.</summary>
+    private readonly byte[] _ahead = new byte[32 * 1024];
+
+    private ReadOnlyMemory<byte> _unread;
     private bool _wasDrained = true;
     private int _burst;
 
@@ -26,34 +30,23 @@ internal sealed class StreamSocket(Socket socket) : SequentialStream
     public static async ValueTask ConnectAsync(Socket socket, EndPoint target, CancellationToken cancellation) =>
         await WaitAsync(socket, () => socket.Connect(target), cancellation);
 
-    /// <summary>Runs the errands of this thread when it has read everything, so that all messages that have arrived share one turn and one sync.</summary>
+    /// <summary>An empty read does not wait. TLS makes one before each record, only to put off renting its buffer.</summary>
     public override int Read(Span<byte> buffer)
     {
-        try
-        {
-            if (_burst > BurstBytes)
-                Errands.HandOver();
-            if (_wasDrained || socket.Available == 0)
-            {
-                _burst = 0;
-                Errands.Run();
-            }
-
-            int read = socket.Receive(buffer);
-            _wasDrained = read < buffer.Length;
-            _burst = Math.Min(_burst, BurstBytes) + read;
-            return read;
-        }
-        catch (Exception failure) when (failure is SocketException or ObjectDisposedException)
-        {
-            throw Broken(failure);
-        }
+        if (buffer.IsEmpty || !_unread.IsEmpty)
+            return TakeUnread(buffer);
+        if (buffer.Length >= _ahead.Length)
+            return Receive(buffer);
+        _unread = _ahead.AsMemory(0, Receive(_ahead));
+        return TakeUnread(buffer);
     }
 
     public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
+        if (!_unread.IsEmpty)
+            return TakeUnread(buffer.Span);
         try
         {
             if (!socket.Poll(0, SelectMode.SelectRead))
@@ -100,6 +93,38 @@ internal sealed class StreamSocket(Socket socket) : SequentialStream
         if (disposing)
             socket.Dispose();
         base.Dispose(disposing);
+    }
+
+    private int TakeUnread(Span<byte> buffer)
+    {
+        int count = Math.Min(buffer.Length, _unread.Length);
+        _unread.Span[..count].CopyTo(buffer);
+        _unread = _unread[count..];
+        return count;
+    }
+
+    /// <summary>Runs the errands of this thread when it has read everything, so that all messages that have arrived share one turn and one sync.</summary>
+    private int Receive(Span<byte> buffer)
+    {
+        try
+        {
+            if (_burst > BurstBytes)
+                Errands.HandOver();
+            if (_wasDrained || socket.Available == 0)
+            {
+                _burst = 0;
+                Errands.Run();
+            }
+
+            int read = socket.Receive(buffer);
+            _wasDrained = read < buffer.Length;
+            _burst = Math.Min(_burst, BurstBytes) + read;
+            return read;
+        }
+        catch (Exception failure) when (failure is SocketException or ObjectDisposedException)
+        {
+            throw Broken(failure);
+        }
     }
 
     /// <summary>Callers find the socket's error in the inner exception, as with a <see cref="NetworkStream"/>.</summary>
