@@ -96,6 +96,17 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Calls wait for memory at {{ $labels.instance }}. tenetctl top --sort memory shows who holds it."
+      - alert: TenetConnectionsNearlyFull
+        expr: tenet_memory_connections_bytes / tenet_memory_connections_max_bytes > 0.8
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has 80% of the connections that fit into its memory. Raise the memory limit."
+      - alert: TenetConnectionsRefused
+        expr: increase(tenet_connections_refused_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has no memory for more connections and turns clients away. Raise the memory limit."
       - alert: TenetLongReadsWait
         expr: tenet_long_reads_waiting > 0
         for: 15m

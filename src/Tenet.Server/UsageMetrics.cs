@@ -43,9 +43,12 @@ internal sealed class UsageMetrics(UsageLedger usage)
     public static void Register(MetricRegistry registry, UsageLedger usage, MemberData data, MemberRequests requests)
     {
         MemoryBudget budget = usage.Budget;
-        registry.Gauge("tenet_memory_budget_bytes", "The memory that all clients may hold together.", () => budget.Capacity);
-        registry.Gauge("tenet_memory_held_bytes", "The memory that clients hold.", () => budget.Held);
+        registry.Gauge("tenet_memory_budget_bytes", "The memory that all clients may hold together.", () => usage.Capacity);
+        registry.Gauge("tenet_memory_held_bytes", "The memory that clients hold.", () => usage.Held);
         registry.Gauge("tenet_memory_waiting_calls", "Calls that wait for memory.", () => budget.Waiting);
+        registry.Gauge("tenet_memory_connections_bytes", "The memory that is set aside for client connections, TLS included.", () => usage.Admission.Bytes);
+        registry.Gauge("tenet_memory_connections_max_bytes", "Above this, new connections are turned away. It grows with --memory-limit.", () => usage.Admission.BytesMax);
+        registry.Counter("tenet_connections_refused_total", "Client connections that were turned away for lack of memory. Raise --memory-limit.", () => usage.Admission.Refused);
         registry.Gauge("tenet_memory_state_bytes", "The memory of the key index and the leases, estimated.", () => data.Memory.Bytes);
         registry.Gauge("tenet_memory_state_max_bytes", "Above this, puts and new leases are refused.", () => data.Memory.Plan.StateBytesMax);
         registry.Gauge("tenet_long_reads_waiting", "Reads that wait for a long-read thread.", () => requests.LongReads.Waiting + requests.WholeReads.Waiting);

@@ -47,7 +47,7 @@ internal sealed record TlsFiles(string Cert, string Key, string CaCert, bool Ski
         MaySkipSystemCas = false;
         try
         {
-            return new ClientTls(Cert, Key, CaCert, ServerName) { SkipsVerification = SkipVerify };
+            return new ClientTls(Cert, Key, CaCert, ServerName) { SkipsVerification = SkipVerify, IsOperator = true };
         }
         catch (TrustException failure)
         {

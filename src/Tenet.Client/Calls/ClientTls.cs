@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Authentication;
 using Microsoft.Extensions.Logging;
 using Tenet.Foundation.Certificates;
+using Tenet.Protocol.Http2;
 
 namespace Tenet.Client.Calls;
 
@@ -36,6 +37,9 @@ internal sealed class ClientTls
     /// <summary>True to accept any server certificate.</summary>
     public bool SkipsVerification { get; init; }
 
+    /// <summary>True to offer <see cref="OperatorProtocol"/>.</summary>
+    public bool IsOperator { get; init; }
+
     /// <summary>The settings for channels to any endpoint, as of the last reading.</summary>
     public SslClientAuthenticationOptions Options => OptionsOf(_trust.Current);
 
@@ -48,6 +52,8 @@ internal sealed class ClientTls
         {
             SslClientAuthenticationOptions options = OptionsOf(_trust.Refresh());
             options.TargetHost = host;
+            if (IsOperator)
+                options.ApplicationProtocols = [SslApplicationProtocol.Http2, new(OperatorProtocol.Name)];
             await secured.AuthenticateAsClientAsync(Channel.Completed(options), cancellation).ConfigureAwait(false);
             return secured;
         }

@@ -202,17 +202,17 @@ internal sealed class CallAccount(ConnectionAccount connection, ICallOwner owner
 
     private void Unlink()
     {
-        long held, forRequest;
+        long held, forRequest, inBudget;
         lock (connection.Sync)
         {
             (held, forRequest, _held, _forRequest) = (_held, _forRequest, 0, 0);
             (_hasEnded, _isLinked) = (true, false);
             connection.UnlinkNeedsLock(this);
-            connection.AddNeedsLock(-held);
+            inBudget = connection.AddNeedsLock(-held);
             Caller.Add(-held);
         }
 
-        Budget.Add(-held, -forRequest);
+        Budget.Add(inBudget, -forRequest);
     }
 
     private Tally Unbooked()
@@ -225,6 +225,7 @@ internal sealed class CallAccount(ConnectionAccount connection, ICallOwner owner
 
     private void Change(long bytes, long forRequest)
     {
+        long inBudget;
         lock (connection.Sync)
         {
             if (_hasEnded)
@@ -234,11 +235,11 @@ internal sealed class CallAccount(ConnectionAccount connection, ICallOwner owner
             _isLinked = true;
             Volatile.Write(ref _held, _held + bytes);
             _forRequest += forRequest;
-            connection.AddNeedsLock(bytes);
+            inBudget = connection.AddNeedsLock(bytes);
             Caller.Add(bytes);
         }
 
-        Budget.Add(bytes, forRequest);
+        Budget.Add(inBudget, forRequest);
     }
 
     private sealed class Booked

@@ -48,6 +48,19 @@ internal sealed class ConnectionAccount : ICallOwner
     /// <summary>The memory of the connection and its calls.</summary>
     public long Held => Volatile.Read(ref _held);
 
+    /// <summary>What <see cref="Own"/> holds while nothing is sent or received.</summary>
+    public long IdleBytes { get; init; }
+
+    /// <summary>Null if the connection has not come through a client port.</summary>
+    public ConnectionSlot? Slot { get; init; }
+
+    public bool HasCalls => Held > Own.Held;
+
+    private long BeyondSlot => Held - IdleBytes - ConnectionAdmission.CoveredCallBytes;
+
+    /// <summary>What the budget gets back if a call ends. The connection's idle memory does not count, so its calls are shed before it is.</summary>
+    public long InBudget(CallAccount call) => Slot is null ? call.Held : Math.Max(0, Math.Min(BeyondSlot, call == Own ? call.Held - IdleBytes : call.Held));
+
     /// <summary>Opens the account of a call. A token that was valid on this connection charges it to its user at once; this grants no permission.</summary>
     public CallAccount Open(ICallOwner owner, string? token, long now) =>
         new(this, owner, _login is { } login && login.Token == token ? login.Account : Caller, now);
@@ -90,6 +103,7 @@ internal sealed class ConnectionAccount : ICallOwner
         }
 
         Own.End();
+        Slot?.Dispose();
         Ledger.Remove(this, [Caller, .. _users]);
     }
 
@@ -103,7 +117,12 @@ internal sealed class ConnectionAccount : ICallOwner
         }
     }
 
-    public void AddNeedsLock(long bytes) => Volatile.Write(ref _held, _held + bytes);
+    /// <returns>The part of the bytes that belongs to the budget.</returns>
+    public long AddNeedsLock(long bytes)
+    {
+        Volatile.Write(ref _held, _held + bytes);
+        return Slot is null ? bytes : Ledger.Admission.Cover(BeyondSlot - bytes, BeyondSlot);
+    }
 
     public void LinkNeedsLock(CallAccount call)
     {

@@ -15,13 +15,16 @@ internal sealed class MemoryBudget : IThreadPoolWorkItem
     /// <summary>A connection that holds less is never refused a call.</summary>
     private const long ConnectionAllowance = 128 << 10;
 
+    /// <summary>Connections leave enough for one request of the largest default size.</summary>
+    private const long CapacityMin = 8 << 20;
+
     private static readonly TimeSpan ReviewInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly Lock _lock = new();
     private readonly Dictionary<ConnectionAccount, LinkedList<Waiter>> _waiters = [];
     private readonly UsageLedger _ledger;
     private readonly Shedding _shedding;
-    private long _capacity;
+    private long _share;
     private long _held;
     private long _forRequests;
     private long _lastGrantAt;
@@ -32,15 +35,31 @@ internal sealed class MemoryBudget : IThreadPoolWorkItem
     public MemoryBudget(UsageLedger ledger, long capacity)
     {
         _ledger = ledger;
-        _capacity = capacity;
+        _share = capacity;
         _shedding = new Shedding(ledger, this);
     }
 
-    /// <summary>Above this, memory is short.</summary>
+    /// <summary>The capacity while there is no connection.</summary>
+    public long Share
+    {
+        get => Volatile.Read(ref _share);
+        set
+        {
+            Volatile.Write(ref _share, value);
+            if (_ledger.Admission.IsOverfull)
+                ReviewSoon();
+        }
+    }
+
+    /// <summary>Above this, memory is short. It falls evenly to a quarter of <see cref="Share"/> as connections take their slots.</summary>
     public long Capacity
     {
-        get => Volatile.Read(ref _capacity);
-        set => Volatile.Write(ref _capacity, value);
+        get
+        {
+            long share = Share;
+            long least = Math.Max(share / 4, Math.Min(share, CapacityMin));
+            return Math.Max(least, share - _ledger.Admission.Bytes * 3 / 10);
+        }
     }
 
     /// <summary>The space above <see cref="Capacity"/> is for small calls and modest callers. Above this, the member is in danger.</summary>
@@ -70,10 +89,12 @@ internal sealed class MemoryBudget : IThreadPoolWorkItem
 
     public void Add(long bytes, long forRequest)
     {
+        if (bytes == 0 && forRequest == 0)
+            return;
         long held = Interlocked.Add(ref _held, bytes);
         if (forRequest != 0)
             Interlocked.Add(ref _forRequests, forRequest);
-        bool needsReview = bytes < 0 ? Waiting > 0 : held > Capacity && (held > Ceiling || Volatile.Read(ref _isWatched) == 0);
+        bool needsReview = bytes < 0 || forRequest < 0 ? Waiting > 0 : held > Capacity && (held > Ceiling || Volatile.Read(ref _isWatched) == 0);
         if (needsReview)
             ReviewSoon();
     }
@@ -142,6 +163,7 @@ internal sealed class MemoryBudget : IThreadPoolWorkItem
 
     private void Review()
     {
+        _ledger.Admission.Trim();
         long wanted = GrantInTurn(out TimeSpan withoutGrant);
         if (wanted == 0 && Held <= Capacity)
             return;

@@ -5,6 +5,7 @@ namespace Tenet.Protocol.Accounting;
 /// <summary>
 /// Ends calls to take memory back, beginning with the largest call of the caller that holds most. While memory is only short, it ends calls whose
 /// caller does not read or send. It ends others only if the member is in danger, or if no waiter has got memory for a long time.
+/// It never touches a connection that holds no more than its slot covers.
 /// </summary>
 internal sealed class Shedding(UsageLedger ledger, MemoryBudget budget)
 {
@@ -47,8 +48,9 @@ internal sealed class Shedding(UsageLedger ledger, MemoryBudget budget)
     private void Shed(long wanted, bool isInDanger, bool isStarving)
     {
         List<CallAccount> calls = ledger.OpenCalls();
+        calls.RemoveAll(static call => call.Connection.Slot is not null && call.Connection.InBudget(call) == 0);
         // Calls that were shed before give their memory back when their handlers have ended.
-        long held = budget.Held - calls.Where(static call => call.ShedReason is not null).Sum(static call => call.Held);
+        long held = budget.Held - calls.Where(static call => call.ShedReason is not null).Sum(static call => call.Connection.InBudget(call));
         List<Holder> holders = [.. calls.Where(static call => call.ShedReason is null).GroupBy(static call => call.Caller).Select(static group => new Holder(group))];
         long goal = budget.Capacity - Math.Min(wanted, budget.ReservationMax);
         held = Take(holders, held, goal - budget.Capacity / 8, static call => call.Held >= WorthEnding && call.IsStalledFor(StallTime));
@@ -64,7 +66,7 @@ internal sealed class Shedding(UsageLedger ledger, MemoryBudget budget)
         long fairShare = goal / Math.Max(1, holders.Count);
         PriorityQueue<(Holder Holder, Stack<(CallAccount Call, long Held)> Calls), long> largestFirst = new();
         foreach (Holder holder in holders.Where(holder => holder.Held > fairShare))
-            largestFirst.Enqueue((holder, new(holder.Calls.Where(call => call.Call.ShedReason is null && mayEnd(call.Call)).OrderBy(static call => call.Held))), -holder.Held);
+            largestFirst.Enqueue((holder, new(holder.Calls.Where(call => call.Call.ShedReason is null && mayEnd(call.Call)).OrderBy(SizeOf))), -holder.Held);
         while (held > goal && largestFirst.TryDequeue(out (Holder Holder, Stack<(CallAccount Call, long Held)> Calls) next, out _))
         {
             if (next.Holder.Held <= fairShare || !next.Calls.TryPop(out (CallAccount Call, long Held) largest))
@@ -78,6 +80,9 @@ internal sealed class Shedding(UsageLedger ledger, MemoryBudget budget)
 
         return held;
     }
+
+    /// <summary>Several calls of a connection can each free all that it has in the budget. The largest is the cause.</summary>
+    private static (long InBudget, long Whole) SizeOf((CallAccount Call, long Held) call) => (call.Held, call.Call.Held);
 
     private void Log(List<Holder> holders)
     {
@@ -98,7 +103,7 @@ internal sealed class Shedding(UsageLedger ledger, MemoryBudget budget)
         public Holder(IGrouping<CallerAccount, CallAccount> calls)
         {
             Name = calls.Key.Name;
-            Calls = [.. calls.Select(static call => (call, call.Held))];
+            Calls = [.. calls.Select(static call => (call, call.Connection.InBudget(call)))];
             Held = Calls.Sum(static call => call.Held);
         }
 

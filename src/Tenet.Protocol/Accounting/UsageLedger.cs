@@ -11,7 +11,7 @@ internal sealed class UsageLedger
     /// <summary>The memory of an idle connection: buffers, and with TLS the session.</summary>
     private const long ConnectionBytes = 8 << 10;
 
-    private const long TlsConnectionBytes = 40 << 10;
+    private const long TlsConnectionBytes = 30 << 10;
 
     private const int NameLengthMax = 256;
 
@@ -39,9 +39,19 @@ internal sealed class UsageLedger
         _slowTicks = (long)(slow.TotalSeconds * Clock.TimestampFrequency);
         Log = log;
         Budget = new MemoryBudget(this, capacity);
+        Admission = new ConnectionAdmission(this);
+        FullReason = LimitErrors.NoConnections(server);
     }
 
     public MemoryBudget Budget { get; }
+
+    public ConnectionAdmission Admission { get; }
+
+    /// <summary>What clients hold, in the budget and in the slots of their connections.</summary>
+    public long Held => Budget.Held + Admission.Covered;
+
+    /// <summary>Memory is short when <see cref="Held"/> is above this.</summary>
+    public long Capacity => Budget.Capacity + Admission.Covered;
 
     public Scheduler Scheduler { get; }
 
@@ -51,6 +61,8 @@ internal sealed class UsageLedger
     public ILog Log { get; }
 
     public EtcdError ShedReason { get; }
+
+    public EtcdError FullReason { get; }
 
     public int ConnectedCallers => _connectedCallers;
 
@@ -67,15 +79,22 @@ internal sealed class UsageLedger
     /// <param name="commonName">The name in its verified certificate; null or empty if there is none.</param>
     /// <param name="isTls">True if it uses TLS.</param>
     /// <param name="close">Closes it at once. Any thread.</param>
-    public ConnectionAccount Connect(EndPoint? remote, string? commonName, bool isTls, Action close)
+    /// <param name="slot">What it was admitted with; null to charge all its memory to the budget.</param>
+    public ConnectionAccount Connect(EndPoint? remote, string? commonName, bool isTls, Action close, ConnectionSlot? slot = null)
     {
         IPAddress? host = (remote as IPEndPoint)?.Address;
         string address = CallerAccount.OfAddress((host is { IsIPv4MappedToIPv6: true } ? host.MapToIPv4() : host)?.ToString() ?? "local");
         CallerAccount caller = Join(string.IsNullOrEmpty(commonName) ? address : CallerAccount.OfCertificate(commonName));
-        ConnectionAccount connection = new(this, caller, address, host is null ? "@" : remote!.ToString()!, close) { CertificateName = commonName };
+        ConnectionAccount connection = new(this, caller, address, host is null ? "@" : remote!.ToString()!, close)
+        {
+            CertificateName = commonName,
+            IdleBytes = isTls ? TlsConnectionBytes : ConnectionBytes,
+            Slot = slot,
+        };
+        slot?.Account = connection;
         lock (_lock)
             _connections.Add(connection);
-        connection.Own.Charge(isTls ? TlsConnectionBytes : ConnectionBytes);
+        connection.Own.Charge(connection.IdleBytes);
         return connection;
     }
 
@@ -155,7 +174,7 @@ internal sealed class UsageLedger
 
         TopResponse response = report.ToResponse();
         response.UptimeNanos = UsageReport.Nanoseconds(Clock, Clock.GetTimestamp() - _startedAt);
-        (response.MemoryBudgetBytes, response.MemoryHeldBytes, response.WaitingForMemory) = (Budget.Capacity, Budget.Held, Budget.Waiting);
+        (response.MemoryBudgetBytes, response.MemoryHeldBytes, response.WaitingForMemory) = (Capacity, Held, Budget.Waiting);
         response.Recent.AddRange(_recent.NewestFirst());
         return response;
     }

@@ -47,6 +47,14 @@ internal static class LimitErrors
         "etcdserver: the snapshot was cut off, because it was read so slowly that the database took half of the space that was left below its quota");
 
     /// <summary>
+    /// A member or proxy has as many connections as fit, and this one is only for short calls. Nothing was executed. Use another member, or raise
+    /// <c>--memory-limit</c>.
+    /// </summary>
+    public static EtcdError NoConnections(string server) => new(
+        StatusCode.Unavailable,
+        $"etcdserver: this {server} has no memory for more clients with leases or watches: use another, or raise its memory limit");
+
+    /// <summary>
     /// Requests and unread answers filled the memory budget of a member or proxy. A write may still be applied. <c>tenetctl top</c> shows the callers of
     /// a member.
     /// </summary>

@@ -82,6 +82,13 @@ internal sealed partial class GrpcCall : CallContext, IThreadPoolWorkItem
             Account.Shed(Account.Connection.Ledger.ShedReason);
             End();
         }
+        else if (Account.Connection.Slot?.Allows(Account.Method) == false)
+        {
+            // GOAWAY makes the client dial again, with backoff, and use its other members meanwhile.
+            _stream.Connection.Shutdown.Begin();
+            Fail(_services.Usage.FullReason);
+            End();
+        }
         else if (_head.Handler is { } handler && (!handler.IsQuick || _stream.Connection.Requests.IsLate(_begun)))
         {
             _stream.KeepData();

@@ -34,8 +34,12 @@ internal abstract class GatewayMethod(MethodDescriptor descriptor)
     /// <summary>Answers one request. Throws only when the caller is gone.</summary>
     public Task AnswerAsync(GatewayExchange exchange)
     {
-        exchange.Account.Call.Method = Path;
-        return RunAsync(exchange);
+        CallAccount call = exchange.Account.Call;
+        call.Method = Path;
+        if (call.Connection.Slot?.Allows(Path) != false)
+            return RunAsync(exchange);
+        call.Failure = call.Connection.Ledger.FullReason;
+        return exchange.Reply.RefuseAsync(call.Failure).AsTask();
     }
 
     /// <summary>Creates the gateway handler of a method. <paramref name="row"/> is null if the method is not in the method table.</summary>

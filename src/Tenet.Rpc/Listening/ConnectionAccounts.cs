@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Connections;
 using Tenet.Protocol.Accounting;
+using Tenet.Transport.Listening;
 using Tenet.Transport.Tls;
 
 namespace Tenet.Rpc.Listening;
@@ -12,7 +13,8 @@ internal static class ConnectionAccounts
     {
         TlsSession? tls = connection.Features.Get<TlsSession>();
         string? name = tls?.CommonName ?? tls?.DisplayName;
-        ConnectionAccount account = usage.Connect(connection.RemoteEndPoint, name, isTls: tls is not null, close);
+        var slot = (ConnectionSlot?)connection.Features.Get<AdmissionTicket>()?.Slot;
+        ConnectionAccount account = usage.Connect(connection.RemoteEndPoint, name, isTls: tls is not null, close, slot);
         connection.Features.Set(account);
         return account;
     }

@@ -24,6 +24,7 @@ internal sealed class SharedPort
     private readonly bool _grpc;
     private readonly Http2Callers _callers;
     private readonly UsageLedger _usage;
+    private readonly PortAdmission _admission;
     private readonly CallApplication _calls;
     private readonly CallApplication _callsAndPages;
     private readonly Channel<ConnectionContext> _http1 = Channel.CreateUnbounded<ConnectionContext>();
@@ -36,7 +37,9 @@ internal sealed class SharedPort
         _calls = new CallApplication(services, pages: null);
         _callsAndPages = new CallApplication(services, pages);
         _pages = pages;
+        _admission = new PortAdmission(_usage.Admission, options.Kind, options.Tls);
         _port = port;
+        _port.Admission = _admission.AdmitTls;
         _port.Serve(connection => options.Admits?.Invoke(connection) == false ? Task.FromResult(false) : PassOnAsync(connection));
     }
 
@@ -67,6 +70,10 @@ internal sealed class SharedPort
         TlsSession? tls = connection.Features.Get<TlsSession>();
         FirstBytesVerdict verdict = tls is { IsHttp2: true } ? FirstBytesVerdict.Http2 : await JudgeAsync(connection);
         if (tls is { IsHttp2: false } && verdict == FirstBytesVerdict.Http2)
+            return false;
+        if (verdict == FirstBytesVerdict.Refused)
+            return false;
+        if (tls is null && !_admission.TryAdmitPlain(connection, isGrpc: verdict == FirstBytesVerdict.Http2))
             return false;
         if (!_port.TryClaim(connection))
             return false;

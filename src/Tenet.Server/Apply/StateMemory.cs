@@ -59,7 +59,7 @@ internal sealed class StateMemory(ILog log, MemoryBudget budget, MemoryPlan plan
             return;
         _budgetedBytes = bytes;
         share.OnGrown(plan, bytes);
-        budget.Capacity = plan.BudgetBeside(bytes);
+        budget.Share = plan.BudgetBeside(bytes);
         long most = plan.StateBytesMax;
         if (!_hasWarned && bytes > most / 4 * 3)
         {

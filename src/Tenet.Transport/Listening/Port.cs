@@ -55,6 +55,9 @@ public sealed class Port
     /// <summary>The bound address.</summary>
     public string Url { get; }
 
+    /// <summary>Is asked before each TLS handshake; null to admit all. Set it before <see cref="Serve"/>.</summary>
+    internal AdmissionCheck? Admission { get; set; }
+
     /// <summary>Binds an address. Connections are accepted only after <see cref="Serve"/>.</summary>
     /// <param name="address">The address. With TLS it needs <paramref name="tls"/>.</param>
     /// <param name="tls">Does the TLS handshakes.</param>
@@ -225,6 +228,7 @@ public sealed class Port
             _opening.TryRemove(connection, out _);
             if (!opened)
             {
+                connection.Features.Get<AdmissionTicket>()?.Slot.Dispose();
                 if (connection.Features.Get<TlsSession>() is { } session)
                     await session.CloseAsync();
                 await connection.DisposeAsync();
@@ -239,7 +243,7 @@ public sealed class Port
             return true;
         if (_plain && await FirstByteAsync(connection) is var first && first != TlsHandshakeRecord)
             return first is not null;
-        return await _tls.OpenAsync(connection);
+        return await _tls.OpenAsync(connection, Admission);
     }
 
     /// <summary>Gets the first byte without consuming it; null if there is none.</summary>

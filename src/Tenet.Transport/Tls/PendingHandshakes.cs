@@ -3,11 +3,13 @@ using Microsoft.AspNetCore.Connections;
 namespace Tenet.Transport.Tls;
 
 /// <summary>
-/// Limits the number of running handshakes. When the limit is exceeded, the oldest is cancelled: a handshake takes milliseconds, so the
+/// Limits the number of connections in one stage of the handshake. When the limit is exceeded, the oldest is cancelled: a handshake takes milliseconds, so the
 /// oldest of many will hardly complete, and new clients are still served.
 /// </summary>
 internal sealed class PendingHandshakes(int max)
 {
+    public const string TooMany = "too many handshakes at once";
+
     private readonly LinkedList<ConnectionContext> _pending = new();
     private readonly Lock _lock = new();
 
@@ -26,7 +28,7 @@ internal sealed class PendingHandshakes(int max)
             entry = _pending.AddLast(connection);
         }
 
-        oldest?.Abort(new ConnectionAbortedException("too many handshakes at once"));
+        oldest?.Abort(new ConnectionAbortedException(TooMany));
         return entry;
     }
 

@@ -21,14 +21,22 @@ public sealed class TlsServer
     /// <summary>The time limit for a handshake, including all checks of the client. It is etcd's.</summary>
     public static readonly TimeSpan HandshakeMax = TimeSpan.FromSeconds(10);
 
-    /// <summary>The maximum number of running handshakes of a listener.</summary>
+    /// <summary>The default of a parameter. It stands for the two limits below.</summary>
     private const int PendingMax = 1024;
+
+    /// <summary>What <see cref="HandshakeQueue"/> starts in four seconds if no client answers.</summary>
+    private const int BegunMax = 4 * HandshakeQueue.TurnsMax;
+
+    /// <summary>A connection that waits for its hello has no TLS memory yet. A crowd connects sooner than it sends.</summary>
+    private const int SilentMax = 4096;
 
     private readonly TlsSettings _settings;
     private readonly ListenerKind _callers;
     private readonly ILog _log;
     private readonly TimeProvider _clock;
     private readonly CipherSuitesPolicy? _suites;
+    private readonly PendingHandshakes _silent;
+    private readonly HandshakeQueue _queue;
     private readonly PendingHandshakes _pending;
 
     [SupportedOSPlatformGuard("linux")]
@@ -68,7 +76,9 @@ public sealed class TlsServer
         _clock = watch.Clock;
         _suites = TlsProtocols.Suites(settings);
         _callsOpenSsl = kind == ListenerKind.Clients && LibSsl.IsUsable;
-        _pending = new PendingHandshakes(pendingMax);
+        _silent = new PendingHandshakes(pendingMax == PendingMax ? SilentMax : pendingMax);
+        _queue = new HandshakeQueue(_clock, _log);
+        _pending = new PendingHandshakes(Math.Min(pendingMax, BegunMax));
         if (settings.TrustedCaFile.Length > 0)
             _log.Info("Loading cert pool", new("cs", new[] { settings.TrustedCaFile }), new("tlsinfo", settings.ToString()));
     }
@@ -81,6 +91,9 @@ public sealed class TlsServer
 
     internal TrustWatch Watch { get; }
 
+    /// <summary>True if its connections are <see cref="SslStream"/>s, which need more native memory.</summary>
+    internal bool UsesSslStream => !_callsOpenSsl;
+
     private string Endpoint => _callers == ListenerKind.Peers ? "peer" : "client";
 
     private bool DemandsCertificate => _settings.ClientCertAuth || _settings.TrustedCaFile.Length > 0;
@@ -89,16 +102,61 @@ public sealed class TlsServer
     /// Does the handshake on a connection and adds TLS to it. Refused clients are logged. The caller closes the connection in any case.
     /// </summary>
     /// <returns>True if the connection may continue.</returns>
-    internal async Task<bool> OpenAsync(ConnectionContext connection)
+    internal async Task<bool> OpenAsync(ConnectionContext connection, AdmissionCheck? admission)
+    {
+        if (await HelloAsync(connection) is not { } protocols)
+            return false;
+        AdmissionTicket? ticket = admission?.Invoke(connection, protocols);
+        if (admission is not null && ticket is null)
+            return false;
+        connection.Features.Set(ticket);
+        using IDisposable? turn = await _queue.WaitAsync(ticket?.Queue ?? 0);
+        if (connection.HasHungUp())
+            NoteUnbegun(connection, TlsFailures.EndOfFile);
+        else if (turn is null)
+            NoteUnbegun(connection, PendingHandshakes.TooMany);
+        else
+            return await SecureAsync(connection);
+        return false;
+    }
+
+    /// <summary>Waits for the client's first message, and gets the protocols that it offers; null if it does not come.</summary>
+    private async Task<List<string>?> HelloAsync(ConnectionContext connection)
+    {
+        LinkedListNode<ConnectionContext> silent = _silent.Enter(connection);
+        // Connections are counted on the accept loop, which keeps their order. Their work is done on the pool.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        using CancellationTokenSource timeout = new(HandshakeMax, _clock);
+        List<string>? protocols = null;
+        string? problem = null;
+        try
+        {
+            protocols = await ClientHello.WaitAsync(connection, timeout.Token);
+        }
+        catch (Exception failure) when (failure is IOException or OperationCanceledException or InvalidOperationException)
+        {
+            problem = timeout.IsCancellationRequested ? "i/o timeout" : TlsFailures.Text(failure);
+        }
+
+        if (!_silent.Leave(silent))
+            problem = PendingHandshakes.TooMany;
+        if (problem is null)
+            return protocols;
+        NoteUnbegun(connection, problem);
+        return null;
+    }
+
+    private void NoteUnbegun(ConnectionContext connection, string problem) =>
+        Note(connection, new Caller(), serverName: "", problem, problem == TlsFailures.EndOfFile ? LogLevel.Debug : LogLevel.Warn);
+
+    private async Task<bool> SecureAsync(ConnectionContext connection)
     {
         Caller caller = new();
         LinkedListNode<ConnectionContext> pending = _pending.Enter(connection);
         ITlsStream stream = StreamOver(connection.PlainStream());
-        // Handshakes are counted on the accept loop, so that their order is that of their connections. Their work is done on the pool.
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         (string? problem, bool gone) = await ProblemAsync(stream, caller, connection.RemoteEndPoint);
         if (!_pending.Leave(pending))
-            (problem, gone) = ("too many handshakes at once", false);
+            (problem, gone) = (PendingHandshakes.TooMany, false);
         if (problem is null)
         {
             Admit(connection, stream, caller);

@@ -123,10 +123,10 @@ public sealed class OversizedTests : IAsyncLifetime, IRoute
             _ledger.Budget.Add(-Capacity, forRequest: -Capacity);
             await sending;
             Assert.StartsWith("HTTP/1.1 200", await connection.ReadUntilAsync("\r\n\r\npage"), StringComparison.Ordinal);
-            Assert.InRange(_ledger.Budget.Held, 2_700_000, 2_900_000);
+            Assert.InRange(_ledger.Held, 2_700_000, 2_900_000);
         }
 
-        await Eventually.TrueAsync("the memory is free", () => _ledger.Budget.Held == 0);
+        await Eventually.TrueAsync("the memory is free", () => _ledger.Held == 0);
     }
 
     [Fact]
@@ -151,11 +151,11 @@ public sealed class OversizedTests : IAsyncLifetime, IRoute
         using RawConnection connection = new(_server.Uri);
         connection.Send(Encoding.ASCII.GetBytes($"POST /v3/kv/put HTTP/1.1\r\nHost: x\r\n{Known}{before}{{}}{new string('b', 499_998)}{after}{Page}\r\n"));
         Assert.Contains("HTTP/1.1 200", await connection.ReadUntilAsync("\r\n\r\npage"), StringComparison.Ordinal);
-        Assert.InRange(_ledger.Budget.Held, 0, 200_000);
+        Assert.InRange(_ledger.Held, 0, 200_000);
 
         connection.Send(Encoding.ASCII.GetBytes($"{Page}Cookie: {new string('c', 100_000)}\r\n\r\n"));
         await connection.ReadUntilAsync("\r\n\r\npage");
-        Assert.InRange(_ledger.Budget.Held, 300_000, 500_000);
+        Assert.InRange(_ledger.Held, 300_000, 500_000);
     }
 
     [Fact]

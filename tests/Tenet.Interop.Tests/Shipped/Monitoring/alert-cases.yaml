@@ -133,6 +133,24 @@ tests:
     promql_expr_test:
       - {expr: 'count by (job) (ALERTS{alertname="TenetCallsWaitForMemory",alertstate="firing"})', eval_time: 4m}
       - {expr: 'count by (job) (ALERTS{alertname="TenetCallsWaitForMemory",alertstate="firing"})', eval_time: 5m, exp_samples: [{labels: '{job="bad"}', value: 1}]}
+  - name: TenetConnectionsNearlyFull
+    interval: 1m
+    input_series:
+      - {series: 'tenet_memory_connections_bytes{job="bad",instance="m1"}', values: '81x15'}
+      - {series: 'tenet_memory_connections_max_bytes{job="bad",instance="m1"}', values: '100x15'}
+      - {series: 'tenet_memory_connections_bytes{job="good",instance="m2"}', values: '79x15'}
+      - {series: 'tenet_memory_connections_max_bytes{job="good",instance="m2"}', values: '100x15'}
+    promql_expr_test:
+      - {expr: 'count by (job) (ALERTS{alertname="TenetConnectionsNearlyFull",alertstate="firing"})', eval_time: 9m}
+      - {expr: 'count by (job) (ALERTS{alertname="TenetConnectionsNearlyFull",alertstate="firing"})', eval_time: 10m, exp_samples: [{labels: '{job="bad"}', value: 1}]}
+  - name: TenetConnectionsRefused
+    interval: 1m
+    input_series:
+      - {series: 'tenet_connections_refused_total{job="bad",instance="m1"}', values: '4x19 5x10'}
+      - {series: 'tenet_connections_refused_total{job="good",instance="m2"}', values: '4x30'}
+    promql_expr_test:
+      - {expr: 'count by (job) (ALERTS{alertname="TenetConnectionsRefused",alertstate="firing"})', eval_time: 19m}
+      - {expr: 'count by (job) (ALERTS{alertname="TenetConnectionsRefused",alertstate="firing"})', eval_time: 20m, exp_samples: [{labels: '{job="bad"}', value: 1}]}
   - name: TenetLongReadsWait
     interval: 1m
     input_series:
