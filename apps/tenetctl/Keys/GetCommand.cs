@@ -23,14 +23,16 @@ internal static class GetCommand
             RangeRequest request = Request(flags, invocation.Arguments);
             PastMoment? moment = PastCalls.MomentOf(at, flags.Revision);
             await using Session session = await Session.OpenAsync(globals, invocation);
-            RangeResponse? response = moment is null ? null : await GoBackAsync(session, request, moment);
-            response ??= flags.Stream.Value ? await StreamedAsync(session, request) : await session.CallAsync(KvMethods.Range, request);
+            using RangeAnswer answer = new();
+            bool isArchived = moment is not null && await GoBackAsync(session, request, moment, answer);
+            if (!isArchived)
+                await (flags.Stream.Value ? StreamedAsync(session, request, answer) : session.CallAsync(KvMethods.Range with { ResponseCodec = answer }, request));
             if (flags.CountOnly.Value && session.Display.Format != OutputFormat.Fields)
                 throw new CommandException(ExitCode.BadArguments, "--count-only is only for `--write-out=fields`");
             if (flags.PrintValueOnly.Value && session.Display.Format != OutputFormat.Simple)
                 throw new CommandException(ExitCode.BadArguments, "print-value-only is only for `--write-out=simple`");
             session.Display.ValuesOnly = flags.PrintValueOnly.Value;
-            session.Display.Show(KeyReports.Get(response));
+            session.Display.Show(KeyReports.Collected(answer));
             return ExitCode.Success;
         };
         return command;
@@ -71,22 +73,20 @@ internal static class GetCommand
         return request;
     }
 
-    /// <summary>Puts the moment's revision into the request. Returns the answer if that is compacted, and otherwise null.</summary>
-    private static async Task<RangeResponse?> GoBackAsync(Session session, RangeRequest request, PastMoment moment)
+    /// <summary>Puts the moment's revision into the request. If that is compacted, it fills the answer from the archive and returns true.</summary>
+    private static async Task<bool> GoBackAsync(Session session, RangeRequest request, PastMoment moment, RangeAnswer answer)
     {
         KeySelector keys = new(new KeySpan(request.Key, request.RangeEnd));
         request.Revision = (await session.AnnounceAsync(keys, moment, request.Serializable)).Revision;
-        return await session.ReadPastAsync(link => PastRange.FromArchiveAsync(link, keys, request), request.Serializable);
+        return await session.ReadPastAsync(link => PastRange.TryFromArchiveAsync(link, keys, request, answer), request.Serializable);
     }
 
-    private static async Task<RangeResponse> StreamedAsync(Session session, RangeRequest request)
+    private static async Task StreamedAsync(Session session, RangeRequest request, RangeAnswer answer)
     {
         try
         {
-            RangeResponse whole = new();
             await foreach (RangeStreamResponse part in session.Calls.ServerStreamAsync(KvMethods.RangeStream, request, session.Bounded, session.Cancellation))
-                whole.MergeFrom(part.RangeResponse);
-            return whole;
+                answer.Add(part.RangeResponse);
         }
         catch (CallException exception)
         {

@@ -1,3 +1,5 @@
+using Google.Protobuf;
+using Tenet.CommandLine;
 using Tenet.Ctl.Output;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Mvccpb;
@@ -17,8 +19,17 @@ internal static class KeyReports
     public static Report Get(RangeResponse response) => new()
     {
         Message = response,
-        Simple = writer => Get(writer, response),
-        Fields = writer => Get(writer, response),
+        Simple = writer => Get(writer, response.Kvs),
+        Fields = writer => Get(writer, response, response.Kvs),
+    };
+
+    /// <summary>Prints the same bytes as a get of the whole response, one key at a time.</summary>
+    public static Report Collected(RangeAnswer answer) => new()
+    {
+        Simple = writer => Get(writer, answer.Pairs()),
+        Fields = writer => Get(writer, answer.Summary, answer.Pairs()),
+        StreamedJson = output => GetJson(output, answer),
+        StreamedProtobuf = output => GetProtobuf(output, answer),
     };
 
     public static Report Delete(DeleteRangeResponse response) => new()
@@ -49,19 +60,47 @@ internal static class KeyReports
             writer.Pair("Prev", previous);
     }
 
-    private static void Get(SimpleWriter writer, RangeResponse response)
+    private static void Get(SimpleWriter writer, IEnumerable<KeyValue> pairs)
     {
-        foreach (KeyValue pair in response.Kvs)
+        foreach (KeyValue pair in pairs)
             writer.Pair(pair);
     }
 
-    private static void Get(FieldsWriter writer, RangeResponse response)
+    private static void Get(FieldsWriter writer, RangeResponse response, IEnumerable<KeyValue> pairs)
     {
         writer.Header(response.Header);
-        foreach (KeyValue pair in response.Kvs)
+        foreach (KeyValue pair in pairs)
             writer.Pair("", pair);
         writer.Value("More", response.More);
         writer.Value("Count", response.Count);
+    }
+
+    private static void GetJson(OutputWriter output, RangeAnswer answer)
+    {
+        GoJsonWriter json = new GoJsonWriter().BeginObject();
+        GoJson.WriteFields(json, new RangeResponse { Header = answer.Summary.Header });
+        if (answer.Pairs().Any())
+        {
+            json.Name("kvs").BeginArray();
+            foreach (KeyValue pair in answer.Pairs())
+            {
+                GoJson.Write(json, pair);
+                json.MoveTo(output);
+            }
+
+            json.EndArray();
+        }
+
+        GoJson.WriteFields(json, new RangeResponse(answer.Summary) { Header = null });
+        output.Line(json.EndObject().ToString());
+    }
+
+    private static void GetProtobuf(OutputWriter output, RangeAnswer answer)
+    {
+        output.Write(new RangeResponse { Header = answer.Summary.Header }.ToByteArray());
+        foreach (KeyValue pair in answer.Pairs())
+            output.Write(new RangeResponse { Kvs = { pair } }.ToByteArray());
+        output.Write(new RangeResponse(answer.Summary) { Header = null }.ToByteArray());
     }
 
     private static void Delete(SimpleWriter writer, DeleteRangeResponse response)
@@ -91,7 +130,7 @@ internal static class KeyReports
                     Put(writer, operation.ResponsePut);
                     break;
                 case ResponseOp.ResponseOneofCase.ResponseRange:
-                    Get(writer, operation.ResponseRange);
+                    Get(writer, operation.ResponseRange.Kvs);
                     break;
                 case ResponseOp.ResponseOneofCase.ResponseDeleteRange:
                     Delete(writer, operation.ResponseDeleteRange);
@@ -115,7 +154,7 @@ internal static class KeyReports
                     Put(writer, operation.ResponsePut);
                     break;
                 case ResponseOp.ResponseOneofCase.ResponseRange:
-                    Get(writer, operation.ResponseRange);
+                    Get(writer, operation.ResponseRange, operation.ResponseRange.Kvs);
                     break;
                 case ResponseOp.ResponseOneofCase.ResponseDeleteRange:
                     Delete(writer, operation.ResponseDeleteRange);

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Mvccpb;
+using Tenet.Undo.Changes;
 using Tenet.Undo.Reading;
 using Tenet.Undo.Selecting;
 using SortOrder = Tenet.Protocol.Etcdserverpb.RangeRequest.Types.SortOrder;
@@ -11,27 +12,38 @@ namespace Tenet.Ctl.Keys;
 /// <summary>Answers a range request for a compacted revision as a member would have (docs/spec/api.md). The archive gives only whole ranges.</summary>
 internal static class PastRange
 {
-    /// <returns>Null if the revision is not compacted.</returns>
-    public static async Task<RangeResponse?> FromArchiveAsync(ClusterLink link, KeySelector keys, RangeRequest request)
+    /// <summary>A sort by value holds this much of each value, and reads the rest only to break a tie.</summary>
+    private const int SortedBytes = 64;
+
+    /// <returns>False if the revision is not compacted.</returns>
+    public static async Task<bool> TryFromArchiveAsync(ClusterLink link, KeySelector keys, RangeRequest request, RangeAnswer answer)
     {
         ResponseHeader header = await link.HeaderAsync(keys);
         using StateReader state = new(link, keys, request.Revision);
         await state.ReachAsync();
-        if (!state.IsArchived)
-            return null;
-        RangeResponse response = new() { Header = header, Count = await state.ReadAsync().LongCountAsync() };
-        if (request.CountOnly)
-            return response;
+        if (state.Archived is not { } archived)
+            return false;
+        answer.Add(new RangeResponse { Header = header, Count = archived.Count });
+        if (!request.CountOnly)
+            AddPairs(archived, request, answer);
+        return true;
+    }
+
+    /// <summary>Selects and sorts the positions of the keys, so that the values stay in the spool.</summary>
+    private static void AddPairs(ChangeSpool archived, RangeRequest request, RangeAnswer answer)
+    {
+        KeyValue PairAt(long position) => archived.ReadAt(position).After!;
+
         int limit = request.Limit is > 0 and < int.MaxValue ? (int)request.Limit : int.MaxValue - 1;
-        IAsyncEnumerable<KeyValue> pairs = state.ReadAsync().Where(pair => Passes(pair, request));
+        IEnumerable<long> positions = archived.PositionsOf(change => Passes(change.After!, request));
 
         // As in etcd, the limit comes before the sorting unless an order or a filter is given.
         if (request is { SortOrder: SortOrder.None, MinModRevision: 0, MaxModRevision: 0, MinCreateRevision: 0, MaxCreateRevision: 0 })
-            pairs = pairs.Take(limit + 1);
-        List<KeyValue> found = await pairs.ToListAsync();
-        response.More = found.Count > limit;
-        response.Kvs.AddRange(Sorted(found, request).Take(limit).Select(pair => request.KeysOnly ? KeyOnly(pair, request) : pair));
-        return response;
+            positions = positions.Take(limit + 1);
+        List<long> found = [.. positions];
+        answer.Summary.More = found.Count > limit;
+        foreach (KeyValue pair in Sorted(found, PairAt, request).Take(limit).Select(PairAt))
+            answer.Add(request.KeysOnly ? KeyOnly(pair, request) : pair);
     }
 
     private static bool Passes(KeyValue pair, RangeRequest request) =>
@@ -41,16 +53,22 @@ internal static class PastRange
 
     private static KeyValue KeyOnly(KeyValue pair, RangeRequest request) => new(pair) { Value = ByteString.Empty, Lease = request.SortTarget == SortTarget.Value ? pair.Lease : 0 };
 
-    private static IOrderedEnumerable<KeyValue> Sorted(List<KeyValue> pairs, RangeRequest request)
+    private static ByteString Beginning(ByteString value) => ByteString.CopyFrom(value.Span[..Math.Min(value.Length, SortedBytes)]);
+
+    private static IOrderedEnumerable<long> Sorted(List<long> positions, Func<long, KeyValue> pairAt, RangeRequest request)
     {
-        Comparer<KeyValue> order = Comparer<KeyValue>.Create((one, other) => request.SortTarget switch
+        bool descends = request.SortOrder == SortOrder.Descend;
+        IOrderedEnumerable<long> By<T>(Func<long, T> rank, IComparer<T>? order = null) => descends ? positions.OrderByDescending(rank, order) : positions.OrderBy(rank, order);
+
+        Comparer<long> wholeValues = Comparer<long>.Create((one, other) => KeySpan.Order.Compare(pairAt(one).Value, pairAt(other).Value));
+        return request.SortTarget switch
         {
-            SortTarget.Create => one.CreateRevision.CompareTo(other.CreateRevision),
-            SortTarget.Mod => one.ModRevision.CompareTo(other.ModRevision),
-            SortTarget.Version => one.Version.CompareTo(other.Version),
-            SortTarget.Value => KeySpan.Order.Compare(one.Value, other.Value),
-            _ => KeySpan.Order.Compare(one.Key, other.Key),
-        });
-        return request.SortOrder == SortOrder.Descend ? pairs.OrderDescending(order) : pairs.Order(order);
+            SortTarget.Create => By(at => pairAt(at).CreateRevision),
+            SortTarget.Mod => By(at => pairAt(at).ModRevision),
+            SortTarget.Version => By(at => pairAt(at).Version),
+            SortTarget.Value => By(at => Beginning(pairAt(at).Value), KeySpan.Order).CreateOrderedEnumerable(static at => at, wholeValues, descends),
+            // The spool is in the order of the keys.
+            _ => By(static at => at),
+        };
     }
 }

@@ -25,6 +25,9 @@ internal sealed class Display(OutputFormat format, bool isHex, OutputWriter outp
             case OutputFormat.Fields when report.Fields is { } fields:
                 fields(new(output, IsHex));
                 break;
+            case OutputFormat.Json when report.StreamedJson is { } streamed:
+                streamed(output);
+                break;
             case OutputFormat.Json when report.Json is not null || report.Message is not null:
                 GoJsonWriter json = new();
                 if (report.Json is { } write)
@@ -32,6 +35,9 @@ internal sealed class Display(OutputFormat format, bool isHex, OutputWriter outp
                 else
                     GoJson.Write(json, report.Message!);
                 output.Line(json.ToString());
+                break;
+            case OutputFormat.Protobuf when report.StreamedProtobuf is { } streamed:
+                streamed(output);
                 break;
             case OutputFormat.Protobuf when report.ProtobufRefusal is { } refusal:
                 throw new CommandException(ExitCode.BadFeature, refusal);

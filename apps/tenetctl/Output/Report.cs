@@ -19,6 +19,12 @@ internal sealed record Report
     /// <summary>Writes the JSON, if it is not that of the message.</summary>
     public Action<GoJsonWriter>? Json { get; init; }
 
+    /// <summary>Writes the JSON of a result that may be too large for memory.</summary>
+    public Action<OutputWriter>? StreamedJson { get; init; }
+
+    /// <summary>Writes the protobuf of such a result.</summary>
+    public Action<OutputWriter>? StreamedProtobuf { get; init; }
+
     /// <summary>The rows of a table, starting with the headings.</summary>
     public Func<IReadOnlyList<IReadOnlyList<string>>>? Table { get; init; }
 }

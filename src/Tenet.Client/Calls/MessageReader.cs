@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Tenet.Protocol.Calls;
@@ -14,12 +15,16 @@ internal sealed class MessageReader : IDisposable
 {
     private const int BufferBytes = 4096;
     private const int BufferBytesKept = 256 * 1024;
+    private const int PieceBytes = 64 * 1024;
 
     private readonly Stream _body;
     private readonly int _bytesMax;
     private byte[] _buffer;
     private int _start;
     private int _end;
+
+    /// <summary>The bytes of the current message that an <see cref="IPiecewiseCodec{T}"/> has not got yet.</summary>
+    private int _undecoded;
 
     /// <summary>Reads a complete body from an array of the shared pool, and returns the array to the pool afterwards.</summary>
     public MessageReader(byte[] body, int length, int bytesMax)
@@ -34,7 +39,7 @@ internal sealed class MessageReader : IDisposable
     private MessageReader(Stream body, int bytesMax, byte[] buffer) => (_body, _bytesMax, _buffer) = (body, bytesMax, buffer);
 
     /// <summary>True if the body ended in the middle of a message.</summary>
-    public bool EndedInside => _start < _end;
+    public bool EndedInside => _start < _end || _undecoded > 0;
 
     /// <summary>Gets the next message; null at the end of the body.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
@@ -45,6 +50,8 @@ internal sealed class MessageReader : IDisposable
         {
             if (TryTake(codec, out T? message))
                 return message;
+            if (_end - _start >= PieceBytes && codec is IPiecewiseCodec<T> piecewise)
+                return await ReadInPiecesAsync(piecewise, cancellation).ConfigureAwait(false);
             EnsureCapacity();
             int read = await _body.ReadAsync(_buffer.AsMemory(_end), cancellation).ConfigureAwait(false);
             if (read == 0)
@@ -76,8 +83,49 @@ internal sealed class MessageReader : IDisposable
         }
         catch (InvalidProtocolBufferException failure)
         {
-            throw new CallException(StatusCode.Internal, $"grpc: failed to unmarshal the received message: {failure.Message}", failure);
+            throw Malformed(failure);
         }
+    }
+
+    private static CallException Malformed(InvalidProtocolBufferException failure) =>
+        new(StatusCode.Internal, $"grpc: failed to unmarshal the received message: {failure.Message}", failure);
+
+    /// <summary>Reads a message whose length has been accepted. The buffer grows only for a field that is larger than it.</summary>
+    private async Task<T?> ReadInPiecesAsync<T>(IPiecewiseCodec<T> codec, CancellationToken cancellation)
+        where T : class
+    {
+        if (_buffer[_start] != 0)
+            throw Compressed();
+        _undecoded = BinaryPrimitives.ReadInt32BigEndian(_buffer.AsSpan(_start + 1));
+        _start += MessageFrame.HeaderBytes;
+        try
+        {
+            T message = codec.Read(TakePiece());
+            while (_undecoded > 0)
+            {
+                EnsureCapacity();
+                int read = await _body.ReadAsync(_buffer.AsMemory(_end), cancellation).ConfigureAwait(false);
+                if (read == 0)
+                    return null;
+                _end += read;
+                message = codec.ReadMore(TakePiece());
+            }
+
+            return message;
+        }
+        catch (InvalidProtocolBufferException failure)
+        {
+            throw Malformed(failure);
+        }
+    }
+
+    private ReadOnlySequence<byte> TakePiece()
+    {
+        int length = _end - _start >= _undecoded ? _undecoded : WholeFields.LengthOf(_buffer.AsSpan(_start.._end));
+        ReadOnlySequence<byte> piece = new(_buffer, _start, length);
+        _start += length;
+        _undecoded -= length;
+        return piece;
     }
 
     private bool TryTake<T>(IMessageCodec<T> codec, out T? message)
@@ -106,7 +154,7 @@ internal sealed class MessageReader : IDisposable
         if (pending == 0)
         {
             _start = _end = 0;
-            if (_buffer.Length > BufferBytesKept)
+            if (_buffer.Length > BufferBytesKept && _undecoded == 0)
                 Replace(BufferBytes, 0);
         }
         else if (_end == _buffer.Length)

@@ -98,6 +98,13 @@ public sealed class GoJsonWriter
         return this;
     }
 
+    /// <summary>Moves the JSON written so far to the output. The document goes on.</summary>
+    internal void MoveTo(OutputWriter output)
+    {
+        output.Write(ToString());
+        _text.Clear();
+    }
+
     /// <summary>
     /// Writes a surrogate pair. A single surrogate stands for a byte that is not UTF-8, for which Go writes the replacement character.
     /// </summary>

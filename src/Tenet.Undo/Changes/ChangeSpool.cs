@@ -50,6 +50,19 @@ internal sealed class ChangeSpool(MemoryAllowance? allowance = null) : IDisposab
             yield return ReadAt(_stream.Position);
     }
 
+    /// <summary>Reads from the start, and gives the positions of the wanted changes.</summary>
+    /// <exception cref="UndoException">The end of the temporary file cannot be written.</exception>
+    public IEnumerable<long> PositionsOf(Func<Change, bool> isWanted)
+    {
+        long position = 0;
+        foreach (Change change in Read())
+        {
+            if (isWanted(change))
+                yield return position;
+            position = _stream.Position;
+        }
+    }
+
     /// <summary>Reads one change, after <see cref="Flush"/>.</summary>
     public Change ReadAt(long position)
     {

@@ -10,9 +10,10 @@ namespace Tenet.Undo.Reading;
 /// <summary>Reads keys as they were at one revision: from the members' history, or from the archive if that is compacted.</summary>
 internal sealed class StateReader(ClusterLink link, KeySelector keys, long revision) : IDisposable
 {
-    private ChangeSpool? _archived;
+    /// <summary>The keys in order, if they came from the archive.</summary>
+    public ChangeSpool? Archived { get; private set; }
 
-    public bool IsArchived => _archived is not null;
+    public bool IsArchived => Archived is not null;
 
     /// <summary>Fetches the keys if the revision is compacted. They are fetched whole, so that the member is soon free for the next caller.</summary>
     /// <exception cref="UndoException">No archive has given them.</exception>
@@ -23,7 +24,7 @@ internal sealed class StateReader(ClusterLink link, KeySelector keys, long revis
             return;
         try
         {
-            _archived = await link.Endpoints.FirstAnswerAsync(FetchAsync);
+            Archived = await link.Endpoints.FirstAnswerAsync(FetchAsync);
         }
         catch (CallException refusal) when (refusal.Code != Protocol.Errors.StatusCode.PermissionDenied)
         {
@@ -37,13 +38,13 @@ internal sealed class StateReader(ClusterLink link, KeySelector keys, long revis
 
     /// <summary>The keys in order.</summary>
     /// <exception cref="RevisionCompactedException">The revision was compacted after <see cref="ReachAsync"/>.</exception>
-    public IAsyncEnumerable<KeyValue> ReadAsync() => _archived?.Read().Select(static each => each.After!).ToAsyncEnumerable()
+    public IAsyncEnumerable<KeyValue> ReadAsync() => Archived?.Read().Select(static each => each.After!).ToAsyncEnumerable()
         ?? keys.Ranges.ToAsyncEnumerable().SelectMany(range => new KeyPages(link, range).ReadAsync(revision)).Where(IsSelected);
 
     /// <exception cref="CallException">The call failed.</exception>
     public Task<bool> IsCompactedAsync() => IsCompactedAsync(revision);
 
-    public void Dispose() => _archived?.Dispose();
+    public void Dispose() => Archived?.Dispose();
 
     private bool IsSelected(KeyValue pair, int passed)
     {

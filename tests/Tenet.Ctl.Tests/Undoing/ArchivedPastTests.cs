@@ -30,11 +30,13 @@ public sealed class ArchivedPastTests : IDisposable
         await stage.GrantAsync(7);
         foreach (string pair in (string[])["d2", "b9", "a5", "c1", "b3", "e4"])
             await stage.PutAsync($"/a/{pair[0]}", pair[1..], 7);
+        foreach (string pair in (string[])["f2", "g3", "h1"])
+            await stage.PutAsync($"/a/{pair[0]}", pair[1..].PadLeft(100, '3'), 7);
         long now = await stage.DeleteAsync("/a/");
         string[] options =
         [
             "--limit 2", "--sort-by value --limit 2", "--sort-by modify --order descend --limit 3 --keys-only", "--sort-by create --min-mod-rev 4 --limit 1",
-            "--sort-by value --keys-only", "--count-only --max-create-rev 3",
+            "--sort-by value --keys-only", "--count-only --max-create-rev 3", "--sort-by value --order descend", "--order descend --limit 4",
         ];
         string[] live = await GetAsync();
         await stage.Client.Kv.CompactAsync(now);
