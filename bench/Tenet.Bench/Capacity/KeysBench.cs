@@ -23,6 +23,7 @@ internal sealed class KeysBench(BenchOptions options, ServerProgram tenet)
     private readonly ObjectSet _objects = new(options.ManyKeys, Requests.ValueBytes);
     private readonly string _root = DataDirectory.Fresh(options.Directory, "keys");
     private readonly string _leaderUrl = BenchServer.Url(BenchServer.FreePort());
+    private readonly string _followerUrl = BenchServer.Url(BenchServer.FreePort());
     private readonly List<string[]> _rows = [["", tenet.Name, "wanted"]];
 
     public async Task<Report> RunAsync()
@@ -32,6 +33,8 @@ internal sealed class KeysBench(BenchOptions options, ServerProgram tenet)
             await StoreAsync(leader);
             if (options.WantsScenario("update"))
                 await WatchMemoryAsync("updates and compactions", [leader], () => CompareUpdatesAsync(leader));
+            if (options.WantsScenario("snapshot"))
+                await JoinAsync(leader);
             await _objects.UpdateAsync(leader.Port, PacedUpdates);
             leader.Kill();
         }
@@ -41,7 +44,7 @@ internal sealed class KeysBench(BenchOptions options, ServerProgram tenet)
             using BenchServer leader = Start("leader", _leaderUrl);
             await MeasureAsync("start after `kill -9`", [leader], leader.WaitHealthyAsync);
             if (options.WantsScenario("snapshot"))
-                await SendSnapshotsAsync(leader);
+                await SendSnapshotAgainAsync(leader);
         }
 
         Directory.Delete(_root, recursive: true);
@@ -123,18 +126,21 @@ internal sealed class KeysBench(BenchOptions options, ServerProgram tenet)
     }
 
     /// <summary>The follower is a learner, so the leader keeps its quorum without a third copy of the keys.</summary>
-    private async Task SendSnapshotsAsync(BenchServer leader)
+    private async Task JoinAsync(BenchServer leader)
     {
-        string url = BenchServer.Url(BenchServer.FreePort());
         using MemberCalls calls = new(leader.Port);
-        MemberAddRequest request = new() { IsLearner = true, PeerURLs = { url } };
+        MemberAddRequest request = new() { IsLearner = true, PeerURLs = { _followerUrl } };
         if (await calls.CallAsync("/etcdserverpb.Cluster/MemberAdd", request, MemberAddResponse.Parser, MaxWait) is null)
             throw new InvalidOperationException("the leader did not add a member");
-        using (BenchServer empty = Start("follower", url, joins: true))
-            await MeasureAsync("a new member gets them", [empty, leader], () => CatchUpAsync(empty, leader));
+        using BenchServer empty = Start("follower", _followerUrl, joins: true);
+        await MeasureAsync("a new member gets them", [empty, leader], () => CatchUpAsync(empty, leader));
+    }
 
+    /// <summary>This follows the restart. Without that, the leader would keep its log for a while after the first snapshot.</summary>
+    private async Task SendSnapshotAgainAsync(BenchServer leader)
+    {
         await _objects.UpdateAsync(leader.Port, MissedUpdates);
-        using BenchServer follower = Start("follower", url, joins: true);
+        using BenchServer follower = Start("follower", _followerUrl, joins: true);
         await MeasureAsync("a follower starts with them and installs a snapshot", [follower, leader], () => CatchUpAsync(follower, leader));
         await RequireSnapshotAsync(follower);
     }
