@@ -47,6 +47,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
     private readonly MvccStore _store;
     private readonly HeldEvents _heldEvents;
     private readonly StateMemory _memory;
+    private readonly IndexRoom _indexRoom;
     private readonly ApplyInbox _inbox;
     private readonly ConsensusInbox _consensus;
     private readonly Mailbox<CommitJob> _commits;
@@ -99,6 +100,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
         _store = data.Store;
         _heldEvents = new HeldEvents(data.Watches, member.Clock);
         _memory = data.Memory;
+        _indexRoom = data.IndexRoom;
         _members = data.Members;
         _pending = pending;
         _waits = waits;

@@ -80,6 +80,7 @@ internal sealed class MemberData
         DefaultShare share = new(member, environment.Files);
         Memory = new StateMemory(member.Log, budget, share.Fit(plan, Store.MemoryBytes + Lessor.MemoryBytes), share, Store, Lessor);
         Memory.Update();
+        IndexRoom = new IndexRoom(member, environment, backend, Store);
     }
 
     public Backend Backend { get; }
@@ -101,6 +102,8 @@ internal sealed class MemberData
     public Quota Quota { get; }
 
     public StateMemory Memory { get; }
+
+    public IndexRoom IndexRoom { get; }
 
     public StorageVersions StorageVersion { get; }
 

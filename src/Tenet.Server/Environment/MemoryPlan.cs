@@ -33,6 +33,9 @@ internal readonly record struct MemoryPlan(long HeapBytes)
     /// <summary>Above this, the key index and the leases leave too little for the rest.</summary>
     public long StateBytesMax => Math.Max(HeapBytes / 5, (HeapBytes - FixedBytes) / 10 * 7);
 
+    /// <summary>A larger key index leaves the memory while that of a leader's snapshot is built, which can have <see cref="StateBytesMax"/>.</summary>
+    public long ReplacedIndexBytesMax => Math.Min(HeapBytes / 16, 64 << 20);
+
     /// <summary>
     /// The largest database in memory. Files get as much as the rest of the member, and the database exists three times while a
     /// defragmentation enlarges its copy.

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Tenet.Foundation;
 using Tenet.Foundation.Files;
 using Tenet.Server.Apply;
@@ -24,8 +25,19 @@ internal sealed record ReceivedFacts(ulong Index, HashKvResult Hash, bool Contra
         using Backend received = Backend.Open(files, path, ReadOnly);
         using (BackendImage image = received.OpenImage())
             image.Verify();
+        bool contradicts = ContradictsOwn(member, files, hasDatabase, data, received);
+
+        // This disk has damaged data, so it gets the member's index only if two may not fit into the memory.
+        using IDisposable? room = data.IndexRoom.Make(data.Memory.Plan.StateBytesMax / 2);
+        return new ReceivedFacts(received.ConsistentIndex, HashOf(received), contradicts);
+    }
+
+    // Nothing refers to the second index once this method has returned, so the member's own has room to come back.
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static HashKvResult HashOf(Backend received)
+    {
         using MvccStore store = MvccStore.Restore(received, new Lessor(received, new LessorOptions()), SequentialRunner.Instance);
-        return new ReceivedFacts(received.ConsistentIndex, store.HashKv(0).OrThrow(), ContradictsOwn(member, files, hasDatabase, data, received));
+        return store.HashKv(0).OrThrow();
     }
 
     private static bool ContradictsOwn(LocalMember member, IFileSystem files, bool hasDatabase, MemberData data, Backend received)

@@ -58,7 +58,7 @@ internal sealed class CompactionLoop(LocalMember member, Completions completions
         long now = member.Clock.GetTimestamp();
         if (now < _nextAt)
             return false;
-        if (backend.IsDefragmenting)
+        if (backend.IsDefragmenting || store.IsIndexSpilled)
         {
             _nextAt = now + _retryInterval;
             return false;

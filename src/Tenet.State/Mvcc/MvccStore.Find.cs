@@ -159,7 +159,7 @@ public sealed partial class MvccStore
                 continue;
             findings.Existing++;
             if (!query.CountOnly && query.Filter.Accepts(version))
-                findings.Add(version, cursor.Key, query.WithDetails, query.WithKeys);
+                findings.Add(version, query.WithKeys ? cursor.Key : [], query.WithDetails, query.WithKeys);
         }
     }
 

@@ -96,7 +96,7 @@ public sealed partial class MvccStore
             IndexCursor cursor = _index.Scan(KeyRange.All.From(key));
             if (!cursor.MoveNext() || !cursor.Key.SequenceEqual(key))
                 return changes;
-            ref readonly KeyEntry entry = ref cursor.Entry;
+            KeyEntry entry = cursor.Entry;
             for (int i = entry.CountUpTo(from.Main - 1), end = entry.CountUpTo(_currentRevision); i < end && changes.Count < countMax; i++)
             {
                 if (entry.RevisionAt(i) >= from)

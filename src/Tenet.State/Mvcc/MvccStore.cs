@@ -11,7 +11,7 @@ namespace Tenet.State.Mvcc;
 /// </summary>
 /// <remarks>
 /// <c>_indexLock</c> protects the key index, the revisions and the unpublished changes of a write transaction. It is held for a limited
-/// number of keys at a time and never during I/O; the backend's <c>_gate</c> may be taken under it. A read that needs the index in several
+/// number of keys at a time and during I/O only to read a spilled index; the backend's <c>_gate</c> may be taken under it. A read that needs the index in several
 /// steps pins its revision, so that no compaction prunes what it still has to visit.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]

@@ -9,6 +9,7 @@ internal sealed class RevisionPins
     private readonly Lock _gate = new();
     private readonly List<long> _pins = [];
     private readonly LinkedList<PinnedView> _views = new();
+    private Action? _afterOwnReads;
 
     /// <summary>Adds a pin that cannot be revoked, for work of the member itself.</summary>
     public void Add(long revision)
@@ -21,6 +22,15 @@ internal sealed class RevisionPins
     {
         lock (_gate)
             _pins.Remove(revision);
+        RunIfUnpinned();
+    }
+
+    /// <summary>Runs an action as soon as no pin of the member itself is left.</summary>
+    public void AfterOwnReads(Action action)
+    {
+        lock (_gate)
+            _afterOwnReads += action;
+        RunIfUnpinned();
     }
 
     public void Add(PinnedView view)
@@ -51,5 +61,18 @@ internal sealed class RevisionPins
     {
         lock (_gate)
             return [.. _views.Where(view => view.Revision < revision)];
+    }
+
+    private void RunIfUnpinned()
+    {
+        Action? due;
+        lock (_gate)
+        {
+            if (_pins.Count > 0)
+                return;
+            (due, _afterOwnReads) = (_afterOwnReads, null);
+        }
+
+        due?.Invoke();
     }
 }

@@ -25,8 +25,8 @@ internal sealed class SpaceScan(MvccStore store, SpaceQuery query) : IDisposable
     /// <summary>The memory for a count: what makes it fastest, but for reading ahead no more than <paramref name="readAheadMax"/>.</summary>
     public static (long Total, long ReadAhead) MemoryFor(MvccStore store, SpaceQuery query, long readAheadMax)
     {
-        // A record takes more memory in the index than here.
-        long readAhead = Math.Min(store.IndexBytes, Math.Min(readAheadMax, ReadAheadBytesMax));
+        // A record takes at least a third as much memory in the index as here.
+        long readAhead = Math.Min(3 * store.IndexBytes, Math.Min(readAheadMax, ReadAheadBytesMax));
         return (query.MemoryMax + SlicesBytesMax + readAhead, readAhead);
     }
 

@@ -26,14 +26,14 @@ public sealed class GrowthTests
 
     [Fact]
     [Trait("Run", "Long")]
-    public async Task A_deletion_of_660_000_keys_is_refused_and_one_of_620_000_is_carried_out()
+    public async Task A_deletion_of_760_000_keys_is_refused_and_one_of_710_000_is_carried_out()
     {
         await using LimitedMember limited = await StartAsync(512, Flags);
         await limited.AssertSurvivesAsync(static async member =>
         {
-            await PutShortKeysAsync(member, 660_000);
-            AssertRefused(await member.Client.DeleteAsync(Deletion(ShortKey(0), ShortKey(660_000))), 8, TooManyKeys);
-            Assert.Equal(620_000, (await member.Client.DeleteAsync(Deletion(ShortKey(0), ShortKey(620_000)))).Value.Deleted);
+            await PutShortKeysAsync(member, 760_000);
+            AssertRefused(await member.Client.DeleteAsync(Deletion(ShortKey(0), ShortKey(760_000))), 8, TooManyKeys);
+            Assert.Equal(710_000, (await member.Client.DeleteAsync(Deletion(ShortKey(0), ShortKey(710_000)))).Value.Deleted);
         });
         await limited.AssertServesAsync();
     }

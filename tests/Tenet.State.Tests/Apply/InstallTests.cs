@@ -397,7 +397,9 @@ public sealed class InstallTests
             leader.Compact(revision - (generation % 2 == 0 ? 1 : Keys + 1));
             if (generation % 3 == 0)
                 Finish(leader);
-            follower.Install(leader.Image(), leader);
+            IFile spilled = new SimFileSystem().Open("/spill", FileOpenMode.CreateNew, FileAccess.ReadWrite);
+            using (generation > 3 ? follower.Store.SpillIndex(spilled, static file => file.Dispose()) : spilled)
+                follower.Install(leader.Image(), leader);
             Volatile.Write(ref whole, revision);
         }
 

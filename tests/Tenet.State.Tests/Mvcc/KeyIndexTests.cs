@@ -1,11 +1,12 @@
 using System.Text;
+using Tenet.Foundation.Files;
 using Tenet.Foundation.Randomness;
 using Tenet.State.Mvcc;
 using Tenet.State.Mvcc.Index;
 
 namespace Tenet.State.Tests.Mvcc;
 
-/// <summary>Alone, because one test looks at the memory of the process.</summary>
+/// <summary>Alone, because some tests look at the memory of the process.</summary>
 [Collection(nameof(Alone))]
 public class KeyIndexTests
 {
@@ -108,8 +109,51 @@ public class KeyIndexTests
         for (int i = 0; i < Keys; i++)
             index.Put(Encoding.UTF8.GetBytes($"key-{i:d9}"), new Revision(i + 2, 0));
         long perKey = (GC.GetTotalMemory(forceFullCollection: true) - before) / Keys;
-        Assert.InRange(perKey, 1, 120);
+        Assert.InRange(perKey, 1, 20);
         Assert.Equal(Keys, index.LiveCount);
+    }
+
+    [Fact]
+    public void Its_size_is_what_the_collector_counts_and_a_spill_frees_most_of_it()
+    {
+        const int Keys = 100_000;
+        KeyIndex index = new();
+        long main = 5_000_000_000;
+        long before = GC.GetTotalMemory(forceFullCollection: true);
+        for (int i = 0; i < Keys; i++)
+            index.Put(PodKey(i), new Revision(++main, 0));
+        Assert.InRange(HeapShare(), 0.95, 1.05);
+        Assert.InRange(index.Bytes / Keys, 1, 40);
+
+        for (int i = 0; i < Keys / 2; i++)
+        {
+            index.Put(PodKey(i / 3), new Revision(++main, 0));
+            index.Delete(PodKey(i), new Revision(++main, 0));
+        }
+
+        Assert.InRange(HeapShare(), 0.95, 1.05);
+        string path = Path.GetTempFileName();
+        using (IFile file = OsFileSystem.Instance.Open(path, FileOpenMode.Existing, FileAccess.ReadWrite))
+        {
+            File.Delete(path);
+            using ReaderWriterLockSlim indexLock = new();
+            IndexSpill spill = new(index, indexLock, file);
+            spill.MoveOut();
+            Assert.InRange(HeapShare(), 0, 0.1);
+            spill.MoveBack();
+        }
+
+        Compact(index, main, 512);
+        Assert.InRange(HeapShare(), 0.9, 1.1);
+
+        double HeapShare() => (GC.GetTotalMemory(forceFullCollection: true) - before) / (double)index.Bytes;
+    }
+
+    // Each deployment has ten pods.
+    private static byte[] PodKey(int number)
+    {
+        uint deployment = unchecked((uint)(number % 10_000) * 2654435761);
+        return Encoding.ASCII.GetBytes($"/registry/pods/namespace-{deployment % 100}/service-{deployment % 9973}-backend-{deployment:x10}-{number * 7919 % 0xfffff:x5}");
     }
 
     private static void Compact(KeyIndex index, long at, int limit)

@@ -111,7 +111,7 @@ public sealed class PinnedViewTests
             store.Put($"k{i % 100}", "");
         long withHistory = store.Store.IndexBytes;
         store.Compact(store.Store.CurrentRevision);
-        Assert.InRange(store.Store.IndexBytes, 100 * 48, withHistory - 100 * 32);
+        Assert.InRange(store.Store.IndexBytes, 100 * 7, withHistory - 100 * 32);
 
         store.Delete("k", "l");
         store.Put("x", "");

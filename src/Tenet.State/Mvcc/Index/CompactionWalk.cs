@@ -15,7 +15,12 @@ internal sealed class CompactionWalk(long at, int limit, bool prunes, List<Store
     /// <summary>So many dropped revisions count as one key, so that long histories make short slices.</summary>
     private const int DroppedPerKey = 16;
 
+    /// <summary>A slice also ends when it has collected this many bytes of keys, which can take far more memory here than in the index.</summary>
+    private const int GoneBytesMax = 1 << 20;
+
+    private LeafKeyReader _keys = new();
     private int _visited;
+    private long _goneBytes;
 
     /// <summary>True if a revision at or before that of the compaction is kept.</summary>
     public bool AnyKept { get; set; }
@@ -34,7 +39,8 @@ internal sealed class CompactionWalk(long at, int limit, bool prunes, List<Store
     {
         if (node is not IndexBranch branch)
         {
-            VisitLeaf((IndexLeaf)node, start);
+            var leaf = (IndexLeaf)node;
+            VisitLeaf(prunes ? leaf.ForWriting() : leaf.ForReading(), start);
             return;
         }
 
@@ -50,13 +56,14 @@ internal sealed class CompactionWalk(long at, int limit, bool prunes, List<Store
 
     private void VisitLeaf(IndexLeaf leaf, ReadOnlySpan<byte> start)
     {
-        for (int index = leaf.LowerBound(start, out _); index < leaf.Count; index++)
+        _keys.Restart();
+        for (int index = leaf.Keys.Find(start).Index; index < leaf.Count; index++)
         {
             if (AnyKept && !leaf.HasChangesAt(index))
                 continue;
-            if (_visited++ >= limit)
+            if (_visited++ >= limit || _goneBytes > GoneBytesMax)
             {
-                Next = leaf.KeyAt(index).ToArray();
+                Next = _keys.KeyAt(leaf, index).ToArray();
                 return;
             }
 
@@ -66,7 +73,7 @@ internal sealed class CompactionWalk(long at, int limit, bool prunes, List<Store
 
     private void VisitKey(IndexLeaf leaf, int index)
     {
-        ref KeyEntry entry = ref leaf[index];
+        KeyEntry entry = leaf[index];
         CompactionChoice choice = entry.Choose(at);
         AnyKept |= choice.HasKept;
         int count = choice.RemoveKey ? entry.CountUpTo(at) : choice.Drop;
@@ -75,14 +82,16 @@ internal sealed class CompactionWalk(long at, int limit, bool prunes, List<Store
             dropped.Add(new StoredRevision(entry.RevisionAt(i), entry.IsDeletionAt(i)));
         if (!prunes || count == 0)
             return;
-        FreedBytes += entry.HistoryBytes;
         if (choice.RemoveKey)
         {
-            Gone.Add(leaf.KeyAt(index).ToArray());
+            Gone.Add(_keys.KeyAt(leaf, index).ToArray());
+            _goneBytes += Gone[^1].Length;
             return;
         }
 
+        FreedBytes += leaf.Bytes + entry.HistoryBytes;
         entry.DropOldest(count);
-        FreedBytes -= entry.HistoryBytes;
+        leaf.Set(index, entry);
+        FreedBytes -= leaf.Bytes + entry.HistoryBytes;
     }
 }

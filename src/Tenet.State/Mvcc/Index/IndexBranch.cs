@@ -1,3 +1,5 @@
+using System.Buffers.Binary;
+
 namespace Tenet.State.Mvcc.Index;
 
 /// <summary>
@@ -8,9 +10,16 @@ internal sealed class IndexBranch
 {
     public const int Capacity = 64;
 
+    /// <summary>What a branch and its four arrays take on the heap, without the separators.</summary>
+    public const int Bytes = 64 + 4 * 24 + Capacity * (3 * sizeof(long) + sizeof(int));
+
     private readonly object[] _children = new object[Capacity];
     private readonly byte[][] _separators = new byte[Capacity][];
     private readonly int[] _live = new int[Capacity];
+
+    // Eight bytes of each separator, after the prefix that all share. They decide most comparisons without a visit to the separator's memory.
+    private readonly ulong[] _heads = new ulong[Capacity];
+    private int _prefixLength;
     private SlotBits _changed;
 
     public int Count { get; private set; }
@@ -34,12 +43,16 @@ internal sealed class IndexBranch
     /// <summary>Finds the child whose range contains a key.</summary>
     public int Find(ReadOnlySpan<byte> key)
     {
+        int order = key[..Math.Min(key.Length, _prefixLength)].SequenceCompareTo(_separators[0].AsSpan(0, _prefixLength));
+        if (order != 0)
+            return order < 0 ? 0 : Count - 1;
+        ulong head = HeadOf(key);
         int low = 0;
         int high = Count - 1;
         while (low < high)
         {
             int middle = (low + high) >>> 1;
-            if (key.SequenceCompareTo(_separators[middle]) < 0)
+            if (head < _heads[middle] || (head == _heads[middle] && key.SequenceCompareTo(_separators[middle]) < 0))
                 high = middle;
             else
                 low = middle + 1;
@@ -70,8 +83,13 @@ internal sealed class IndexBranch
         Array.Copy(_children, at, _children, at + 1, Count - at);
         Array.Copy(_live, at, _live, at + 1, Count - at);
         Array.Copy(_separators, index, _separators, at, Count - at);
+        Array.Copy(_heads, index, _heads, at, Count - at);
         (_children[at], _live[at], _separators[index]) = (child, live, separator);
         Count++;
+        if (SharedPrefixLength() == _prefixLength)
+            _heads[index] = HeadOf(separator);
+        else
+            RefreshHeads();
         _changed.Insert(at);
         RefreshChanges(index);
         RefreshChanges(at);
@@ -86,6 +104,7 @@ internal sealed class IndexBranch
         Array.Copy(_separators, index, _separators, index - 1, Count - index);
         _children[Count] = null!;
         _separators[Count - 1] = null!;
+        RefreshHeads();
         _changed.Remove(index);
         RefreshChanges(index - 1);
     }
@@ -103,6 +122,8 @@ internal sealed class IndexBranch
         Array.Clear(_separators, index - 1, moved);
         right.Count = moved;
         Count = index;
+        RefreshHeads();
+        right.RefreshHeads();
         return right;
     }
 
@@ -115,7 +136,27 @@ internal sealed class IndexBranch
         Array.Copy(right._separators, 0, _separators, Count, right.Count - 1);
         _changed.Append(Count, right._changed);
         Count += right.Count;
+        RefreshHeads();
     }
 
     public byte[] SeparatorAfter(int index) => _separators[index];
+
+    private int SharedPrefixLength() => Count < 2 ? 0 : _separators[0].AsSpan().CommonPrefixLength(_separators[Count - 2]);
+
+    private void RefreshHeads()
+    {
+        _prefixLength = SharedPrefixLength();
+        for (int i = 0; i < Count - 1; i++)
+            _heads[i] = HeadOf(_separators[i]);
+    }
+
+    private ulong HeadOf(ReadOnlySpan<byte> key)
+    {
+        ReadOnlySpan<byte> rest = key[_prefixLength..];
+        if (BinaryPrimitives.TryReadUInt64BigEndian(rest, out ulong head))
+            return head;
+        for (int i = 0; i < rest.Length; i++)
+            head |= (ulong)rest[i] << 8 * (sizeof(ulong) - 1 - i);
+        return head;
+    }
 }

@@ -1,49 +1,53 @@
+using System.Runtime.CompilerServices;
+
 namespace Tenet.State.Mvcc.Index;
 
 /// <summary>Iterates over keys in order up to an end. The index must not change meanwhile.</summary>
 internal ref struct IndexCursor
 {
-    private readonly KeyRange _range;
-    private IndexLeaf? _leaf;
+    private readonly ReadOnlySpan<byte> _endKey;
+    private readonly IndexLeaf? _last;
+    private LeafKeyReader _keys = new();
+    private IndexLeaf _leaf;
+    private IndexLeaf? _next;
     private int _index;
     private int _end;
 
-    public IndexCursor(IndexLeaf leaf, int index, KeyRange range)
+    /// <param name="first">The leaf of the range's start.</param>
+    /// <param name="last">The leaf of its end; null if it has none.</param>
+    /// <param name="range">The range.</param>
+    public IndexCursor(IndexLeaf first, IndexLeaf? last, KeyRange range)
     {
-        _range = range;
-        _leaf = leaf;
-        _index = index - 1;
-        Bound();
+        _endKey = range.End;
+        _last = last;
+        _leaf = first;
+        Enter(first);
+        _index = _leaf.Keys.Find(range.Start).Index - 1;
     }
 
-    public readonly ReadOnlySpan<byte> Key => _leaf!.KeyAt(_index);
+    /// <summary>The key, which is valid until the cursor moves. Keys are put together only if they are asked for.</summary>
+    public ReadOnlySpan<byte> Key => _keys.KeyAt(_leaf, _index);
 
-    public readonly ref readonly KeyEntry Entry => ref _leaf![_index];
-
-    public bool MoveNext()
+    public readonly KeyEntry Entry
     {
-        if (_leaf == null)
-            return false;
-        _index++;
-        while (_index >= _end)
-        {
-            if (_end < _leaf.Count || _leaf.Next == null)
-            {
-                _leaf = null;
-                return false;
-            }
-
-            _leaf = _leaf.Next;
-            _index = 0;
-            Bound();
-        }
-
-        return true;
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => _leaf[_index];
     }
 
-    // Comparing the range's end with each leaf saves comparing it with each key.
-    private void Bound() =>
-        _end = _range.IsUnbounded || _leaf!.Count == 0 || _leaf.KeyAt(_leaf.Count - 1).SequenceCompareTo(_range.End) < 0
-            ? _leaf!.Count
-            : _leaf.LowerBound(_range.End, out _);
+    public bool MoveNext() => ++_index < _end || MoveToNextLeaf();
+
+    private bool MoveToNextLeaf()
+    {
+        while (_next is not null && _index >= _end)
+            Enter(_next);
+        return _index < _end;
+    }
+
+    private void Enter(IndexLeaf leaf)
+    {
+        _leaf = leaf.ForReading();
+        _index = 0;
+        (_next, _end) = leaf == _last ? (null, _leaf.Keys.Find(_endKey).Index) : (leaf.Next, _leaf.Count);
+        _keys.Restart();
+    }
 }

@@ -1,145 +1,147 @@
+using System.Runtime.CompilerServices;
 using Tenet.Foundation;
 
 namespace Tenet.State.Mvcc.Index;
 
-/// <summary>
-/// Up to <see cref="Capacity"/> keys in order. Their bytes are stored together in one array, so that a key needs no object.
-/// </summary>
-internal sealed class IndexLeaf
+/// <summary>Up to <see cref="Capacity"/> keys in order. A key without a history has no object and no reference that the collector must follow.</summary>
+internal sealed partial class IndexLeaf
 {
     public const int Capacity = 64;
 
-    private KeyEntry[] _entries = [];
-    private byte[] _keys = [];
-    private int _keysEnd;
-    private int _keysWasted;
+    /// <summary>What an empty leaf takes on the heap.</summary>
+    public const int ObjectBytes = 88;
 
-    public int Count { get; private set; }
+    private LeafKeys _keys = new([], 0);
+    private LeafVersions _versions = new();
+    private SlotBits _deleted;
+    private SlotBits _withHistory;
+
+    // One for each bit of _withHistory, in order.
+    private KeyHistory[] _histories = [];
+
+    public int Count => _versions.Count;
 
     /// <summary>The leaf with the next larger keys; leaves may be empty.</summary>
-    public IndexLeaf? Next { get; set; }
+    public IndexLeaf? Next { get; private set; }
 
     public bool IsFull => Count == Capacity;
 
-    public bool HasChanges => Enumerable.Range(0, Count).Any(HasChangesAt);
+    /// <summary>True if a key has a history or is deleted.</summary>
+    public bool HasChanges => _deleted.Any || _withHistory.Any;
 
-    public bool HasChangesAt(int index) => _entries[index].History != null || !_entries[index].IsLive;
+    /// <summary>Its memory, without that of the histories.</summary>
+    public long Bytes => ObjectBytes + _keys.HeapBytes + _versions.HeapBytes + LeafBuffer.HeapBytes(_histories.Length * IntPtr.Size);
 
-    public ref KeyEntry this[int index] => ref _entries[index];
+    public ref readonly LeafKeys Keys => ref _keys;
 
-    public ReadOnlySpan<byte> KeyAt(int index) => _keys.AsSpan(_entries[index].KeyOffset, _entries[index].KeyLength);
-
-    /// <summary>Gets the index of the first key that is not smaller.</summary>
-    public int LowerBound(ReadOnlySpan<byte> key, out bool found)
+    /// <summary>Gets a copy of an entry. It shares the history, so a changed copy must be stored with <see cref="Set"/>.</summary>
+    public KeyEntry this[int index]
     {
-        int low = 0;
-        int high = Count;
-        found = false;
-        while (low < high)
-        {
-            int middle = (low + high) >>> 1;
-            int order = KeyAt(middle).SequenceCompareTo(key);
-            if (order == 0)
-            {
-                found = true;
-                return middle;
-            }
-
-            if (order < 0)
-                low = middle + 1;
-            else
-                high = middle;
-        }
-
-        return low;
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => new(_versions[index], _deleted[index], _withHistory[index] ? _histories[_withHistory.CountBefore(index)] : null);
     }
 
-    public int LiveBefore(int index)
-    {
-        int live = 0;
-        for (int i = 0; i < index; i++)
-        {
-            if (_entries[i].IsLive)
-                live++;
-        }
+    public bool HasChangesAt(int index) => _deleted[index] || _withHistory[index];
 
-        return live;
+    public int LiveBefore(int index) => index - _deleted.CountBefore(index);
+
+    public void Set(int index, in KeyEntry entry)
+    {
+        _versions.Set(index, entry.Last);
+        _deleted[index] = !entry.IsLive;
+        if (entry.History is null)
+            RemoveHistory(index);
+        else
+            AddHistory(index, entry.History);
     }
 
-    /// <summary>Inserts a key and returns its uninitialised entry.</summary>
-    public ref KeyEntry Insert(int index, ReadOnlySpan<byte> key)
+    public void Insert(in KeyPlace place, ReadOnlySpan<byte> key, in KeyVersion first, bool deleted)
     {
         Invariant.That(!IsFull, $"a leaf of the key index holds {Count} keys and is asked to take one more");
-        if (Count == _entries.Length)
-            Array.Resize(ref _entries, Math.Clamp(Count + (Count >> 1), 8, Capacity));
-        Array.Copy(_entries, index, _entries, index + 1, Count - index);
-        Count++;
-        _entries[index] = new KeyEntry { KeyOffset = AddKey(key), KeyLength = key.Length };
-        return ref _entries[index];
+        _keys.Insert(place, key);
+        _versions.Insert(place.Index, first);
+        _withHistory.Insert(place.Index);
+        _deleted.Insert(place.Index);
+        _deleted[place.Index] = deleted;
     }
 
-    public void Remove(int index)
+    public void Remove(in KeyPlace place, ReadOnlySpan<byte> key)
     {
-        _keysWasted += _entries[index].KeyLength;
-        Count--;
-        Array.Copy(_entries, index + 1, _entries, index, Count - index);
-        _entries[Count] = default;
-        if (_keysWasted > _keysEnd / 2)
-            Rebuild(_entries, _keys, 0, Count);
+        RemoveHistory(place.Index);
+        _keys.Remove(place, key);
+        _versions.Remove(place.Index);
+        _withHistory.Remove(place.Index);
+        _deleted.Remove(place.Index);
     }
 
-    /// <summary>Moves the keys from <paramref name="index"/> on into a new leaf after this one.</summary>
-    public IndexLeaf SplitAt(int index)
+    /// <summary>Moves the second half of the keys into a new leaf after this one. The separator is the shortest key between the two.</summary>
+    public IndexLeaf Split(out byte[] separator)
     {
-        IndexLeaf right = new() { Next = Next };
-        Next = right;
-        right.Rebuild(_entries, _keys, index, Count - index);
-        if (index < Count)
-            Rebuild(_entries, _keys, 0, index);
-        return right;
+        int index = Count / 2;
+        ReadOnlySpan<byte> first = new LeafKeyReader().KeyAt(this, index);
+        KeyPlace place = _keys.Find(first);
+        separator = SeparatorBefore(place, first);
+        Next = new IndexLeaf
+        {
+            Next = Next,
+            _keys = _keys.SplitAt(place, first),
+            _versions = _versions.SplitAt(index),
+            _histories = _histories.AsSpan(_withHistory.CountBefore(index).._withHistory.Count).ToArray(),
+            _deleted = _deleted.SplitAt(index),
+            _withHistory = _withHistory.SplitAt(index),
+        };
+        TrimHistories();
+        return Next;
+    }
+
+    /// <summary>Adds an empty leaf for a key that is larger than all of this one's.</summary>
+    public IndexLeaf Continue(in KeyPlace place, ReadOnlySpan<byte> key, out byte[] separator)
+    {
+        separator = SeparatorBefore(place, key);
+        _keys.Trim(withSpare: false);
+        _versions.Trim(withSpare: false);
+        return Next = new IndexLeaf { Next = Next };
     }
 
     /// <summary>Adds the keys of the next leaf, which is then no longer used.</summary>
     public void Absorb(IndexLeaf right)
     {
+        Next = right.Next;
+        if (right.Count == 0)
+            return;
+        _keys.Append(right._keys);
         for (int i = 0; i < right.Count; i++)
         {
-            ref KeyEntry entry = ref Insert(Count, right.KeyAt(i));
-            int offset = entry.KeyOffset;
-            entry = right[i];
-            entry.KeyOffset = offset;
+            _versions.Insert(Count, right._versions[i]);
+            Set(Count - 1, right[i]);
         }
-
-        Next = right.Next;
     }
 
-    private int AddKey(ReadOnlySpan<byte> key)
+    private static byte[] SeparatorBefore(in KeyPlace place, ReadOnlySpan<byte> key) => LeafBuffer.Copy(key[..(place.SharedBefore + 1)], withSpare: false);
+
+    private void AddHistory(int index, KeyHistory history)
     {
-        if (_keys.Length - _keysEnd < key.Length)
-            Array.Resize(ref _keys, Math.Max(_keysEnd + key.Length, _keysEnd + (_keysEnd >> 2) + 64));
-        key.CopyTo(_keys.AsSpan(_keysEnd));
-        int offset = _keysEnd;
-        _keysEnd += key.Length;
-        return offset;
+        if (_withHistory[index])
+            return;
+        (int at, int count) = (_withHistory.CountBefore(index), _withHistory.Count);
+        if (count == _histories.Length)
+            Array.Resize(ref _histories, Math.Clamp(count * 2, Math.Min(2, Count), Count));
+        Array.Copy(_histories, at, _histories, at + 1, count - at);
+        _histories[at] = history;
+        _withHistory[index] = true;
     }
 
-    private void Rebuild(KeyEntry[] entries, byte[] keys, int from, int count)
+    private void RemoveHistory(int index)
     {
-        int bytes = 0;
-        for (int i = 0; i < count; i++)
-            bytes += entries[from + i].KeyLength;
-        var ownEntries = new KeyEntry[Math.Min(Capacity, count + (count >> 1))];
-        var ownKeys = new byte[bytes + (bytes >> 2)];
-        int end = 0;
-        for (int i = 0; i < count; i++)
-        {
-            ref KeyEntry entry = ref ownEntries[i];
-            entry = entries[from + i];
-            keys.AsSpan(entry.KeyOffset, entry.KeyLength).CopyTo(ownKeys.AsSpan(end));
-            entry.KeyOffset = end;
-            end += entry.KeyLength;
-        }
-
-        (_entries, _keys, _keysEnd, _keysWasted, Count) = (ownEntries, ownKeys, end, 0, count);
+        if (!_withHistory[index])
+            return;
+        _withHistory[index] = false;
+        (int at, int count) = (_withHistory.CountBefore(index), _withHistory.Count);
+        Array.Copy(_histories, at + 1, _histories, at, count - at);
+        _histories[count] = null!;
+        if (count <= _histories.Length / 4)
+            TrimHistories();
     }
+
+    private void TrimHistories() => _histories = _histories.AsSpan(0, _withHistory.Count).ToArray();
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Tenet.Foundation;
 
 namespace Tenet.State.Mvcc.Index;
@@ -6,39 +7,28 @@ namespace Tenet.State.Mvcc.Index;
 /// A key of the index with its generations (docs/spec/storage.md, 6.1). The newest revision is stored here, older ones in <see
 /// cref="History"/>. The newest revision of a deleted key is the deletion; the empty generation after it needs no space.
 /// </summary>
-internal struct KeyEntry
+internal struct KeyEntry(KeyVersion last, bool deleted, KeyHistory? older)
 {
-    public int KeyOffset;
-    public int KeyLength;
-    private int _sub;
-    private long _main;
-    private long _created;
+    private int _sub = (int)last.Modified.Sub;
+    private long _main = last.Modified.Main;
+    private long _created = last.CreateRevision;
 
-    // The number of changes in the generation; its complement (always negative) after a deletion has ended it.
-    private long _version;
+    // The number of changes in the generation, with the deletion that has ended it.
+    private long _version = last.Version;
 
-    public KeyHistory? History { get; private set; }
+    public KeyHistory? History { get; private set; } = older;
 
-    public readonly bool IsLive => _version >= 0;
+    public bool IsLive { get; private set; } = !deleted;
 
     public readonly Revision Newest => new(_main, _sub);
 
-    /// <summary>About the memory of its history.</summary>
-    public readonly int HistoryBytes => History is null ? 0 : 72 + 24 * History.Count;
+    /// <summary>The newest put or deletion.</summary>
+    public readonly KeyVersion Last => new(Newest, _created, _version);
 
-    private readonly long Version => _version >= 0 ? _version : ~_version;
+    /// <summary>The memory of its history.</summary>
+    public readonly long HistoryBytes => History?.Bytes ?? 0;
 
     private readonly PackedRevision Packed => new(_main, _sub);
-
-    /// <summary>Initialises the entry with the first record found while the index is rebuilt, or with the first put of a new key.</summary>
-    public void Begin(in KeyVersion first, bool deleted)
-    {
-        _main = first.Modified.Main;
-        _sub = checked((int)first.Modified.Sub);
-        _created = first.CreateRevision;
-        _version = deleted ? ~first.Version : first.Version;
-        History = null;
-    }
 
     /// <summary>Adds a put.</summary>
     public void Put(Revision revision)
@@ -49,6 +39,7 @@ internal struct KeyEntry
         {
             _created = revision.Main;
             _version = 1;
+            IsLive = true;
         }
         else
         {
@@ -62,7 +53,8 @@ internal struct KeyEntry
         if (!IsLive)
             return false;
         Advance(revision);
-        _version = ~(_version + 1);
+        _version++;
+        IsLive = false;
         return true;
     }
 
@@ -82,31 +74,13 @@ internal struct KeyEntry
     }
 
     /// <summary>Gets the key as it was just before a position in the history, which may be in the middle of a transaction.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public readonly bool TryGetBefore(Revision before, out KeyVersion version)
     {
-        if (Newest < before)
-            return TryGet(long.MaxValue, out version);
-        version = default;
-        if (History is not { } history)
-            return false;
-        int found = history.LastAt(0, history.Count, before.Main);
-        while (found >= 0 && history[found].Unpack() >= before)
-            found--;
-        if (found < 0)
-            return false;
-        if (found >= history.NewestStart)
-        {
-            version = new KeyVersion(history[found].Unpack(), _created, Version - (history.Count - found));
-            return true;
-        }
-
-        int i = history.EndedCount - 1;
-        while (history.StartOf(i) > found)
-            i--;
-        ref readonly KeyHistory.EndedGeneration generation = ref history.Ended(i);
-        int deletion = generation.End - 1;
-        version = new KeyVersion(history[found].Unpack(), generation.Created, generation.Version - (deletion - found));
-        return found != deletion;
+        if (_main > before.Main || (_main == before.Main && _sub >= before.Sub))
+            return TryGetOlderBefore(before, out version);
+        version = IsLive ? Last : default;
+        return IsLive;
     }
 
     /// <summary>Counts the puts and deletions up to the end of a revision.</summary>
@@ -187,9 +161,34 @@ internal struct KeyEntry
         History ??= new KeyHistory();
         History.Append(Packed);
         if (!IsLive)
-            History.EndGeneration(_created, Version);
+            History.EndGeneration(_created, _version);
         _main = revision.Main;
         _sub = checked((int)revision.Sub);
+    }
+
+    private readonly bool TryGetOlderBefore(Revision before, out KeyVersion version)
+    {
+        version = default;
+        if (History is not { } history)
+            return false;
+        int found = history.LastAt(0, history.Count, before.Main);
+        while (found >= 0 && history[found].Unpack() >= before)
+            found--;
+        if (found < 0)
+            return false;
+        if (found >= history.NewestStart)
+        {
+            version = new KeyVersion(history[found].Unpack(), _created, _version - (history.Count - found));
+            return true;
+        }
+
+        int i = history.EndedCount - 1;
+        while (history.StartOf(i) > found)
+            i--;
+        ref readonly KeyHistory.EndedGeneration generation = ref history.Ended(i);
+        int deletion = generation.End - 1;
+        version = new KeyVersion(history[found].Unpack(), generation.Created, generation.Version - (deletion - found));
+        return found != deletion;
     }
 
     private readonly bool TryGetOlder(KeyHistory history, long at, out KeyVersion version)
@@ -200,7 +199,7 @@ internal struct KeyEntry
         if (start < end && history[start].Main <= at)
         {
             int found = history.LastAt(start, end, at);
-            version = new KeyVersion(history[found].Unpack(), _created, Version - (end - found));
+            version = new KeyVersion(history[found].Unpack(), _created, _version - (end - found));
             return true;
         }
 

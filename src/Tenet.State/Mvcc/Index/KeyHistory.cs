@@ -1,3 +1,6 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+
 namespace Tenet.State.Mvcc.Index;
 
 /// <summary>
@@ -6,6 +9,8 @@ namespace Tenet.State.Mvcc.Index;
 /// </summary>
 internal sealed class KeyHistory
 {
+    private const int ObjectBytes = 56;
+
     // Most keys have one older revision, which needs no array.
     private PackedRevision _oldest;
     private PackedRevision[] _later = [];
@@ -21,7 +26,30 @@ internal sealed class KeyHistory
     /// <summary>The index at which the revisions of the newest generation start.</summary>
     public int NewestStart => _endedCount == 0 ? 0 : _ended[_endedCount - 1].End;
 
+    /// <summary>What it takes on the heap.</summary>
+    public long Bytes => ObjectBytes
+        + LeafBuffer.HeapBytes(_later.LongLength * Unsafe.SizeOf<PackedRevision>())
+        + LeafBuffer.HeapBytes(_ended.LongLength * Unsafe.SizeOf<EndedGeneration>());
+
     public PackedRevision this[int index] => index == 0 ? _oldest : _later[index - 1];
+
+    public static KeyHistory ReadFrom(ref SpillReader reader) => new()
+    {
+        _oldest = reader.Read<PackedRevision>(),
+        _later = reader.ReadArray<PackedRevision>(),
+        _ended = reader.ReadArray<EndedGeneration>(),
+        _endedCount = reader.Read<int>(),
+        Count = reader.Read<int>(),
+    };
+
+    public void WriteTo(SpillWriter writer)
+    {
+        writer.Write(_oldest);
+        writer.WriteArray(_later);
+        writer.WriteArray(_ended);
+        writer.Write(_endedCount);
+        writer.Write(Count);
+    }
 
     public ref readonly EndedGeneration Ended(int generation) => ref _ended[generation];
 
@@ -93,7 +121,8 @@ internal sealed class KeyHistory
     }
 }
 
-/// <summary>A revision in 16 bytes: a transaction never has more changes than an int can count.</summary>
+/// <summary>A revision in 12 bytes: a transaction never has more changes than an int can count.</summary>
+[StructLayout(LayoutKind.Sequential, Pack = 4)]
 internal readonly struct PackedRevision(long main, int sub)
 {
     public readonly long Main = main;

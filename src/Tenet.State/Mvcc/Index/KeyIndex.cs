@@ -12,18 +12,20 @@ internal sealed class KeyIndex
     private const int DepthMax = 16;
     private const int MergeBelow = 16;
     private const int MergedMax = 48;
-    private const long EntryBytes = 60;
 
     private readonly IndexBranch[] _path = new IndexBranch[DepthMax];
     private readonly int[] _slots = new int[DepthMax];
-    private object _root = new IndexLeaf();
+    private object _root;
     private int _depth;
 
-    // The leaf that _path leads to, and the place of the last deletion in it. Null if the path is used for anything else.
+    // The leaf of the last deletion, which _path leads to. Null if the path is used for anything else.
     private IndexLeaf? _deletedIn;
-    private int _deletedAt;
     private long _keyBytes;
-    private long _historyBytes;
+
+    public KeyIndex() => _root = FirstLeaf;
+
+    /// <summary>The leaf with the smallest keys, which is always the same.</summary>
+    public IndexLeaf FirstLeaf { get; } = new();
 
     /// <summary>The number of existing keys.</summary>
     public int LiveCount { get; private set; }
@@ -31,9 +33,10 @@ internal sealed class KeyIndex
     /// <summary>The number of keys, including deleted ones that are not compacted yet.</summary>
     public int KeyCount { get; private set; }
 
-    /// <summary>About the memory of the index, with the free space in its leaves.</summary>
-    public long Bytes => KeyCount * EntryBytes + _keyBytes + _keyBytes / 4 + _historyBytes;
+    /// <summary>What it takes on the heap beyond an empty index, with all free space. Spilled leaves count as if they were in memory.</summary>
+    public long Bytes { get; private set; }
 
+    /// <summary>The length of all keys, each counted in full.</summary>
     public long KeyBytes => _keyBytes;
 
     public long AverageKeyLength => _keyBytes / Math.Max(1, KeyCount);
@@ -42,111 +45,65 @@ internal sealed class KeyIndex
     public long LatestRevision { get; private set; }
 
     /// <summary>Adds a put. Returns the state of the key before it (the default value if it did not exist).</summary>
-    public KeyVersion Put(ReadOnlySpan<byte> key, Revision revision)
-    {
-        LatestRevision = Math.Max(LatestRevision, revision.Main);
-        ref KeyEntry entry = ref FindOrInsert(key, out bool existed);
-        KeyVersion before = default;
-        if (!existed)
-        {
-            entry.Begin(new KeyVersion(revision, revision.Main, 1), deleted: false);
-            AddLive(1);
-            return before;
-        }
-
-        if (!entry.TryGet(long.MaxValue, out before))
-            AddLive(1);
-        _historyBytes -= entry.HistoryBytes;
-        entry.Put(revision);
-        _historyBytes += entry.HistoryBytes;
-        MarkChanged();
-        return before;
-    }
+    public KeyVersion Put(ReadOnlySpan<byte> key, Revision revision) => Add(key, new KeyVersion(revision, revision.Main, 1), deleted: false);
 
     /// <summary>Adds a deletion. Returns false if the key does not exist.</summary>
     public bool Delete(ReadOnlySpan<byte> key, Revision revision)
     {
-        if (!FindForDeletion(key))
+        // A range is deleted in order, so the key is usually in the same leaf as the last one.
+        KeyPlace place = _deletedIn?.ForWriting().Keys.Find(key) ?? default;
+        if (!place.Found)
+        {
+            _deletedIn = Descend(key);
+            place = _deletedIn.Keys.Find(key);
+        }
+
+        if (!place.Found || !_deletedIn![place.Index].IsLive)
             return false;
-        ref KeyEntry entry = ref _deletedIn![_deletedAt];
-        if (!entry.IsLive)
-            return false;
-        _historyBytes -= entry.HistoryBytes;
-        entry.Delete(revision);
-        _historyBytes += entry.HistoryBytes;
-        MarkChanged();
         LatestRevision = Math.Max(LatestRevision, revision.Main);
-        AddLive(-1);
+        Change(_deletedIn, place.Index, revision, deleted: true);
         return true;
     }
 
-    /// <summary>Adds a stored record (docs/spec/storage.md, 6.4, step 3). Records must be added in the order of their revisions.</summary>
-    public void Restore(ReadOnlySpan<byte> key, in KeyVersion version, bool deleted)
-    {
-        Revision revision = version.Modified;
-        LatestRevision = Math.Max(LatestRevision, revision.Main);
-        ref KeyEntry entry = ref FindOrInsert(key, out bool existed);
-        if (!existed)
-        {
-            // If a deletion comes first, a compaction has removed the puts before it.
-            entry.Begin(deleted ? new KeyVersion(revision, 0, 1) : version, deleted);
-            AddLive(deleted ? 0 : 1);
-            if (deleted)
-                MarkChanged();
-            return;
-        }
-
-        bool wasLive = entry.IsLive;
-        _historyBytes -= entry.HistoryBytes;
-        if (deleted)
-            entry.Delete(revision);
-        else
-            entry.Put(revision);
-        _historyBytes += entry.HistoryBytes;
-        MarkChanged();
-        AddLive((entry.IsLive ? 1 : 0) - (wasLive ? 1 : 0));
-    }
+    /// <summary>
+    /// Adds a stored record (docs/spec/storage.md, 6.4, step 3). The records of a key must be added in the order of their revisions. If a deletion
+    /// comes first, a compaction has removed the puts before it.
+    /// </summary>
+    public void Restore(ReadOnlySpan<byte> key, in KeyVersion version, bool deleted) =>
+        Add(key, deleted ? new KeyVersion(version.Modified, 0, 1) : version, deleted);
 
     /// <summary>Gets a key at a revision.</summary>
     public bool TryGet(ReadOnlySpan<byte> key, long at, out KeyVersion version)
     {
-        IndexLeaf leaf = FindLeaf(key);
-        int index = leaf.LowerBound(key, out bool found);
         version = default;
-        return found && leaf[index].TryGet(at, out version);
+        return TryFind(key, out KeyEntry entry) && entry.TryGet(at, out version);
     }
 
     /// <summary>Gets a key as it was just before a position in the history.</summary>
     public bool TryGetBefore(ReadOnlySpan<byte> key, Revision before, out KeyVersion version)
     {
-        IndexLeaf leaf = FindLeaf(key);
-        int index = leaf.LowerBound(key, out bool found);
         version = default;
-        return found && leaf[index].TryGetBefore(before, out version);
+        return TryFind(key, out KeyEntry entry) && entry.TryGetBefore(before, out version);
     }
 
     /// <summary>Gets the effect of a compaction on a key; false if the index does not contain the key.</summary>
     public bool TryChoose(ReadOnlySpan<byte> key, long at, out CompactionChoice choice)
     {
-        IndexLeaf leaf = FindLeaf(key);
-        int index = leaf.LowerBound(key, out bool found);
-        choice = found ? leaf[index].Choose(at) : default;
+        bool found = TryFind(key, out KeyEntry entry);
+        choice = found ? entry.Choose(at) : default;
         return found;
     }
 
     /// <summary>True if the index refers to this revision of the key.</summary>
-    public bool Holds(ReadOnlySpan<byte> key, Revision revision)
-    {
-        IndexLeaf leaf = FindLeaf(key);
-        int index = leaf.LowerBound(key, out bool found);
-        return found && leaf[index].Holds(revision);
-    }
+    public bool Holds(ReadOnlySpan<byte> key, Revision revision) => TryFind(key, out KeyEntry entry) && entry.Holds(revision);
 
     /// <summary>Creates a cursor before the first key of a range with more than one key.</summary>
     public IndexCursor Scan(KeyRange range)
     {
-        IndexLeaf leaf = FindLeaf(range.Start);
-        return new IndexCursor(leaf, leaf.LowerBound(range.Start, out _), range);
+        IndexLeaf first = FindLeaf(range.Start);
+        if (range.IsUnbounded)
+            return new IndexCursor(first, last: null, range);
+        return new IndexCursor(first, range.IsSingle || range.IsEmpty ? first : FindLeaf(range.End), range);
     }
 
     /// <summary>Gets the number of existing keys in a range.</summary>
@@ -173,7 +130,7 @@ internal sealed class KeyIndex
         CompactionWalk walk = new(at, limit, prunes: true, dropped) { AnyKept = anyKept };
         walk.Visit(_root, start);
         anyKept = walk.AnyKept;
-        _historyBytes -= walk.FreedBytes;
+        Bytes -= walk.FreedBytes;
         foreach (byte[] key in walk.Gone)
             Remove(key);
         return walk.Next;
@@ -209,10 +166,12 @@ internal sealed class KeyIndex
         return false;
     }
 
-    private static byte[] SeparatorBetween(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right)
+    private bool TryFind(ReadOnlySpan<byte> key, out KeyEntry entry)
     {
-        int common = left.CommonPrefixLength(right);
-        return right[..(common + 1)].ToArray();
+        IndexLeaf leaf = FindLeaf(key).ForReading();
+        KeyPlace place = leaf.Keys.Find(key);
+        entry = place.Found ? leaf[place.Index] : default;
+        return place.Found;
     }
 
     private IndexLeaf FindLeaf(ReadOnlySpan<byte> key)
@@ -237,17 +196,7 @@ internal sealed class KeyIndex
             node = branch.ChildAt(slot);
         }
 
-        return (IndexLeaf)node;
-    }
-
-    // A range is deleted in order, so the key is usually the one after the last.
-    private bool FindForDeletion(ReadOnlySpan<byte> key)
-    {
-        if (_deletedIn is { } last && ++_deletedAt < last.Count && last.KeyAt(_deletedAt).SequenceEqual(key))
-            return true;
-        _deletedIn = Descend(key);
-        _deletedAt = _deletedIn.LowerBound(key, out bool found);
-        return found;
+        return ((IndexLeaf)node).ForWriting();
     }
 
     private void AddLive(int change)
@@ -276,35 +225,66 @@ internal sealed class KeyIndex
             node = branch.ChildAt(slot);
         }
 
-        var leaf = (IndexLeaf)node;
-        return live + leaf.LiveBefore(leaf.LowerBound(key, out _));
+        IndexLeaf leaf = ((IndexLeaf)node).ForReading();
+        return live + leaf.LiveBefore(leaf.Keys.Find(key).Index);
     }
 
-    private ref KeyEntry FindOrInsert(ReadOnlySpan<byte> key, out bool existed)
+    /// <summary>Adds a put or a deletion, and returns the state before it. A key that is known takes only the revision, and counts on from its own version.</summary>
+    private KeyVersion Add(ReadOnlySpan<byte> key, in KeyVersion version, bool deleted)
     {
+        LatestRevision = Math.Max(LatestRevision, version.Modified.Main);
         IndexLeaf leaf = Descend(key);
-        int index = leaf.LowerBound(key, out existed);
-        if (existed)
-            return ref leaf[index];
-        KeyCount++;
-        _keyBytes += key.Length;
+        KeyPlace place = leaf.Keys.Find(key);
+        if (place.Found)
+            return Change(leaf, place.Index, version.Modified, deleted);
         if (leaf.IsFull)
         {
-            SplitLeaf(leaf, index, key);
+            SplitLeaf(leaf, place, key);
             leaf = Descend(key);
-            index = leaf.LowerBound(key, out _);
+            place = leaf.Keys.Find(key);
         }
 
-        return ref leaf.Insert(index, key);
+        Insert(leaf, place, key, version, deleted);
+        return default;
     }
 
-    private void SplitLeaf(IndexLeaf leaf, int index, ReadOnlySpan<byte> key)
+    private void Insert(IndexLeaf leaf, in KeyPlace place, ReadOnlySpan<byte> key, in KeyVersion version, bool deleted)
+    {
+        Invariant.That(version.Modified.Sub <= int.MaxValue, $"a transaction has {version.Modified.Sub} changes");
+        long bytesBefore = leaf.Bytes;
+        leaf.Insert(place, key, version, deleted);
+        Bytes += leaf.Bytes - bytesBefore;
+        KeyCount++;
+        _keyBytes += key.Length;
+        if (deleted)
+            MarkChanged();
+        else
+            AddLive(1);
+    }
+
+    private KeyVersion Change(IndexLeaf leaf, int index, Revision revision, bool deleted)
+    {
+        KeyEntry entry = leaf[index];
+        bool wasLive = entry.TryGet(long.MaxValue, out KeyVersion before);
+        long bytesBefore = leaf.Bytes + entry.HistoryBytes;
+        if (deleted)
+            entry.Delete(revision);
+        else
+            entry.Put(revision);
+        leaf.Set(index, entry);
+        Bytes += leaf.Bytes + entry.HistoryBytes - bytesBefore;
+        MarkChanged();
+        AddLive((entry.IsLive ? 1 : 0) - (wasLive ? 1 : 0));
+        return before;
+    }
+
+    private void SplitLeaf(IndexLeaf leaf, in KeyPlace place, ReadOnlySpan<byte> key)
     {
         // Keys that are added in ascending order leave full leaves behind instead of half-full ones.
-        bool appending = index == leaf.Count;
-        int at = appending ? leaf.Count : leaf.Count / 2;
-        byte[] separator = SeparatorBetween(leaf.KeyAt(at - 1), appending ? key : leaf.KeyAt(at));
-        IndexLeaf right = leaf.SplitAt(at);
+        bool appending = place.Index == leaf.Count;
+        long bytesBefore = leaf.Bytes;
+        IndexLeaf right = appending ? leaf.Continue(place, key, out byte[] separator) : leaf.Split(out separator);
+        Bytes += leaf.Bytes + right.Bytes + LeafBuffer.HeapBytes(separator.Length) - bytesBefore;
         AddChild(_depth - 1, separator, right, right.LiveBefore(right.Count), appending);
     }
 
@@ -317,6 +297,7 @@ internal sealed class KeyIndex
             root.AddFirst(_root, LiveCount - live);
             root.InsertAfter(0, separator, child, live);
             _root = root;
+            Bytes += IndexBranch.Bytes;
             return;
         }
 
@@ -327,6 +308,7 @@ internal sealed class KeyIndex
             bool last = appending && slot == branch.Count - 1;
             int at = last ? branch.Count - 1 : branch.Count / 2;
             IndexBranch right = branch.SplitAt(at, out byte[] between);
+            Bytes += IndexBranch.Bytes;
             AddChild(level - 1, between, right, right.LiveBefore(right.Count), last);
             if (slot >= at)
                 (branch, slot) = (right, slot - at);
@@ -339,9 +321,11 @@ internal sealed class KeyIndex
     private void Remove(ReadOnlySpan<byte> key)
     {
         IndexLeaf leaf = Descend(key);
-        int index = leaf.LowerBound(key, out bool found);
-        Invariant.That(found && !leaf[index].IsLive, $"only a key that is deleted leaves the index");
-        leaf.Remove(index);
+        KeyPlace place = leaf.Keys.Find(key);
+        Invariant.That(place.Found && !leaf[place.Index].IsLive, $"only a key that is deleted leaves the index");
+        long bytesBefore = leaf.Bytes + leaf[place.Index].HistoryBytes;
+        leaf.Remove(place, key);
+        Bytes += leaf.Bytes - bytesBefore;
         KeyCount--;
         _keyBytes -= key.Length;
         for (int level = _depth - 1; level >= 0; level--)
@@ -353,27 +337,46 @@ internal sealed class KeyIndex
         }
 
         while (_root is IndexBranch { Count: 1 } branch)
+        {
             _root = branch.ChildAt(0);
+            Bytes -= IndexBranch.Bytes;
+        }
     }
 
-    // Joins a child that has become small with a neighbour, if one node holds both with space to spare.
-    private static bool TryMerge(IndexBranch parent, int slot)
+    // Joins a child that has become small with a neighbour, if one is empty or one node holds both with space to spare.
+    // Returns true if the parent may be small enough for the same.
+    private bool TryMerge(IndexBranch parent, int slot)
     {
-        if (SizeOf(parent.ChildAt(slot)) >= MergeBelow || parent.Count == 1)
+        if (parent.Count == 1)
+            return true;
+        if (SizeOf(parent.ChildAt(slot)) >= MergeBelow)
             return false;
         int left = slot == parent.Count - 1 ? slot - 1 : slot;
         object first = parent.ChildAt(left);
         object second = parent.ChildAt(left + 1);
-        if (SizeOf(first) + SizeOf(second) > MergedMax)
+        (int firstSize, int secondSize) = (SizeOf(first), SizeOf(second));
+        if (firstSize + secondSize > MergedMax && Math.Min(firstSize, secondSize) > 0)
             return false;
-        if (first is IndexLeaf leaf)
-            leaf.Absorb((IndexLeaf)second);
-        else
-            ((IndexBranch)first).Absorb(parent.SeparatorAfter(left), (IndexBranch)second);
+        Join(first, parent.SeparatorAfter(left), second);
         parent.AddLive(left, parent.LiveAt(left + 1));
         parent.Remove(left + 1);
         return true;
 
-        static int SizeOf(object node) => node is IndexLeaf leaf ? leaf.Count : ((IndexBranch)node).Count;
+        static int SizeOf(object node) => node is IndexLeaf leaf ? leaf.ForWriting().Count : ((IndexBranch)node).Count;
+    }
+
+    private void Join(object first, byte[] separator, object second)
+    {
+        if (first is IndexBranch branch)
+        {
+            branch.Absorb(separator, (IndexBranch)second);
+            Bytes -= IndexBranch.Bytes;
+            return;
+        }
+
+        (IndexLeaf left, IndexLeaf right) = ((IndexLeaf)first, (IndexLeaf)second);
+        long bytesBefore = left.Bytes + right.Bytes + LeafBuffer.HeapBytes(separator.Length);
+        left.Absorb(right);
+        Bytes += left.Bytes - bytesBefore;
     }
 }

@@ -1,0 +1,182 @@
+using System.Runtime.CompilerServices;
+using Tenet.Foundation.Binary;
+
+namespace Tenet.State.Mvcc.Index;
+
+/// <summary>
+/// The keys of a leaf in order, in one array. Each is stored as two varints and a suffix: the length of the longest prefix that it shares with the
+/// key before it, and the length of the rest. A search reads them from the front, and passes most keys by their first number alone.
+/// </summary>
+internal struct LeafKeys(byte[] bytes, int end)
+{
+    private byte[] _bytes = bytes;
+    private int _end = end;
+
+    public readonly long HeapBytes => LeafBuffer.HeapBytes(_bytes.Length);
+
+    public static LeafKeys ReadFrom(ref SpillReader reader) => new(reader.ReadArray<byte>(), reader.Read<int>());
+
+    public readonly void WriteTo(SpillWriter writer)
+    {
+        writer.WriteArray(_bytes);
+        writer.Write(_end);
+    }
+
+    /// <summary>Finds the first key that is not smaller.</summary>
+    public readonly KeyPlace Find(ReadOnlySpan<byte> key)
+    {
+        byte[] bytes = _bytes;
+        int matched = 0;
+        int index = 0;
+        for (int offset = 0, end = _end; offset < end; index++)
+        {
+            Stored stored = Read(bytes, offset);
+            if (stored.Shared < matched)
+                return new KeyPlace(index, offset, matched, stored.Shared, Found: false);
+
+            // A key that shares more with the one before it is smaller than the wanted key, as that one is.
+            if (stored.Shared == matched && !BeginsSmaller(bytes, stored, key))
+            {
+                ReadOnlySpan<byte> suffix = bytes.AsSpan(stored.Start, stored.Length);
+                int more = suffix.CommonPrefixLength(key[matched..]);
+                int common = matched + more;
+                if (common == key.Length || (more < suffix.Length && suffix[more] > key[common]))
+                    return new KeyPlace(index, offset, matched, common, Found: more == suffix.Length);
+                matched = common;
+            }
+
+            offset = stored.End;
+        }
+
+        return new KeyPlace(index, _end, matched, 0, Found: false);
+    }
+
+    /// <summary>Reads the key at an offset into a buffer that holds the key before it, and moves the offset to the next one.</summary>
+    /// <returns>The key's length.</returns>
+    public readonly int ReadNext(ref int offset, ref byte[] key)
+    {
+        Stored stored = Read(_bytes, offset);
+        int length = stored.Shared + stored.Length;
+        if (key.Length < length)
+            LargeArrays.Grow(ref key, LeafBuffer.WithSpare(length));
+        _bytes.AsSpan(stored.Start, stored.Length).CopyTo(key.AsSpan(stored.Shared));
+        offset = stored.End;
+        return length;
+    }
+
+    public void Insert(in KeyPlace place, ReadOnlySpan<byte> key)
+    {
+        ReadOnlySpan<byte> suffix = key[place.SharedBefore..];
+        int size = HeaderSize(place.SharedBefore, suffix.Length) + suffix.Length;
+        Span<byte> room;
+        if (place.Offset == _end)
+        {
+            room = Splice(_end, 0, size);
+        }
+        else
+        {
+            // The next key may share more with the new one.
+            Stored next = Read(_bytes, place.Offset);
+            int cut = place.SharedAfter - next.Shared;
+            room = Splice(place.Offset, next.Start + cut - place.Offset, size + HeaderSize(place.SharedAfter, next.Length - cut));
+            WriteHeader(room[size..], place.SharedAfter, next.Length - cut);
+        }
+
+        suffix.CopyTo(WriteHeader(room, place.SharedBefore, suffix.Length));
+    }
+
+    public void Remove(in KeyPlace place, ReadOnlySpan<byte> key)
+    {
+        Stored gone = Read(_bytes, place.Offset);
+        if (gone.End == _end)
+        {
+            Splice(place.Offset, _end - place.Offset, 0);
+            return;
+        }
+
+        // The next key takes over the bytes that it shares only with the removed one.
+        Stored next = Read(_bytes, gone.End);
+        int shared = Math.Min(gone.Shared, next.Shared);
+        ReadOnlySpan<byte> taken = key[shared..next.Shared];
+        int length = taken.Length + next.Length;
+        Span<byte> room = Splice(place.Offset, next.Start - place.Offset, HeaderSize(shared, length) + taken.Length);
+        taken.CopyTo(WriteHeader(room, shared, length));
+    }
+
+    /// <summary>Takes away the keys from one of them on, and returns them.</summary>
+    public LeafKeys SplitAt(in KeyPlace place, ReadOnlySpan<byte> key)
+    {
+        ReadOnlySpan<byte> rest = _bytes.AsSpan(Read(_bytes, place.Offset).End.._end);
+        LeafKeys right = new(LeafBuffer.Allocate(LeafBuffer.WithSpare(key.Length + rest.Length)), 0);
+        right.Append(key, rest);
+        _end = place.Offset;
+        Trim(withSpare: true);
+        return right;
+    }
+
+    /// <summary>Adds larger keys, at least one.</summary>
+    public void Append(in LeafKeys right)
+    {
+        Stored first = Read(right._bytes, 0);
+        Append(right._bytes.AsSpan(first.Start, first.Length), right._bytes.AsSpan(first.End..right._end));
+    }
+
+    public void Trim(bool withSpare) => _bytes = LeafBuffer.Copy(_bytes.AsSpan(0, _end), withSpare);
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static bool BeginsSmaller(byte[] bytes, Stored stored, ReadOnlySpan<byte> key) =>
+        stored.Length > 0 && stored.Shared < key.Length && bytes[stored.Start] < key[stored.Shared];
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static Stored Read(byte[] bytes, int offset)
+    {
+        int shared = bytes[offset];
+        int length = bytes[offset + 1];
+        int start = offset + 2;
+        if ((shared | length) > sbyte.MaxValue)
+            (shared, start, length) = ReadLong(bytes, offset);
+        return new Stored(shared, start, length);
+    }
+
+    private static (int Shared, int Start, int Length) ReadLong(byte[] bytes, int offset)
+    {
+        _ = Varint.TryRead(bytes, ref offset, out ulong shared);
+        _ = Varint.TryRead(bytes, ref offset, out ulong length);
+        return ((int)shared, offset, (int)length);
+    }
+
+    private static int HeaderSize(int shared, int length) => Varint.SizeOf((ulong)shared) + Varint.SizeOf((ulong)length);
+
+    /// <returns>The room after it.</returns>
+    private static Span<byte> WriteHeader(Span<byte> room, int shared, int length)
+    {
+        room = room[Varint.Write(room, (ulong)shared)..];
+        return room[Varint.Write(room, (ulong)length)..];
+    }
+
+    private void Append(ReadOnlySpan<byte> first, ReadOnlySpan<byte> storedAfterIt)
+    {
+        Insert(Find(first), first);
+        storedAfterIt.CopyTo(Splice(_end, 0, storedAfterIt.Length));
+    }
+
+    private Span<byte> Splice(int offset, int removed, int added)
+    {
+        Span<byte> room = LeafBuffer.Splice(ref _bytes, _end, offset, removed, added);
+        _end += added - removed;
+        return room;
+    }
+
+    private readonly record struct Stored(int Shared, int Start, int Length)
+    {
+        public int End => Start + Length;
+    }
+}
+
+/// <summary>Where a key is in a leaf, or would be.</summary>
+/// <param name="Index">The number of smaller keys.</param>
+/// <param name="Offset">The number of bytes that store them.</param>
+/// <param name="SharedBefore">The length of the prefix that it shares with the last of them.</param>
+/// <param name="SharedAfter">The same for the key at this place.</param>
+/// <param name="Found">True if it is that key.</param>
+internal readonly record struct KeyPlace(int Index, int Offset, int SharedBefore, int SharedAfter, bool Found);
