@@ -1,7 +1,6 @@
 using System.Net;
 using Microsoft.AspNetCore.Connections;
 using Tenet.Protocol.Accounting;
-using Tenet.Protocol.Http2;
 using Tenet.Transport.Listening;
 using Tenet.Transport.Tls;
 

@@ -29,7 +29,7 @@ internal static class DiskReading
         if (!files.FileExists(path))
             return;
         using IFile file = files.Open(path, FileOpenMode.Existing, FileAccess.Read);
-        Part(files, path, 0, file.Length < largeBytes ? long.MaxValue : 2 * PieceBytes);
+        Part(file, 0, file.Length < largeBytes ? long.MaxValue : 2 * PieceBytes);
     }
 
     /// <summary>Reads a file from one offset up to another, or to its end.</summary>

@@ -49,7 +49,10 @@ internal sealed class ScrubLoop(LocalMember member, HealingStatus healing, IFile
         try
         {
             if (!_pass.Step())
+            {
                 _pass = null;
+                backend.ForgetCrashes();
+            }
         }
         catch (CorruptionException damage)
         {

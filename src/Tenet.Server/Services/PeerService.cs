@@ -1,4 +1,3 @@
-using Tenet.Foundation;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
