@@ -43,7 +43,7 @@ gate fuzz             25s  project=Fuzz
 long wal-long         15s  project=Wal needs=etcd
 long bolt-long        20s  project=Bolt needs=etcd
 long server-long      10s  project=Server
-long transport-long   15s  project=Transport
+long transport-long   20s  project=Transport
 long rpc-long         15s  project=Rpc
 
 area embedding

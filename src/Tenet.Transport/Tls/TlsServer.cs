@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Security;
+using System.Runtime.CompilerServices;
 using System.Runtime.Versioning;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Connections;
@@ -41,7 +42,7 @@ public sealed class TlsServer
 
     [SupportedOSPlatformGuard("linux")]
     private readonly bool _callsOpenSsl;
-    private volatile ServerContext? _context;
+    private readonly ConditionalWeakTable<TrustState, ServerContext> _contexts = [];
 
     /// <summary>Overload for programs that use the former name of <see cref="ListenerKind"/>.</summary>
     [Obsolete("Use ListenerKind.")]
@@ -226,13 +227,8 @@ public sealed class TlsServer
     }
 
     [SupportedOSPlatform("linux")]
-    private ServerContext CurrentContext()
-    {
-        TrustState files = Watch.Trust.Refresh();
-        if (_context is { } known && known.Files == files)
-            return known;
-        return _context = new ServerContext(files, TlsProtocols.Versions(_settings), _suites, DemandsCertificate);
-    }
+    private ServerContext CurrentContext() =>
+        _contexts.GetValue(Watch.Trust.Refresh(), files => new ServerContext(files, TlsProtocols.Versions(_settings), _suites, DemandsCertificate));
 
     private SslServerAuthenticationOptions Options(Caller caller) => new()
     {

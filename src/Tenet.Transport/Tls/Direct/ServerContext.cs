@@ -44,12 +44,15 @@ internal sealed unsafe class ServerContext : SafeHandle
     private const int ExtensionAccepted = 0;
     private const int ExtensionRefused = 2;
 
+    /// <summary>Keeps the certificates alive while OpenSSL gets their native handles.</summary>
+    private readonly TrustState _files;
+
     /// <exception cref="IOException">OpenSSL refuses the key pair or the cipher suites.</exception>
     [SupportedOSPlatform("linux")]
     public ServerContext(TrustState files, SslProtocols versions, CipherSuitesPolicy? suites, bool asksForCertificate)
         : base(0, ownsHandle: true)
     {
-        Files = files;
+        _files = files;
         SetHandle(SSL_CTX_new(TLS_server_method()));
         Require(!IsInvalid);
         try
@@ -68,8 +71,6 @@ internal sealed unsafe class ServerContext : SafeHandle
             throw;
         }
     }
-
-    public TrustState Files { get; }
 
     public override bool IsInvalid => handle == 0;
 
@@ -161,7 +162,7 @@ internal sealed unsafe class ServerContext : SafeHandle
     {
         SSL_CTX_set_verify(handle, VerifyPeer, 0);
         SSL_CTX_set_cert_verify_callback(handle, &SkipChain, 0);
-        foreach (X509Certificate2 ca in Files.NamedCas)
+        foreach (X509Certificate2 ca in _files.NamedCas)
             Require(SSL_CTX_add_client_CA(handle, ca.Handle) == 1);
 
         // A resumed session would not show its certificates again, and they may have been revoked since.
