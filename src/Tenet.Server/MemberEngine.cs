@@ -275,6 +275,8 @@ internal sealed class MemberEngine
         _consensusLoop.Stop();
         if (failure is MemberRemovedException && Volatile.Read(ref _stopped) == 0)
             CommitLast();
+
+        // The next start must find the damage before a loop meets it again.
         if (failure is CorruptionException or InvariantException)
             Data.Backend.DropCheckpoint(failure.Message);
         _failed = true;
@@ -358,8 +360,6 @@ internal sealed class MemberEngine
             Local.Log.Warn("failed to close the write-ahead log", new LogField("error", failure));
         }
 
-        if (Healing.Damage is { } damage)
-            Data.Backend.DropCheckpoint(damage);
         Data.Backend.Dispose();
         Tasks.UnlinkedFiles.Close();
     }
