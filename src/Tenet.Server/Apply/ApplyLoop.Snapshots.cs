@@ -60,7 +60,7 @@ internal sealed partial class ApplyLoop
     {
         string received = _snapshotFiles.DatabasePath(snapshot.Index);
         _times?.Entries.Begin(snapshot.Index, _store.CurrentRevision);
-        using IDisposable? room = _indexRoom.Make(_memory.Plan.ReplacedIndexBytesMax);
+        using IDisposable? spill = _indexSpiller.Spill(_memory.Plan.ReplacedIndexBytesMax);
         ApplyEffects effects = _applier.Install(received, snapshot.Index, snapshot.Data, _environment.Parallel ?? SequentialRunner.Instance);
         _times?.Entries.Installed(snapshot, _store.CurrentRevision);
         _schedule.Reset();

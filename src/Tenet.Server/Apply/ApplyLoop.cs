@@ -47,7 +47,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
     private readonly MvccStore _store;
     private readonly HeldEvents _heldEvents;
     private readonly StateMemory _memory;
-    private readonly IndexRoom _indexRoom;
+    private readonly IndexSpiller _indexSpiller;
     private readonly ApplyInbox _inbox;
     private readonly ConsensusInbox _consensus;
     private readonly Mailbox<CommitJob> _commits;
@@ -100,7 +100,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
         _store = data.Store;
         _heldEvents = new HeldEvents(data.Watches, member.Clock);
         _memory = data.Memory;
-        _indexRoom = data.IndexRoom;
+        _indexSpiller = data.IndexSpiller;
         _members = data.Members;
         _pending = pending;
         _waits = waits;

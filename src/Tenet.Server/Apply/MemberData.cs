@@ -80,7 +80,7 @@ internal sealed class MemberData
         DefaultShare share = new(member, environment.Files);
         Memory = new StateMemory(member.Log, budget, share.Fit(plan, Store.MemoryBytes + Lessor.MemoryBytes), share, Store, Lessor);
         Memory.Update();
-        IndexRoom = new IndexRoom(member, environment, backend, Store);
+        IndexSpiller = new IndexSpiller(member, environment, backend, Store);
     }
 
     public Backend Backend { get; }
@@ -103,7 +103,7 @@ internal sealed class MemberData
 
     public StateMemory Memory { get; }
 
-    public IndexRoom IndexRoom { get; }
+    public IndexSpiller IndexSpiller { get; }
 
     public StorageVersions StorageVersion { get; }
 

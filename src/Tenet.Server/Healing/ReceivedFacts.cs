@@ -28,11 +28,11 @@ internal sealed record ReceivedFacts(ulong Index, HashKvResult Hash, bool Contra
         bool contradicts = ContradictsOwn(member, files, hasDatabase, data, received);
 
         // This disk has damaged data, so it gets the member's index only if two may not fit into the memory.
-        using IDisposable? room = data.IndexRoom.Make(data.Memory.Plan.StateBytesMax / 2);
+        using IDisposable? spill = data.IndexSpiller.Spill(data.Memory.Plan.StateBytesMax / 2);
         return new ReceivedFacts(received.ConsistentIndex, HashOf(received), contradicts);
     }
 
-    // Nothing refers to the second index once this method has returned, so the member's own has room to come back.
+    // Nothing refers to the second index once this method has returned, so the member's own can come back.
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static HashKvResult HashOf(Backend received)
     {

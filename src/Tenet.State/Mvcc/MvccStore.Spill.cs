@@ -3,7 +3,7 @@ using Tenet.State.Mvcc.Index;
 
 namespace Tenet.State.Mvcc;
 
-/// <content>Makes room for a second index.</content>
+/// <content>Makes space for a second index.</content>
 public sealed partial class MvccStore
 {
     private int _spills;

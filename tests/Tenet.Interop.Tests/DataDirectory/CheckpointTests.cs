@@ -1,7 +1,6 @@
 using Tenet.Foundation.Randomness;
 using Tenet.Interop.Tests.Processes;
 using Tenet.Interop.Tests.Shipped.Runtime;
-using Tenet.Interop.Tests.Wire;
 
 namespace Tenet.Interop.Tests.DataDirectory;
 

@@ -11,7 +11,7 @@ internal static class LeafBuffer
     /// <summary>What an array with so many bytes of elements takes on the heap. Empty arrays are shared.</summary>
     public static long HeapBytes(long length) => length == 0 ? 0 : ArrayHeaderBytes + (length + 7 & ~7L);
 
-    /// <summary>Makes room for <paramref name="added"/> bytes in the place of <paramref name="removed"/> ones, and returns that room.</summary>
+    /// <summary>Makes space for <paramref name="added"/> bytes in the place of <paramref name="removed"/> ones, and returns that space.</summary>
     public static Span<byte> Splice(scoped ref byte[] bytes, int used, int offset, int removed, int added)
     {
         byte[] old = bytes;
@@ -27,7 +27,7 @@ internal static class LeafBuffer
         return bytes.AsSpan(offset, added);
     }
 
-    /// <summary>Copies bytes into an array of their own, with or without room to grow.</summary>
+    /// <summary>Copies bytes into an array of their own, with or without space to grow.</summary>
     public static byte[] Copy(ReadOnlySpan<byte> bytes, bool withSpare)
     {
         byte[] copy = Allocate(withSpare ? WithSpare(bytes.Length) : bytes.Length);

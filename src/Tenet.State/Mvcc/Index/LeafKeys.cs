@@ -68,21 +68,21 @@ internal struct LeafKeys(byte[] bytes, int end)
     {
         ReadOnlySpan<byte> suffix = key[place.SharedBefore..];
         int size = HeaderSize(place.SharedBefore, suffix.Length) + suffix.Length;
-        Span<byte> room;
+        Span<byte> space;
         if (place.Offset == _end)
         {
-            room = Splice(_end, 0, size);
+            space = Splice(_end, 0, size);
         }
         else
         {
             // The next key may share more with the new one.
             Stored next = Read(_bytes, place.Offset);
             int cut = place.SharedAfter - next.Shared;
-            room = Splice(place.Offset, next.Start + cut - place.Offset, size + HeaderSize(place.SharedAfter, next.Length - cut));
-            WriteHeader(room[size..], place.SharedAfter, next.Length - cut);
+            space = Splice(place.Offset, next.Start + cut - place.Offset, size + HeaderSize(place.SharedAfter, next.Length - cut));
+            WriteHeader(space[size..], place.SharedAfter, next.Length - cut);
         }
 
-        suffix.CopyTo(WriteHeader(room, place.SharedBefore, suffix.Length));
+        suffix.CopyTo(WriteHeader(space, place.SharedBefore, suffix.Length));
     }
 
     public void Remove(in KeyPlace place, ReadOnlySpan<byte> key)
@@ -99,8 +99,8 @@ internal struct LeafKeys(byte[] bytes, int end)
         int shared = Math.Min(gone.Shared, next.Shared);
         ReadOnlySpan<byte> taken = key[shared..next.Shared];
         int length = taken.Length + next.Length;
-        Span<byte> room = Splice(place.Offset, next.Start - place.Offset, HeaderSize(shared, length) + taken.Length);
-        taken.CopyTo(WriteHeader(room, shared, length));
+        Span<byte> space = Splice(place.Offset, next.Start - place.Offset, HeaderSize(shared, length) + taken.Length);
+        taken.CopyTo(WriteHeader(space, shared, length));
     }
 
     /// <summary>Takes away the keys from one of them on, and returns them.</summary>
@@ -147,11 +147,11 @@ internal struct LeafKeys(byte[] bytes, int end)
 
     private static int HeaderSize(int shared, int length) => Varint.SizeOf((ulong)shared) + Varint.SizeOf((ulong)length);
 
-    /// <returns>The room after it.</returns>
-    private static Span<byte> WriteHeader(Span<byte> room, int shared, int length)
+    /// <returns>The space after it.</returns>
+    private static Span<byte> WriteHeader(Span<byte> space, int shared, int length)
     {
-        room = room[Varint.Write(room, (ulong)shared)..];
-        return room[Varint.Write(room, (ulong)length)..];
+        space = space[Varint.Write(space, (ulong)shared)..];
+        return space[Varint.Write(space, (ulong)length)..];
     }
 
     private void Append(ReadOnlySpan<byte> first, ReadOnlySpan<byte> storedAfterIt)
@@ -162,9 +162,9 @@ internal struct LeafKeys(byte[] bytes, int end)
 
     private Span<byte> Splice(int offset, int removed, int added)
     {
-        Span<byte> room = LeafBuffer.Splice(ref _bytes, _end, offset, removed, added);
+        Span<byte> space = LeafBuffer.Splice(ref _bytes, _end, offset, removed, added);
         _end += added - removed;
-        return room;
+        return space;
     }
 
     private readonly record struct Stored(int Shared, int Start, int Length)

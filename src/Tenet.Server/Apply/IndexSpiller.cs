@@ -8,13 +8,13 @@ using Tenet.State.Mvcc;
 namespace Tenet.Server.Apply;
 
 /// <summary>Frees the memory of the member's key index for the index of a received database. Reads use a temporary file meanwhile.</summary>
-internal sealed class IndexRoom(LocalMember member, MemberEnvironment environment, Backend backend, MvccStore store)
+internal sealed class IndexSpiller(LocalMember member, MemberEnvironment environment, Backend backend, MvccStore store)
 {
     private int _filesMade;
 
     /// <summary>Spills the index if it is larger than <paramref name="keptBytesMax"/>. Any thread.</summary>
     /// <returns>What ends the spill when it is disposed; null if the index stays in memory, also because the disk cannot take it.</returns>
-    public IDisposable? Make(long keptBytesMax)
+    public IDisposable? Spill(long keptBytesMax)
     {
         long bytes = store.IndexBytes;
         if (bytes <= keptBytesMax || member.Options.HasFilesInMemory)
