@@ -5,7 +5,7 @@ using Tenet.Foundation;
 namespace Tenet.Transport.Tls.Direct;
 
 /// <summary>
-/// The server's side of TLS, with OpenSSL called directly (docs/adr/0023-openssl-for-the-client-port.md). It has buffers only while bytes are under
+/// The server's side of TLS, with OpenSSL called directly (docs/adr/0021-openssl-for-the-client-port.md). It has buffers only while bytes are under
 /// way. An empty read waits until a record has arrived.
 /// </summary>
 /// <param name="connection">The encrypted bytes. It is disposed with this stream.</param>
