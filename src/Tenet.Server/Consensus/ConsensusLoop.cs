@@ -484,11 +484,13 @@ internal sealed class ConsensusLoop : ISharedTurn
             OnSoftState(softState, now);
         for (int i = 0; i < ready.ReadStates.Count; i++)
             _reads.OnReadState(ready.ReadStates[i].Index, ready.ReadStates[i].Context.Span);
-        _outbox.Send(_awaitingDisk.HoldVoteRequests(ready), now);
         _state.Term = _node.Term;
         if (RequestSpans.AreHeard && _node.Commit > _state.CommittedIndex)
             _state.Times.Committed(_node.Commit, _clock.GetTimestamp());
+
+        // Before a follower learns of the commit. Its client may renew a new lease at once, and this index makes the renewal wait for the grant.
         _state.CommittedIndex = _node.Commit;
+        _outbox.Send(_awaitingDisk.HoldVoteRequests(ready), now);
 
         if (ready.Append is { } append)
         {

@@ -76,7 +76,12 @@ internal sealed class SimTransport(SimProcess process) : IPeerTransport
         if (_stopped)
             return;
         foreach (Message message in messages)
+        {
+            // With real threads, a call that the receiver forwards can arrive before the sender's turn ends.
+            if (message is AppendEntries append && append.Commit > process.Member?.Engine.State.CommittedIndex)
+                throw new SimulationFailedException($"{process.Machine.Name} tells a follower of commit {append.Commit} before its own calls can see it");
             Network.Send(process, Find(message.To), message);
+        }
     }
 
     public void Send(OutgoingSnapshot snapshot)
