@@ -8,7 +8,7 @@ namespace Tenet.Server.Healing;
 
 /// <summary>
 /// Makes a sound member a witness (<see cref="Lineage"/>): it takes the cluster's history number, and compares its database with those of all members.
-/// That happens after the first start, after a start beside a silent peer, and whenever the database was copied from another member.
+/// That happens after the first start, after a start that could not compare with every peer, and whenever the database was copied from another member.
 /// </summary>
 internal sealed class Independence(LocalMember member, EngineState state, HealingStatus healing, Witnesses witnesses) : IHealingTask
 {

@@ -32,8 +32,8 @@ internal sealed class StartComparison(
         HashKvResult own = _check.Begin();
         Asked[] asked = [.. witnesses.Others.Select(other => new Asked(other, MeetAsync(other), _hashes.AskAsync(other, own, member.Options.RequestTimeout, member.StoppingToken)))];
         await WaitAsync(own, asked);
-        witnesses.OwesComparison = !asked.All(static peer => peer.Hash.IsCompleted);
         HashAnswer[] answers = [.. asked.Select(AnswerOf)];
+        witnesses.OwesComparison = !answers.All(answer => HashVerdict.IsComparable(own, answer));
         PeerSurvey survey = new([.. asked.Where(peer => !IsFork(peer)).SelectMany(static peer => peer.Standings)]);
         _check.Log(own, answers);
         Testimony testimony = witnesses.Weigh(own, survey, answers);

@@ -33,7 +33,7 @@ internal sealed class Witnesses(
 
     public bool HasOthers => data.Members.Current.Members.Count > 1;
 
-    /// <summary>True if the start has not waited for the hash of every peer.</summary>
+    /// <summary>True if the start could not compare its hash with that of every peer.</summary>
     public bool OwesComparison { get; set; }
 
     /// <summary>The member's data is proven wrong. It votes, and gets a new database.</summary>

@@ -247,6 +247,20 @@ public sealed class ForkTests
         RequireHeals(cluster, cluster[2], keepsId: true);
     }
 
+    [Fact]
+    public void Wrong_data_is_found_later_if_peers_refuse_connections_at_the_start()
+    {
+        TestCluster cluster = Filled(configure: static options => options with { CorruptCheckTime = TimeSpan.Zero });
+        Miswrite(cluster[2]);
+        cluster[2].Stop();
+        cluster.Network.Silent.UnionWith(cluster.Members.Select(static member => member.ListensAt));
+        cluster[2].Start();
+        Assert.True(cluster[2].Healing.Serves);
+        cluster.Network.Silent.Clear();
+        cluster.RunUntil(() => !cluster[2].Healing.Serves, "it finds out");
+        RequireHeals(cluster, cluster[2], keepsId: true);
+    }
+
     /// <summary>The member runs, takes no entry, refuses clients, says what to run, and keeps its data.</summary>
     internal static void RequireRefuses(TestCluster cluster, ClusterMemberUnderTest odd)
     {
