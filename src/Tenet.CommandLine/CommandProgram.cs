@@ -29,20 +29,22 @@ public sealed class CommandProgram
     internal string? EtcdVersion { get; init; }
 
     /// <summary>
-    /// Runs the tool and returns the exit code. A <see cref="CommandException"/> of a command is written to standard error.
+    /// Runs the tool and returns the exit code. A <see cref="CommandException"/> or <see cref="IOException"/> is written to standard error.
     /// </summary>
     public async Task<int> RunAsync(IReadOnlyList<string> words, CommandConsole console, CancellationToken cancellation = default)
     {
         bool isOutputLost = false;
         try
         {
-            return await DispatchAsync(words, console, cancellation);
+            int exitCode = await DispatchAsync(words, console, cancellation);
+            console.Out.Flush();
+            return exitCode;
         }
-        catch (CommandException exception)
+        catch (Exception exception) when (exception is CommandException or IOException)
         {
             isOutputLost = !TryFlush(console.Out);
             console.Error.Line($"Error: {TerminalText.Safe(exception.Message)}");
-            return exception.ExitCode;
+            return (exception as CommandException)?.ExitCode ?? ExitCode.Error;
         }
         catch (SilentExitException exception)
         {

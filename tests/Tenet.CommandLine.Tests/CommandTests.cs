@@ -69,6 +69,14 @@ public sealed class CommandTests
     }
 
     [Fact]
+    public async Task A_full_disk_is_an_error_and_no_crash()
+    {
+        Command root = new("tool", "A tool.");
+        root.Add(new Command("print", "Prints") { Run = static _ => throw new IOException("No space left on device") });
+        Assert.Equal(new(1, "", "Error: No space left on device\n"), await ToolRun.OfAsync(new CommandProgram(root), "print"));
+    }
+
+    [Fact]
     public async Task Control_characters_in_keys_and_values_do_not_reach_the_terminal()
     {
         Command root = new("tool", "A tool.");
