@@ -35,6 +35,8 @@ internal sealed class ArchivedDatabase(IFileSystem files, ILog log, IProgressLin
         ArchivePoint restored = Build(archive, catalog, target.Revision, index, path, cancellation);
         if (target.Time > end.Time && restored.Index == end.Index)
             log.Warn($"the archive ends with {end}: what was written later is not in it");
+        else if (target.Time is not null && restored.Revision == end.Revision && restored.Index < end.Index)
+            log.Warn($"the archive ends with this revision, {end.Revision}: changes that no member has archived may be older than the wanted time");
         if (target.Revision == end.Revision && restored.Index < end.Index)
             log.Warn($"later entries have not raised the revision, but may have changed users, roles or leases. The latest state is that of --to-index {end.Index}");
         if (archive.UnencryptedRead > 0)

@@ -42,7 +42,7 @@ internal sealed class RestoreChecker(SimArchive archive, ArchiveObjects objects,
         }
 
         RestoredState state = new(disk, Path);
-        bool isEnd = restorer.HasWarnedOfEnd && state.Index == catalog.End.Index;
+        bool isEnd = restorer.HasWarnedOfEnd && state.Revision == catalog.End.Revision;
         string?[] differences = [.. archive.Models.Where(model => model.Cluster == catalog.Cluster).Select(model => state.DifferenceFrom(model) ?? Mistiming(model, state, target, isEnd))];
         string? problem = true switch
         {
