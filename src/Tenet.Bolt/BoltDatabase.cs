@@ -237,7 +237,11 @@ public sealed class BoltDatabase : IDisposable
 
     /// <summary>Finds the free pages by reading and verifying all others once. Only before the first write.</summary>
     /// <exception cref="CorruptionException">A page is damaged, or cannot be read.</exception>
-    internal void ScanPages(ILeafVisitor? visitor = null) => TakeFreePages(FreePageScan.Load(_newest.Pages, new PagePrefetch(_file, PageSize), visitor));
+    internal void ScanPages(ILeafVisitor? visitor = null) => TakeFreePages(FreePageScan.Load(_newest.Pages, NewPrefetch(), visitor));
+
+    /// <summary>Reads and verifies the same pages, and changes nothing.</summary>
+    /// <exception cref="CorruptionException">A page is damaged, or cannot be read.</exception>
+    internal void VerifyPages() => FreePageScan.Load(_newest.Pages, NewPrefetch());
 
     /// <summary>Takes the free pages from the stored map, in place of <see cref="ScanPages"/>.</summary>
     /// <param name="accepts">Gets the note that was committed with the map.</param>
@@ -251,6 +255,8 @@ public sealed class BoltDatabase : IDisposable
         TakeFreePages(map.ToFreePages(_newest.Meta.HighWater));
         return true;
     }
+
+    internal PagePrefetch NewPrefetch() => new(_file, PageSize);
 
     internal void EndRead(CommittedSnapshot snapshot)
     {

@@ -108,6 +108,8 @@ public class BoltReadTransaction : IDisposable
         GC.SuppressFinalize(this);
     }
 
+    internal PathPrefetch PrefetchOf(BoltBucket bucket) => new(Snapshot.Pages, _database.NewPrefetch(), bucket.RootPage);
+
     internal void ThrowIfEnded() => ObjectDisposedException.ThrowIf(_snapshot is null, this);
 
     private protected virtual void End(CommittedSnapshot snapshot) => _database.EndRead(snapshot);

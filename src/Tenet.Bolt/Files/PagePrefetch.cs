@@ -26,7 +26,8 @@ internal sealed class PagePrefetch(IFile file, int pageSize)
     {
         long from = (long)pages[0] * pageSize;
         long to = from + (long)count * pageSize;
-        if (from < _from || from > _to + GapBytesMax)
+        long gapMax = pages.Length > 1 ? GapBytesMax : 0;
+        if (from < _from || from > _to + gapMax)
             _from = _to = from;
         if (to <= _to)
             return;

@@ -79,8 +79,12 @@ public sealed class BackendRead : IDisposable
     /// <summary>Brings the pages of some ascending records into memory.</summary>
     internal void Load(ReadOnlySpan<StoredRevision> records)
     {
+        if (_committed.Bucket(Bucket.Key) is not { } stored)
+            return;
+        PathPrefetch prefetch = Committed.PrefetchOf(stored);
+        Span<byte> key = stackalloc byte[Revision.TombstoneKeyLength];
         foreach (StoredRevision record in records)
-            TryGetNextStored(record, out _, triesMax: 2);
+            prefetch.Fetch(key[..record.Write(key)]);
     }
 
     /// <summary>Gets the record of a revision, even if it was deleted since the last commit: the key index decides what exists.</summary>

@@ -90,6 +90,8 @@ internal sealed class RecordBlocks
             count += this[--first].Count;
         while (end < Count && count + this[end].Count <= RecordBlock.RowsMax)
             count += this[end++].Count;
+        if (end - first == 1 && count > 0)
+            return Replace(place, new RecordBlock(CollectionsMarshal.AsSpan(rows)));
         rows.Clear();
         long bytes = Bytes;
         for (int i = first; i < end; i++)
@@ -104,6 +106,8 @@ internal sealed class RecordBlocks
         RecordBlock joined = new(CollectionsMarshal.AsSpan(rows));
         return new RecordBlocks(others.Insert(first, new Entry(joined.Last, joined)), bytes + joined.Bytes);
     }
+
+    private RecordBlocks Replace(int place, RecordBlock block) => new(_entries.SetItem(place, new Entry(block.Last, block)), Bytes - this[place].Bytes + block.Bytes);
 
     /// <summary>The block is null only in what is searched for.</summary>
     private readonly record struct Entry(Revision Last, RecordBlock? Block);

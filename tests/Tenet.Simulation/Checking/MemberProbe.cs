@@ -49,7 +49,7 @@ internal sealed class MemberProbe(Member member, int life) : IMemberProbe
     {
         try
         {
-            Outcome<HashKvResult> result = member.Engine.Data.Store.HashKv(revision);
+            Outcome<HashKvResult> result = member.Engine.Data.Store.HashVerified(revision);
             return result.IsRefused || Canary.IsWrongAt(member) is true ? null : (result.Response.Hash, result.Response.CompactRevision);
         }
         catch (CorruptionException)

@@ -91,6 +91,29 @@ public sealed class CheckpointTests
     }
 
     [Fact]
+    public void Crashes_do_not_make_a_member_forget_that_a_page_without_a_checksum_has_changed()
+    {
+        Fill(_disk, 11);
+        using (StoreFixture store = Open(_disk))
+        {
+            store.Put("k", "right");
+            store.Backend.CommitNow();
+        }
+
+        byte[] content = Content(_disk, StoreFixture.Path);
+        Span<byte> fromValue = content.AsSpan(content.AsSpan().IndexOf("right"u8));
+        "wrong"u8.CopyTo(fromValue);
+        fromValue.Slice(fromValue.IndexOf("TnCk"u8), 8).Clear();
+        Store(_disk, StoreFixture.Path, content);
+
+        for (int start = 0; start < 6; start++)
+        {
+            using StoreFixture store = Open(_disk);
+            Assert.Throws<CorruptionException>(() => store.Get("k"));
+        }
+    }
+
+    [Fact]
     public void Any_flipped_bit_or_cut_makes_the_start_build_it_again()
     {
         Fill(_disk, 4);

@@ -51,6 +51,13 @@ internal sealed class Checkpoint(IFileSystem files, CheckpointOptions options) :
             options.Log.Info("reading the whole database to build its checkpoint", new LogField("reason", reason), new LogField("size-bytes", database.Size));
             Rebuild(database);
         }
+        else if (_starts > CrashesMax)
+        {
+            // The checkpoint stays. Its checksums are the only ones of the records in pages that etcd wrote.
+            options.Log.Info($"verifying the whole database, because the member has not stopped in order after any of its last {CrashesMax} starts");
+            database.VerifyPages();
+            _starts = 0;
+        }
 
         Delete(options.UnsortedPath);
         DropOnFailure(() => CommitNote(database));
@@ -154,8 +161,6 @@ internal sealed class Checkpoint(IFileSystem files, CheckpointOptions options) :
     {
         if (CheckpointNote.Read(stored) is not { } note)
             return false;
-        if (note.Starts >= CrashesMax)
-            throw new IOException($"the member has not stopped in order after any of its last {CrashesMax} starts");
         _file = new CheckpointFile(files, files.Open(options.Path, FileOpenMode.Existing, FileAccess.ReadWrite), options);
         _file.Load(note.End);
         _starts = note.Starts + 1;
