@@ -63,10 +63,11 @@ area clusters
 gate interop         100s  project=Interop needs='native etcd clients'
 gate processes        80s  project=Interop needs='native etcd clients' tests='.Clusters. .Client. .DataDirectory. .Faults. .Offline. .Proxy. .Tls. .Tools.' jit=slow
 long membership      130s  project=Interop needs='native etcd' tests='.BootstrapTests. .ClusterLifeTests. .DiscoveryTests. ReplacementTests. .NewerEtcdTests.'
-long healing         130s  project=Interop needs='native etcd' tests='HealingTests. .CorruptionTests. .FullDiskTests. .ProcessFaultTests.'
+long healing         190s  project=Interop needs='native etcd' tests='HealingTests. .CorruptionTests. .FullDiskTests. .ProcessFaultTests.'
 long runbooks        240s  project=Interop needs='native etcd' tests=.RunbookTests. reads=eng/get-released.sh alone=yes
 long restarts        120s  project=Interop needs='native etcd' tests='.DataDirectory. .Ends.' reads=eng/get-released.sh
-long overload        240s  project=Interop needs='native etcd' tests='.Limits. .HeavyReadTests.'
+long overload        240s  project=Interop needs='native etcd' tests=.Limits.
+long heavy-reads     130s  project=Interop needs='native etcd' tests=.HeavyReadTests.
 long ca-change       200s  command=tests/change-of-ca.sh needs=native reads='bench tests/change-of-ca.sh :!*.md' alone=yes
 long interop-long    240s  project=Interop needs='native etcd clients'
 

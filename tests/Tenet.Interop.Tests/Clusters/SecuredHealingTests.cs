@@ -71,7 +71,12 @@ public sealed class SecuredHealingTests : IAsyncLifetime, IDisposable
     {
         await _programs[index]!.DisposeAsync();
         await Start(index).ServesAsync(more: TimeSpan.FromMinutes(1));
-        Assert.Single(Directory.GetDirectories(_scratch[$"m{index}"], "member.damaged-*"));
+
+        // A database of this size has a checkpoint, so not the start finds its damage, but the scrub that begins a minute later.
+        string[] SetAside() => Directory.GetDirectories(_scratch[$"m{index}"], "member.damaged-*");
+        await Eventually.TrueAsync("the damaged data is set aside", _ => Task.FromResult(SetAside().Length > 0), TimeSpan.FromMinutes(2));
+        await Eventually.TrueAsync("it serves", async _ => (await RunAsync(index, null, "get", "marked")).ExitCode == 0);
+        Assert.Single(SetAside());
         Assert.Equal("MARK", (await CtlAsync(index, null, "get", "marked", "--print-value-only")).Trim());
         Assert.Equal(Megabytes, (await CtlAsync(index, null, "get", "large/", "--prefix", "--keys-only")).Split('\n', StringSplitOptions.RemoveEmptyEntries).Length);
         ToolResult denied = await RunAsync(index, null, "--user", "alice:secret", "get", "marked");
