@@ -256,6 +256,14 @@ public sealed class BoltDatabase : IDisposable
         return true;
     }
 
+    /// <summary>From the next commit on, the pages that were read no longer count as resident memory. Only the writer may call it.</summary>
+    /// <exception cref="IOException">The file cannot be mapped.</exception>
+    internal void UnmapReadPages()
+    {
+        if (!_options.LockMemory)
+            MapAgain(_generation.Mapping.Capacity);
+    }
+
     internal PagePrefetch NewPrefetch() => new(_file, PageSize);
 
     internal void EndRead(CommittedSnapshot snapshot)
@@ -391,15 +399,7 @@ public sealed class BoltDatabase : IDisposable
     {
         long needed = meta.Size + PageSize;
         if (needed >= _generation.Mapping.Capacity)
-        {
-            MappingGeneration larger = new(_file.Map(FileGrowth.MapBytes(needed)));
-            _generation.LetGo();
-            _generation = larger;
-            // On systems where a mapping cannot exceed the file (Windows), mapping has extended the file.
-            _fileLength = Math.Max(_fileLength, _file.Length);
-            KeepInMemory();
-        }
-
+            MapAgain(FileGrowth.MapBytes(needed));
         if (needed <= _fileLength)
             return;
         long length = FileGrowth.FileBytes(needed, _generation.Mapping.Capacity);
@@ -407,6 +407,16 @@ public sealed class BoltDatabase : IDisposable
         if (!_noSync)
             SyncOrPoison(static file => file.Sync());
         _fileLength = length;
+        KeepInMemory();
+    }
+
+    private void MapAgain(long capacity)
+    {
+        MappingGeneration next = new(_file.Map(capacity));
+        _generation.LetGo();
+        _generation = next;
+        // On systems where a mapping cannot exceed the file (Windows), mapping has extended the file.
+        _fileLength = Math.Max(_fileLength, _file.Length);
         KeepInMemory();
     }
 

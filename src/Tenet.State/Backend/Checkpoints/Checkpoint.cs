@@ -137,6 +137,7 @@ internal sealed class Checkpoint(IFileSystem files, CheckpointOptions options) :
             return;
         for (bool exists = records.First(); exists; exists = records.Next())
             target.Add(RecordSummary.Of(records.Key, records.Value, database.Path));
+        database.UnmapReadPages();
     }
 
     private static void AddBatch(BatchView batch, CheckpointFile target, string databasePath)
