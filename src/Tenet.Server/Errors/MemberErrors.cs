@@ -29,6 +29,9 @@ internal static class MemberErrors
     /// </summary>
     public static EtcdError Damaged { get; } = new(StatusCode.Unavailable, "etcdserver: the database of this member is damaged; use another member");
 
+    /// <summary>The call needs data that is damaged here, and the member is alone or runs with <c>--self-heal=false</c>. Its log names the damage. Restore a backup, or replace the member.</summary>
+    public static EtcdError DamagedUnhealed { get; } = new(StatusCode.Unknown, "etcdserver: the database of this member is damaged and does not heal; see the member's log");
+
     /// <summary>This member's disk was rolled back, and it does not know yet what it has lost. Clients try another member after this code. Its log says what it waits for.</summary>
     public static EtcdError RolledBack { get; } = new(StatusCode.Unavailable, "etcdserver: this member has lost entries of its log, and waits for its peers; use another member");
 

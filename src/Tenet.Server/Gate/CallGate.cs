@@ -134,7 +134,7 @@ internal sealed class CallGate(
             }
             catch (Exception failure) when (Record(route, request, context, isAudited, failure) || Observe(failure, request, context, startedAt))
             {
-                throw MemberErrors.Damaged.ToException();
+                throw requests.Stepped.Report((CorruptionException)failure);
             }
 
             Answer<object> answer = answerOf(result);
@@ -150,12 +150,12 @@ internal sealed class CallGate(
         return false;
     }
 
-    /// <summary>Logs a failure if the call was slow, and reports damage.</summary>
-    /// <returns>True if the caller is to be sent to another member.</returns>
+    /// <summary>Logs a failure if the call was slow.</summary>
+    /// <returns>True if the call has met damage.</returns>
     private bool Observe(Exception failure, IMessage request, CallContext context, long startedAt)
     {
         RequestStatistics.LogIfNotable(member, context, startedAt, request, default, failure);
-        return failure is CorruptionException damage && requests.Stepped.Report(damage);
+        return failure is CorruptionException;
     }
 
     private async Task StreamAsync(Task handling)
@@ -164,9 +164,9 @@ internal sealed class CallGate(
         {
             await handling;
         }
-        catch (CorruptionException damage) when (requests.Stepped.Report(damage))
+        catch (CorruptionException damage)
         {
-            throw MemberErrors.Damaged.ToException();
+            throw requests.Stepped.Report(damage);
         }
         catch (ViewRevokedException)
         {

@@ -1,4 +1,5 @@
 using Tenet.Foundation;
+using Tenet.Foundation.Logging;
 using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
@@ -71,11 +72,14 @@ internal sealed class SteppedReads(
     }
 
     /// <summary>Tells the healing of damage that a call has found.</summary>
-    /// <returns>True if another member can answer. Otherwise the client gets the damage itself.</returns>
-    public bool Report(CorruptionException damage)
+    /// <returns>The refusal for the caller.</returns>
+    public RefusalException Report(CorruptionException damage)
     {
         reportDamage(damage.Message);
-        return member.Options.SelfHeal && cluster.Current.Members.Count > 1;
+        if (member.Options.SelfHeal && cluster.Current.Members.Count > 1)
+            return MemberErrors.Damaged.ToException();
+        member.Log.Error("a call has met damaged data", new LogField("error", damage.Message));
+        return MemberErrors.DamagedUnhealed.ToException();
     }
 
     private static bool Step(IEnumerator<ReadStep> steps)
@@ -179,9 +183,9 @@ internal sealed class SteppedReads(
                         return true;
                 }
             }
-            catch (CorruptionException damage) when (_reads.Report(damage))
+            catch (CorruptionException damage)
             {
-                throw MemberErrors.Damaged.ToException();
+                throw _reads.Report(damage);
             }
 
             // A compaction at exactly the pinned revision can remove events of that revision. The last piece is not sent then.
