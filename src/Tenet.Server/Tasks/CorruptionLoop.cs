@@ -130,13 +130,11 @@ internal sealed class CorruptionLoop : ITurn
     internal async Task CheckAllAsync()
     {
         await _requests.Reads.WaitAsync(_member.StoppingToken);
-        if (Hash(0) is not { } own)
+        if (_data.Store.HashFromMemory(0).Response is not { } own)
             return;
         (HashVerdict verdict, IReadOnlyList<HashAnswer> answers) = await CompareAsync(own);
         if (verdict.Divergent.Count > 0)
             await AccuseAsync("found hash mismatch", verdict, own);
-        else if (Hash(own.Revision) is { } again && again.CompactRevision == own.CompactRevision && again.Hash != own.Hash)
-            await AccuseAsync("found hash mismatch", new HashVerdict(0, 0, [_member.MemberId]), own);
         foreach (HashAnswer answer in answers)
         {
             if (await IsAheadAsync(answer))
@@ -185,12 +183,6 @@ internal sealed class CorruptionLoop : ITurn
             return (verdict, answers);
         answers = await _peers.AskAsync(own, _member.StoppingToken);
         return (HashVerdict.Of(_member.MemberId, own, answers), answers);
-    }
-
-    private HashKvResult? Hash(long revision)
-    {
-        Outcome<HashKvResult> outcome = _data.Store.HashFromMemory(revision);
-        return outcome.IsRefused ? null : outcome.Response;
     }
 
     /// <summary>
