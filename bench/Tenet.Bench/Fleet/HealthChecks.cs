@@ -7,7 +7,7 @@ namespace Tenet.Bench.Fleet;
 /// <summary>Asks the first member's client port for its health every second, by HTTP and by gRPC, each time on a new connection.</summary>
 internal sealed class HealthChecks(TlsCluster cluster)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Returns the percentage of checks that said "healthy" in time.</summary>
     public async Task<double> RunAsync(CancellationToken stop)
@@ -42,7 +42,7 @@ internal sealed class HealthChecks(TlsCluster cluster)
     {
         using SocketsHttpHandler handler = new() { SslOptions = cluster.ClientFiles.ClientOptions(), UseProxy = false };
         handler.SslOptions.ApplicationProtocols = null;
-        using HttpClient http = new(handler) { Timeout = Patience };
+        using HttpClient http = new(handler) { Timeout = RequestTimeout };
         try
         {
             return await ask(http);
