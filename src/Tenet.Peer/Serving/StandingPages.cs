@@ -67,6 +67,7 @@ internal static class StandingPages
         IsDamaged = root.GetProperty("damaged").GetBoolean(),
         IsStarting = root.TryGetProperty("starting", out JsonElement starting) && starting.GetBoolean(),
         IsSending = root.GetProperty("sending").GetBoolean(),
+        Sent = root.TryGetProperty("sent", out JsonElement sent) ? new HistoryRange(sent.GetProperty("compactRevision").GetInt64(), sent.GetProperty("revision").GetInt64()) : null,
         DatabaseBytes = root.GetProperty("databaseBytes").GetInt64(),
         AppliedIndex = root.TryGetProperty("applied", out JsonElement applied) ? applied.GetUInt64() : null,
         Markers = History.Parse(root.TryGetProperty("markers", out JsonElement markers) ? markers.GetString() : null),
@@ -94,6 +95,14 @@ internal static class StandingPages
         json.WriteEndObject();
     }
 
+    private static void WriteSent(Utf8JsonWriter json, HistoryRange sent)
+    {
+        json.WriteStartObject("sent");
+        json.WriteNumber("compactRevision", sent.CompactRevision);
+        json.WriteNumber("revision", sent.Revision);
+        json.WriteEndObject();
+    }
+
     private static byte[] Write(PeerStanding standing) => ReplacementPage.Write(json =>
     {
         json.WriteNumber("id", standing.MemberId);
@@ -116,6 +125,8 @@ internal static class StandingPages
         json.WriteBoolean("damaged", standing.IsDamaged);
         json.WriteBoolean("starting", standing.IsStarting);
         json.WriteBoolean("sending", standing.IsSending);
+        if (standing.Sent is { } sent)
+            WriteSent(json, sent);
         json.WriteNumber("databaseBytes", standing.DatabaseBytes);
         if (standing.AppliedIndex is { } applied)
             json.WriteNumber("applied", applied);

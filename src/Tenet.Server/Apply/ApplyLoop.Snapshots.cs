@@ -2,6 +2,7 @@ using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Raft;
 using Tenet.Server.Messages;
+using Tenet.Server.Peers;
 using Tenet.State.Apply;
 using Tenet.State.Members;
 using Tenet.State.Mvcc;
@@ -105,6 +106,7 @@ internal sealed partial class ApplyLoop
     {
         List<InstallSnapshot> messages = new(_snapshotDemands.Count);
         Snapshot applied = AppliedState();
+        _state.Sent = new HistoryRange(_store.CompactRevision > 0 ? _store.CompactRevision : -1, _store.CurrentRevision);
         foreach (InstallSnapshot demand in _snapshotDemands)
         {
             if (_members.Current.Find(demand.To) is not null && applied.Index >= demand.Snapshot.Index)

@@ -35,6 +35,7 @@ internal sealed class DatabaseDonor(LocalMember member, EngineState state, Heali
             IsDamaged = healing.Damage is not null || !healing.Serves,
             IsStarting = healing.IsStarting,
             IsSending = data.Backend.SendsUnderWay > 0,
+            Sent = state.Sent,
             DatabaseBytes = data.Backend.Size,
             Markers = state.History,
             History = healing.Lineage.History,

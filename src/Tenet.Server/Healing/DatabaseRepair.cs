@@ -185,7 +185,7 @@ internal sealed class DatabaseRepair(
     private async Task ConfirmAsync(OfferedDatabase offer)
     {
         ReceivedFacts facts = await _witnesses.RunLongAsync(() => ReceivedFacts.Read(member, files, healing.HasDatabase, data, offer.Path));
-        Testimony testimony = await _witnesses.HearAsync(facts.Hash);
+        Testimony testimony = await fetch.HearAsync(facts.Hash, offer.From);
         if (Objection(facts, testimony, offer.From) is { } objection)
         {
             progress.Enter(objection.State, objection.Next);

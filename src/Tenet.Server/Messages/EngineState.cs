@@ -28,6 +28,7 @@ internal sealed class EngineState
     private volatile Exception? _backgroundFailure;
     private volatile History _history = History.Unknown;
     private volatile Forks _forks = Forks.None;
+    private volatile HistoryRange? _sent;
 
     /// <summary>For the spans of requests.</summary>
     public EntryTimes Times { get; } = new();
@@ -182,6 +183,13 @@ internal sealed class EngineState
     {
         get => _forks;
         set => _forks = value;
+    }
+
+    /// <summary>See <see cref="PeerStanding.Sent"/>. Written by the apply loop.</summary>
+    public HistoryRange? Sent
+    {
+        get => _sent;
+        set => _sent = value;
     }
 
     /// <summary>New requests are refused.</summary>

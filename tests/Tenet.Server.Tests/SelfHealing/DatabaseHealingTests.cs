@@ -73,6 +73,46 @@ public sealed class DatabaseHealingTests
         Assert.Empty(StatusErrors(cluster, leader));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_database_is_compared_although_the_others_compact_during_its_transfer(bool peersDiffer)
+    {
+        TestCluster cluster = Filled(configure: static options => options with { CorruptCheckTime = TimeSpan.Zero, CompactHashCheck = false });
+        (ClusterMemberUnderTest leader, ClusterMemberUnderTest damaged) = (cluster.Leader, cluster.FollowerOf(cluster.Leader));
+        if (peersDiffer)
+            Miswrite(leader, "b");
+        cluster.Network.HoldsSnapshots = true;
+        for (int round = 1; round <= (peersDiffer ? 1 : 2); round++)
+        {
+            damaged.Stop();
+            Rot(damaged);
+            damaged.Start();
+            cluster.RunFor(TimeSpan.FromSeconds(5));
+            long revision = cluster.Put(leader, "k", "newer").Header.Revision;
+            cluster.Run(leader.Running.Kv.Compact(new CompactionRequest { Revision = revision }, cluster.Call));
+            cluster.RunFor(TimeSpan.FromSeconds(1));
+            cluster.Network.DeliverSnapshots();
+            if (peersDiffer)
+                cluster.RunUntil(() => damaged.Healing.Step.Next == Tasks.HashVerdict.NoMajorityAdvice, "it refuses the database");
+            else
+                RequireHeals(cluster, damaged, keepsId: true);
+            Assert.Equal(round, cluster.Network.SnapshotsDelivered);
+        }
+    }
+
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(3, false)]
+    public void A_member_that_cannot_heal_tells_a_reader_of_its_damage(int count, bool selfHeal)
+    {
+        TestCluster cluster = Filled(count, options => options with { SelfHeal = selfHeal });
+        Rot(cluster[0]);
+        RefusalException refused = Assert.Throws<RefusalException>(() => ReadAtGate(cluster, cluster[0], "a"));
+        Assert.Contains("is damaged and does not heal", refused.Message, StringComparison.Ordinal);
+        Assert.Contains(cluster[0].Log.Lines, static line => line.Contains($"{Database} is corrupt", StringComparison.Ordinal));
+    }
+
     [Fact]
     public void A_limit_of_one_snapshot_file_keeps_the_one_that_the_log_has_recorded()
     {

@@ -44,6 +44,9 @@ internal sealed record PeerStanding
     /// <summary>True while it verifies or sends its database.</summary>
     public bool IsSending { get; init; }
 
+    /// <summary>The revisions in the last database that it has begun to send; null if there is none, or if it does not say.</summary>
+    public HistoryRange? Sent { get; init; }
+
     public long DatabaseBytes { get; init; }
 
     /// <summary>The index that it has applied; null if it does not say.</summary>
