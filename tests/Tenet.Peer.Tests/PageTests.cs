@@ -174,6 +174,16 @@ public sealed class PageTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_revisions_of_a_sent_database_are_told_and_read()
+    {
+        foreach (HistoryRange? sent in new HistoryRange?[] { null, new(-1, 1), new(7, long.MaxValue) })
+        {
+            _node.Member.Sent = sent;
+            Assert.Equal(sent, (await _node.Transport.Client.GetStandingAsync(_node.Url, asker: null, CancellationToken.None)).Sent);
+        }
+    }
+
+    [Fact]
     public async Task Versions_are_told_and_read()
     {
         Assert.Equal((200, "{\"etcdserver\":\"3.7.1\",\"etcdcluster\":\"3.5.0\",\"storage\":\"unknown\"}"), await SendAsync(Request("GET", "/version")));

@@ -56,7 +56,11 @@ internal sealed class FakeMember(ulong memberId) : IPeerService
     /// <summary>The histories that peers have sent.</summary>
     public ConcurrentDictionary<ulong, History> Heard { get; } = new();
 
+    public HistoryRange? Sent { get; set; }
+
     History IPeerService.History => Own;
+
+    PeerStanding IPeerService.Standing(HealingPeer? asker) => new() { ClusterId = ClusterId, Members = Members.Members, Sent = Sent };
 
     bool IPeerService.Admit(ulong peer, History history) => !Own.IsForkOf(Heard[peer] = history);
 

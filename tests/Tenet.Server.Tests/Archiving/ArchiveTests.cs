@@ -77,6 +77,20 @@ public sealed class ArchiveTests : ArchiveTestBase
     }
 
     [Fact]
+    public void A_time_that_gives_the_last_archived_revision_gets_a_warning_also_if_other_entries_follow()
+    {
+        using TestMember member = Started();
+        List<DateTimeOffset> times = PutSpaced(member, "a", "b");
+        member.Run(member.Member.Lease.LeaseGrant(new LeaseGrantRequest { ID = 7, TTL = 600 }, member.Call));
+        member.RunFor(2 * Interval);
+        static bool Warns(string line) => line.Contains("the archive ends with this revision, 3", StringComparison.Ordinal);
+        Assert.Equal("k=a", KeysAt(times[0]));
+        Assert.DoesNotContain(RestoreLog.Lines, Warns);
+        Assert.Equal("k=b", KeysAt(times[1]));
+        Assert.Contains(RestoreLog.Lines, Warns);
+    }
+
+    [Fact]
     public void An_index_gives_users_that_were_added_after_the_last_revision()
     {
         using TestMember member = Started();
