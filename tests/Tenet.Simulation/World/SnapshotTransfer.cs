@@ -35,8 +35,16 @@ internal sealed class SnapshotTransfer(SimProcess from, SimMember to, OutgoingSn
         _target = target;
         target.OnEnd(BreakOff);
         target.Run(() => target.Transport.Admit(from));
-        target.Run(() => Try(() => _incoming = local.Receive((InstallSnapshot)RaftCodec.ReadMessage(RaftCodec.ToBytes(snapshot.Message)))));
+        target.Run(() => Try(() => Open(local)));
         PlanNext();
+    }
+
+    /// <summary>A paused receiver may get here after the transfer has broken off. It then finds the connection closed.</summary>
+    private void Open(IPeerService local)
+    {
+        _incoming = local.Receive((InstallSnapshot)RaftCodec.ReadMessage(RaftCodec.ToBytes(snapshot.Message)));
+        if (_ended)
+            _incoming.Dispose();
     }
 
     private bool IsBroken => _world.Network.IsCut(from.Machine, to) || _world.Network.IsCut(to, from.Machine);
