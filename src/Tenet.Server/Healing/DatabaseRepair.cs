@@ -76,7 +76,7 @@ internal sealed class DatabaseRepair(
     {
         string advice = $"no other member has a copy; {restoreAdvice}";
         if (healing.HasDatabase)
-            progress.Enter(HealingState.NeedsOperator, $"reads of the damaged part fail, and {advice}");
+            progress.Enter(HealingState.NeedsOperator, $"reads of the damaged part fail, and {advice}. Without a backup, export the readable keys now: a compaction or a restart can stop this member for good");
         else if (state.LeadsAlone)
             throw new MemberStartException($"{healing.Damage}; {advice}");
     }
