@@ -163,20 +163,26 @@ public sealed partial class WriteAheadLog
         }
     }
 
-    /// <summary>Gets the last of <see cref="ValidSnapshots"/>. Unless all segments are to be verified, it reads only the newest ones.</summary>
-    internal static WalSnapshot LastSnapshot(IFileSystem files, string directory, ILog log, bool verifiesAll)
+    /// <summary>
+    /// Gets the last of <see cref="ValidSnapshots"/>. It reads no segment before the one that records it, so damage in a segment that the member
+    /// does not need never costs it its log.
+    /// </summary>
+    internal static WalSnapshot LastSnapshot(IFileSystem files, string directory, ILog log)
     {
         directory = directory.TrimEnd('/');
-        List<SegmentName> names = SegmentDirectory.Names(files, directory, log);
-
-        // Each segment begins with the hard state, so the newest ones alone tell which of their snapshots are committed.
-        for (int count = verifiesAll ? names.Count : 1; ; count = Math.Min(2 * count, names.Count))
+        HardState newest = default;
+        foreach (SegmentName name in Enumerable.Reverse(SegmentDirectory.Names(files, directory, log)))
         {
-            if (CommittedSnapshots(files, directory, names[^count..]) is [.., var last])
+            LogContents contents = Inspect(files, directory, [name], WalSnapshot.Beginning);
+
+            // Each segment begins with the hard state, unless a crash has torn that beginning.
+            if (newest == default)
+                newest = contents.HardState;
+            if (contents.Snapshots.FindLast(snapshot => snapshot.Index <= newest.Commit) is { } last)
                 return last;
-            if (count == names.Count)
-                return WalSnapshot.Beginning;
         }
+
+        return WalSnapshot.Beginning;
     }
 
     private static List<WalSnapshot> CommittedSnapshots(IFileSystem files, string directory, List<SegmentName> names)

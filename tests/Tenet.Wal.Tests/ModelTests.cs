@@ -57,7 +57,7 @@ public class ModelTests
 
         Reopen();
         Assert.Equal(from, WriteAheadLog.ValidSnapshots(disk, WalPath).Where(snapshot => snapshot.Index == from.Index).Last());
-        Assert.Equal(from, WriteAheadLog.LastSnapshot(disk, WalPath, new RecordingLog(), verifiesAll: false));
+        Assert.Equal(from, WriteAheadLog.LastSnapshot(disk, WalPath, new RecordingLog()));
         log.Dispose();
 
         void Append(ulong first)

@@ -54,8 +54,7 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
 
     /// <summary>The Raft snapshot at which the log begins. The database must hold everything up to it.</summary>
     /// <exception cref="CorruptionException">The log is damaged.</exception>
-    public WalSnapshot LastSnapshot() =>
-        WriteAheadLog.LastSnapshot(environment.Files, options.EffectiveWalDirectory, environment.Log, verifiesAll: !environment.Files.FileExists(CheckpointPath));
+    public WalSnapshot LastSnapshot() => WriteAheadLog.LastSnapshot(environment.Files, options.EffectiveWalDirectory, environment.Log);
 
     private static Backend StandIn(WalSnapshot from, ClusterView members)
     {

@@ -114,6 +114,21 @@ public sealed class DatabaseHealingTests
     }
 
     [Fact]
+    public void Damage_in_a_log_segment_before_the_last_snapshot_does_not_cost_the_ID()
+    {
+        TestCluster cluster = Filled(configure: static options => options with { SnapshotCount = 10, MaxWalFiles = 0 });
+        ClusterMemberUnderTest damaged = cluster.FollowerOf(cluster.Leader);
+        damaged.Stop();
+        damaged.WalSegmentBytes = 2048;
+        damaged.Start();
+        cluster.PutMany(cluster.Leader, 100);
+        cluster.Settle();
+        DamageLog(damaged);
+        Rot(damaged);
+        RequireHeals(cluster, damaged, keepsId: true);
+    }
+
+    [Fact]
     public void A_limit_of_one_snapshot_file_keeps_the_one_that_the_log_has_recorded()
     {
         TestCluster cluster = Filled(configure: static options => options with { SnapshotCount = 10, MaxSnapshotFiles = 1 });
