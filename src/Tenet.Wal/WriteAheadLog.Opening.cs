@@ -120,7 +120,9 @@ public sealed partial class WriteAheadLog
     public static IReadOnlyList<WalSnapshot> ValidSnapshots(IFileSystem files, string directory, ILog? log = null)
     {
         directory = directory.TrimEnd('/');
-        return CommittedSnapshots(files, directory, SegmentDirectory.Names(files, directory, log ?? NoLog.Instance));
+        LogContents contents = Inspect(files, directory, SegmentDirectory.Names(files, directory, log ?? NoLog.Instance), WalSnapshot.Beginning);
+        contents.Snapshots.RemoveAll(snapshot => snapshot.Index > contents.HardState.Commit);
+        return contents.Snapshots;
     }
 
     /// <summary>Reads the log from the snapshot on and checks everything except the content of entries. Takes no lock.</summary>
@@ -171,9 +173,11 @@ public sealed partial class WriteAheadLog
     {
         directory = directory.TrimEnd('/');
         HardState newest = default;
-        foreach (SegmentName name in Enumerable.Reverse(SegmentDirectory.Names(files, directory, log)))
+        List<SegmentName> names = SegmentDirectory.Names(files, directory, log);
+        for (int first = names.Count - 1; first >= 0; first--)
         {
-            LogContents contents = Inspect(files, directory, [name], WalSnapshot.Beginning);
+            // Only the next segment shows that one has lost its end, and perhaps a snapshot with it.
+            LogContents contents = Inspect(files, directory, [.. names.Skip(first).Take(2)], WalSnapshot.Beginning);
 
             // Each segment begins with the hard state, unless a crash has torn that beginning.
             if (newest == default)
@@ -183,13 +187,6 @@ public sealed partial class WriteAheadLog
         }
 
         return WalSnapshot.Beginning;
-    }
-
-    private static List<WalSnapshot> CommittedSnapshots(IFileSystem files, string directory, List<SegmentName> names)
-    {
-        LogContents contents = Inspect(files, directory, names, WalSnapshot.Beginning);
-        contents.Snapshots.RemoveAll(snapshot => snapshot.Index > contents.HardState.Commit);
-        return contents.Snapshots;
     }
 
     private static LogContents Inspect(IFileSystem files, string directory, List<SegmentName> names, WalSnapshot from)
