@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Tenet.Ctl.Browsing;
 using Tenet.Hosting;
 using Tenet.Server;
 using Tenet.Transport.Tls;
@@ -29,6 +30,23 @@ public sealed class ServedConsoleTests : IDisposable
 
         // Errors of the gateway repeat their message for clients of etcd 3.5.
         static string WithoutOldField(string json) => json.IndexOf(",\"error\":", StringComparison.Ordinal) is >= 0 and var at ? json[..at] + "}" : json;
+    }
+
+    [Fact]
+    public async Task It_ends_without_an_error_if_another_socket_takes_its_port_at_once()
+    {
+        int port = Ports.Next();
+        using ConsoleServer server = new($"http://127.0.0.1:{port}/", ConsoleSecret.Of(""), cluster: null!, static _ => Task.FromResult<byte[]?>(null), ConsoleMode.Read);
+        using CancellationTokenSource stop = new();
+        server.Start();
+        Task serving = server.RunAsync(stop.Token);
+        await stop.CancelAsync();
+        await serving;
+
+        // A process that another test is starting holds a copy of the socket for a moment.
+        using TcpListener other = new(IPAddress.Loopback, port);
+        await Eventually.GetAsync("the port is free", _ => Task.FromResult(Record.Exception(other.Start) is null ? other : null));
+        Assert.Null(Record.Exception(server.Dispose));
     }
 
     [RealEtcdFact]

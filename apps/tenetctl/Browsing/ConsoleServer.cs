@@ -39,7 +39,8 @@ internal sealed class ConsoleServer : IDisposable
     /// <summary>Serves until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        using CancellationTokenRegistration stop = cancellation.Register(_listener.Stop);
+        // Not Stop: disposing a stopped listener binds its port again, which fails if another socket has it by then.
+        using CancellationTokenRegistration stop = cancellation.Register(_listener.Close);
         _ = SampleAsync(cancellation);
         while (!cancellation.IsCancellationRequested)
         {
