@@ -19,12 +19,14 @@ internal sealed class HistoryReader(ArchiveObjects archive, RestoreWay way, bool
         HistoryCheck check = new([way.Base, .. way.Entries], way.Last);
         check.AddCopy(way.Base, copy);
         ulong position = way.Base.Last.Index;
+        IOException? unreadLink = null;
         using FetchAhead objects = new(archive, way.Entries, fetchesAhead, cancellation);
         foreach (ObjectName name in way.Entries)
         {
             if (Math.Min(name.Last.Index, way.Last) <= position)
             {
-                Compare(check, objects, name, cancellation);
+                if (Compare(check, objects, name, cancellation) is { } failure && name.Last.Index == position)
+                    unreadLink = failure;
                 continue;
             }
 
@@ -38,8 +40,12 @@ internal sealed class HistoryReader(ArchiveObjects archive, RestoreWay way, bool
             foreach (ArchivedItem item in check.Read(name, content, cancellation).Where(item => IsWanted(item, position)))
                 yield return item;
             position = name.Last.Index;
+            unreadLink = null;
         }
 
+        // The failure names the store as its path, because a second attempt without that object would end at the same entry.
+        if (position < way.Last && unreadLink is not null)
+            throw new UnreadableObjectException(archive.Store.Place, $"an object is needed to go on after entry {position}: {unreadLink.Message}", unreadLink.InnerException);
         if (position < way.Last)
             throw new ArchiveException($"the archive cannot show that what follows entry {position} belongs to the same history. Up to there it can be restored with --to-index");
     }
@@ -55,17 +61,20 @@ internal sealed class HistoryReader(ArchiveObjects archive, RestoreWay way, bool
         }
     }
 
-    /// <summary>Reads an object whose entries are all known. It can only contradict them, so it does not matter if it is unreadable.</summary>
-    private static void Compare(HistoryCheck check, FetchAhead objects, ObjectName name, CancellationToken cancellation)
+    /// <summary>Reads an object whose entries are all known. It can contradict them, or link them to the chain of the next object.</summary>
+    /// <returns>Why it cannot be read; null if it was.</returns>
+    private static IOException? Compare(HistoryCheck check, FetchAhead objects, ObjectName name, CancellationToken cancellation)
     {
         try
         {
             using ArchiveObject content = objects.OpenNext();
             _ = check.Read(name, content, cancellation).Count();
+            return null;
         }
         catch (IOException failure) when (UnreadableObjectException.Blames(failure, name))
         {
             // If it is of another history, the chain still keeps the two apart.
+            return failure;
         }
     }
 

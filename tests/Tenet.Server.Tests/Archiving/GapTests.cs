@@ -39,25 +39,29 @@ public sealed class GapTests : ArchiveTestBase
     [Fact]
     public void A_restore_goes_across_the_filled_gap_while_the_new_chain_has_no_copy()
     {
-        FailingStore store = new(Store);
-        (TestCluster cluster, ClusterMemberUnderTest leader) = LedWithShortLog(store);
-        store.BeforeChange = static name =>
-        {
-            if (name.Contains("/base/", StringComparison.Ordinal))
-                throw new IOException("the store is busy");
-        };
-
-        // After a pause the last entry of the gap has a mark, at which an object can end.
-        leader.Stalled = ["archive"];
-        cluster.RunFor(TimeSpan.FromSeconds(2));
-        cluster.Put(leader, "k", "first of the new chain");
-        leader.Stalled = [];
-        cluster.RunUntil(() => Catalog().Holes.Any(), "the leader begins a new chain");
-        cluster.FollowerOf(leader).Stalled = [];
-        cluster.RunFor(4 * Interval);
-        cluster.Put(leader, "k", "later");
-        cluster.RunFor(2 * Interval);
+        FillGapWithoutCopy();
         Assert.Equal("k=later", Keys(default));
+    }
+
+    /// <summary>The simulator found this with seed 576366.</summary>
+    [Fact]
+    public void A_restore_across_the_filled_gap_names_any_object_that_it_fails_to_read()
+    {
+        FillGapWithoutCopy();
+        foreach (ObjectName unreadable in Catalog().Covering(Catalog().Bases[^1].Last.Index + 1, ulong.MaxValue))
+        {
+            Objects = new ArchiveObjects(new FailingStore(Store)
+            {
+                BeforeRead = name =>
+                {
+                    if (name == unreadable.ToString())
+                        throw new IOException("the store is busy");
+                },
+            });
+            UnreadableObjectException failure = Assert.Throws<UnreadableObjectException>(() => Keys(default));
+            Assert.Contains($"{unreadable}: the store is busy", failure.Message, StringComparison.Ordinal);
+            Assert.False(failure.IsLasting);
+        }
     }
 
     [Fact]
@@ -90,6 +94,28 @@ public sealed class GapTests : ArchiveTestBase
         cluster.Put(next, "k", "next");
         next.Stalled = [];
         return (cluster, next);
+    }
+
+    private void FillGapWithoutCopy()
+    {
+        FailingStore store = new(Store);
+        (TestCluster cluster, ClusterMemberUnderTest leader) = LedWithShortLog(store);
+        store.BeforeChange = static name =>
+        {
+            if (name.Contains("/base/", StringComparison.Ordinal))
+                throw new IOException("the store is busy");
+        };
+
+        // After a pause the last entry of the gap has a mark, at which an object can end.
+        leader.Stalled = ["archive"];
+        cluster.RunFor(TimeSpan.FromSeconds(2));
+        cluster.Put(leader, "k", "first of the new chain");
+        leader.Stalled = [];
+        cluster.RunUntil(() => Catalog().Holes.Any(), "the leader begins a new chain");
+        cluster.FollowerOf(leader).Stalled = [];
+        cluster.RunFor(4 * Interval);
+        cluster.Put(leader, "k", "later");
+        cluster.RunFor(2 * Interval);
     }
 
     /// <summary>Stores an object, and then tells the writer that the upload has failed.</summary>
