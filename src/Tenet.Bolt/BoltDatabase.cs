@@ -256,7 +256,7 @@ public sealed class BoltDatabase : IDisposable
         return true;
     }
 
-    /// <summary>From the next commit on, the pages that were read no longer count as resident memory. Only the writer may call it.</summary>
+    /// <summary>Takes the pages that were read out of resident memory, when the next write transaction ends. Only the writer may call it.</summary>
     /// <exception cref="IOException">The file cannot be mapped.</exception>
     internal void UnmapReadPages()
     {

@@ -62,6 +62,31 @@ public sealed class CheckpointTests
         Assert.InRange(crashes.Disks.Count(StartsFromCheckpoint), crashes.Disks.Count * 3 / 4, crashes.Disks.Count);
     }
 
+    [LinuxFact]
+    public void The_pages_that_the_first_checkpoint_reads_do_not_stay_in_resident_memory()
+    {
+        const int DatabaseBytes = 64 << 20;
+        string scratch = Directory.CreateTempSubdirectory("tenet-checkpoint-").FullName;
+        try
+        {
+            CheckpointOptions checkpoint = new(Path.Combine(scratch, "checkpoint"), DatabaseBytes, _log);
+            using StoreFixture store = new(OsFileSystem.Instance, options: new BackendOptions { Checkpoint = checkpoint }, path: Path.Combine(scratch, "db"));
+            for (int commit = 0; commit < 20 && !File.Exists(checkpoint.Path); commit++)
+            {
+                for (int i = 0; i < 400; i++)
+                    store.Put("key", new string('v', 16_000));
+                store.Backend.CommitNow();
+            }
+
+            Assert.True(File.Exists(checkpoint.Path));
+            Assert.InRange(MappedFiles.KiB("Rss", scratch), 0, DatabaseBytes / 1024 / 4);
+        }
+        finally
+        {
+            Directory.Delete(scratch, recursive: true);
+        }
+    }
+
     [Fact]
     public void A_start_reads_no_value_and_a_damaged_one_is_still_not_served()
     {
