@@ -11,10 +11,14 @@ internal sealed class RecordingLog(LogLevel least = LogLevel.Debug) : ILog
     /// <summary>The entries as text: level, message, then each field as <c>name=value</c>.</summary>
     public IReadOnlyList<string> Lines => [.. Entries.Select(static entry => entry.ToString())];
 
+    /// <summary>Called with each message, on the thread that logs it.</summary>
+    public Action<string>? BeforeWrite { get; set; }
+
     public bool IsEnabled(LogLevel level) => level >= least;
 
     public void Write(LogLevel level, string? logger, string message, ReadOnlySpan<LogField> fields)
     {
+        BeforeWrite?.Invoke(message);
         if (IsEnabled(level))
             Entries.Enqueue(new LogEntry(level, message, fields.ToArray()));
     }

@@ -29,9 +29,14 @@ internal sealed class PastReads(ArchiveContext archive, EngineState state, IFile
     /// <param name="range">The keys; null to name the state without restoring it.</param>
     /// <param name="cancellation">Ends the reading. The restore then ends by itself, and removes its files.</param>
     /// <exception cref="IOException">As <see cref="PastRestore.Run"/>.</exception>
-    public IAsyncEnumerable<ArchivedRangeResponse> ReadAsync(ArchiveTarget target, string? timeline, long liveRevision, RangeRequest? range, CancellationToken cancellation)
+    public async IAsyncEnumerable<ArchivedRangeResponse> ReadAsync(
+        ArchiveTarget target, string? timeline, long liveRevision, RangeRequest? range, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        return InTurnAsync(static text => new ArchivedRangeResponse { Progress = text }, Read, cancellation);
+        // Progress is repeated until the work's thread ends, so that thread cannot send the last response.
+        ArchivedRangeResponse? last = null;
+        await foreach (ArchivedRangeResponse response in InTurnAsync(static text => new ArchivedRangeResponse { Progress = text }, Read, cancellation))
+            yield return response;
+        yield return last!;
 
         void Read(PastRestore restore, Action<ArchivedRangeResponse> send, CancellationToken ended)
         {
@@ -39,7 +44,7 @@ internal sealed class PastReads(ArchiveContext archive, EngineState state, IFile
             PastSearch search = new(archive, state, target, liveRevision, ended) { Timeline = timeline };
             ArchivePoint point = range is null ? restore.Locate(search) : restore.Run(search, _ => new PastKeyReader(range, restore.Pace, send));
             long time = target.Time is { } asked ? UnixNanos.Of(asked) : 0;
-            send(new ArchivedRangeResponse { Revision = point.Revision, IsComplete = true, Timeline = search.Writer, Entry = point.Index, UnixNanos = time });
+            last = new ArchivedRangeResponse { Revision = point.Revision, IsComplete = true, Timeline = search.Writer, Entry = point.Index, UnixNanos = time };
             if (range is not null)
                 LogRead("read a past state from the archive for a client", point.Revision, began);
         }

@@ -31,6 +31,30 @@ public sealed class PastReadTests : ArchiveTestBase
     }
 
     [Fact]
+    public async Task No_progress_follows_the_last_response_if_the_restore_is_slow_to_end()
+    {
+        using TestMember member = Started();
+        PutSpaced(member, "a", "b");
+        TaskCompletionSource isHeld = new();
+        using ManualResetEventSlim mayEnd = new();
+        member.Log.BeforeWrite = message =>
+        {
+            if (message.StartsWith("read a past state", StringComparison.Ordinal) && isHeld.TrySetResult())
+                mayEnd.Wait(Eventually.Limit);
+        };
+        ArchivedRangeResponse? last = null;
+        await foreach (ArchivedRangeResponse response in Past(member, new(2, null)))
+        {
+            last = response;
+            if (isHeld.Task.IsCompleted && response.Progress.Length > 0)
+                mayEnd.Set();
+        }
+
+        Assert.True(mayEnd.IsSet);
+        Assert.True(last!.IsComplete);
+    }
+
+    [Fact]
     public async Task A_state_that_is_not_archived_yet_is_awaited()
     {
         using TestMember member = Started();
