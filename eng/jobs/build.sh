@@ -2,11 +2,8 @@
 # Builds what jobs need, in $configuration. All of it ends before the first test starts, so no deadline of a test runs beside these compilers.
 
 # compile COMMAND: the compilers collect garbage on all cores, and those threads spin for each other on a busy machine.
-# This lets them allocate 256 MiB between two collections. The native compiler also has fewer page faults if malloc keeps its memory, in huge pages.
-compile() {
-  GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.trim_threshold=0x40000000:glibc.malloc.top_pad=0x4000000 \
-    DOTNET_GCgen0size=0x10000000 DOTNET_gcConcurrent=0 "${holding_lock[@]}" "$@"
-}
+# This lets them allocate 256 MiB between two collections.
+compile() { DOTNET_GCgen0size=0x10000000 DOTNET_gcConcurrent=0 "${holding_lock[@]}" "$@"; }
 
 # The compiler's server is no child of this shell, so a build is charged with the CPU time of the whole machine.
 machine_cpu() { awk '/^cpu / { printf "%d\n", ($2 + $3 + $4 + $7 + $8) / 100 }' /proc/stat; }
@@ -40,7 +37,10 @@ build_native() {
   native_programs=$PWD/artifacts/test-programs
   [[ ! -e $native_programs/$native_key ]] || return 0
   rm -rf "$native_programs"
-  build_step native "$native_budget" env NativeLineNumbers=false BuildProjectReferences=false RunAnalyzers=false IlcUseServerGc=false eng/publish.sh "$native_programs"
+  # The native compiler has fewer page faults if malloc keeps its memory, in huge pages.
+  local malloc=glibc.malloc.hugetlb=1:glibc.malloc.trim_threshold=0x40000000:glibc.malloc.top_pad=0x4000000
+  build_step native "$native_budget" env GLIBC_TUNABLES=$malloc \
+    NativeLineNumbers=false BuildProjectReferences=false RunAnalyzers=false IlcUseServerGc=false eng/publish.sh "$native_programs"
   if [[ $native_key == "$(key_of_programs)" ]] && program_files present_files | none_edited; then touch "$native_programs/$native_key"; fi
 }
 
