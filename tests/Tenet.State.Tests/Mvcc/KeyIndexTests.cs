@@ -6,13 +6,8 @@ using Tenet.State.Mvcc.Index;
 
 namespace Tenet.State.Tests.Mvcc;
 
-/// <summary>Alone, because some tests look at the memory of the process.</summary>
-[Collection(nameof(Alone))]
 public class KeyIndexTests
 {
-    [CollectionDefinition(nameof(Alone), DisableParallelization = true)]
-    public sealed class Alone;
-
     [Fact]
     public void Compaction_leaves_what_the_contract_shows()
     {
@@ -105,10 +100,9 @@ public class KeyIndexTests
     {
         const int Keys = 200_000;
         KeyIndex index = new();
-        long before = GC.GetTotalMemory(forceFullCollection: true);
         for (int i = 0; i < Keys; i++)
             index.Put(Encoding.UTF8.GetBytes($"key-{i:d9}"), new Revision(i + 2, 0));
-        long perKey = (GC.GetTotalMemory(forceFullCollection: true) - before) / Keys;
+        long perKey = HeapSize.Of(index) / Keys;
         Assert.InRange(perKey, 1, 20);
         Assert.Equal(Keys, index.LiveCount);
     }
@@ -119,7 +113,6 @@ public class KeyIndexTests
         const int Keys = 100_000;
         KeyIndex index = new();
         long main = 5_000_000_000;
-        long before = GC.GetTotalMemory(forceFullCollection: true);
         for (int i = 0; i < Keys; i++)
             index.Put(PodKey(i), new Revision(++main, 0));
         Assert.InRange(HeapShare(), 0.95, 1.05);
@@ -146,7 +139,7 @@ public class KeyIndexTests
         Compact(index, main, 512);
         Assert.InRange(HeapShare(), 0.9, 1.1);
 
-        double HeapShare() => (GC.GetTotalMemory(forceFullCollection: true) - before) / (double)index.Bytes;
+        double HeapShare() => HeapSize.Of(index) / (double)index.Bytes;
     }
 
     // Each deployment has ten pods.
