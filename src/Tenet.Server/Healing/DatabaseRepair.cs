@@ -204,7 +204,7 @@ internal sealed class DatabaseRepair(
     {
         Confirmation confirmation = testimony.Confirms(source);
         if (confirmation == Confirmation.Unknown)
-            return new HealingStep(HealingState.FetchingDatabase, "no third member could compare the received database; trying again");
+            return new HealingStep(HealingState.FetchingDatabase, "no third member could compare the received database; trying again. If this repeats while all members are up, pause compaction");
 
         // A record that this member can still read may be the last right copy.
         bool isOverruled = !facts.Contradicts || testimony.HasIndependentMajority(facts.Hash.Hash);
