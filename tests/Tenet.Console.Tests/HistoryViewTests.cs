@@ -47,6 +47,26 @@ public sealed class HistoryViewTests(Browser browser)
     }
 
     [BrowserFact]
+    public async Task An_empty_list_speaks_only_of_the_revisions_that_were_read()
+    {
+        await using TenetMember member = await Browser.StartMemberAsync();
+        await using TenetClient store = member.CreateClient();
+        for (int i = 0; i < 8; i++)
+            await store.Kv.PutAsync("/k", "v");
+        await store.Kv.DeleteAsync("/k");
+        await store.Kv.CompactAsync(5);
+        await using Window window = await browser.OpenAsync(member.Urls[0], "history");
+        await window.Field("Only deletions").CheckAsync();
+        await Expect(Rows(window)).ToHaveCountAsync(1);
+        foreach ((string until, string text) in new[] { ("8", "No changes in revisions 6 to 8."), ("5", "No revision of this period was read.") })
+        {
+            await window.Field("Until").FillAsync(until);
+            await window.Page.Keyboard.PressAsync("Enter");
+            await window.SeesAsync(text);
+        }
+    }
+
+    [BrowserFact]
     public async Task The_filter_is_in_the_address_and_limits_what_is_undone()
     {
         await using TenetMember member = await Browser.StartMemberAsync();

@@ -25,7 +25,7 @@ internal static class HistoryReports
         output.Line();
         if (list.Revisions.Count == 0)
         {
-            output.Line(list.IsComplete ? "No changes." : $"No changes after revision {list.Reached}.");
+            output.Line(NoChanges(list));
             return;
         }
 
@@ -77,4 +77,13 @@ internal static class HistoryReports
             json.BeginObject().Name("kind").Text(PastText.Word(kind)).Name("key").Bytes(key.Span).EndObject();
         return json.EndArray().EndObject().ToString();
     }
+
+    /// <summary>Speaks only of the revisions that were read.</summary>
+    private static string NoChanges(ChangeList list) => list switch
+    {
+        { IsComplete: true } => "No changes.",
+        { EndsNow: true } => $"No changes after revision {list.Reached}.",
+        _ when list.Reached < list.To.Revision => $"No changes in revisions {list.Reached + 1} to {list.To.Revision}.",
+        _ => "No revision of this period was read.",
+    };
 }

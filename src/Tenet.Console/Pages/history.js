@@ -140,10 +140,20 @@ class HistoryView {
     if (isComplete && length > 0) return [this.#filter.since ? 'This period has no older changes.' : 'There are no older changes.'];
     if (isComplete && this.#isFiltered) return ['No change matches this filter.'];
     if (isComplete) return ['No key has been written yet. Each change will be listed here, with its time and its author.'];
-    const reach = length > 0 ? '' : `No changes after revision ${number(reached)}. `;
+    const reach = length > 0 ? '' : this.#noChangesAfter(reached);
     if (lack) return [`${reach}Nothing older can be listed. ${sentence(lack)}`];
     if (length >= rowsMax) return [h('a', { href: linkToHistory({ ...this.#filter, until: String(reached) }) }, 'Go on with older changes')];
     return [reach, button(() => this.#readOlder(), { text: 'Show older changes' })];
+  }
+
+  /**
+   * @param {number} reached
+   * @returns {string} A sentence about only the revisions that were read.
+   */
+  #noChangesAfter(reached) {
+    const { newest } = this.#pages[0];
+    if (!this.#filter.until) return `No changes after revision ${number(reached)}. `;
+    return reached < newest ? `No changes in revisions ${number(reached + 1)} to ${number(newest)}. ` : 'No revision of this period was read. ';
   }
 
   get #isFiltered() {

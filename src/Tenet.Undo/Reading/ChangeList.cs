@@ -44,6 +44,9 @@ internal sealed class ChangeList
 
     public PastPoint To { get; }
 
+    /// <summary>True if the selection names no end, so <see cref="To"/> is the current state.</summary>
+    public bool EndsNow => _selection.End is null;
+
     /// <summary>The list has all selected changes after this revision. A list that ends there continues it.</summary>
     public long Reached { get; private set; }
 

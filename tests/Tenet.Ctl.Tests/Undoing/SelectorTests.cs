@@ -107,6 +107,9 @@ public sealed class SelectorTests
         await stage.Client.Kv.CompactAsync(500);
         (await stage.RunAsync("history /b/")).Says(0, "No changes after revision 500.", "The member has no archive");
         (await stage.RunAsync("history /b/ --since 1")).Says(1, "the list is complete only after revision 500");
+        await stage.PutAsync("/b/late", "v");
+        (await stage.RunAsync("history /b/ --until 600")).Says(0, "No changes in revisions 501 to 600.");
+        (await stage.RunAsync("history /b/ --until 500")).Says(0, "No revision of this period was read.");
     }
 
     [Fact]
