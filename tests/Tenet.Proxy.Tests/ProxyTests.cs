@@ -56,6 +56,35 @@ public sealed class ProxyTests
     }
 
     [Fact]
+    public async Task The_list_of_proxies_is_whole_while_they_come_and_go()
+    {
+        const int Others = 100;
+        await using ProxyBed bed = await StartAsync(static options => options with { AdvertiseClientUrl = "self:1", ResolverPrefix = "p", ResolverTtl = 60 });
+        await Eventually.TrueAsync("the proxy is registered", async _ => (await bed.ReadAsync("p/", "p0", bed.Direct)).Count == 1);
+        TxnRequest come = new();
+        for (int i = 0; i < Others; i++)
+            come.Success.Add(new RequestOp { RequestPut = new PutRequest { Key = B($"p/other:{i}"), Value = B($$"""{"Op":0,"Addr":"other:{{i}}","Metadata":"{\"name\":\"n\"}"}""") } });
+        TxnRequest go = new() { Success = { new RequestOp { RequestDeleteRange = new DeleteRangeRequest { Key = B("p/o"), RangeEnd = B("p/p") } } } };
+        for (int round = 0; round < 40; round++)
+        {
+            await ChangeAsync(come, 1 + Others);
+            await ChangeAsync(go, 1);
+        }
+
+        Task ChangeAsync(TxnRequest change, int count) =>
+            Task.WhenAll(ListUntilAsync(count), ListUntilAsync(count), bed.Direct.UnaryAsync(KvMethods.Txn, change, CallOptions.None)).WaitAsync(MaxWait);
+
+        async Task ListUntilAsync(int count)
+        {
+            for (int listed = 0; listed != count;)
+            {
+                listed = (await bed.Client.UnaryAsync(ClusterMethods.MemberList, new MemberListRequest(), CallOptions.None)).Members.Count;
+                Assert.Contains(listed, (int[])[1, 1 + Others]);
+            }
+        }
+    }
+
+    [Fact]
     public async Task A_proxy_may_stand_before_another()
     {
         await using ProxyBed bed = await StartAsync(static options => options with { Namespace = "inner/" });

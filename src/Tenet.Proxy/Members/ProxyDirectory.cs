@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Google.Protobuf;
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
@@ -22,10 +21,12 @@ internal sealed class ProxyDirectory(Upstream upstream, KeyPrefix prefix, string
     /// <summary>The time limit for a call.</summary>
     private static readonly TimeSpan AnswerMax = TimeSpan.FromSeconds(5);
 
-    private readonly ConcurrentDictionary<ByteString, Member> _members = new();
+    // Only the watch uses the dictionary. Callers get a list that never changes.
+    private readonly Dictionary<ByteString, Member> _members = [];
+    private volatile Member[] _published = [];
 
     /// <summary>The registered proxies, ordered by key.</summary>
-    public IReadOnlyList<Member> Members => [.. _members.OrderBy(static entry => entry.Key.ToStringUtf8(), StringComparer.Ordinal).Select(static entry => entry.Value)];
+    public IReadOnlyList<Member> Members => _published;
 
     /// <summary>Stays registered and watches the others until it is stopped; then it removes its registration.</summary>
     public Task RunAsync(CancellationToken stopping) => Task.WhenAll(
@@ -112,6 +113,7 @@ internal sealed class ProxyDirectory(Upstream upstream, KeyPrefix prefix, string
         _members.Clear();
         foreach (KeyValue pair in present.Kvs)
             Note(pair);
+        Publish();
         await using IDuplexCall<WatchRequest, WatchResponse> call = upstream.Open(WatchMethods.Watch, default, stopping);
         await call.WriteAsync(new WatchRequest { CreateRequest = new WatchCreateRequest { Key = first, RangeEnd = end, StartRevision = present.Header.Revision + 1 } }, stopping);
         while (await call.ReadAsync(stopping) is { Canceled: false } response)
@@ -121,10 +123,14 @@ internal sealed class ProxyDirectory(Upstream upstream, KeyPrefix prefix, string
                 if (change.Type == Event.Types.EventType.Put)
                     Note(change.Kv);
                 else
-                    _members.TryRemove(change.Kv.Key, out _);
+                    _members.Remove(change.Kv.Key);
             }
+
+            Publish();
         }
     }
+
+    private void Publish() => _published = [.. _members.OrderBy(static entry => entry.Key.ToStringUtf8(), StringComparer.Ordinal).Select(static entry => entry.Value)];
 
     private void Note(KeyValue pair)
     {
