@@ -81,11 +81,16 @@ public sealed class TransportTests
     [Fact]
     public async Task A_peer_that_ends_is_noticed_and_found_again()
     {
-        await using PeerNode one = await PeerNode.StartAsync(1);
+        RecordingLog log = new();
+        await using PeerNode one = await PeerNode.StartAsync(1, options: new PeerTransportOptions { Log = log });
         PeerNode two = await PeerNode.StartAsync(2);
         int port = new Uri(two.Url).Port;
-        PeerNode.Join(one, two);
-        await ConnectedAsync(one, two);
+
+        // A refused dial, or a stream that opens after the peer has ended, would count as a second disconnection. So the peer gets the membership first.
+        PeerNode.Join(two, one);
+        await Eventually.TrueAsync(
+            "all four streams are open",
+            () => log.Entries.Count(static entry => entry.Message is "set message encoder" or "established TCP streaming connection with remote peer") >= 4);
         long? since = one.Transport.ConnectedSince(2);
         await two.DisposeAsync();
         await Eventually.TrueAsync("the end is noticed", () => one.Transport.ConnectedSince(2) is null);
