@@ -24,6 +24,14 @@ internal static class Launcher
         StandardStreams.SilenceClosed();
         if (ProxyCommands.Has(arguments))
             return await ProxyCommands.RunAsync(arguments);
+        return await RunMemberAsync(arguments, static (options, _) => options);
+    }
+
+    /// <summary>Runs a member with these flags.</summary>
+    /// <param name="arguments">The flags.</param>
+    /// <param name="complete">Adds what no flag says.</param>
+    public static async Task<int> RunMemberAsync(string[] arguments, Func<TenetOptions, ILog, TenetOptions> complete)
+    {
         FlagValues flags = new();
         ParsedArguments parsed = FlagParser.Parse(arguments, flags);
         if (parsed.Problem is not null)
@@ -56,7 +64,7 @@ internal static class Launcher
             DiagnosticSocket.Remove();
         using (log)
         {
-            Task<int> Run(CancellationToken stop) => MemberProcess.RunAsync(options, tracing, log, stop);
+            Task<int> Run(CancellationToken stop) => MemberProcess.RunAsync(complete(options, log), tracing, log, stop);
             return WindowsService.IsAsked ? await WindowsService.RunAsync(Run) : await Run(CancellationToken.None);
         }
     }

@@ -197,6 +197,9 @@ public sealed record TenetOptions
     /// <summary>The audit log; null for none.</summary>
     internal AuditOptions? Audit { get; init; }
 
+    /// <summary>Says what the cluster should be; null if the options and an operator do.</summary>
+    internal Server.Plans.IPlanSource? Plan { get; init; }
+
     /// <summary>The file system; null for that of the machine.</summary>
     internal IFileSystem? Files { get; init; }
 

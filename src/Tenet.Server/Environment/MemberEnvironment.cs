@@ -123,6 +123,12 @@ public record MemberEnvironment
     /// <summary>The audit log; null for none. It outlives the member, which restarts to heal.</summary>
     internal Audit.AuditLog? Audit { get; init; }
 
+    /// <summary>Says what the cluster should be; null if the flags and an operator do.</summary>
+    internal Plans.IPlanSource? Plan { get; init; }
+
+    /// <summary>Is told why a start waits.</summary>
+    internal Action<string>? Waits { get; init; }
+
     /// <summary>Continues waiting callers as <see cref="CompleteOnPool"/> says.</summary>
     internal Completions Completions => new(CompleteOnPool);
 

@@ -1,0 +1,53 @@
+using Tenet.Archive;
+using Tenet.CommandLine;
+using Tenet.Foundation.Files;
+using Tenet.Foundation.Logging;
+using Tenet.Foundation.Text;
+using Tenet.Offline.Archives;
+using Tenet.Offline.Output;
+using Tenet.Offline.Snapshots;
+using Tenet.Server;
+using Tenet.Server.Archiving;
+using Tenet.Server.Plans;
+using Tenet.Server.Startup;
+
+namespace Tenet.Offline.Plans;
+
+/// <summary>A request to make a cluster from its archive. The revision is bumped beyond all earlier ones.</summary>
+/// <param name="Moment">A time, a revision or a point; empty or <c>latest</c> for the latest state.</param>
+/// <param name="Replaces">The lost cluster; 0 if none is named.</param>
+internal sealed record ArchiveRequest(string Moment, ulong Replaces) : RestoreRequest(Replaces)
+{
+    public override bool IsFromArchive => true;
+
+    public override async Task BuildAsync(MemberOptions options, MemberEnvironment environment)
+    {
+        DurableDirectory.Create(environment.Files, options.DataDirectory);
+        string database = Path.Combine(Path.GetFullPath(options.DataDirectory), SnapshotRestore.SourceDatabase);
+        TimelineOrigin origin;
+        try
+        {
+            origin = Build(options, environment, database);
+        }
+        catch (CommandException refused)
+        {
+            throw new IOException(refused.Message, refused);
+        }
+
+        RestoreOptions restore = SnapshotRequest.For(options, environment, database);
+        await SnapshotRequest.RunAsync(restore with { SkipHashCheck = true, RevisionBump = origin.RevisionBump, Origin = origin, CleansUp = true }, environment);
+        environment.Log.Warn("restored the cluster from the archive", new LogField("point", ArchiveMoment.PointOf(origin.Parent, origin.Fork).ToString()));
+    }
+
+    private TimelineOrigin Build(MemberOptions options, MemberEnvironment environment, string database)
+    {
+        ArchiveObjects objects = MemberArchive.Open(options, environment) ?? throw new IOException("there is no archive to restore from: set --backup-url");
+
+        // The reader is not disposed, because the member goes on with its store.
+        ArchiveReader archive = new(objects, environment.Files, "", environment.Log, environment.StartCancellation);
+        ArchivedState built = new MomentResolver(archive, database, NoProgress.Instance).Build(ArchiveMoment.Target(Moment));
+        ulong cluster = InitialMap.Of(options.InitialCluster, options.Name, options.InitialClusterToken).ClusterId;
+        ulong bump = new RevisionBump(archive.Timelines, built).Enough;
+        return new TimelineOrigin(HexId.Text(cluster), built.Timeline.Cluster, built.Timeline.Root, built.State, bump, environment.Clock.GetUtcNow());
+    }
+}

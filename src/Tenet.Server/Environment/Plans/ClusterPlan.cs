@@ -1,0 +1,33 @@
+using Tenet.State.Members;
+
+namespace Tenet.Server.Plans;
+
+/// <summary>What a cluster should be. Members and users that it does not mention are left alone.</summary>
+/// <param name="Members">Those that should vote. Only the first one founds or restores the cluster.</param>
+internal sealed record ClusterPlan(IReadOnlyList<PlannedMember> Members)
+{
+    /// <summary>The peer URLs at which no member should be.</summary>
+    public IReadOnlyList<string> SurplusUrls { get; init; } = [];
+
+    /// <summary>Null leaves users and authentication alone. Otherwise authentication is turned on. The user root is made even if it is not listed.</summary>
+    public IReadOnlyList<PlannedUser>? Users { get; init; }
+
+    /// <summary>Null unless a person has asked for a restore.</summary>
+    public RestoreRequest? Restore { get; init; }
+
+    public bool IsSurplus(ClusterMember member) => member.PeerUrls.Intersect(SurplusUrls).Any();
+}
+
+/// <summary>A member of a plan. Its peer URL identifies it.</summary>
+internal sealed record PlannedMember(string Name, string PeerUrl)
+{
+    public bool Is(ClusterMember member) => member.PeerUrls.Contains(PeerUrl);
+}
+
+/// <param name="Name">The user root gets the role root, whatever its permissions.</param>
+/// <param name="Password">Null to log in by certificate. An existing user then keeps its password.</param>
+/// <param name="Permissions">What it may do.</param>
+internal sealed record PlannedUser(string Name, string? Password, IReadOnlyList<PlannedPermission> Permissions);
+
+/// <summary>Access to the keys with a prefix.</summary>
+internal sealed record PlannedPermission(string Prefix, bool Reads, bool Writes);
