@@ -61,6 +61,7 @@ internal sealed class MemberCalls(Func<string, SslClientAuthenticationOptions?> 
         string problem = "it has no URL for clients";
         foreach (string url in urls)
         {
+            // With a User-Agent, the other member could take the caller for the user of this member's certificate.
             using HttpRequestMessage request = new(HttpMethod.Post, url.TrimEnd('/') + path) { Content = new ReadOnlyMemoryContent(body) };
             request.Content.Headers.ContentType = new MediaTypeHeaderValue("application/json");
             if (token.Length > 0)

@@ -4,6 +4,7 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Net.Security;
 using System.Security.Authentication;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Tenet.Foundation.Guests;
 using Tenet.Foundation.Logging;
@@ -58,6 +59,12 @@ internal sealed class ConsoleAtMember : IDisposable
 
     /// <summary>The member's <c>--max-request-bytes</c>.</summary>
     public required long RequestBytesMax { get; init; }
+
+    /// <summary>
+    /// True if a request may come from a console, whose users need a token. A member passes calls on with its own certificate, which may name root.
+    /// Members of all versions send them without a User-Agent.
+    /// </summary>
+    public static bool MayHaveSent(IHeaderDictionary headers, string path) => headers.ContainsKey(ConsoleSite.Header) || (IsForwarded(path) && headers.UserAgent.Count == 0);
 
     /// <summary>Answers a request that is the console's; null for all others.</summary>
     public async ValueTask<EndpointReply?> AnswerAsync(IFeatureCollection features, string path)

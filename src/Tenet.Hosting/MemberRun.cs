@@ -212,6 +212,7 @@ internal sealed class MemberRun : IAsyncDisposable
         HttpAccess access = plan.Access(log) with
         {
             NamesAreUsers = options.Member.ClientCertAuth && options.JsonGateway ? () => member.AuthenticationIsOn : null,
+            ActsAsCertificate = options.ClientCertGatewayIdentity ? static (headers, path) => !ConsoleAtMember.MayHaveSent(headers, path) : null,
             CallingPages = ConsoleSite.Undo,
         };
         IReadOnlyList<HttpEndpoint> forClients = names.AtClientUrl(ClientListeners.Limited(options.EnablePprof ? [.. pages.ForClients, .. ProfilePages.All] : pages.ForClients));

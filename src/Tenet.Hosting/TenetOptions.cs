@@ -112,6 +112,9 @@ public sealed record TenetOptions
     /// <summary>True to name callers and key prefixes in <c>/metrics</c> to everybody who reaches it, not only behind the guard of the client URLs.</summary>
     public bool MetricsNames { get; init; }
 
+    /// <summary>True to let the JSON gateway take the user from the client's certificate, as gRPC does. Web pages never act as that user.</summary>
+    public bool ClientCertGatewayIdentity { get; init; }
+
     /// <summary>True to accept at the client URLs only programs on this machine that run as the member's Unix user. It needs Linux.</summary>
     public bool SameUserOnly { get; init; }
 

@@ -168,7 +168,7 @@ public sealed class ConfigurationTests
             "metrics-names", "same-user-only", "audit-log", "audit-log-reads", "audit-log-strict", "audit-log-rotation-config-json",
             "config-file", "version", "help", "console", "quota-mode", "read-only", "backup-url", "backup-interval", "backup-retention", "backup-key-file", "self-heal", "enable-grpc-reflection", "client-cert-allowed-cn",
             "cluster-version", "memory-limit", "cluster-name",
-            "client-cert-uri-identity", "peer-cert-uri-identity",
+            "client-cert-uri-identity", "peer-cert-uri-identity", "client-cert-gateway-identity",
         ];
         Assert.Equal(
             FlagTable.Groups.SelectMany(group => group.Flags).Select(flag => flag.Name).Except(others).Order(StringComparer.Ordinal),
@@ -222,6 +222,7 @@ public sealed class ConfigurationTests
         Assert.True(options.Member is { MemoryLock: true, PriorityRequests: true, StopServingOnDefragmentation: true, FastLeaseKeepAlive: false });
         Assert.True(Configuration.Options(FlagParserTests.Parsed("--log-level", "debug")).EnablePprof);
         Assert.True(Configuration.Options(FlagParserTests.Parsed("--metrics-names")) is { MetricsNames: true, SameUserOnly: false });
+        Assert.True(Configuration.Options(FlagParserTests.Parsed("--client-cert-gateway-identity")).ClientCertGatewayIdentity);
         Assert.True(Configuration.Options(FlagParserTests.Parsed("--same-user-only")) is { MetricsNames: false, SameUserOnly: true });
     }
 

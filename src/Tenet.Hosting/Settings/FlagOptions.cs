@@ -58,6 +58,7 @@ internal static class FlagOptions
             FeatureGates = [.. gates.Values.OrderBy(gate => gate.Name, StringComparer.Ordinal)],
             ExtensiveMetrics = flags.Text("metrics") == "extensive",
             MetricsNames = flags.Switch("metrics-names"),
+            ClientCertGatewayIdentity = flags.Switch("client-cert-gateway-identity"),
             SameUserOnly = flags.Switch("same-user-only"),
             SetMemberLocalAddress = gates["SetMemberLocalAddr"].Enabled,
             SocketReusePort = flags.Switch("socket-reuse-port"),

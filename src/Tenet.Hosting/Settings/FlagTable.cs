@@ -147,6 +147,7 @@ internal static class FlagTable
             { Shape = FlagShape.List },
         new("client-cert-allowed-hostname", Text, "", "Comma-separated host names; a client certificate must be valid for one of them.") { Shape = FlagShape.List },
         new("client-cert-uri-identity", Switch, "false", "Name a client by the URI in its certificate (a SPIFFE ID) instead of the common name: as a user, and in --client-cert-allowed-cn."),
+        new("client-cert-gateway-identity", Switch, "false", "With --client-cert-auth, the JSON gateway takes the user from the client certificate too. Web pages never act as that user."),
         new("auto-tls", Switch, "false", "Generate a self-signed certificate for https client URLs if --cert-file is not given."),
         new("peer-cert-file", Text, "", "Path of the server certificate for https peer URLs (PEM)."),
         new("peer-key-file", Text, "", "Path of the private key of --peer-cert-file (PEM)."),

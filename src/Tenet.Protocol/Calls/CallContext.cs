@@ -24,8 +24,8 @@ public abstract class CallContext
     public abstract CancellationToken Cancellation { get; }
 
     /// <summary>
-    /// The common name of the client's verified certificate; null without a certificate, and for calls through the JSON gateway, which use
-    /// the member's own identity (docs/spec/api.md, 2.7).
+    /// The common name of the client's verified certificate; null without a certificate, and for calls through the JSON gateway that do
+    /// not act as its user (docs/spec/api.md, 2.7).
     /// </summary>
     public virtual string? CommonName => null;
 

@@ -26,9 +26,13 @@ internal sealed class GatewayAccount : ICallOwner, IDisposable
         Call = features.GetRequiredFeature<ConnectionAccount>().Open(this, token, Stopwatch.GetTimestamp());
         Call.Charge(RequestBytes);
         Cut = _cut.Token;
+        CommonName = token is null ? features.Get<CertifiedCaller>()?.Name : null;
     }
 
     public CallAccount Call { get; }
+
+    /// <summary>The name in the caller's certificate, if the request acts as that user.</summary>
+    public string? CommonName { get; }
 
     /// <summary>Fires when the member sheds the request.</summary>
     public CancellationToken Cut { get; }

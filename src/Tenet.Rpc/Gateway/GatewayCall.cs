@@ -9,6 +9,9 @@ namespace Tenet.Rpc.Gateway;
 /// <summary>A call that came through the gateway. It holds nothing of the HTTP request, so a handler may go on after its caller has given up.</summary>
 internal sealed class GatewayCall : CallContext, IDisposable
 {
+    /// <summary>Tells the member that the certificate is a gateway's, and not the caller's.</summary>
+    private const string GatewayMark = "grpcgateway-accept";
+
     private readonly GatewayMetadata _metadata;
     private readonly CancellationToken _aborted;
     private readonly CancellationToken _stopping;
@@ -20,6 +23,7 @@ internal sealed class GatewayCall : CallContext, IDisposable
     {
         Method = method;
         Peer = peer;
+        CommonName = account.CommonName;
         Account = account.Call;
         Account.IsEndless |= endless;
         _metadata = metadata;
@@ -42,6 +46,8 @@ internal sealed class GatewayCall : CallContext, IDisposable
 
     public override string Peer { get; }
 
+    public override string? CommonName { get; }
+
     public override bool OnlySendsAnswer => true;
 
     public override CancellationToken Cancellation { get; }
@@ -61,7 +67,7 @@ internal sealed class GatewayCall : CallContext, IDisposable
     /// <summary>True if the caller has set a timeout.</summary>
     public bool HasDeadline => _metadata.Timeout is { } timeout && timeout != Timeout.InfiniteTimeSpan;
 
-    public override string? RequestHeader(string name) => _metadata.Find(name);
+    public override string? RequestHeader(string name) => CommonName is not null && name == GatewayMark ? null : _metadata.Find(name);
 
     /// <summary>Ends a stream whose requests cannot be read any further.</summary>
     public Task EndUnreadableAsync(EtcdError refusal)

@@ -34,12 +34,18 @@ public sealed record HttpAccess(IReadOnlyList<string> AllowedOrigins, IReadOnlyL
     /// <summary>The prefix of pages that make calls for their caller. The gateway's rules hold for them.</summary>
     internal string? CallingPages { get; init; }
 
+    /// <summary>
+    /// Lets the gateway accept certificates that name users, except from pages of other origins. It gets the headers and the path, and returns true
+    /// if the request acts as that user. Null for etcd's rule.
+    /// </summary>
+    internal Func<IHeaderDictionary, string, bool>? ActsAsCertificate { get; init; }
+
     /// <summary>True on metrics addresses. As in etcd, they take any host, send no CORS headers, and leave OPTIONS to the page.</summary>
     internal bool ChecksOnlyOrigin { get; init; }
 
     /// <summary>
     /// Without TLS, the Host header must be on the allow list. An Origin header must be listed or the member's own. With TLS, gateway requests are
-    /// refused if the certificate's common name would be a user name.
+    /// refused if the certificate's common name would be a user name, unless <see cref="ActsAsCertificate"/> accepts it.
     /// </summary>
     internal EndpointReply? Refuse(IFeatureCollection features, string path)
     {
@@ -61,7 +67,16 @@ public sealed record HttpAccess(IReadOnlyList<string> AllowedOrigins, IReadOnlyL
             return EndpointReply.Error(403, "Web pages of this origin may not call the member. To allow them, add the origin to --cors.");
         }
 
-        if (tls?.CommonName is not { Length: > 0 } || !MakesCalls(path) || NamesAreUsers?.Invoke() != true)
+        if (tls?.CommonName is not { Length: > 0 } name || !MakesCalls(path))
+            return null;
+        if (ActsAsCertificate is not null && !IsFromForeignPage(headers))
+        {
+            if (ActsAsCertificate(headers, path))
+                features.Set(new CertifiedCaller(name));
+            return null;
+        }
+
+        if (NamesAreUsers?.Invoke() != true)
             return null;
         Report(features, path, "the gateway takes no certificate that names a user");
         return EndpointReply.Error(400, "CommonName of client sending a request against gateway will be ignored and not used as expected");
@@ -77,6 +92,14 @@ public sealed record HttpAccess(IReadOnlyList<string> AllowedOrigins, IReadOnlyL
         response.AccessControlAllowMethods = "POST, GET, OPTIONS, PUT, DELETE";
         response.AccessControlAllowOrigin = origin;
         response.AccessControlAllowHeaders = "accept, content-type, authorization";
+    }
+
+    /// <summary>Browsers send certificates unasked, so the list of origins does not count here. No page can set or remove these headers.</summary>
+    private bool IsFromForeignPage(IHeaderDictionary headers)
+    {
+        if (headers["Sec-Fetch-Site"].ToString() is not ("" or "same-origin"))
+            return true;
+        return headers.Origin.Count > 0 && !IsOwn(headers.Origin.ToString(), headers.Host.ToString(), isTls: true);
     }
 
     private bool MakesCalls(string path) =>
