@@ -90,7 +90,7 @@ internal sealed class ClientListeners
     /// because it does not answer.
     /// </summary>
     /// <returns>The server; null if no such addresses are configured.</returns>
-    public async Task<GrpcServer?> ServeMetricsAsync(MemberPages pages, MetricsNames names, ILog log, CancellationToken cancellation)
+    public async Task<GrpcServer?> ServeMetricsAsync(Func<EtcdUrl, IReadOnlyList<HttpEndpoint>> pagesAt, ILog log, CancellationToken cancellation)
     {
         if (_options.ListenMetricsUrls.Count == 0)
             return null;
@@ -101,7 +101,7 @@ internal sealed class ClientListeners
                 Listeners =
                 [
                     .. _options.ListenMetricsUrls.Select(url =>
-                        new RpcListener(url.Text) { Tls = _metrics, Kind = ListenerKind.Metrics, Grpc = false, Endpoints = names.AtMetricsUrl(Limited(pages.ForMetrics), url), Access = access }),
+                        new RpcListener(url.Text) { Tls = _metrics, Kind = ListenerKind.Metrics, Grpc = false, Endpoints = pagesAt(url), Access = access }),
                 ],
                 Methods = [],
                 // Requests for metrics are not counted themselves.

@@ -14,6 +14,8 @@ internal sealed class MemberHealth(Member member) : IMemberHealth
 
     public bool IsLearner => member.Status.IsLearner;
 
+    Func<string?>? IMemberHealth.Reachable => member.Planner is { } planner ? planner.ReadinessProblem : null;
+
     public ValueTask<string?> ProbeReadAsync(bool serializable, CancellationToken cancellation) => member.ProbeReadAsync(serializable, cancellation);
 }
 

@@ -110,7 +110,7 @@ internal sealed class MemberRun : IAsyncDisposable
             using EtcdDiscoveryClient? discovery = options.DiscoveryEndpoints.Count > 0
                 ? ListenerTls.Start(() => new EtcdDiscoveryClient(options, log))
                 : null;
-            member = await Member.StartAsync(options.Member, new MemberEnvironment
+            member = await StartMemberAsync(options, plan, new MemberEnvironment
             {
                 Files = files,
                 Log = log,
@@ -126,11 +126,12 @@ internal sealed class MemberRun : IAsyncDisposable
                 WalSegmentBytes = FilesInMemory.SegmentBytesOf(options),
                 KeepsTimes = true,
                 Audit = audit,
+                Plan = options.Plan,
             });
             StartLines.ServingPeers(peers.Urls, log);
             MemberPages pages = new(new MemberHealth(member), new MemberVersions(member), metrics, log, new DebugVariables(member).ReadAsync);
             MetricsNames names = new(options, plan.DemandsCertificates, member.Engine.Requests.Access);
-            metricsServer = await plan.ServeMetricsAsync(pages, names, log, cancellation);
+            metricsServer = await plan.ServeMetricsAsync(url => names.AtMetricsUrl(ClientListeners.Limited(pages.ForMetrics), url), log, cancellation);
             StartLines.Serving(options, member, log);
             await WaitUntilReadyAsync(member, cancellation);
             InProcessHost host = options.Host ?? new InProcessNetwork().AddHost(TenetOptions.OwnAddress);
@@ -170,8 +171,18 @@ internal sealed class MemberRun : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync() => await StopAsync(cutOff: false);
 
+    private static async Task<Member> StartMemberAsync(TenetOptions options, ClientListeners listeners, MemberEnvironment environment)
+    {
+        WaitingPages pages = new();
+        await using GrpcServer? waiting = options.Plan is null ? null : await listeners.ServeMetricsAsync(_ => pages.All, NoLog.Instance, environment.StartCancellation);
+        return await Member.StartAsync(options.Member, environment with { Waits = pages.Say });
+    }
+
     private async Task StopOnceAsync(bool cutOff)
     {
+        if (!cutOff && Member.Planner is { } planner)
+            await planner.AwaitShrinkingAsync();
+
         // A killed member cannot send responses, so its calls do not have to finish first.
         if (cutOff)
             await Member.StopAsync(handOver: false);

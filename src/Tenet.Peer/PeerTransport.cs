@@ -174,6 +174,8 @@ public sealed class PeerTransport : IPeerTransport
     /// <inheritdoc/>
     public long? ConnectedSince(ulong memberId) => Find(memberId)?.Activity.Since;
 
+    bool IPeerTransport.IsOneWay(ulong memberId) => Find(memberId) is { } link && link.HasStreams != link.MayReceive;
+
     Version? IPeerTransport.VersionOf(ulong memberId) => Find(memberId)?.ServerVersion;
 
     bool IPeerTransport.ConfirmsRenewals(ulong memberId) => Find(memberId) is { ConfirmsRenewals: true };

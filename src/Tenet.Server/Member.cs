@@ -8,6 +8,7 @@ using Tenet.Server.Healing;
 using Tenet.Server.Loops;
 using Tenet.Server.Messages;
 using Tenet.Server.Peers;
+using Tenet.Server.Planning;
 using Tenet.Server.Requests;
 using Tenet.Server.Services;
 using Tenet.Server.Services.Elections;
@@ -66,6 +67,7 @@ public sealed class Member : IAsyncDisposable
         ArchiveRelay archive = new(local, requests, tasks.Archive);
         ArchivedRanges = new ArchivedRangeService(local, data.Store, requests, archive);
         Changes = new ChangesService(local, data, requests, archive);
+        Planner = engine.Environment.Plan is null ? null : NewPlanner();
         _threads = withThreads ? new MemberThreads(engine) : null;
     }
 
@@ -109,7 +111,7 @@ public sealed class Member : IAsyncDisposable
     public Task<string> Failure => _engine.Failure;
 
     /// <summary>Completes when the member has published itself to its cluster and may serve clients.</summary>
-    public Task Ready => _engine.Ready;
+    public Task Ready => Planner?.Ready ?? _engine.Ready;
 
     /// <summary>
     /// Whether <see cref="Failure"/> is a step of the member's healing, which goes on when it is started again.
@@ -162,6 +164,9 @@ public sealed class Member : IAsyncDisposable
 
     internal ChangesService Changes { get; }
 
+    /// <summary>Null if the member has no plan.</summary>
+    internal PlanKeeper? Planner { get; }
+
     internal MemberEngine Engine => _engine;
 
     /// <summary>
@@ -190,6 +195,7 @@ public sealed class Member : IAsyncDisposable
     {
         Member member = new(await MemberEngine.OpenAsync(options, environment), withThreads);
         await member.ConnectPeersAsync();
+        _ = member.Planner?.RunAsync(member._engine.Ready);
         return member;
     }
 
@@ -264,6 +270,13 @@ public sealed class Member : IAsyncDisposable
     {
         _engine.BeginFail(failure);
         _engine.EndFail(failure);
+    }
+
+    private PlanKeeper NewPlanner()
+    {
+        (LocalMember local, MemberEnvironment environment, MemberRequests requests) = (_engine.Local, _engine.Environment, _engine.Requests);
+        MembershipKeeper membership = new(local, _engine.State, environment.Questions, _engine.Data.Members, requests.Leadership, Cluster);
+        return new PlanKeeper(local, environment, _engine.State, _engine.Healing, _engine.Data, membership, new UserKeeper(local, requests, Auth, environment.Secrets));
     }
 
     private RecipeCall BeginRecipe(CallContext call) => new(_engine.Local, _engine.Environment.Completions, Kv, Lease, Watch, call);

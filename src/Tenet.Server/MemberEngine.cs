@@ -177,14 +177,16 @@ internal sealed class MemberEngine
     public IReadOnlyList<ITurn> Turns => [.. EngineShell.Turns, .. OtherShells.SelectMany(static shell => shell.Turns)];
 
     /// <exception cref="MemberStartException">The member cannot start.</exception>
-    public static Task<MemberEngine> OpenAsync(MemberOptions options, MemberEnvironment environment)
+    public static async Task<MemberEngine> OpenAsync(MemberOptions options, MemberEnvironment environment)
     {
+        if (environment.Plan is { } plan)
+            options = await new PlannedStart(options, environment, plan).OptionsAsync();
         options = options with { SnapshotCatchUpBytes = Math.Min(options.SnapshotCatchUpBytes, MemoryPlan.Of(options).CatchUpBytes) };
         MemberMetrics metrics = new(environment.Metrics);
         TokenIssuer tokens = TokenOptions.Open(options, environment);
         ArchiveObjects? archive = MemberArchive.Open(options, environment);
         HealingStart start = new(options, environment, new MemberRecovery(options, environment, new WalMeter(metrics)));
-        return start.OpenAsync(recovered => Assemble(options, environment, metrics, tokens, archive, recovered));
+        return await start.OpenAsync(recovered => Assemble(options, environment, metrics, tokens, archive, recovered));
     }
 
     private static MemberEngine Assemble(MemberOptions options, MemberEnvironment environment, MemberMetrics metrics, TokenIssuer tokens, ArchiveObjects? archive, RecoveredMember recovered)

@@ -8,7 +8,10 @@ public sealed partial class LayerTests
 {
     /// <summary>From the bottom up; "" is the folder of the project itself. <c>src/Tenet.Server/README.md</c> says what each is for.</summary>
     private static readonly string[] Layers =
-        ["Errors", "Threads", "Audit", "Environment", "Telemetry", "Messages", "Times", "Apply", "Auth", "Requests", "Consensus", "Archiving", "Tasks", "Startup", "Healing", "Gate", "Services", ""];
+    [
+        "Errors", "Threads", "Audit", "Environment", "Telemetry", "Messages", "Times", "Apply", "Auth", "Requests", "Consensus", "Archiving", "Tasks", "Startup", "Healing",
+        "Pki", "Gate", "Services", "Planning", "",
+    ];
 
     [Fact]
     public void A_folder_uses_only_types_of_folders_below_it()

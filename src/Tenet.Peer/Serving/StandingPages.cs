@@ -63,6 +63,8 @@ internal static class StandingPages
         Position = root.TryGetProperty("position", out JsonElement position) ? ReadPosition(position) : null,
         HasForgotten = root.TryGetProperty("forgotten", out JsonElement forgotten) && forgotten.GetBoolean(),
         Process = root.GetProperty("process").GetUInt64(),
+        SeeksPlace = root.TryGetProperty("empty", out JsonElement empty),
+        IsEmpty = empty.ValueKind == JsonValueKind.True,
         Heals = root.GetProperty("heals").GetBoolean(),
         IsDamaged = root.GetProperty("damaged").GetBoolean(),
         IsStarting = root.TryGetProperty("starting", out JsonElement starting) && starting.GetBoolean(),
@@ -121,6 +123,8 @@ internal static class StandingPages
             WritePosition(json, position);
         json.WriteBoolean("forgotten", standing.HasForgotten);
         json.WriteNumber("process", standing.Process);
+        if (standing.SeeksPlace)
+            json.WriteBoolean("empty", standing.IsEmpty);
         json.WriteBoolean("heals", standing.Heals);
         json.WriteBoolean("damaged", standing.IsDamaged);
         json.WriteBoolean("starting", standing.IsStarting);

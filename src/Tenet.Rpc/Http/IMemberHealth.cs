@@ -15,6 +15,9 @@ public interface IMemberHealth
     /// <summary>Whether this member is a learner.</summary>
     bool IsLearner { get; }
 
+    /// <summary>A further check of /readyz, which gives a problem or null. Null for etcd's checks alone.</summary>
+    internal Func<string?>? Reachable => null;
+
     /// <summary>
     /// Does a read (keys only, limit 1, the empty key, root's rights) within the request timeout. Returns null if it succeeds, otherwise the error's
     /// text. A serializable read involves only this member; a linearizable one proves that the cluster has a quorum.

@@ -39,7 +39,7 @@ internal sealed class HealingLoop : ITurn
         _progress = new HealingProgress(member, healing, recentEvents, environment.Files, copies, witnesses);
         _tasks = !member.Options.SelfHeal ? [] :
         [
-            new Retirement(member, state, healing, data, witnesses),
+            new Retirement(member, environment, state, healing, data, witnesses),
             new LogRepair(member, state, healing, data, witnesses, _progress),
             new IdConfirmation(member, state, healing, witnesses, data.Members, _progress),
             new DatabaseRepair(

@@ -3,6 +3,7 @@ using Tenet.Foundation;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Server.Peers;
+using Tenet.Server.Plans;
 using Tenet.Server.Startup;
 using Tenet.Wal;
 
@@ -19,7 +20,7 @@ internal sealed class HealingStart(MemberOptions options, MemberEnvironment envi
 
     private readonly DamagedCopies _copies = new(options, environment);
     private readonly IFileSystem _files = environment.Files;
-    private StartFacts _facts = new(options, LogState.None, new LossNote(0, 0, []));
+    private StartFacts _facts = new(options, LogState.None, new LossNote(0, 0, [])) { HasPlan = environment.Plan is not null };
     private RecoveredMember? _recovered;
     private ulong _process;
     private Exception _damage = new MemberStartException(HealingStatus.LacksEntries);
@@ -110,6 +111,10 @@ internal sealed class HealingStart(MemberOptions options, MemberEnvironment envi
                 return recovery.Begin(await new ClusterFounding(options, environment).FoundAsync());
             case StartStep.Join:
                 return recovery.Begin(await new ClusterJoin(options, environment).JoinAsync());
+            case StartStep.FollowPlan:
+                return await FollowPlanAsync(removedId: null);
+            case StartStep.Halt when step == StartStep.Halt.Removed && await environment.IsWantedBackAsync(options, environment.StartCancellation):
+                return await FollowPlanAsync(_facts.Own.MemberId);
             case StartStep.Ask ask:
                 Announce();
                 SurveyQuestion question = new(_facts.Own.PeerUrls.Union(PeerSurvey.ConfiguredUrls(options)), _facts.Own.ClusterId, ask.State, AskingTime);
@@ -134,6 +139,15 @@ internal sealed class HealingStart(MemberOptions options, MemberEnvironment envi
         }
     }
 
+    private async Task<RecoveredMember> FollowPlanAsync(ulong? removedId)
+    {
+        TakeRecovered()?.Close();
+        _copies.DeleteReport();
+        _facts = _facts with { Log = LogState.None, Refusal = null, IsDatabaseDamaged = false };
+        ClusterStart? start = await new PlannedStart(options, environment, environment.Plan!).RunAsync(removedId);
+        return start is null ? recovery.Restart() : recovery.Begin(start);
+    }
+
     /// <summary>A member that can run does not wait long for a silent peer.</summary>
     private TimeSpan AskingTime => _facts.Log == LogState.Sound ? options.BootstrapTimeout : 2 * options.ElectionTimeout;
 
@@ -141,6 +155,7 @@ internal sealed class HealingStart(MemberOptions options, MemberEnvironment envi
     private async Task<MemberStartException> PauseAfterAsync(MemberStartException halt)
     {
         TakeRecovered()?.Close();
+        environment.Waits?.Invoke(halt.Message);
         if (halt.HealsOnNextStart)
             await Task.Delay(environment.HealingFor < PauseMax ? environment.HealingFor : PauseMax, environment.Clock, environment.StartCancellation);
         return halt;

@@ -1,12 +1,14 @@
 using Tenet.Server.Apply;
 using Tenet.Server.Messages;
 using Tenet.Server.Peers;
+using Tenet.Server.Plans;
 using Tenet.State.Members;
 
 namespace Tenet.Server.Healing;
 
 /// <summary>Ends the use of an ID that was removed. The member starts again if the peers have a place for it.</summary>
-internal sealed class Retirement(LocalMember member, EngineState state, HealingStatus healing, MemberData data, Witnesses witnesses) : IHealingTask
+internal sealed class Retirement(LocalMember member, MemberEnvironment environment, EngineState state, HealingStatus healing, MemberData data, Witnesses witnesses)
+    : IHealingTask
 {
     /// <summary>How long a removed member asks for a member list before it stops without one.</summary>
     private static readonly TimeSpan AskingMax = TimeSpan.FromMinutes(1);
@@ -30,6 +32,12 @@ internal sealed class Retirement(LocalMember member, EngineState state, HealingS
         {
             healing.Store(witnesses.NewNote());
             throw new HealingRestartException(Succession.WasReplaced);
+        }
+
+        if (IsRemovedForGood(survey) && await environment.IsWantedBackAsync(member.Options, member.StoppingToken))
+        {
+            healing.Store(witnesses.NewNote());
+            throw new HealingRestartException("this ID was removed, and the cluster should have a member in its place");
         }
 
         if (IsRemovedForGood(survey) || member.Clock.GetElapsedTime(_firstAskedAt.Value) > AskingMax)

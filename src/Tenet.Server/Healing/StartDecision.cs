@@ -10,6 +10,7 @@ internal static class StartDecision
 {
     public static StartStep Of(StartFacts facts) => facts switch
     {
+        { Log: LogState.None, HasPlan: true } => new StartStep.FollowPlan(),
         { Log: LogState.None, Options.InitialClusterState: InitialClusterState.Existing } => new StartStep.Join(),
         { Log: LogState.None } => new StartStep.Found(),
         { Log: LogState.Sound, IsDatabaseDamaged: false } => new StartStep.Run(),

@@ -35,6 +35,9 @@ internal sealed record StartFacts(MemberOptions Options, LogState Log, LossNote 
 {
     public bool IsDatabaseDamaged { get; init; }
 
+    /// <summary>True if a plan takes the place of the initial cluster's flags.</summary>
+    public bool HasPlan { get; init; }
+
     /// <summary>True if a short log has only one voter. With it, this member would elect itself.</summary>
     public bool IsAlone { get; init; }
 
@@ -71,6 +74,9 @@ internal abstract record StartStep
 
     /// <summary>It joins the cluster that has added it, as etcd does.</summary>
     public sealed record Join : StartStep;
+
+    /// <summary>It does what <see cref="FoundingDecision"/> says.</summary>
+    public sealed record FollowPlan : StartStep;
 
     /// <summary>It runs on its log.</summary>
     public sealed record Run : StartStep;

@@ -118,7 +118,7 @@ public sealed class AuthService
         if (request.Options is not { NoPassword: true })
         {
             await RequireRootBeforeHashingAsync(context);
-            request.HashedPassword = await HashAsync(request.Name, request.Password, context);
+            request.HashedPassword = await HashAsync(request.Name, request.Password, context.Cancellation);
             request.Password = "";
         }
 
@@ -157,7 +157,7 @@ public sealed class AuthService
         if (request.Password.Length > 0)
         {
             await RequireRootBeforeHashingAsync(context);
-            request.HashedPassword = await HashAsync(request.Name, request.Password, context);
+            request.HashedPassword = await HashAsync(request.Name, request.Password, context.Cancellation);
             request.Password = "";
         }
 
@@ -276,11 +276,11 @@ public sealed class AuthService
     }
 
     /// <returns>The hash as requests carry it, in Base64.</returns>
-    private async ValueTask<string> HashAsync(string name, string password, CallContext context)
+    internal async ValueTask<string> HashAsync(string name, string password, CancellationToken cancellation)
     {
         byte[] bytes = ByteText.Encode(password);
         Admission.CheckPassword(bytes).ThrowIfRefused();
-        string hash = await _passwords.HashAsync(name, () => Bcrypt.Hash(bytes, _cost, _secrets(Bcrypt.SaltLength)), context.Cancellation);
+        string hash = await _passwords.HashAsync(name, () => Bcrypt.Hash(bytes, _cost, _secrets(Bcrypt.SaltLength)), cancellation);
         return Convert.ToBase64String(Encoding.ASCII.GetBytes(hash));
     }
 }

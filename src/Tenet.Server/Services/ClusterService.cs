@@ -45,14 +45,20 @@ public sealed class ClusterService
     {
         string[] urls = Admission.CheckPeerUrls(request.PeerURLs).OrThrow();
         await _requests.Access.RequireAsync(Routes.MemberAdd.Right, context);
-        MemberId id = new(MemberIdentity.MemberId(urls, "", _member.Clock.GetUtcNow().ToUnixTimeSeconds()));
-        ClusterMember member = new(id, urls, request.IsLearner, "", []);
+        ClusterMember member = NewMember(urls, request.IsLearner);
         _checks.RequireAddable(member);
-        if (request.IsLearner)
-            RequireLearnerLimitShared();
-        ConfChangeType type = request.IsLearner ? ConfChangeType.AddLearnerNode : ConfChangeType.AddNode;
-        IReadOnlyList<ClusterMember> members = await ChangeAsync(type, id, MemberJson.Write(member), context);
+        IReadOnlyList<ClusterMember> members = await AddAsync(member, context);
         return new MemberAddResponse { Header = _requests.Headers.WithoutRevision(), Member = Listed(member), Members = { members.Select(Listed) } };
+    }
+
+    internal ClusterMember NewMember(string[] peerUrls, bool isLearner) =>
+        new(MemberIdentity.MemberId(peerUrls, "", _member.Clock.GetUtcNow().ToUnixTimeSeconds()), peerUrls, isLearner, "", []);
+
+    internal ValueTask<IReadOnlyList<ClusterMember>> AddAsync(ClusterMember member, CallContext? context)
+    {
+        if (member.IsLearner)
+            RequireLearnerLimitShared();
+        return ChangeAsync(member.IsLearner ? ConfChangeType.AddLearnerNode : ConfChangeType.AddNode, new(member.Id), MemberJson.Write(member), context);
     }
 
     /// <summary>Removes a member for good: its id never comes back.</summary>
@@ -146,7 +152,7 @@ public sealed class ClusterService
     };
 
     /// <returns>The members afterwards; null if this member does not lead.</returns>
-    private async ValueTask<IReadOnlyList<ClusterMember>?> PromoteHereAsync(MemberId id, CallContext? context, CancellationToken cancellation)
+    internal async ValueTask<IReadOnlyList<ClusterMember>?> PromoteHereAsync(MemberId id, CallContext? context, CancellationToken cancellation)
     {
         (await _requests.Applied.WaitCommittedAsync(cancellation)).ThrowIfRefused();
         RaftStatus status = await _requests.Leadership.RaftStatusAsync(cancellation);

@@ -39,6 +39,9 @@ public interface IPeerTransport
     /// <summary>Since when a member has been connected, as a timestamp of the member's clock; null if it is not.</summary>
     long? ConnectedSince(ulong memberId);
 
+    /// <summary>True if only one of the two members has dialled the other. A stale DNS answer does that.</summary>
+    internal bool IsOneWay(ulong memberId) => false;
+
     /// <summary>The server version that a member had when it was last connected; null if it has not been since this member started.</summary>
     internal Version? VersionOf(ulong memberId) => null;
 

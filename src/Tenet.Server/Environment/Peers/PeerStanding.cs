@@ -32,6 +32,12 @@ internal sealed record PeerStanding
     /// <summary>A random number of a start that waits for its peers; 0 for a running member.</summary>
     public ulong Process { get; init; }
 
+    /// <summary>True if it follows a plan, and waits for a leader to add it.</summary>
+    public bool SeeksPlace { get; init; }
+
+    /// <summary>True if it seeks a place, and has no data of any cluster.</summary>
+    public bool IsEmpty { get; init; }
+
     /// <summary>True if it runs with self-healing.</summary>
     public bool Heals { get; init; }
 

@@ -9,6 +9,9 @@ internal sealed record ClusterPlan(IReadOnlyList<PlannedMember> Members)
     /// <summary>The peer URLs at which no member should be.</summary>
     public IReadOnlyList<string> SurplusUrls { get; init; } = [];
 
+    /// <summary>True if one of <see cref="Members"/> that was removed joins again, without its old data. Otherwise it stops, as in etcd.</summary>
+    public bool TakesBackRemoved { get; init; } = true;
+
     /// <summary>Null leaves users and authentication alone. Otherwise authentication is turned on. The user root is made even if it is not listed.</summary>
     public IReadOnlyList<PlannedUser>? Users { get; init; }
 

@@ -1,0 +1,130 @@
+using Tenet.Archive;
+using Tenet.Foundation.Logging;
+using Tenet.Server.Archiving;
+using Tenet.Server.Peers;
+using Tenet.Server.Plans;
+
+namespace Tenet.Server.Startup;
+
+/// <summary>The start of a member that has a plan and no usable data. It gathers the facts, and does what <see cref="FoundingDecision"/> says.</summary>
+internal sealed class PlannedStart(MemberOptions options, MemberEnvironment environment, IPlanSource source)
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>After the archive was listed, which may be slow and cost money.</summary>
+    private static readonly TimeSpan LongPause = TimeSpan.FromSeconds(5);
+
+    private readonly FoundingFiles _files = new(options, environment);
+    private readonly CancellationToken _cancellation = environment.StartCancellation;
+    private TimeSpan _pause;
+    private string? _reason;
+
+    /// <summary>Puts the plan's members in the place of the initial cluster, so that the healing knows whom to ask.</summary>
+    public async Task<MemberOptions> OptionsAsync()
+    {
+        if (_files.Token is { } token)
+            return _files.Alone(token);
+        IEnumerable<PlannedMember> planned = (await source.TryReadAsync(environment.Clock, _cancellation))?.Members ?? [];
+        return options with { InitialCluster = [.. planned.Select(static each => new InitialMember(each.Name, [each.PeerUrl]))], InitialClusterState = InitialClusterState.Existing };
+    }
+
+    /// <summary>Waits until this member has a cluster. Meanwhile it answers its peers.</summary>
+    /// <param name="removedId">The ID of the data in the directory, which the cluster has removed; null if there is no log.</param>
+    /// <returns>How to begin a log; null if a restore has made one.</returns>
+    /// <exception cref="MemberStartException">The member has run before. The exception has the report for the healing.</exception>
+    public async Task<ClusterStart?> RunAsync(ulong? removedId)
+    {
+        bool hasRemains = removedId is not null || _files.HasDatabase;
+        environment.Peers.Announce(new PeerStanding { Kind = PeerKind.Tenet, IsDamaged = true, SeeksPlace = true, IsEmpty = !hasRemains });
+        while (true)
+        {
+            _pause = Pause;
+            try
+            {
+                return await TryAsync(hasRemains, removedId ?? 0);
+            }
+            catch (Exception waits) when (waits is IOException or UnauthorizedAccessException)
+            {
+                Say(waits.Message);
+            }
+
+            await Task.Delay(_pause, environment.Clock, _cancellation);
+        }
+    }
+
+    /// <summary>One attempt of <see cref="RunAsync"/>.</summary>
+    /// <exception cref="IOException">The member has to wait. The message says for what.</exception>
+    public async Task<ClusterStart?> TryAsync(bool hasRemains, ulong removedId)
+    {
+        ClusterPlan plan = await source.ReadAsync(_cancellation);
+        SurveyQuestion question = new(plan.Members.Select(static planned => planned.PeerUrl), ClusterId: 0, HealingState.Healthy, 2 * options.ElectionTimeout);
+        PeerSurvey peers = await PeerSurvey.TakeAsync(options, environment.Questions, question, _cancellation);
+        return await TakeAsync(new FoundingFacts(plan, options.AdvertisePeerUrls, peers) { HasRemains = hasRemains, RemovedId = removedId, AdviceAfterLoss = source.AdviceAfterLoss });
+    }
+
+    private async Task<ClusterStart?> TakeAsync(FoundingFacts facts)
+    {
+        FoundingStep step = FoundingDecision.Of(facts);
+        if (facts.HasRemains && step is FoundingStep.Join or FoundingStep.Heal)
+            _files.SetAsideRemains();
+        return step switch
+        {
+            FoundingStep.Join join => ClusterStart.Joining(join.Place.Id, join.Cluster.ClusterId, join.Cluster.Members),
+            FoundingStep.Heal heal => throw ClusterJoin.AlreadyStarted(heal.Place, new PeerMembership(heal.Cluster.ClusterId, heal.Cluster.Members), []),
+            FoundingStep.ReadPast => await TakeAsync(facts with { Past = await ReadPastAsync() }),
+            FoundingStep.Restore restore => await FoundAsync(restore.Request),
+            FoundingStep.Found => await FoundAsync(null),
+            _ => throw new IOException(((FoundingStep.Wait)step).Reason),
+        };
+    }
+
+    /// <summary>The mark is durable before there is any data, so a cluster that has served is always marked.</summary>
+    private async Task<ClusterStart?> FoundAsync(RestoreRequest? request)
+    {
+        MemberOptions alone = _files.Alone(_files.Begin());
+        ClusterStart start = ClusterFounding.FromOptions(alone)!;
+        Task MarkAsync() => source.WriteMarkAsync(new FoundingMark(start.ClusterId, alone.InitialClusterToken), _cancellation);
+        if (request is null)
+        {
+            await MarkAsync();
+            environment.Log.Info("no member, archive or mark has a cluster; this member founds one");
+            return start;
+        }
+
+        environment.Waits?.Invoke("this member restores the cluster");
+        await _files.RestoreAsync(request, alone, MarkAsync);
+        return null;
+    }
+
+    private async Task<PastClusters> ReadPastAsync()
+    {
+        _pause = LongPause;
+        string what = "the mark of its founding";
+        try
+        {
+            FoundingMark? mark = await source.ReadMarkAsync(_cancellation);
+            what = "the archive";
+            return new PastClusters { Marked = mark?.ClusterId ?? 0, IsMarkOwn = mark is not null && mark.Token == _files.Token, Archived = ArchivedClusters() };
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return new PastClusters { Unknown = $"{what} cannot be read: {failure.Message}" };
+        }
+    }
+
+    private string[] ArchivedClusters()
+    {
+        if (MemberArchive.Open(options, environment) is not { } archive)
+            return [];
+        Timelines timelines = Timelines.Read(archive, _cancellation);
+        return timelines.Newest() is { } newest ? [newest.Cluster] : [.. timelines.All.Select(static timeline => timeline.Cluster)];
+    }
+
+    private void Say(string reason)
+    {
+        environment.Waits?.Invoke(reason);
+        if (reason != _reason)
+            environment.Log.Warn("this member has no data, and waits", new LogField("reason", reason));
+        _reason = reason;
+    }
+}
