@@ -4,6 +4,7 @@ using Tenet.Simulation.Archives;
 using Tenet.Simulation.BadDays;
 using Tenet.Simulation.Calls;
 using Tenet.Simulation.Checking;
+using Tenet.Simulation.Installations;
 using Tenet.Simulation.Planted;
 using Tenet.Simulation.Worlds;
 
@@ -22,6 +23,7 @@ internal static class Runner
                … --plain                            without users, locks, large values or a small budget
                … --stories                          stories of an archive instead: rivals, restored clusters, last writes
                … --compare                          bad days instead, each with and without healing and fast failover
+               … --plans                            installations instead: members that found, join and restore by a plan
         The same seed gives the same hash on every run. Exit code 1 if a seed fails, if too few healings ended among the faults,
         if sound archives refuse too many times, or if the calls of 70 seeds or more never met one of the counted situations.
         """;
@@ -36,6 +38,7 @@ internal static class Runner
         bool verbose = false;
         bool stories = false;
         bool compares = false;
+        bool plans = false;
         bool isPlain = false;
         Func<PlantedBug>? planted = null;
         Func<WorldPlan, WorldPlan>? change = null;
@@ -70,6 +73,9 @@ internal static class Runner
                 case "--compare":
                     compares = true;
                     break;
+                case "--plans":
+                    plans = true;
+                    break;
                 case "--trace":
                     trace = true;
                     break;
@@ -92,7 +98,10 @@ internal static class Runner
 
         Action<string>? echo = trace ? Console.WriteLine : null;
         WorldPlan Changed(WorldPlan plan) => (change?.Invoke(plan) ?? plan) with { Calls = isPlain ? CallPlan.Plain : plan.Calls };
-        RunResult RunOne(ulong seed) => compares ? Compare(seed, echo, planted) : stories ? RunStory(seed, echo, planted) : Run(seed, echo, planted, Changed);
+        RunResult RunOne(ulong seed) => plans ? RunInstallation(seed, echo, planted)
+            : compares ? Compare(seed, echo, planted)
+            : stories ? RunStory(seed, echo, planted)
+            : Run(seed, echo, planted, Changed);
         return RunMany(first, last, trace ? 1 : parallel, verbose, stories, RunOne) ? 0 : 1;
     }
 
@@ -125,6 +134,18 @@ internal static class Runner
             + $"in {watch.ElapsedMilliseconds} ms");
         string report = failure is null ? $"{story.Plan}" : $"{(echo is null ? story.Trace.Last() : "")}{story.Plan}\n{failure}\n{line}\n";
         return new RunResult(seed, story.Trace.Hash, failure, report, line, default, CountsOf(story.Archive));
+    }
+
+    /// <summary>Runs the installation of one seed to its end, whatever that is.</summary>
+    public static RunResult RunInstallation(ulong seed, Action<string>? echo = null, Func<PlantedBug>? planted = null)
+    {
+        var watch = Stopwatch.StartNew();
+        InstallationStory story = new(seed, echo, planted);
+        Exception? failure = FailureOf(story.Run);
+        World world = story.World;
+        string line = $"installation {seed} hash {world.Trace.Hash:x16} {(failure is null ? "ok" : "FAILED")}: {(int)world.Time.TotalSeconds} s, in {watch.ElapsedMilliseconds} ms";
+        string report = $"{string.Join('\n', story.Steps)}\ninstallation {seed}: {world.Plan.Settings}\n{failure}";
+        return new RunResult(seed, world.Trace.Hash, failure, report, line, default, new ArchiveCounts());
     }
 
     /// <summary>Runs the bad day of one seed twice, and compares. Only the shipped run gets the planted bug.</summary>

@@ -5,6 +5,7 @@ using Tenet.Offline.Output;
 using Tenet.Raft;
 using Tenet.Server;
 using Tenet.Wal;
+using FoundingFiles = Tenet.Server.Startup.FoundingFiles;
 
 namespace Tenet.Utl.Doctor;
 
@@ -79,6 +80,10 @@ internal sealed class DirectoryExamination(IFileSystem files, IProgressLine prog
                 findings.Error("directories", Path.Combine(directory.Root, name), Healing(damage), Advice.Healing(damage));
             else if (name.StartsWith(DamageReport.SetAsidePrefix, StringComparison.Ordinal))
                 findings.Warning("directories", Path.Combine(directory.Root, name), SetAside(Path.Combine(directory.Root, name)), Advice.SetAside);
+            else if (name == FoundingFiles.RemovedName)
+                findings.Notice("directories", Path.Combine(directory.Root, name), "the data that this member had before it joined again", "Delete it if you need the space.");
+            else if (FoundingFiles.IsOwn(name))
+                findings.Notice("directories", Path.Combine(directory.Root, name), "a founding or a restore has not finished", "Leave it. The next start goes on with it.");
             else if (name is not ("member" or ".touch"))
                 findings.Notice("directories", Path.Combine(directory.Root, name), Advice.UnknownFile, Advice.MoveFile);
         }

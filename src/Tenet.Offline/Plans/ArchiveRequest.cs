@@ -39,12 +39,15 @@ internal sealed record ArchiveRequest(string Moment, ulong Replaces) : RestoreRe
         environment.Log.Warn("restored the cluster from the archive", new LogField("point", ArchiveMoment.PointOf(origin.Parent, origin.Fork).ToString()));
     }
 
+    /// <summary>An archive has unrelated clusters after a restore from a snapshot. Then the lost one is meant.</summary>
+    private string NamedIn(Timelines timelines) => timelines.Newest() is null && timelines.Find(HexId.Text(Replaces)) is { } lost ? lost.Cluster : "";
+
     private TimelineOrigin Build(MemberOptions options, MemberEnvironment environment, string database)
     {
         ArchiveObjects objects = MemberArchive.Open(options, environment) ?? throw new IOException("there is no archive to restore from: set --backup-url");
 
         // The reader is not disposed, because the member goes on with its store.
-        ArchiveReader archive = new(objects, environment.Files, "", environment.Log, environment.StartCancellation);
+        ArchiveReader archive = new(objects, environment.Files, NamedIn(Timelines.Read(objects, environment.StartCancellation)), environment.Log, environment.StartCancellation);
         ArchivedState built = new MomentResolver(archive, database, NoProgress.Instance).Build(ArchiveMoment.Target(Moment));
         ulong cluster = InitialMap.Of(options.InitialCluster, options.Name, options.InitialClusterToken).ClusterId;
         ulong bump = new RevisionBump(archive.Timelines, built).Enough;

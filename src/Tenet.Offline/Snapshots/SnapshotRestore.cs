@@ -100,8 +100,8 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
             throw new OfflineException($"wal-dir \"{walDirectory}\" exists");
     }
 
-    /// <summary>What an interrupted restore or a healing leaves. Scripts that were written for etcd delete only <c>member</c>.</summary>
-    private static bool IsLeftover(string name) => name is "member" + Building || name.StartsWith(SourceDatabase, StringComparison.Ordinal)
+    /// <summary>What an interrupted restore, a planned start or a healing leaves. Scripts that were written for etcd delete only <c>member</c>.</summary>
+    private static bool IsLeftover(string name) => name is "member" + Building || name.StartsWith(SourceDatabase, StringComparison.Ordinal) || FoundingFiles.IsOwn(name)
         || name.StartsWith(DamageReport.FileName, StringComparison.Ordinal) || name.StartsWith(DamageReport.SetAsidePrefix, StringComparison.Ordinal);
 
     /// <summary>True if <c>member</c> has only the empty directory that a start makes before it waits for its disk.</summary>

@@ -34,8 +34,8 @@ internal sealed class PlanKeeper(
     {
         try
         {
-            await published.WaitAsync(member.StoppingToken);
-            while (true)
+            await published;
+            while (!state.Stopping)
             {
                 ClusterView before = data.Members.Current;
                 if (!Ready.IsCompleted)

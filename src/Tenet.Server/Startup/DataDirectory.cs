@@ -39,7 +39,7 @@ internal static class DataDirectory
             isMember |= name == "member";
             isProxy |= name == "proxy";
             if (name is not ("member" or "proxy" or Probe or DamageReport.FileName or DamageReport.FileName + ".tmp")
-                && name is not (FoundingFiles.TokenName or FoundingFiles.RemovedName)
+                && !FoundingFiles.IsOwn(name)
                 && !name.StartsWith(DamageReport.SetAsidePrefix, StringComparison.Ordinal))
             {
                 environment.Log.Warn(

@@ -41,15 +41,17 @@ internal sealed class DayLoad(World world, Promises promises, SeededRandom rando
         return true;
     }
 
+    public Task<byte[]?> SnapshotAsync(SimMember machine) => SnapshotAsync(_ports[machine.Index], machine, 10 * Election);
+
     /// <returns>What <c>etcdctl snapshot save</c> writes; null if the call fails.</returns>
-    public Task<byte[]?> SnapshotAsync(SimMember machine)
+    public static Task<byte[]?> SnapshotAsync(ClientPort port, SimMember machine, TimeSpan timeout)
     {
         SnapshotRequest request = new();
         List<byte> file = [];
         TaskCompletionSource<byte[]?> saved = new();
         CallHead head = new(CallHead.PathOf(request), null, Pace.Prompt);
-        _ports[machine.Index].Open<SnapshotResponse>(machine, head, request, null, chunk => file.AddRange(chunk.Blob.Span), error => saved.SetResult(error is null ? [.. file] : null))
-            .Limit(10 * Election);
+        port.Open<SnapshotResponse>(machine, head, request, null, chunk => file.AddRange(chunk.Blob.Span), error => saved.SetResult(error is null ? [.. file] : null))
+            .Limit(timeout);
         return saved.Task;
     }
 

@@ -17,6 +17,7 @@ internal static class CheckerNames
     public const string Archive = "archive";
     public const string Healing = "healing";
     public const string Recovery = "recovery";
+    public const string OneCluster = "one cluster";
     public const string Permissions = "permissions";
     public const string Locks = "locks";
     public const string Accounts = "accounts";

@@ -64,6 +64,17 @@ internal sealed class SimNetwork
         from.Run(() => caller.Admit(called.MemberId, called.History));
     });
 
+    /// <summary>Every member dials its peers, whether or not it has anything to send. Those that have removed it say so.</summary>
+    public void RefuseRemoved()
+    {
+        foreach (SimMember from in _world.Members.Where(static machine => machine.IsRunning))
+        {
+            SimTransport caller = from.Process!.Transport;
+            if (_world.Members.Any(to => to != from && caller.Dials(to) && UpSince(from, to) is not null && to.Process!.Transport.Local!.Members.WasRemoved(from.MemberId)))
+                from.Process.Run(caller.Local!.ReportRemoved);
+        }
+    }
+
     public void HealAll()
     {
         foreach (SimMember from in _world.Members)

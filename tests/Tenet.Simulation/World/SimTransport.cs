@@ -104,6 +104,8 @@ internal sealed class SimTransport(SimProcess process) : IPeerTransport
 
     bool IPeerTransport.ConfirmsRenewals(ulong memberId) => true;
 
+    public bool Dials(SimMember machine) => _urls.ContainsValue(machine.PeerUrl);
+
     public void Stop() => _stopped = true;
 
     /// <summary>Members that list this machine dial it, whether or not they have anything to send.</summary>
@@ -112,7 +114,7 @@ internal sealed class SimTransport(SimProcess process) : IPeerTransport
         foreach (SimMember other in process.World.Members.Where(other => other != process.Machine && other.IsRunning && !Network.IsCut(other, process.Machine)))
         {
             SimTransport caller = other.Process!.Transport;
-            if (caller._urls.ContainsValue(process.Machine.PeerUrl) && caller.Local!.ClusterId == Local!.ClusterId && !Local.Members.WasRemoved(caller.Local.MemberId))
+            if (caller.Dials(process.Machine) && caller.Local!.ClusterId == Local!.ClusterId && !Local.Members.WasRemoved(caller.Local.MemberId))
                 Meet(caller.Local.MemberId, other.PeerUrl);
         }
     }

@@ -108,6 +108,9 @@ internal sealed partial class World
     /// <summary>If set, it judges why members end by themselves, and each is restarted whatever the reason, as systemd would.</summary>
     public Action<SimMember, Exception>? Supervisor { get; init; }
 
+    /// <summary>If set, it adds to what each process is given.</summary>
+    public Func<SimProcess, MemberEnvironment, MemberEnvironment>? Equip { get; init; }
+
     /// <summary>Turns that did something.</summary>
     public long Turns { get; private set; }
 
@@ -161,6 +164,7 @@ internal sealed partial class World
     {
         process.Planted = Plant();
         MemberEnvironment environment = PlainEnvironment(process);
+        environment = Equip?.Invoke(process, environment) ?? environment;
         return process.Planted?.Decorate(environment) ?? environment;
     }
 

@@ -57,7 +57,7 @@ internal static class FoundingDecision
 
     private static FoundingStep AmongEmpty(FoundingFacts facts, PastClusters past)
     {
-        bool isMarked = past.Marked != 0 && !past.IsMarkOwn;
+        bool isMarked = past.Marked != 0 && past.Origin != MarkOrigin.OwnFounding;
         IReadOnlyList<string> lost = isMarked ? [HexId.Text(past.Marked)] : past.Archived;
         string finding = isMarked ? $"the cluster {lost[0]} was founded here, and no member has its data" : $"the archive has the history of the cluster {string.Join(" and ", lost)}";
         return facts.Plan.Restore switch
@@ -65,7 +65,11 @@ internal static class FoundingDecision
             null when lost.Count == 0 => new FoundingStep.Found(),
             null => new FoundingStep.Wait($"{finding}. {facts.AdviceAfterLoss}"),
             { IsFromArchive: true } when past.Archived.Count == 0 => new FoundingStep.Wait("a restore is asked for, but the archive has no cluster. Check its address"),
-            { } request when lost.Count == 0 || past.IsMarkOwn || lost.Contains(HexId.Text(request.Replaces)) => new FoundingStep.Restore(request),
+            { } request when lost.Count == 0 || past.Origin == MarkOrigin.OwnRestore => new FoundingStep.Restore(request),
+
+            // A cluster from a snapshot does not replace its predecessor in the archive. So an old request still names one of these.
+            { IsFromArchive: false } when lost.Count > 1 => new FoundingStep.Wait($"{finding}. The snapshot may be older. Restore from the archive, or use an empty archive"),
+            { } request when lost.Contains(HexId.Text(request.Replaces)) => new FoundingStep.Restore(request),
             { IsFromArchive: true, Replaces: 0 } request when !isMarked => new FoundingStep.Restore(request),
             _ => new FoundingStep.Wait($"{finding}. The request to restore does not name that cluster, so it may be an old one. {facts.AdviceAfterLoss}"),
         };

@@ -34,8 +34,19 @@ internal sealed record PastClusters
     /// <summary>The cluster that is marked as founded; 0 if none is.</summary>
     public ulong Marked { get; init; }
 
-    /// <summary>True if this member has written the mark, and was interrupted before it had any data.</summary>
-    public bool IsMarkOwn { get; init; }
+    public MarkOrigin Origin { get; init; }
+}
+
+/// <summary>Says whether this member has written the mark, and was interrupted before it had any data.</summary>
+internal enum MarkOrigin
+{
+    /// <summary>The marked cluster may have served.</summary>
+    Other,
+
+    OwnFounding,
+
+    /// <summary>The mark may have replaced that of a lost cluster, so it forbids an empty one.</summary>
+    OwnRestore,
 }
 
 /// <summary>What a member without usable data does next.</summary>

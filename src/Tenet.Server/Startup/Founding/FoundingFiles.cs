@@ -22,6 +22,9 @@ internal sealed class FoundingFiles(MemberOptions options, MemberEnvironment env
     /// <summary>A founding creates the database before the log, so that one is still empty.</summary>
     public bool HasDatabase => _files.FileExists(options.BackendPath) && Token is null;
 
+    /// <summary>True for the names that a planned start may leave in a data directory.</summary>
+    public static bool IsOwn(string name) => name is TokenName or TokenName + ".tmp" or StagingName or RemovedName;
+
     /// <summary>The options of a cluster of this member alone. All its IDs are derived from the token.</summary>
     public MemberOptions Alone(string token) =>
         options with { InitialCluster = [new(options.Name, options.AdvertisePeerUrls)], InitialClusterState = InitialClusterState.New, InitialClusterToken = token };
@@ -35,7 +38,11 @@ internal sealed class FoundingFiles(MemberOptions options, MemberEnvironment env
     }
 
     /// <summary>The token must be gone before a client is served. Otherwise a loss of the log would found the cluster again.</summary>
-    public void Finish() => WholeFile.Delete(_files, InData(TokenName));
+    public void Finish()
+    {
+        _files.DeleteDirectory(InData(StagingName));
+        WholeFile.Delete(_files, InData(TokenName));
+    }
 
     /// <summary>Builds the data beside its place, has it marked, and only then puts it there.</summary>
     /// <exception cref="IOException">There is no data.</exception>

@@ -9,6 +9,9 @@ namespace Tenet.Server.Startup;
 /// <summary>The start of a member that has a plan and no usable data. It gathers the facts, and does what <see cref="FoundingDecision"/> says.</summary>
 internal sealed class PlannedStart(MemberOptions options, MemberEnvironment environment, IPlanSource source)
 {
+    /// <summary>Follows the token in the mark of a restore.</summary>
+    private const string RestoreSuffix = "-restore";
+
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
     /// <summary>After the archive was listed, which may be slow and cost money.</summary>
@@ -57,7 +60,7 @@ internal sealed class PlannedStart(MemberOptions options, MemberEnvironment envi
     public async Task<ClusterStart?> TryAsync(bool hasRemains, ulong removedId)
     {
         ClusterPlan plan = await source.ReadAsync(_cancellation);
-        SurveyQuestion question = new(plan.Members.Select(static planned => planned.PeerUrl), ClusterId: 0, HealingState.Healthy, 2 * options.ElectionTimeout);
+        SurveyQuestion question = new(plan.Members.Select(static planned => planned.PeerUrl).Union(plan.SurplusUrls), ClusterId: 0, HealingState.Healthy, 2 * options.ElectionTimeout);
         PeerSurvey peers = await PeerSurvey.TakeAsync(options, environment.Questions, question, _cancellation);
         return await TakeAsync(new FoundingFacts(plan, options.AdvertisePeerUrls, peers) { HasRemains = hasRemains, RemovedId = removedId, AdviceAfterLoss = source.AdviceAfterLoss });
     }
@@ -83,7 +86,7 @@ internal sealed class PlannedStart(MemberOptions options, MemberEnvironment envi
     {
         MemberOptions alone = _files.Alone(_files.Begin());
         ClusterStart start = ClusterFounding.FromOptions(alone)!;
-        Task MarkAsync() => source.WriteMarkAsync(new FoundingMark(start.ClusterId, alone.InitialClusterToken), _cancellation);
+        Task MarkAsync() => source.WriteMarkAsync(new FoundingMark(start.ClusterId, alone.InitialClusterToken + (request is null ? "" : RestoreSuffix)), _cancellation);
         if (request is null)
         {
             await MarkAsync();
@@ -104,7 +107,7 @@ internal sealed class PlannedStart(MemberOptions options, MemberEnvironment envi
         {
             FoundingMark? mark = await source.ReadMarkAsync(_cancellation);
             what = "the archive";
-            return new PastClusters { Marked = mark?.ClusterId ?? 0, IsMarkOwn = mark is not null && mark.Token == _files.Token, Archived = ArchivedClusters() };
+            return new PastClusters { Marked = mark?.ClusterId ?? 0, Origin = OriginOf(mark), Archived = ArchivedClusters() };
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
@@ -112,12 +115,20 @@ internal sealed class PlannedStart(MemberOptions options, MemberEnvironment envi
         }
     }
 
+    private MarkOrigin OriginOf(FoundingMark? mark) => _files.Token switch
+    {
+        { } token when mark?.Token == token => MarkOrigin.OwnFounding,
+        { } token when mark?.Token == token + RestoreSuffix => MarkOrigin.OwnRestore,
+        _ => MarkOrigin.Other,
+    };
+
     private string[] ArchivedClusters()
     {
         if (MemberArchive.Open(options, environment) is not { } archive)
             return [];
         Timelines timelines = Timelines.Read(archive, _cancellation);
-        return timelines.Newest() is { } newest ? [newest.Cluster] : [.. timelines.All.Select(static timeline => timeline.Cluster)];
+        IReadOnlyList<Timeline> living = timelines.Living() is { Count: > 0 } some ? some : timelines.All;
+        return timelines.Newest() is { } newest ? [newest.Cluster] : [.. living.Select(static timeline => timeline.Cluster)];
     }
 
     private void Say(string reason)
