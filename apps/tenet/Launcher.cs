@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Runtime.InteropServices;
 using Tenet.App.CommandLine;
+using Tenet.App.Kubernetes;
 using Tenet.App.Logging;
 using Tenet.App.Proxies;
 using Tenet.Foundation;
@@ -22,6 +23,8 @@ internal static class Launcher
     {
         StopSignals.StopIgnoring();
         StandardStreams.SilenceClosed();
+        if (arguments is ["kubernetes", ..])
+            return await KubernetesCommands.RunAsync(arguments[1..]);
         if (ProxyCommands.Has(arguments))
             return await ProxyCommands.RunAsync(arguments);
         return await RunMemberAsync(arguments, static (options, _) => options);

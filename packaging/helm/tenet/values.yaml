@@ -6,7 +6,11 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: []
 
-# 3, 5 or 7. Change it with `helm upgrade`, which also changes the membership. `kubectl scale` does not.
+# The objects are named RELEASE-tenet, which is NAME below. These replace `tenet`, or all of it. Set them before the installation.
+nameOverride: ""
+fullnameOverride: ""
+
+# 1, 3, 5 or 7. The membership follows this value. It does not follow `kubectl scale`.
 replicas: 3
 
 # A member stays within its memory limit. Without a request for memory, Kubernetes reserves the limit.
@@ -33,19 +37,45 @@ archive:
   # A Secret with the encryption keys as `backup.keys`. Empty: the chart makes NAME-archive-key.
   keySecret: ""
 
-# Only for `helm install`: makes the cluster from the archive, on new volumes.
+# Makes the cluster from the archive or from a snapshot. It counts only while all volumes are empty.
 restore:
   enabled: false
   # A time such as 2026-12-24T18:00:00Z, or a point that tenetctl or tenetutl has printed. Empty: the latest state.
   time: ""
+  # The ID of the lost cluster, in quotes, if its release is still installed. The ConfigMap NAME-founded has it.
+  replaces: ""
+  # Instead of the archive: a file of `etcdctl snapshot save` on a PersistentVolumeClaim. All members mount the claim while it is named here.
+  snapshot:
+    claim: ""
+    file: ""
+    # 0 keeps the revisions and the history. If clients have seen later revisions, raise the revision beyond those.
+    bumpRevision: 0
 
-# Each user gets the Secret NAME-user-USER with a client certificate. Access is read, write or readwrite.
+# Goes on with the volumes and names of Bitnami's etcd chart. It stays set for the life of the cluster.
+takeOver:
+  # That of the first pod, as `etcdctl member list` prints it: http://db-etcd-0.db-etcd-headless.shop.svc.cluster.local:2380
+  peerUrl: ""
+
+auth:
+  # certificate: each user gets the Secret NAME-user-USER with a client certificate.
+  # password:    each user gets the Secret NAME-password-USER with the key `password`, unless you have made it.
+  # none:        whoever reaches the client port can do everything.
+  method: certificate
+  # A Secret of yours with root's password, and its key.
+  existingSecret: ""
+  existingSecretKey: password
+
+# The users beside root. Access is read, write or readwrite.
 #   shop:
 #     - {prefix: /shop/, access: readwrite}
 users: {}
 
 tls:
-  # false: you provide the Secrets NAME-server, NAME-peer and NAME-user-root. Needed where charts are only rendered, as in Argo CD.
+  # false: clients call http://, and passwords cross the network as they are.
+  clients: true
+  # false: only the network policy guards the peer port. This cannot change after the installation.
+  peers: true
+  # false: you provide the Secrets NAME-server, NAME-peer and NAME-user-root.
   generate: true
   # More DNS names for the members' certificate, such as that of a load balancer.
   extraNames: []
@@ -68,6 +98,10 @@ serviceAccount:
   # For a role that may write the archive, such as eks.amazonaws.com/role-arn.
   annotations: {}
 
+# The user of the processes, and the group of the volumes. `auto` leaves both to the platform, as OpenShift demands.
+userId: 2379
+
+podLabels: {}
 podAnnotations: {}
 priorityClassName: ""
 nodeSelector: {}

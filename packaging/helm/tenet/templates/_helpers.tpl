@@ -1,18 +1,47 @@
-{{/* All objects are named after the release. A pod's label has its name and a hash, and at most 63 characters. */}}
+{{/* The values that earlier charts lack, with their defaults: `helm upgrade --reuse-values` does not read values.yaml. */}}
+{{- define "tenet.settings" -}}
+{{- $values := merge (dict) .Values -}}
+clientTls: {{ dig "tls" "clients" true $values }}
+peerTls: {{ dig "tls" "peers" true $values }}
+login: {{ dig "auth" "method" "certificate" $values }}
+rootSecret: {{ dig "auth" "existingSecret" "" $values | toJson }}
+rootSecretKey: {{ dig "auth" "existingSecretKey" "password" $values | toJson }}
+takeOver: {{ dig "takeOver" "peerUrl" "" $values | toJson }}
+replaces: {{ dig "restore" "replaces" "" $values | toJson }}
+snapshotClaim: {{ dig "restore" "snapshot" "claim" "" $values | toJson }}
+snapshotFile: {{ dig "restore" "snapshot" "file" "" $values | toJson }}
+bumpRevision: {{ dig "restore" "snapshot" "bumpRevision" 0 $values | int64 }}
+{{- end }}
+
+{{/* All objects are named after the release, or after the pods that are taken over. A pod's label has this name and a hash, and at most 63 characters. */}}
 {{- define "tenet.name" -}}
-{{- $name := contains "tenet" .Release.Name | ternary .Release.Name (printf "%s-tenet" .Release.Name) -}}
-{{- if or (gt (len $name) 40) (not (regexMatch "^[a-z][a-z0-9-]*$" $name)) -}}
-{{- fail (printf "%q cannot name Services and pods. Choose a release name of at most 34 letters, digits and hyphens that begins with a letter." $name) -}}
+{{- $chart := .Values.nameOverride | default "tenet" -}}
+{{- $name := .Values.fullnameOverride | default (contains $chart .Release.Name | ternary .Release.Name (printf "%s-%s" .Release.Name $chart)) -}}
+{{- with (.Values.takeOver).peerUrl -}}
+{{- $name = (urlParse .).hostname | splitList "." | first | trimSuffix "-0" -}}
+{{- end -}}
+{{- if or (gt (len $name) 52) (not (regexMatch "^[a-z][a-z0-9-]*$" $name)) -}}
+{{- fail (printf "%q cannot name Services and pods. Set fullnameOverride to at most 52 letters, digits and hyphens, beginning with a letter." $name) -}}
 {{- end -}}
 {{- $name -}}
 {{- end }}
 
+{{/* What follows a pod's name in its DNS name. The members' data has it, so it never changes. */}}
 {{- define "tenet.domain" -}}
+{{- with (.Values.takeOver).peerUrl -}}
+{{ (urlParse .).hostname | splitList "." | rest | join "." }}
+{{- else -}}
 {{ include "tenet.name" . }}-peers.{{ .Release.Namespace }}.svc
+{{- end -}}
 {{- end }}
 
+{{- define "tenet.peerService" -}}
+{{ include "tenet.domain" . | splitList "." | first }}
+{{- end }}
+
+{{/* Two clusters in one release differ in their names, and so in their labels. */}}
 {{- define "tenet.labels" -}}
-app.kubernetes.io/name: tenet
+app.kubernetes.io/name: {{ coalesce .Values.fullnameOverride .Values.nameOverride "tenet" | quote }}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
@@ -26,6 +55,20 @@ app.kubernetes.io/component: member
 {{ .Values.archive.keySecret | default (printf "%s-archive-key" (include "tenet.name" .)) }}
 {{- end }}
 
+{{/* The users as the plan has them, under the key `all`. Root is the first. */}}
+{{- define "tenet.users" -}}
+{{- $settings := include "tenet.settings" . | fromYaml -}}
+{{- $users := list (dict "name" "root" "permissions" list "password" nil) -}}
+{{- range $user, $permissions := .Values.users -}}
+  {{- if $permissions }}{{ $users = append $users (dict "name" $user "permissions" $permissions "password" nil) }}{{ end -}}
+{{- end -}}
+{{- if eq $settings.login "password" -}}
+  {{- range $users }}{{ $_ := set . "password" (dict "secret" (printf "%s-password-%s" (include "tenet.name" $) .name) "key" "password") }}{{ end -}}
+  {{- with $settings.rootSecret }}{{ $_ := set (first $users) "password" (dict "secret" . "key" $settings.rootSecretKey) }}{{ end -}}
+{{- end -}}
+{{ dict "all" $users | toJson }}
+{{- end }}
+
 {{/* A text as an argument or a variable of a container, where Kubernetes would expand $(NAME). */}}
 {{- define "tenet.literal" -}}
 {{ . | replace "$" "$$" | toJson }}
@@ -33,15 +76,21 @@ app.kubernetes.io/component: member
 
 {{/* What the pods of members and of Jobs share. It meets the Pod Security Standard "restricted". */}}
 {{- define "tenet.pod" -}}
-automountServiceAccountToken: false
+automountServiceAccountToken: true
 enableServiceLinks: false
 securityContext:
   runAsNonRoot: true
-  runAsUser: 2379
-  fsGroup: 2379
+  {{- if ne (toString .Values.userId) "auto" }}
+  runAsUser: {{ .Values.userId | default 2379 | int64 }}
+  fsGroup: {{ .Values.userId | default 2379 | int64 }}
+  {{- end }}
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: {type: RuntimeDefault}
-{{- with .Values.image.pullSecrets }}
+{{- $pullSecrets := .Values.image.pullSecrets | default list }}
+{{- range (.Values.global).imagePullSecrets }}
+  {{- if kindIs "map" . }}{{ $pullSecrets = append $pullSecrets .name }}{{ else }}{{ $pullSecrets = append $pullSecrets . }}{{ end }}
+{{- end }}
+{{- with uniq $pullSecrets }}
 imagePullSecrets:
   {{- range . }}
   - name: {{ quote . }}
@@ -58,7 +107,7 @@ tolerations: {{ toJson . }}
 {{- end }}
 {{- end }}
 
-{{/* What their containers share. It ends within the list of variables. */}}
+{{/* What their containers share. */}}
 {{- define "tenet.container" -}}
 image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
@@ -66,40 +115,4 @@ securityContext:
   allowPrivilegeEscalation: false
   readOnlyRootFilesystem: true
   capabilities: {drop: [ALL]}
-env:
-  - {name: NAME, value: {{ include "tenet.name" . | quote }}}
-  - {name: DOMAIN, value: {{ include "tenet.domain" . | quote }}}
-  - {name: ETCDCTL_ENDPOINTS, value: "https://127.0.0.1:2379"}
-  - {name: ETCDCTL_CACERT, value: /etc/tenet/root/ca.crt}
-  - {name: ETCDCTL_CERT, value: /etc/tenet/root/tls.crt}
-  - {name: ETCDCTL_KEY, value: /etc/tenet/root/tls.key}
-{{- end }}
-
-{{/* The spec of a Job that runs a script as the user root of the cluster. Takes: chart, component, script, seconds. */}}
-{{- define "tenet.job" -}}
-activeDeadlineSeconds: {{ .seconds }}
-template:
-  metadata:
-    labels:
-      {{- include "tenet.labels" .chart | nindent 6 }}
-      app.kubernetes.io/component: {{ .component }}
-  spec:
-    {{- include "tenet.pod" .chart | nindent 4 }}
-    restartPolicy: Never
-    containers:
-      - name: job
-        command: [bash, -c, {{ printf "%s\n%s" (.chart.Files.Get "scripts/cluster.sh") .script | include "tenet.literal" }}]
-        {{- include "tenet.container" .chart | nindent 8 }}
-          - {name: REPLICAS, value: {{ .chart.Values.replicas | quote }}}
-        resources:
-          requests: {cpu: 50m, memory: 128Mi}
-          limits: {memory: 128Mi}
-        volumeMounts:
-          - {name: root, mountPath: /etc/tenet/root, readOnly: true}
-          - {name: tmp, mountPath: /tmp}
-    volumes:
-      - name: root
-        secret: {secretName: {{ include "tenet.name" .chart }}-user-root, defaultMode: 288}
-      - name: tmp
-        emptyDir: {}
 {{- end }}

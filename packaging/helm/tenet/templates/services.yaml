@@ -3,7 +3,7 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $name }}-peers
+  name: {{ include "tenet.peerService" . }}
   namespace: {{ .Release.Namespace | quote }}
   labels: {{- include "tenet.labels" . | nindent 4 }}
 spec:
@@ -25,16 +25,3 @@ spec:
   selector: {{- include "tenet.memberLabels" . | nindent 4 }}
   ports:
     - {name: client, port: 2379}
----
-# This name exists only while the Job of `helm install` runs. Members found a cluster only then.
-apiVersion: v1
-kind: Service
-metadata:
-  name: {{ $name }}-founding
-  namespace: {{ .Release.Namespace | quote }}
-  labels: {{- include "tenet.labels" . | nindent 4 }}
-spec:
-  clusterIP: None
-  selector:
-    {{- include "tenet.labels" . | nindent 4 }}
-    app.kubernetes.io/component: founding

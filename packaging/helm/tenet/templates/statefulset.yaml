@@ -1,27 +1,15 @@
 {{- $name := include "tenet.name" . }}
 {{- $archive := .Values.archive }}
-{{- if and $archive.enabled (eq (empty $archive.url) (empty $archive.claim)) }}
-{{- fail "Say where the continuous backup goes: set either archive.url=s3://BUCKET/PREFIX or archive.claim=CLAIM. archive.enabled=false runs without one." }}
-{{- end }}
-{{- if and .Values.restore.enabled (not $archive.enabled) }}
-{{- fail "restore.enabled needs the archive: set archive.enabled=true." }}
-{{- end }}
-{{- if and .Values.restore.enabled .Release.IsUpgrade }}
-{{- fail "restore.enabled is only for `helm install`. Leave it out of an upgrade." }}
-{{- end }}
-{{- range $number := until (.Values.restore.enabled | ternary 7 0) }}
-{{- if lookup "v1" "PersistentVolumeClaim" $.Release.Namespace (printf "data-%s-%d" $name $number) }}
-{{- fail (printf "A restore needs empty volumes, and the claim data-%s-%d exists. Delete the old cluster's claims first." $name $number) }}
-{{- end }}
-{{- end }}
-apiVersion: v1
-kind: ServiceAccount
-metadata:
-  name: {{ $name }}
-  namespace: {{ .Release.Namespace | quote }}
-  labels: {{- include "tenet.labels" . | nindent 4 }}
-  annotations: {{ toJson .Values.serviceAccount.annotations }}
----
+{{- $settings := include "tenet.settings" . | fromYaml }}
+{{- $clients := $settings.clientTls | ternary "https" "http" }}
+{{- $peers := $settings.peerTls | ternary "https" "http" }}
+{{- /* The Secrets in /etc/tenet, by their directories. */}}
+{{- $mounted := dict }}
+{{- if $settings.clientTls }}{{ $_ := set $mounted "server" (printf "%s-server" $name) }}{{ end }}
+{{- if $settings.peerTls }}{{ $_ := set $mounted "peer" (printf "%s-peer" $name) }}{{ end }}
+{{- if eq $settings.login "certificate" }}{{ $_ := set $mounted "root" (printf "%s-user-root" $name) }}{{ end }}
+{{- if eq $settings.login "password" }}{{ $_ := set $mounted "token-key" (printf "%s-token-key" $name) }}{{ end }}
+{{- if $archive.enabled }}{{ $_ := set $mounted "archive-key" (include "tenet.archiveKeySecret" .) }}{{ end }}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -40,16 +28,16 @@ metadata:
   namespace: {{ .Release.Namespace | quote }}
   labels: {{- include "tenet.labels" . | nindent 4 }}
 spec:
-  serviceName: {{ $name }}-peers
+  serviceName: {{ include "tenet.peerService" . }}
   replicas: {{ .Values.replicas }}
   # All at once: none of them is ready before a quorum runs.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {{- include "tenet.memberLabels" . | nindent 6 }}
-  # Nothing here depends on the number of members or on the users, so changing them restarts no member.
+  # Nothing here depends on the plan, so a change of the size, the users or the request to restore restarts no member.
   template:
     metadata:
-      labels: {{- include "tenet.memberLabels" . | nindent 8 }}
+      labels: {{ merge (include "tenet.memberLabels" . | fromYaml) (.Values.podLabels | default dict) | toJson }}
       annotations: {{ merge (dict) .Values.podAnnotations (dict "prometheus.io/scrape" "true" "prometheus.io/port" "2381") | toJson }}
     spec:
       {{- include "tenet.pod" . | nindent 6 }}
@@ -75,40 +63,65 @@ spec:
       {{- end }}
       containers:
         - name: tenet
-          command: [bash, -c, {{ printf "%s\n%s" (.Files.Get "scripts/cluster.sh") (.Files.Get "scripts/start.sh") | include "tenet.literal" }}, start]
+          command: [tenet, kubernetes, member{{ if eq $settings.login "none" }}, --without-users{{ end }}]
           args:
+            - --name=$(POD)
             - --cluster-name={{ .Release.Namespace }}/{{ $name }}
-            - --listen-client-urls=https://0.0.0.0:2379
-            - --listen-peer-urls=https://0.0.0.0:2380
+            - --data-dir=/var/lib/tenet/data
+            - --listen-client-urls={{ $clients }}://0.0.0.0:2379
+            - --advertise-client-urls={{ $clients }}://$(POD).$(DOMAIN):2379
+            - --listen-peer-urls={{ $peers }}://0.0.0.0:2380
+            - --initial-advertise-peer-urls={{ $peers }}://$(POD).$(DOMAIN):2380
             - --listen-metrics-urls=http://0.0.0.0:2381
-            - --client-cert-auth
+            {{- if $settings.clientTls }}
             - --cert-file=/etc/tenet/server/tls.crt
             - --key-file=/etc/tenet/server/tls.key
+            {{- end }}
+            {{- if eq $settings.login "certificate" }}
+            - --client-cert-auth
+            - --client-cert-gateway-identity
             - --trusted-ca-file=/etc/tenet/server/ca.crt
+            {{- else if eq $settings.login "password" }}
+            # A signed token outlasts the restart of a member.
+            - --auth-token=jwt,priv-key=/etc/tenet/token-key/token.key,sign-method=ES256,ttl=10m
+            {{- end }}
+            {{- if $settings.peerTls }}
             - --peer-client-cert-auth
             - --peer-cert-file=/etc/tenet/peer/tls.crt
             - --peer-key-file=/etc/tenet/peer/tls.key
             - --peer-trusted-ca-file=/etc/tenet/peer/ca.crt
             # Only members have a certificate of the peers' CA. The reverse DNS name of a new pod can take a while to appear.
             - --peer-skip-client-san-verification
+            {{- end }}
             - --auto-compaction-retention=1h
             {{- range .Values.extraArgs }}
-            {{- if regexMatch "^--?backup-(url|key-file|retention)" . }}{{ fail (printf "Set %s under `archive`, not in extraArgs." .) }}{{ end }}
             - {{ quote . }}
             {{- end }}
           {{- include "tenet.container" . | nindent 10 }}
-            - {name: FOUNDING, value: {{ $name }}-founding.{{ .Release.Namespace }}.svc}
+          env:
+            - {name: NAME, value: {{ quote $name }}}
+            - {name: DOMAIN, value: {{ include "tenet.domain" . | quote }}}
             - name: POD
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
+            - {name: ETCDCTL_ENDPOINTS, value: "{{ $clients }}://127.0.0.1:2379"}
+            {{- if eq $settings.login "certificate" }}
+            - {name: ETCDCTL_CACERT, value: /etc/tenet/root/ca.crt}
+            - {name: ETCDCTL_CERT, value: /etc/tenet/root/tls.crt}
+            - {name: ETCDCTL_KEY, value: /etc/tenet/root/tls.key}
+            {{- else if $settings.clientTls }}
+            - {name: ETCDCTL_CACERT, value: /etc/tenet/server/ca.crt}
+            {{- end }}
+            {{- with (first (include "tenet.users" . | fromJson).all).password }}
+            - {name: ETCDCTL_USER, value: root}
+            - name: ETCDCTL_PASSWORD
+              valueFrom:
+                secretKeyRef: {name: {{ quote .secret }}, key: {{ quote .key }}}
+            {{- end }}
             {{- if $archive.enabled }}
             - {name: ETCD_BACKUP_URL, value: {{ $archive.url | default "file:///var/lib/tenet-archive" | include "tenet.literal" }}}
             - {name: ETCD_BACKUP_KEY_FILE, value: /etc/tenet/archive-key/backup.keys}
             - {name: ETCD_BACKUP_RETENTION, value: {{ quote $archive.retention }}}
-            {{- end }}
-            {{- if .Values.restore.enabled }}
-            - {name: RESTORE, value: "yes"}
-            - {name: RESTORE_TIME, value: {{ include "tenet.literal" .Values.restore.time }}}
             {{- end }}
             {{- range .Values.extraEnv }}
             - {{ toJson . }}
@@ -131,6 +144,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 10
             failureThreshold: 12
+          # A member is ready once its peers have dialled its new address. So the next pod may go at once, without minReadySeconds.
           readinessProbe:
             httpGet: {path: /readyz, port: metrics}
             periodSeconds: 5
@@ -139,11 +153,11 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /var/lib/tenet}
             - {name: tmp, mountPath: /tmp}
-            - {name: server, mountPath: /etc/tenet/server, readOnly: true}
-            - {name: peer, mountPath: /etc/tenet/peer, readOnly: true}
-            - {name: root, mountPath: /etc/tenet/root, readOnly: true}
-            {{- if $archive.enabled }}
-            - {name: archive-key, mountPath: /etc/tenet/archive-key, readOnly: true}
+            {{- range $directory, $_ := $mounted }}
+            - {name: {{ $directory }}, mountPath: /etc/tenet/{{ $directory }}, readOnly: true}
+            {{- end }}
+            {{- if $settings.snapshotClaim }}
+            - {name: snapshot, mountPath: /var/lib/tenet-snapshot, readOnly: true}
             {{- end }}
             {{- if and $archive.enabled $archive.claim }}
             - {name: archive, mountPath: /var/lib/tenet-archive}
@@ -152,15 +166,13 @@ spec:
         - name: tmp
           emptyDir: {}
         # 288 is the mode 0440.
-        - name: server
-          secret: {secretName: {{ $name }}-server, defaultMode: 288}
-        - name: peer
-          secret: {secretName: {{ $name }}-peer, defaultMode: 288}
-        - name: root
-          secret: {secretName: {{ $name }}-user-root, defaultMode: 288}
-        {{- if $archive.enabled }}
-        - name: archive-key
-          secret: {secretName: {{ include "tenet.archiveKeySecret" . | quote }}, defaultMode: 288}
+        {{- range $directory, $secret := $mounted }}
+        - name: {{ $directory }}
+          secret: {secretName: {{ quote $secret }}, defaultMode: 288}
+        {{- end }}
+        {{- with $settings.snapshotClaim }}
+        - name: snapshot
+          persistentVolumeClaim: {claimName: {{ quote . }}, readOnly: true}
         {{- end }}
         {{- if and $archive.enabled $archive.claim }}
         - name: archive

@@ -18,6 +18,9 @@ internal sealed record ClusterPlan(IReadOnlyList<PlannedMember> Members)
     /// <summary>Null unless a person has asked for a restore.</summary>
     public RestoreRequest? Restore { get; init; }
 
+    /// <summary>Null if the cluster may begin empty. Otherwise the members wait with this text, unless they can join or restore.</summary>
+    public string? ReasonNotToFound { get; init; }
+
     public bool IsSurplus(ClusterMember member) => member.PeerUrls.Intersect(SurplusUrls).Any();
 }
 

@@ -62,7 +62,7 @@ internal static class FoundingDecision
         string finding = isMarked ? $"the cluster {lost[0]} was founded here, and no member has its data" : $"the archive has the history of the cluster {string.Join(" and ", lost)}";
         return facts.Plan.Restore switch
         {
-            null when lost.Count == 0 => new FoundingStep.Found(),
+            null when lost.Count == 0 => facts.Plan.ReasonNotToFound is { } reason ? new FoundingStep.Wait(reason) : new FoundingStep.Found(),
             null => new FoundingStep.Wait($"{finding}. {facts.AdviceAfterLoss}"),
             { IsFromArchive: true } when past.Archived.Count == 0 => new FoundingStep.Wait("a restore is asked for, but the archive has no cluster. Check its address"),
             { } request when lost.Count == 0 || past.Origin == MarkOrigin.OwnRestore => new FoundingStep.Restore(request),
