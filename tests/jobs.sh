@@ -26,6 +26,7 @@ tool s3            ~/.cache/tenet-s3/bin/weed
 tool field         /usr/bin/{patroni,prometheus} /usr/lib/postgresql ~/.cache/tenet-field/kubernetes/bin/kube-apiserver
 tool release-tools /usr/bin/rpmbuild ~/.cache/tenet-release/bin/{helm,actionlint}
 tool image-tools   /usr/bin/{buildah,bwrap} ~/.cache/tenet-images/{complete,kubeadm/bin/kubeadm}
+tool node          ~/.cache/tenet-node/{kube/bin/kubelet,debian/usr/bin/containerd}
 
 area engine
 gate foundation       10s  project=Foundation reads='*.md docs bench'
@@ -118,7 +119,9 @@ long dotnet-tools     50s  project=Samples needs=native tests=.ToolTests. reads=
 long installations   120s  project=Interop needs="$images" tests='.ReleaseTests. .DockerTests. .LinuxPackageTests. .SystemdTests. .KubernetesTests. .ProfilingTests. .ProductionTests.' \
   reads="$release docs/migration.md docs/operations/README.md docs/operations/production.md"
 long pages           150s  project=Interop needs="$images" tests=.The_commands_of_a_page reads="$release docs/operations"
-long chart           300s  project=Interop needs="$images" tests=.ChartTests. reads="$release docs/operations/kubernetes.md" alone=yes
+# Its stories mostly wait, so they share one node and one job.
+long chart           720s  command=tests/chart/run.sh needs='native etcd release-tools image-tools node' alone=yes \
+  reads='tests/chart packaging/helm packaging/docker eng/get-released.sh docs/operations/kubernetes.md docs/bitnami.md'
 
 area field
 gate production       65s  project=Interop needs='native etcd field' tests=.Field. jit=slow

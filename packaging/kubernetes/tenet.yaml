@@ -51,6 +51,8 @@ spec:
   replicas: 3
   # All at once: none of them is ready before a quorum runs.
   podManagementPolicy: Parallel
+  # Longer than DNS caches a pod's old address. Otherwise an update stops the next member before the others can dial this one.
+  minReadySeconds: 35
   selector:
     matchLabels: {app: tenet}
   template:

@@ -19,3 +19,12 @@ runs:
         git clone --quiet https://github.com/etcd-io/raft /tmp/raft
         git -C /tmp/raft checkout --quiet cdfbeed
         echo TENET_RAFT_TESTDATA=/tmp/raft >>"$GITHUB_ENV"
+    # The node of the chart's tests makes cgroups. A cgroup that passes its controllers on may have no process.
+    - name: Pass on the controllers of the container's cgroup
+      shell: bash
+      run: |
+        cd /sys/fs/cgroup
+        [[ -w cgroup.subtree_control ]] || exit 0
+        mkdir steps
+        for process in $(<cgroup.procs); do echo "$process" >steps/cgroup.procs || true; done
+        sed -E 's/\w+/+&/g' cgroup.controllers >cgroup.subtree_control || echo "::warning::the chart's tests cannot run"

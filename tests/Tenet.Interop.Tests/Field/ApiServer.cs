@@ -30,7 +30,7 @@ internal sealed class ApiServer(Site site)
         $"--client-key={_admin.KeyFile}",
     ];
 
-    /// <summary>The same as a file, for helm.</summary>
+    /// <summary>The same as a file.</summary>
     public string Kubeconfig => $$"""
         apiVersion: v1
         kind: Config

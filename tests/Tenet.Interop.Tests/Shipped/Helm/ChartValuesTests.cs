@@ -6,7 +6,9 @@ namespace Tenet.Interop.Tests.Shipped.Helm;
 
 public sealed class ChartValuesTests
 {
-    private static readonly string Program = Path.Combine(ChartSite.HelmDirectory, "helm");
+    private const string TakeOver = "archive.claim=a,takeOver.peerUrl=http://db-etcd-0.db-etcd-headless.shop.svc.cluster.local:2380";
+
+    private static readonly string Program = Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".cache/tenet-release/bin/helm");
 
     [HelmTheory]
     [InlineData("replicas=3", "archive.url=s3://BUCKET/PREFIX")]
@@ -17,9 +19,13 @@ public sealed class ChartValuesTests
     [InlineData("archive.claim=a,users.root[0].prefix=/,users.root[0].access=read", "root itself")]
     [InlineData("archive.claim=a,users.Shop[0].prefix=/,users.Shop[0].access=read", "Shop")]
     [InlineData("archive.claim=a,users.shop[0].prefix=/,users.shop[0].access=all", "access")]
-    [InlineData("archive.claim=a,restore.enabled=true", "needs the key")]
     [InlineData("archive.enabled=false,restore.enabled=true", "needs the archive")]
-    [InlineData("archive.claim=a,tls.generate=false", "archive.keySecret")]
+    [InlineData("archive.claim=a,restore.snapshot.claim=s,restore.snapshot.file=f", "restore.enabled=true")]
+    [InlineData("archive.claim=a,tls.clients=false", "auth.method")]
+    [InlineData("archive.claim=a,auth.method=none,users.shop[0].prefix=/,users.shop[0].access=read", "guard nothing")]
+    [InlineData("archive.claim=a,takeOver.peerUrl=http://localhost:2380", "move by a snapshot")]
+    [InlineData(TakeOver, "tls.peers=false")]
+    [InlineData(TakeOver + ",tls.peers=false,auth.method=password", "auth.existingSecret")]
     [InlineData("archive.claim=a,archive.keySecret=k,restore.enabled=true,restore.time=yesterday", "time")]
     [InlineData("archive.claim=a,archive.keySecret=k,restore.enabled=true,restore.time=cdf818194e3a8c32-r4700-e48", "time")]
     [InlineData("archive.claim=a,extraArgs[0]=--backup-retention=1h", "under `archive`")]
@@ -39,19 +45,32 @@ public sealed class ChartValuesTests
     /// <summary>Argo CD renders a chart again and again, and applies what differs.</summary>
     [HelmTheory]
     [InlineData("s3://bucket/tenet?endpoint=https://store:9000")]
-    public async Task With_Secrets_of_ones_own_every_rendering_is_the_same(string url)
+    public async Task Every_rendering_is_the_same_and_has_no_Secret(string url)
     {
-        string values = $"tls.generate=false,monitoring.podMonitor=true,archive.keySecret=key,archive.credentialsSecret=aws,archive.url={url}";
+        string values = $"monitoring.podMonitor=true,archive.credentialsSecret=aws,archive.url={url}";
         string rendered = Host.Succeeded(await RenderAsync(values), [values]);
-        Assert.Equal(rendered, Host.Succeeded(await RenderAsync(values), [values]));
+        Assert.Equal(rendered, Host.Succeeded(await RenderAsync(values, "--is-upgrade"), [values]));
+        Assert.DoesNotContain(ShippedFiles.Yaml(rendered), static one => one["kind"].Text() == "Secret");
 
-        JsonNode set = ShippedFiles.Yaml(rendered).Single(static one => one["kind"].Text() == "StatefulSet");
-        JsonNode member = set["spec"]!["template"]!["spec"]!["containers"]![0]!;
+        JsonNode member = PodOf(rendered)["spec"]!["containers"]![0]!;
         Assert.Equal(url, member["env"].Items().Single(static variable => variable["name"].Text() == "ETCD_BACKUP_URL")["value"].Text());
         Assert.Equal("aws", member["envFrom"]![0]!["secretRef"]!["name"].Text());
     }
 
-    private static Task<ToolResult> RenderAsync(string values) => Tool.RunAsync(Program, ["template", "tenet", ShippedFiles.PathOf("packaging/helm/tenet"), "--set", values]);
+    [HelmTheory]
+    [InlineData("replicas=7,users.shop[0].prefix=/,users.shop[0].access=read,restore.enabled=true,restore.replaces=cdf8")]
+    [InlineData("auth=null,takeOver=null,userId=null,podLabels=null,tls.clients=null,tls.peers=null,restore.snapshot=null,restore.replaces=null")]
+    public async Task Neither_the_plan_nor_the_lack_of_newer_values_changes_a_pod(string values) =>
+        Assert.Equal(PodOf((await RenderAsync("archive.claim=a")).Output).ToJsonString(), PodOf((await RenderAsync($"archive.claim=a,{values}")).Output).ToJsonString());
+
+    [HelmTheory]
+    [InlineData("archive.claim=a,userId=auto")]
+    public async Task The_platform_can_choose_the_user(string values) => Assert.DoesNotMatch("runAsUser:|fsGroup:", Host.Succeeded(await RenderAsync(values), [values]));
+
+    private static JsonNode PodOf(string rendered) => ShippedFiles.Yaml(rendered).Single(static one => one["kind"].Text() == "StatefulSet")["spec"]!["template"]!;
+
+    private static Task<ToolResult> RenderAsync(string values, params string[] flags) =>
+        Tool.RunAsync(Program, ["template", "tenet", ShippedFiles.PathOf("packaging/helm/tenet"), "--namespace=shop", "--set", values, .. flags]);
 
     [AttributeUsage(AttributeTargets.Method)]
     private sealed class HelmTheoryAttribute : TheoryAttribute

@@ -44,8 +44,6 @@ internal sealed class Pod(JsonNode spec, Node node)
             await node.Network.AnswersAsync(url, container, from: spec["hostNetwork"].Text() == "true" ? node : null);
     }
 
-    public async Task<bool> PassesProbesNowAsync() => (await node.Network.AskAsync(null, [.. ProbeUrls().Distinct()])).ExitCode == 0;
-
     private IEnumerable<string> ProbeUrls()
     {
         foreach (string probe in (string[])["startupProbe", "livenessProbe", "readinessProbe"])

@@ -1,0 +1,35 @@
+# shellcheck shell=bash disable=SC2034,SC2154
+# From the released chart and member to today's, back, and again, while an application writes.
+helm install tenet "$NODE"/../released/tenet-*.tgz --namespace "$space" --values values.yaml --wait
+[[ $installer == helm ]] || cp manifests.yaml released.yaml
+k wait jobs --all --for condition=Complete --timeout 3m
+voters 3
+log_in shop
+made=$(secrets) members=$(ctl member list) roles=$(ctl role list)
+
+is_as_before() {
+  voters 3
+  is "$made" secrets
+  is "$members" ctl member list
+  is "$roles" ctl role list
+}
+
+upgrade() {
+  step upgrade "$@"
+  start_writer
+  page Upgrade 1 "$@"
+  is_as_before
+  stop_writer upgrade
+  says revision page Users
+  eventually cluster_id
+  eventually ctl backup status
+}
+
+upgrade
+step back
+if [[ $installer == helm ]]; then helm rollback tenet 1 --namespace "$space"; else kubectl apply --filename released.yaml; fi
+rolled_out
+is_as_before
+has_written
+says 'CommonName of client' page Users
+if [[ $installer == helm ]]; then upgrade --reuse-values; else upgrade; fi
