@@ -29,5 +29,6 @@ VOLUME /var/lib/tenet
 STOPSIGNAL SIGTERM
 # With authentication, the member refuses the read only after a quorum has confirmed it. So that refusal shows health too.
 HEALTHCHECK --interval=10s --timeout=5s --start-period=30s CMD tenetctl endpoint health || tenetctl get health 2>&1 | grep -q 'user name is empty'
-ENTRYPOINT ["tenet"]
-CMD ["--listen-client-urls=http://0.0.0.0:2379", "--advertise-client-urls=http://127.0.0.1:2379"]
+# The port opens unless flags, variables or a file say otherwise. Not in ENV: a container with its own entry point listens on localhost.
+ENTRYPOINT ["env", "TENET_DEFAULT_CLIENT_PORT=2379", "tenet"]
+CMD []

@@ -12,8 +12,6 @@ x-member: &member
     ETCD_INITIAL_CLUSTER_TOKEN: tenet-compose
     ETCD_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
     ETCD_LISTEN_PEER_URLS: http://0.0.0.0:2380
-  # Drops the image's default flags, which would conflict with the variables. To Docker, `command: []` does not.
-  entrypoint: [tenet]
 
 services:
   n1:

@@ -12,9 +12,6 @@ internal static class EnvironmentVariables
 
     private const string Version = "ETCD_VERSION";
 
-    /// <summary>An image names its volume here. Unlike ETCD_DATA_DIR, it yields to the flag and to that variable.</summary>
-    private const string DefaultDataDirectory = "TENET_DEFAULT_DATA_DIR";
-
     /// <summary>
     /// Sets the flags that are not on the command line. Returns null, or an empty text if a flag and its variable are both set, which ends
     /// the start.
@@ -46,8 +43,7 @@ internal static class EnvironmentVariables
             log.Info("recognized and used environment variable", new("variable-name", flag.Variable), new("variable-value", SecretFlags.Hide(flag.Name, value)));
         }
 
-        if (values.Text("data-dir").Length == 0 && environment.GetValueOrDefault(DefaultDataDirectory) is { Length: > 0 } directory)
-            values.Set(FlagTable.All.Single(static flag => flag.Name == "data-dir"), directory);
+        ImageDefaults.Apply(environment, values, hasFlags: onCommandLine.Count > 0, log);
         foreach (string name in environment.Keys.Where(IsUnknown).Order(StringComparer.Ordinal))
             log.Warn("unrecognized environment variable", new LogField("environment-variable", $"{name}={environment[name]}"));
         if (conflicts.Count == 0)
