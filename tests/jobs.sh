@@ -64,6 +64,7 @@ area clusters
 gate interop         100s  project=Interop needs='native etcd clients'
 gate processes        80s  project=Interop needs='native etcd clients' tests='.Clusters. .Client. .DataDirectory. .Faults. .Offline. .Proxy. .Tls. .Tools.' jit=slow
 long membership      130s  project=Interop needs='native etcd' tests='.BootstrapTests. .ClusterLifeTests. .DiscoveryTests. ReplacementTests. .NewerEtcdTests.'
+long migration       120s  project=Interop needs='native etcd clients' tests=.MigrateTests.
 long healing         190s  project=Interop needs='native etcd' tests='HealingTests. .CorruptionTests. .FullDiskTests. .ProcessFaultTests.'
 long runbooks        240s  project=Interop needs='native etcd' tests=.RunbookTests. reads=eng/get-released.sh alone=yes
 long restarts        120s  project=Interop needs='native etcd' tests='.DataDirectory. .Ends.' reads=eng/get-released.sh

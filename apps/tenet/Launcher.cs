@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Runtime.InteropServices;
+using Tenet.App.Checking;
 using Tenet.App.CommandLine;
 using Tenet.App.Kubernetes;
 using Tenet.App.Logging;
@@ -25,6 +26,8 @@ internal static class Launcher
         StandardStreams.SilenceClosed();
         if (arguments is ["kubernetes", ..])
             return await KubernetesCommands.RunAsync(arguments[1..]);
+        if (arguments is [CheckCommand.Name, .. var files])
+            return CheckCommand.Run(files, Console.Out);
         if (ProxyCommands.Has(arguments))
             return await ProxyCommands.RunAsync(arguments);
         return await RunMemberAsync(arguments, static (options, _) => options);
@@ -89,7 +92,7 @@ internal static class Launcher
         {
             if (rest.Count > 0)
                 throw new FlagsRefusedException($"\"{rest[0]}\" is not a valid flag");
-            string file = flags.Text("config-file") is { Length: > 0 } given ? given : variables.GetValueOrDefault("ETCD_CONFIG_FILE", "");
+            string file = ConfigurationFile.PathOf(flags, variables);
             if (file.Length > 0)
                 ConfigurationFile.Read(file, flags = new FlagValues { AreFromFile = true });
             else if (EnvironmentVariables.Apply(variables, flags, log) is { } malformed)

@@ -4,6 +4,7 @@ using Tenet.Ctl.Browsing;
 using Tenet.Ctl.Endpoints;
 using Tenet.Ctl.Maintenance;
 using Tenet.Ctl.Members;
+using Tenet.Ctl.Migration;
 using Tenet.Ctl.Space;
 using Tenet.Ctl.Usage;
 using Tenet.Ctl.Users;
@@ -24,6 +25,7 @@ internal static class AdministrationCommands
         DisconnectCommand.Create(globals),
         MoveLeaderCommand.Create(globals),
         DowngradeCommands.Create(globals),
+        MigrateCommand.Create(globals),
         SnapshotCommands.Create(globals),
         BackupCommands.Create(globals),
         AuthCommands.Create(globals),

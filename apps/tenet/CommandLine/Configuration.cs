@@ -17,7 +17,10 @@ internal static class Configuration
     ];
 
     /// <summary>Gets all errors, including those found while the values were read; null if there are none.</summary>
-    public static FlagsRefusedException? Refusal(FlagValues flags) => FlagsRefusedException.Of(StartChecks.Refusals(flags, Checks));
+    public static FlagsRefusedException? Refusal(FlagValues flags) => FlagsRefusedException.Of(Refusals(flags));
+
+    /// <summary>Gets the same errors one by one.</summary>
+    public static List<FlagsRefusedException> Refusals(FlagValues flags) => StartChecks.Refusals(flags, Checks);
 
     /// <summary>Gets the settings of the log.</summary>
     /// <exception cref="FlagsRefusedException">A flag of the log is invalid. The exception contains the errors of all flags.</exception>

@@ -27,11 +27,18 @@ internal sealed class ConfigurationFile
         _values = values;
     }
 
+    /// <summary>The file that the flag or its variable names; empty for none.</summary>
+    public static string PathOf(FlagValues flags, IReadOnlyDictionary<string, string> variables) =>
+        flags.Text("config-file") is { Length: > 0 } given ? given : variables.GetValueOrDefault("ETCD_CONFIG_FILE", "");
+
     /// <summary>Sets the flags from the file.</summary>
     /// <exception cref="FlagsRefusedException">The file cannot be read.</exception>
-    public static void Read(string path, FlagValues values)
+    public static void Read(string path, FlagValues values) => Read(path, ConfigurationText.Read(path), values);
+
+    /// <summary>Sets the flags from the text of a file.</summary>
+    /// <exception cref="FlagsRefusedException">It is not YAML.</exception>
+    public static void Read(string path, string text, FlagValues values)
     {
-        string text = ConfigurationText.Read(path);
         YamlNode? root;
         try
         {

@@ -21,6 +21,9 @@ internal static class HelpText
           tenet gateway start [flags]
             Run the TCP gateway.
 
+          tenet check-settings <file>...
+            Check the settings in a systemd unit, an environment file, a Kubernetes manifest or a configuration file. Nothing is started.
+
           tenet --version
             Show the version.
 

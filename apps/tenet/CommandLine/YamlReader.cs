@@ -4,7 +4,7 @@ using YamlDotNet.Core.Events;
 namespace Tenet.App.CommandLine;
 
 /// <summary>
-/// Reads the first document of a YAML text. Anchors, aliases and merged maps (<c>&lt;&lt;: *defaults</c>) are resolved as in etcd's reader:
+/// Reads the documents of a YAML text. Anchors, aliases and merged maps (<c>&lt;&lt;: *defaults</c>) are resolved as in etcd's reader:
 /// the last value of a key counts, merged or not.
 /// </summary>
 internal sealed class YamlReader
@@ -20,13 +20,26 @@ internal sealed class YamlReader
 
     /// <summary>The root of the first document; null if there is none.</summary>
     /// <exception cref="YamlException">The text is not valid YAML, or uses features that a configuration does not need.</exception>
-    public static YamlNode? Read(string text)
+    public static YamlNode? Read(string text) => Read(text, documentsMax: 1).FirstOrDefault();
+
+    /// <summary>The roots of the first documents.</summary>
+    /// <exception cref="YamlException">One of them is not valid.</exception>
+    public static List<YamlNode> Read(string text, int documentsMax)
     {
+        List<YamlNode> roots = [];
         Parser parser = new(new StringReader(text));
         try
         {
             parser.Consume<StreamStart>();
-            return parser.TryConsume<DocumentStart>(out _) ? new YamlReader(parser).ReadNode() : null;
+            while (parser.TryConsume<DocumentStart>(out _))
+            {
+                roots.Add(new YamlReader(parser).ReadNode());
+                if (roots.Count == documentsMax)
+                    break;
+                parser.Consume<DocumentEnd>();
+            }
+
+            return roots;
         }
         catch (InvalidOperationException problem)
         {

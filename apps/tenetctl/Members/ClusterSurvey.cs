@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Tenet.Client;
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
@@ -12,6 +13,7 @@ namespace Tenet.Ctl.Members;
 internal sealed class ClusterSurvey
 {
     private readonly Dictionary<ulong, MemberAnswer> _answers = [];
+    private readonly ConcurrentDictionary<string, CallException> _failures = new();
 
     private ClusterSurvey(MemberListResponse list) => List = list;
 
@@ -39,7 +41,7 @@ internal sealed class ClusterSurvey
         IEnumerable<(string Url, Member? Owner)> named = survey.Members.SelectMany(static member => member.ClientURLs.Select(url => (url, (Member?)member)));
         IEnumerable<(string Url, Member? Owner)> places = named.Concat(session.Addresses.Select(static address => (address, (Member?)null)));
         MemberAnswer?[] answers = await Task.WhenAll(places.DistinctBy(static place => place.Url).Select(place =>
-            AskAsync((place.Owner is { IsLearner: true } ? anonymous : client).Invoker, place.Url, place.Owner, session.Bounded)));
+            survey.AskAsync((place.Owner is { IsLearner: true } ? anonymous : client).Invoker, place.Url, place.Owner, session.Bounded)));
         foreach (MemberAnswer? answer in answers)
         {
             if (answer is not null)
@@ -52,6 +54,12 @@ internal sealed class ClusterSurvey
     /// <summary>The answer of a member; null if it gave none, or does not know the leader that others name.</summary>
     public MemberAnswer? AnswerOf(Member member) =>
         _answers.GetValueOrDefault(member.ID) is { } answer && (answer.Status is not { Leader: 0 } || Leader == 0) ? answer : null;
+
+    /// <summary>The answer of a member, also if it knows no leader.</summary>
+    public MemberAnswer? AnyAnswerOf(Member member) => _answers.GetValueOrDefault(member.ID);
+
+    /// <summary>Why the call to a client URL of a member failed; null if none did.</summary>
+    public CallException? FailureOf(Member member) => member.ClientURLs.Select(_failures.GetValueOrDefault).FirstOrDefault(static failure => failure is not null);
 
     /// <summary>Refuses a change after which fewer than a majority of the voters would answer.</summary>
     /// <param name="voters">The voters after the change.</param>
@@ -77,7 +85,7 @@ internal sealed class ClusterSurvey
     /// <summary>The name of a member, or its ID if it has not started yet.</summary>
     public static string NameOf(Member member) => TerminalText.Safe(member.Name.Length > 0 ? member.Name : member.ID.ToString("x"));
 
-    private static async Task<MemberAnswer?> AskAsync(ClientInvoker calls, string url, Member? owner, CallOptions options)
+    private async Task<MemberAnswer?> AskAsync(ClientInvoker calls, string url, Member? owner, CallOptions options)
     {
         try
         {
@@ -90,6 +98,8 @@ internal sealed class ClusterSurvey
         }
         catch (Exception exception) when (exception is CallException or FormatException)
         {
+            if (exception is CallException failure)
+                _failures[url] = failure;
             return null;
         }
     }

@@ -150,7 +150,7 @@ public sealed class CorruptionTests
     }
 
     /// <summary>Flips the last bit of one value; of the last one, if <paramref name="where"/> is null.</summary>
-    private static byte[] FlipBit(ClusterMember member, byte[]? where)
+    internal static byte[] FlipBit(ClusterMember member, byte[]? where)
     {
         string path = Path.Combine(member.DataDirectory, "member", "snap", "db");
         using BoltDatabase database = BoltDatabase.Open(OsFileSystem.Instance, path, new BoltOptions());

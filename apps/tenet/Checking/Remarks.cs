@@ -1,0 +1,46 @@
+using System.Text.RegularExpressions;
+using Tenet.CommandLine;
+
+namespace Tenet.App.Checking;
+
+/// <summary>What the check says about one file: a line for each remark, without secrets.</summary>
+internal sealed partial class Remarks(string path)
+{
+    private readonly List<(string Level, string Text)> _all = [];
+
+    public bool HasObstacle => _all.Exists(static remark => remark.Level == "obstacle");
+
+    public bool HasUnknown => _all.Exists(static remark => remark.Level == "unknown");
+
+    public void Obstacle(string text) => _all.Add(("obstacle", text));
+
+    public void Unknown(string text) => _all.Add(("unknown", text));
+
+    public void Note(string text) => _all.Add(("note", text));
+
+    public IEnumerable<string> Lines()
+    {
+        foreach ((string level, string text) in _all.Distinct())
+            yield return Line(level, text);
+        if (!HasObstacle && !HasUnknown)
+            yield return Line("note", "Tenet accepts these settings. Certificates and data were not opened");
+    }
+
+    private string Line(string level, string text)
+    {
+        string place = text.StartsWith(path + ",", StringComparison.Ordinal) ? "" : path + ": ";
+        return $"{level}: {TerminalText.Safe((place + Secrets().Replace(text.ReplaceLineEndings(" "), "***")).ReplaceLineEndings(" "))}";
+    }
+
+    /// <summary>
+    /// Where the server's errors can quote a secret: the user and the query of a URL, what follows the name of a wrong or misplaced flag, and a
+    /// password that YAML takes for a tag or an alias.
+    /// </summary>
+    [GeneratedRegex("""
+        (?<=://)\S*(?=@) | (?<=://[^\s?]*\?)[^\s"]+
+        | (?<=bad\ flag\ syntax:\ [-\w]*[=\s]).* | (?<=not\ defined:\ [-\w.]+[\s:])(?!\(did).*
+        | (?<=(?i:password|token|secret)[=:])[^\s"][^"]* | (?<=invalid\ (boolean\ )?value\ "[^"\s]*\s)[^"]+
+        | (?<=the\ tag\ )\S+ | (?<=unknown\ anchor\ )\S+
+        """, RegexOptions.IgnorePatternWhitespace | RegexOptions.CultureInvariant)]
+    private static partial Regex Secrets();
+}

@@ -1,0 +1,55 @@
+using System.Net;
+using System.Net.Security;
+using System.Text.Json;
+
+namespace Tenet.Ctl.Migration;
+
+/// <summary>What only a member's HTTP pages tell.</summary>
+/// <param name="Id">The member's ID, in hex.</param>
+/// <param name="IsTenet">False for etcd. Tenet's status has a version of etcd.</param>
+/// <param name="ClusterVersion">Null while it is not decided.</param>
+/// <param name="ServesV2">True if the v2 API is on.</param>
+/// <param name="HasV2Keys">True if that API shows keys.</param>
+internal sealed record PageFacts(string Id, bool IsTenet, Version? ClusterVersion, bool ServesV2 = false, bool HasV2Keys = false);
+
+/// <summary>Reads <c>/metrics</c>, <c>/version</c> and <c>/v2/keys</c>. It sends no token.</summary>
+internal static class MemberPages
+{
+    private const int PageBytesMax = 32 << 20;
+
+    /// <summary>Null if a page cannot be read.</summary>
+    public static async Task<PageFacts?> ReadAsync(string url, SslClientAuthenticationOptions? tls, TimeSpan timeout, CancellationToken cancellation)
+    {
+        if (!Uri.TryCreate(url.Contains("://", StringComparison.Ordinal) ? url : "http://" + url, UriKind.Absolute, out Uri? address))
+            return null;
+        using SocketsHttpHandler handler = new() { AllowAutoRedirect = false, UseProxy = false, SslOptions = tls };
+        using HttpClient http = new(handler) { MaxResponseContentBufferSize = PageBytesMax, Timeout = timeout };
+        try
+        {
+            return await ReadAsync(http, address, cancellation);
+        }
+        catch (Exception failure) when (failure is HttpRequestException or JsonException or NotSupportedException or TaskCanceledException { InnerException: TimeoutException })
+        {
+            return null;
+        }
+    }
+
+    private static async Task<PageFacts?> ReadAsync(HttpClient http, Uri address, CancellationToken cancellation)
+    {
+        string[] metrics = (await http.GetStringAsync(new Uri(address, "/metrics"), cancellation)).Split('\n');
+        if (LabelOf(metrics, "etcd_server_id") is not { } id || LabelOf(metrics, "etcd_server_go_version") is not { } runtime)
+            return null;
+        JsonElement versions = JsonElement.Parse(await http.GetStringAsync(new Uri(address, "/version"), cancellation));
+        if (versions.ValueKind != JsonValueKind.Object || !versions.TryGetProperty("etcdcluster", out JsonElement cluster))
+            return null;
+        using HttpResponseMessage keys = await http.GetAsync(new Uri(address, "/v2/keys"), cancellation);
+        if (keys.StatusCode is not (HttpStatusCode.OK or HttpStatusCode.Unauthorized or HttpStatusCode.NotFound))
+            return null;
+        bool hasKeys = (await keys.Content.ReadAsStringAsync(cancellation)).Contains("\"nodes\"", StringComparison.Ordinal);
+        return new(id, runtime.StartsWith(".NET", StringComparison.Ordinal), MemberFacts.ReleaseOf(cluster.ToString()), keys.StatusCode != HttpStatusCode.NotFound, hasKeys);
+    }
+
+    /// <summary>The label of the series that is 1.</summary>
+    private static string? LabelOf(string[] metrics, string name) =>
+        Array.Find(metrics, line => line.StartsWith(name + "{", StringComparison.Ordinal) && line.EndsWith("\"} 1", StringComparison.Ordinal))?.Split('"')[1];
+}
