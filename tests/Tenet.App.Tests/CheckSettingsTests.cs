@@ -59,6 +59,7 @@ public sealed class CheckSettingsTests : IDisposable
     [InlineData(Service + "--discovery-password a hunter2", 7, "argument 3")]
     [InlineData(Service + "---discovery-password=hunter2 '--discovery-password hunter2' --max-wals --discovery-password=hunter2", 7, "bad flag syntax")]
     [InlineData("[Service]\nExecStart=/bin/sh -c 'etcd --name a'", 8, "/proc/")]
+    [InlineData(Service + "grpc-proxy start", 8, "subcommand")]
     [InlineData(Pod + "image: bitnami/etcd:3.5", 8, "/proc/")]
     [InlineData(Pod + "image: nginx", 8, "no container")]
     [InlineData(Pod + "image: {{ .Values.image }}", 8, "Render")]

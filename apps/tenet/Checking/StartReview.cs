@@ -17,6 +17,12 @@ internal sealed class StartReview(MemberStart start, Remarks remarks) : ILog
             return;
         }
 
+        if (arguments is [[>= 'a' and <= 'z', ..], ..])
+        {
+            remarks.Unknown("it runs a subcommand, and only the flags of a plain member are checked");
+            return;
+        }
+
         bool isParsed = Parse(arguments);
         string file = ConfigurationFile.PathOf(_flags, start.Variables);
         string? text = file.Length > 0 ? start.ReadFile(file) : null;
