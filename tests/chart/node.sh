@@ -202,6 +202,8 @@ fi
 trap 'exit 130' INT TERM
 cd "$NODE"
 export HOME=$NODE KUBECONFIG=$NODE/kubeconfig GOGC=400
+# Pods have cgroups of their own, so this lets them go before the control plane and the command.
+renice 5 $$ >/dev/null
 prepare_machine
 start_control_plane
 start_dns

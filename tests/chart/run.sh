@@ -18,7 +18,7 @@ fi
 
 export RESULTS=$2
 shift 2
-(($# > 0)) || set -- {upgrade,update,size,loss,restore}-{helm,apply} volumes snapshot dependency authority
+(($# > 0)) || set -- {upgrade,update,size,loss,restore}-{helm,apply} volumes five single snapshot dependency authority
 : >"$RESULTS/summary"
 for image in "$NODE"/../images/*.tar; do ctr --namespace k8s.io images import "$image" >/dev/null; done
 

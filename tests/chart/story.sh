@@ -11,7 +11,7 @@ set=tenet
 
 step() { echo "== $(date +%T), $SECONDS s: $*"; }
 k() { kubectl --namespace "$space" "$@"; }
-ctl() { k exec "$set-0" -- tenetctl --command-timeout 20s "$@"; }
+ctl() { k exec "$set-0" -- tenetctl --dial-timeout 20s --command-timeout 20s "$@"; }
 
 # is EXPECTED COMMAND, says TEXT COMMAND, refuses TEXT COMMAND
 is() { local said; said=$("${@:2}") && [[ $said == "$1" ]] || { echo "${*:2} gives '$said', not '$1'" >&2; return 1; }; }
@@ -48,7 +48,7 @@ page() {
 helm() {
   case $installer-$1 in
     apply-install | apply-upgrade)
-      command helm template "${@:2}" >manifests.yaml && kubectl apply --filename manifests.yaml || return
+      command helm template "${@:2}" >manifests.yaml && k apply --filename manifests.yaml || return
       [[ " $* " != *' --wait '* ]] || rolled_out ;;
     apply-uninstall) kubectl delete --ignore-not-found --filename manifests.yaml ;;
     *) command helm "$@" ;;
@@ -67,7 +67,7 @@ rolled_out() { k rollout status "statefulset/$set" --timeout 8m; }
 # values HEADING: writes the manual's values, for a small node.
 values() { { block yaml "$1" && echo "$small"; } >values.yaml; }
 small='oneMemberPerNode: false
-resources: {requests: {cpu: 20m, memory: 32Mi}, limits: {memory: 1Gi}}'
+resources: {requests: {cpu: 15m, memory: 32Mi}, limits: {memory: 1Gi}}'
 
 claim() {
   k create --filename - <<END
@@ -113,7 +113,7 @@ put_json() { curl --cacert ca.crt --cert tls.crt --key tls.key "https://${2:-$se
 
 start_writer() {
   : >written
-  "$here/writer.py" "$space" "$set" >written &
+  nice --adjustment -15 "$here/writer.py" "$space" "$set" >written &
   writer=$!
   eventually test -s written
 }

@@ -1,15 +1,14 @@
 # shellcheck shell=bash disable=SC2034,SC2154
-# Starts real etcd in Bitnami's layout, with a password, a second user, a history and a lease.
+# Starts that many members of real etcd in Bitnami's layout, with a password, a second user, a history and a lease.
 manual=docs/bitnami.md set=db-etcd
 values 'Before you begin'
-helm install db "$here/bitnami" --namespace "$space" --wait
+helm install db "$here/bitnami" --namespace "$space" --wait --set "replicaCount=$1"
 
 # as USER:PASSWORD ARGUMENTS: one client for both servers.
 as() { "$TENET_PROGRAMS/tenetctl/tenetctl" --endpoints "$(address):2379" --dial-timeout 20s --command-timeout 20s --user "$@"; }
 root=root:$(secret db-etcd etcd-root-password)
 
 k exec db-etcd-0 -- bash -ec '
-  export ETCDCTL_COMMAND_TIMEOUT=30s
   for number in {1..20}; do etcdctl put /apisix/routes/$((number % 7)) $number; done
   etcdctl del /apisix/routes/3
   etcdctl put /leased yes --lease $(etcdctl lease grant 3600 | cut -d" " -f2)

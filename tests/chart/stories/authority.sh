@@ -46,3 +46,4 @@ deploy --set "$own,users.mail[0].prefix=/mail/,users.mail[0].access=read"
 waits 'has already been bootstrapped' 0 1
 refuses NotFound cluster_id
 says 'new new' k exec tenet-2 -- tenetctl get /kept --consistency s
+k exec tenet-2 -- tenetctl snapshot save /tmp/last.db

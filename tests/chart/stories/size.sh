@@ -17,6 +17,7 @@ done
 is "$first" runs 0
 
 step kubectl scale adds no member
+k delete pvc data-tenet-1
 k scale statefulset tenet --replicas 2
 waits 'has no data, and waits' 1
 has_voters 1

@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # A new release begins with etcd's snapshot, and grows.
 # shellcheck source=tests/chart/bitnami/start.sh
-source "$here/bitnami/start.sh"
+source "$here/bitnami/start.sh" 3
 helm uninstall db --namespace "$space"
 claim snapshots
 k wait pvc/snapshots --for jsonpath='{.status.phase}'=Bound --timeout 2m

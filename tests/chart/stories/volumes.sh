@@ -1,12 +1,13 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # etcd's volumes are taken over, given back, and taken over again.
 # shellcheck source=tests/chart/bitnami/start.sh
-source "$here/bitnami/start.sh"
+source "$here/bitnami/start.sh" 3
 block yaml 'On the same volumes' >takeover.yaml
 
 step a wrong name founds nothing
 sed s/db-etcd/wrong/g takeover.yaml >wrong.yaml
 refuses 'no claim data-wrong-0' deploy --values wrong.yaml
+k delete jobs --all
 installer=apply deploy --values wrong.yaml --set replicas=1
 set=wrong waits 'were to be taken over, but have no data' 0
 installer=apply helm uninstall

@@ -25,7 +25,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: db-etcd}
 spec:
-  replicas: 3
+  replicas: {{ .Values.replicaCount }}
   serviceName: db-etcd-headless
   podManagementPolicy: Parallel
   selector:
@@ -46,9 +46,12 @@ spec:
             - --listen-peer-urls=http://0.0.0.0:2380
             - --advertise-client-urls=http://$(POD).{{ $domain }}:2379
             - --initial-advertise-peer-urls=http://$(POD).{{ $domain }}:2380
-            - --initial-cluster={{ range until 3 }}{{ if . }},{{ end }}db-etcd-{{ . }}=http://db-etcd-{{ . }}.{{ $domain }}:2380{{ end }}
+            - --initial-cluster={{ range until (int .Values.replicaCount) }}{{ if . }},{{ end }}db-etcd-{{ . }}=http://db-etcd-{{ . }}.{{ $domain }}:2380{{ end }}
             - --initial-cluster-token=etcd-cluster-k8s
-          env: [{name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
+          env:
+            - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: ETCDCTL_DIAL_TIMEOUT, value: 30s}
+            - {name: ETCDCTL_COMMAND_TIMEOUT, value: 30s}
           ports: [{name: client, containerPort: 2379}, {name: peer, containerPort: 2380}]
           readinessProbe: {httpGet: {path: /health, port: client}, periodSeconds: 5, timeoutSeconds: 5}
           resources: {requests: {cpu: 20m}}
