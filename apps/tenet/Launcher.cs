@@ -4,7 +4,9 @@ using Tenet.App.Checking;
 using Tenet.App.CommandLine;
 using Tenet.App.Kubernetes;
 using Tenet.App.Logging;
+using Tenet.App.Machines;
 using Tenet.App.Proxies;
+using Tenet.App.Setup;
 using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Hosting;
@@ -30,6 +32,8 @@ internal static class Launcher
             return CheckCommand.Run(files, Console.Out);
         if (ProxyCommands.Has(arguments))
             return await ProxyCommands.RunAsync(arguments);
+        if (SetupCommands.Has(arguments))
+            return await SetupCommands.RunAsync(arguments, RunAsync);
         return await RunMemberAsync(arguments, static (options, _) => options);
     }
 
@@ -104,6 +108,8 @@ internal static class Launcher
             options = Configuration.Options(flags);
             tracing = Configuration.Tracing(flags);
             options = options with { Audit = AuditFlags.Open(flags) };
+            if (flags.Text("pki-dir").Length > 0)
+                options = new Machine(flags, options, log).Options;
         }
         catch (Exception refused) when (refused is FlagsRefusedException or IOException)
         {

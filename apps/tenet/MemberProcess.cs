@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using OpenTelemetry.Trace;
+using Tenet.App.Machines;
 using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Hosting;
@@ -22,6 +23,7 @@ internal static class MemberProcess
         using StopSignals signals = new();
         using CancellationTokenRegistration stopped = stop.Register(signals.Stop);
         using CancellationTokenSource starting = new();
+        await using CertificateKeeper? certificates = await CertificateKeeper.StartAsync(options, TimeProvider.System, log);
         Task<TenetMember> start = TenetMember.StartAsync(options, log, starting.Token);
         if (await Task.WhenAny(start, signals.Received) == signals.Received)
             await starting.CancelAsync();

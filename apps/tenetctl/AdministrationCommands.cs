@@ -5,6 +5,7 @@ using Tenet.Ctl.Endpoints;
 using Tenet.Ctl.Maintenance;
 using Tenet.Ctl.Members;
 using Tenet.Ctl.Migration;
+using Tenet.Ctl.Pki;
 using Tenet.Ctl.Space;
 using Tenet.Ctl.Usage;
 using Tenet.Ctl.Users;
@@ -31,6 +32,8 @@ internal static class AdministrationCommands
         AuthCommands.Create(globals),
         UserCommands.Create(globals),
         RoleCommands.Create(globals),
+        TokenCommands.Create(globals),
+        CaCommands.Create(globals),
         ConsoleCommand.Create(globals),
     ];
 }

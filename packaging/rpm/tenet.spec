@@ -27,7 +27,9 @@ The package has the server, tenetctl, tenetutl, and two units for systemd.
 cp -a %{tenet_files}/. %{buildroot}
 
 %pre
-getent passwd tenet >/dev/null || useradd --system --user-group --no-create-home --home-dir /var/lib/tenet --shell /usr/sbin/nologin tenet
+# The same user ID on all machines, if it is free, lets them share an archive in a directory.
+add_user() { useradd --system --user-group --no-create-home --home-dir /var/lib/tenet --shell /usr/sbin/nologin "$@" tenet; }
+getent passwd tenet >/dev/null || add_user --uid 2379 2>/dev/null || add_user
 
 %post
 # Nothing is started or restarted. A new member needs its settings first, and a cluster is upgraded one member at a time.

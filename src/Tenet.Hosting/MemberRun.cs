@@ -127,7 +127,9 @@ internal sealed class MemberRun : IAsyncDisposable
                 KeepsTimes = true,
                 Audit = audit,
                 Plan = options.Plan,
+                Machine = options.Machine?.Secrets,
             });
+            options.Machine?.Attach(member);
             StartLines.ServingPeers(peers.Urls, log);
             MemberPages pages = new(new MemberHealth(member), new MemberVersions(member), metrics, log, new DebugVariables(member).ReadAsync);
             MetricsNames names = new(options, plan.DemandsCertificates, member.Engine.Requests.Access);
@@ -273,7 +275,8 @@ internal sealed class MemberRun : IAsyncDisposable
         }
     }
 
-    private static void RefuseTakenAddress(EtcdUrl url, SocketReuse reuse)
+    /// <exception cref="IOException">Something listens there.</exception>
+    public static void RefuseTakenAddress(EtcdUrl url, SocketReuse reuse)
     {
         if (url.IsSocketFile || url.PortNumber() is not { } port || port == 0)
             return;

@@ -60,6 +60,7 @@ internal sealed class PeerNetwork : IAsyncDisposable
         if (options.ListenPeerUrls.Count == 0)
             return network;
         TlsServer? server = Server(options.ListenPeerUrls, files, audit, log);
+        server?.Side = options.Machine?.Joining;
 
         // etcd 3.5 answers gRPC at its peer URLs, but at none of them once it has a peer certificate. So that certificate never names a user.
         Func<ConnectionContext, bool>? grpc = tls.IsEmpty ? network.TryServeGrpc : null;

@@ -203,6 +203,9 @@ public sealed record TenetOptions
     /// <summary>Says what the cluster should be; null if the options and an operator do.</summary>
     internal Server.Plans.IPlanSource? Plan { get; init; }
 
+    /// <summary>Null unless the cluster has a CA of its own.</summary>
+    internal IMachine? Machine { get; init; }
+
     /// <summary>The file system; null for that of the machine.</summary>
     internal IFileSystem? Files { get; init; }
 

@@ -8,6 +8,7 @@ using Tenet.Server.Healing;
 using Tenet.Server.Loops;
 using Tenet.Server.Messages;
 using Tenet.Server.Peers;
+using Tenet.Server.Pki;
 using Tenet.Server.Planning;
 using Tenet.Server.Requests;
 using Tenet.Server.Services;
@@ -67,6 +68,9 @@ public sealed class Member : IAsyncDisposable
         ArchiveRelay archive = new(local, requests, tasks.Archive);
         ArchivedRanges = new ArchivedRangeService(local, data.Store, requests, archive);
         Changes = new ChangesService(local, data, requests, archive);
+        RecordChanges records = new(local, engine.Environment, engine.Healing, data.Members, requests);
+        Machines = new MachineRoll(local, engine.State, engine.Environment.Peers, data, records);
+        Pki = new PkiService(local.Clock, data.Auth, records, Machines);
         Planner = engine.Environment.Plan is null ? null : NewPlanner();
         _threads = withThreads ? new MemberThreads(engine) : null;
     }
@@ -163,6 +167,10 @@ public sealed class Member : IAsyncDisposable
     internal ArchivedRangeService ArchivedRanges { get; }
 
     internal ChangesService Changes { get; }
+
+    internal PkiService Pki { get; }
+
+    internal MachineRoll Machines { get; }
 
     /// <summary>Null if the member has no plan.</summary>
     internal PlanKeeper? Planner { get; }

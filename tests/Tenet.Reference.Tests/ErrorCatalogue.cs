@@ -25,6 +25,7 @@ internal sealed record ErrorCatalogue(string Title, string Source)
         new("gRPC", "Tenet.Rpc/Refusals.cs"),
         new("JSON gateway", "Tenet.Rpc/Gateway/GatewayRefusals.cs"),
         new("gRPC proxy", "Tenet.Proxy/Calls/ProxyErrors.cs"),
+        new("Tokens and certificates", "Tenet.Server/Errors/PkiErrors.cs"),
         new("Between members", "Tenet.Server/Errors/PeerErrors.cs"),
     ];
 

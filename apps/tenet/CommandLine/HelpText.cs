@@ -15,6 +15,12 @@ internal static class HelpText
           tenet --config-file <path>
             Start a member that is configured by a file, YAML or JSON. All other flags and environment variables are ignored.
 
+          tenet init [flags]
+            Found a cluster with TLS and users on this machine, and print the token for the others.
+
+          tenet join <token> [flags]
+            Make this machine a member of that cluster.
+
           tenet grpc-proxy start [flags]
             Run the gRPC proxy.
 

@@ -70,6 +70,7 @@ internal sealed class Session : IAsyncDisposable
         // Most scripts set this variable, which once chose between two versions of the API.
         string[] known = variables[ApiVariable] is "3" ? [.. knownVariables, ApiVariable] : knownVariables;
         EnvironmentFlags.Apply("ETCDCTL", flags.All.All, variables, new WarningLog(console.Error), known);
+        LocalMachine.Complete(flags, MachineLayout.Directory);
         if (flags.Debug.Value)
         {
             foreach (Flag flag in flags.All.All.OrderBy(static flag => flag.Name, StringComparer.Ordinal))

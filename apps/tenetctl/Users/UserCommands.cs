@@ -14,7 +14,7 @@ internal static class UserCommands
     {
         Group = CommandGroups.Authentication,
         Description = "User related commands",
-    }.Add(Add(globals), Delete(globals), Get(globals), List(globals), Passwd(globals), GrantRole(globals), RevokeRole(globals));
+    }.Add(Add(globals), Delete(globals), Get(globals), List(globals), Passwd(globals), GrantRole(globals), RevokeRole(globals), Pki.IssueCommand.Create(globals));
 
     private static Command Add(GlobalFlags globals)
     {

@@ -26,6 +26,8 @@ internal sealed class ArchiveKeys
     /// <summary>The ID of the key that encrypts; null if there is none.</summary>
     public string? CurrentId => _keys.Count == 0 ? null : _keys[0].Id;
 
+    public IEnumerable<string> Ids => _keys.Select(static each => each.Id);
+
     public bool Has(string id) => _keys.Exists(each => each.Id == id);
 
     /// <summary>Reads a file with a key on each line, in base64 or in hexadecimal digits. A null or empty path gives <see cref="None"/>.</summary>

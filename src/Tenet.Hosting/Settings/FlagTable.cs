@@ -62,6 +62,8 @@ internal static class FlagTable
         new("backup-interval", Duration, "10s", "Time within which a write reaches the archive. If all members are lost, so are at most the writes of this time."),
         new("backup-retention", Duration, "168h0m0s", "Time for which any past state can be restored from the archive; 0 keeps everything."),
         new("backup-key-file", Text, "", "File with the keys that encrypt the archive, one on each line: 32 bytes in base64 or hex. The first encrypts, the others read older objects."),
+        new("pki-dir", Text, "", "Directory with the keys and certificates of tenet init or tenet join, which the member renews. This flag is Tenet's own.") { InsteadInHost = OwnCertificates },
+        new("pki-extra-names", Text, "", "More DNS names and IP addresses for the server certificate in --pki-dir, comma-separated.") { InsteadInHost = OwnCertificates },
         new("read-only", Switch, "false", "Refuse all changes by clients, and let leases never end: to look at the state of a backup. This flag is Tenet's own."),
         new("self-heal", Switch, "true", "If data of this member is damaged or lost, get it again from the other members. An empty member votes only after they have said that it never ran. This flag is Tenet's own."),
         new("memory-limit", Text, "", "Memory that the member may use, without the mapped database, such as 512MiB or 2G. Default: the container's limit, else the machine's memory. This flag is Tenet's own."),
@@ -246,6 +248,8 @@ internal static class FlagTable
 
     private const string UseLogging = "configure the host's logging";
     private const string UseTracing = "add the sources Tenet.* to the host's OpenTelemetry";
+    private const string OwnCertificates = "give the member certificates of your own CA";
+
     private const string DefaultRotation = """{"maxsize": 100, "maxage": 0, "maxbackups": 0, "localtime": false, "compress": false}""";
 
     private static string[] IgnoredByEtcd() =>

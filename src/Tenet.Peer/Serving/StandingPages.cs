@@ -65,6 +65,7 @@ internal static class StandingPages
         Process = root.GetProperty("process").GetUInt64(),
         SeeksPlace = root.TryGetProperty("empty", out JsonElement empty),
         IsEmpty = empty.ValueKind == JsonValueKind.True,
+        RecordVersion = root.TryGetProperty("record", out JsonElement record) ? record.GetUInt32() : 0,
         Heals = root.GetProperty("heals").GetBoolean(),
         IsDamaged = root.GetProperty("damaged").GetBoolean(),
         IsStarting = root.TryGetProperty("starting", out JsonElement starting) && starting.GetBoolean(),
@@ -125,6 +126,8 @@ internal static class StandingPages
         json.WriteNumber("process", standing.Process);
         if (standing.SeeksPlace)
             json.WriteBoolean("empty", standing.IsEmpty);
+        if (standing.RecordVersion > 0)
+            json.WriteNumber("record", standing.RecordVersion);
         json.WriteBoolean("heals", standing.Heals);
         json.WriteBoolean("damaged", standing.IsDamaged);
         json.WriteBoolean("starting", standing.IsStarting);

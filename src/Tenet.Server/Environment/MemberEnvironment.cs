@@ -126,6 +126,9 @@ public record MemberEnvironment
     /// <summary>Says what the cluster should be; null if the flags and an operator do.</summary>
     internal Plans.IPlanSource? Plan { get; init; }
 
+    /// <summary>Null unless the cluster has a CA of its own.</summary>
+    internal IMachineSecrets? Machine { get; init; }
+
     /// <summary>Is told why a start waits.</summary>
     internal Action<string>? Waits { get; init; }
 

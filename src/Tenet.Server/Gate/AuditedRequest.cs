@@ -157,6 +157,8 @@ internal static class AuditedRequest
             MoveLeaderRequest move => (move.TargetID, null),
             AlarmRequest alarm => (alarm.MemberID, $"{alarm.Action} {alarm.Alarm}".ToLowerInvariant()),
             DowngradeRequest downgrade => (null, $"{downgrade.Action} {downgrade.Version}".ToLowerInvariant()),
+            IssueRequest issue => (null, issue.User),
+            RevokeTokenRequest revoke => (null, revoke.Id),
             DisconnectRequest disconnect => (null, disconnect.Caller.ToStringUtf8()),
             _ => ((ulong?)null, (string?)null),
         };

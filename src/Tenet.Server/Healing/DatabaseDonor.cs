@@ -6,6 +6,7 @@ using Tenet.Server.Errors;
 using Tenet.Server.Messages;
 using Tenet.Server.Peers;
 using Tenet.State.Alarms;
+using Tenet.State.Members;
 
 namespace Tenet.Server.Healing;
 
@@ -31,6 +32,7 @@ internal sealed class DatabaseDonor(LocalMember member, EngineState state, Heali
             Members = state.AppliedIndex >= _committedAtStart ? data.Members.Current.Members : [],
             Position = state.Position,
             Awaited = data.Members.Awaited,
+            RecordVersion = ClusterRecordStore.FormatVersion,
             Heals = member.Options.SelfHeal,
             IsDamaged = healing.Damage is not null || !healing.Serves,
             IsStarting = healing.IsStarting,

@@ -8,8 +8,8 @@ namespace Tenet.Server.Pki;
 /// <summary>A CA with its private key. Both are PEM.</summary>
 internal sealed class Authority(string certificate, string key)
 {
-    /// <summary>A certificate is valid this long before it was made, because other machines' clocks may be behind.</summary>
-    public static readonly TimeSpan Backdating = TimeSpan.FromDays(1);
+    /// <summary>A CA is valid this long before it was made, because other machines' clocks may be behind.</summary>
+    private static readonly TimeSpan Backdating = TimeSpan.FromDays(1);
 
     private const int SerialBytes = 16;
 
@@ -23,9 +23,7 @@ internal sealed class Authority(string certificate, string key)
     {
         using ECDsa own = NewKey();
         CertificateRequest request = new(Named(name), own, HashAlgorithmName.SHA256);
-        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(certificateAuthority: true, hasPathLengthConstraint: true, 0, critical: true));
-        request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, critical: true));
-        request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
+        AddCaExtensions(request);
         using X509Certificate2 made = request.CreateSelfSigned(now - Backdating, now + lifetime);
         return new Authority(made.ExportCertificatePem() + "\n", own.ExportPkcs8PrivateKeyPem() + "\n");
     }
@@ -35,24 +33,47 @@ internal sealed class Authority(string certificate, string key)
     /// <exception cref="CryptographicException">The CA has expired, or its key does not fit it.</exception>
     public string Issue(Subject subject, PublicKey subjectKey, DateTimeOffset now, TimeSpan lifetime)
     {
-        using X509Certificate2 ca = X509Certificate2.CreateFromPem(certificate, key);
-        TimeSpan left = ca.NotAfter.ToUniversalTime() - now;
-        if (left <= TimeSpan.Zero)
-            throw new CryptographicException($"the CA {ca.Subject} has expired");
         CertificateRequest request = new(Named(subject.Name), subjectKey, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForEndEntity(critical: true));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, critical: true));
         request.CertificateExtensions.Add(UsagesOf(subject));
-        if (ca.Extensions.OfType<X509SubjectKeyIdentifierExtension>().FirstOrDefault() is { } identifier)
-            request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromSubjectKeyIdentifier(identifier));
         if (subject.Hosts.Count > 0)
             request.CertificateExtensions.Add(NamesOf(subject.Hosts));
+        return Sign(request, now, lifetime);
+    }
 
+    /// <summary>Cross-signs another CA. With the result in a chain, those who trust only this CA accept the other's certificates.</summary>
+    /// <exception cref="CryptographicException">This CA has expired.</exception>
+    public string CrossSign(string successor, DateTimeOffset now)
+    {
+        using X509Certificate2 other = X509Certificate2.CreateFromPem(successor);
+        CertificateRequest request = new(other.SubjectName, other.PublicKey, HashAlgorithmName.SHA256);
+        AddCaExtensions(request);
+        return Sign(request, now, TimeSpan.MaxValue);
+    }
+
+    /// <summary>Each certificate begins with its CA, so that a clock that is behind does not refuse a renewed one.</summary>
+    private string Sign(CertificateRequest request, DateTimeOffset now, TimeSpan lifetime)
+    {
+        using X509Certificate2 ca = X509Certificate2.CreateFromPem(certificate, key);
+        TimeSpan left = ca.NotAfter.ToUniversalTime() - now;
+        if (left <= TimeSpan.Zero || now < ca.NotBefore.ToUniversalTime())
+            throw new CryptographicException($"the CA {ca.Subject} has expired, or this machine's clock is wrong");
+        if (ca.Extensions.OfType<X509SubjectKeyIdentifierExtension>().FirstOrDefault() is { } identifier)
+            request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromSubjectKeyIdentifier(identifier));
         using ECDsa? ecdsa = ca.GetECDsaPrivateKey();
         using RSA? rsa = ca.GetRSAPrivateKey();
         X509SignatureGenerator signer = ecdsa is null ? X509SignatureGenerator.CreateForRSA(rsa!, RSASignaturePadding.Pkcs1) : X509SignatureGenerator.CreateForECDsa(ecdsa);
-        using X509Certificate2 made = request.Create(ca.SubjectName, signer, now - Backdating, now + (left < lifetime ? left : lifetime), SecureRandom.Bytes(SerialBytes));
+        DateTimeOffset end = now + (left < lifetime ? left : lifetime);
+        using X509Certificate2 made = request.Create(ca.SubjectName, signer, ca.NotBefore.ToUniversalTime(), end, SecureRandom.Bytes(SerialBytes));
         return made.ExportCertificatePem() + "\n";
+    }
+
+    private static void AddCaExtensions(CertificateRequest request)
+    {
+        request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority());
+        request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, critical: true));
+        request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
     }
 
     private static X500DistinguishedName Named(string commonName)
@@ -72,7 +93,7 @@ internal sealed class Authority(string certificate, string key)
         return new X509EnhancedKeyUsageExtension(usages, critical: false);
     }
 
-    private static X509Extension NamesOf(IEnumerable<string> hosts)
+    public static X509Extension NamesOf(IEnumerable<string> hosts)
     {
         SubjectAlternativeNameBuilder names = new();
         foreach (string host in hosts)

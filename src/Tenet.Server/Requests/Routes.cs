@@ -80,6 +80,12 @@ internal static class Routes
     public static readonly Route Disconnect = new("/tenetpb.Usage/Disconnect", Root, Small, AuditClass.Admin);
     public static readonly Route BackupStatus = new("/tenetpb.Backup/Status", Root, Small, AuditClass.Admin);
     public static readonly Route BackupCopy = new("/tenetpb.Backup/Copy", Root, Small, AuditClass.Admin);
+    public static readonly Route PkiStatus = new("/tenetpb.Pki/Status", Root, Small, AuditClass.Admin);
+    public static readonly Route PkiCreateToken = new("/tenetpb.Pki/CreateToken", Root, Small, AuditClass.Admin);
+    public static readonly Route PkiRevokeToken = new("/tenetpb.Pki/RevokeToken", Root, Small, AuditClass.Admin);
+    public static readonly Route PkiIssue = new("/tenetpb.Pki/Issue", Root, Small, AuditClass.Admin);
+    public static readonly Route PkiRotate = new("/tenetpb.Pki/Rotate", Root, Small, AuditClass.Admin);
+    public static readonly Route PkiRetire = new("/tenetpb.Pki/Retire", Root, Small, AuditClass.Admin);
 
     /// <summary>The other routes of client and metrics addresses: gRPC's own services, pages, and the console.</summary>
     public static readonly IReadOnlyList<Route> Others =

@@ -324,7 +324,7 @@ public sealed class Applier
         if (request.LeaseCheckpoint is { } checkpoint)
             return Checkpoint(checkpoint, now);
         if (request.Alarm is { } alarm)
-            return ApplyAlarm(alarm);
+            return _members.Record.TryApply(request) ? new ApplyOutcome(new EmptyResponse()) : ApplyAlarm(alarm);
         if (request.DowngradeVersionTest is not null)
             return new ApplyOutcome(new EmptyResponse());
         return _authRequests.Apply(index, request, hasWaiter) ?? throw new UnsupportedEntryException(index, "it carries no request that this version knows");

@@ -27,7 +27,10 @@ public sealed class MemberStore
         _backend = backend;
         _current = Load(backend, out ReplacementRecord? replacement);
         _replacement = replacement;
+        Record = new ClusterRecordStore(backend);
     }
+
+    internal ClusterRecordStore Record { get; }
 
     /// <summary>The current membership.</summary>
     public ClusterView Current => _current;
@@ -83,6 +86,7 @@ public sealed class MemberStore
     /// <summary>Replaces the data with that of another store, which was read from a leader's snapshot; apply thread.</summary>
     internal void Replace(MemberStore received)
     {
+        Record.Replace(received.Record);
         _replacement = received._replacement;
         _current = received._current;
     }

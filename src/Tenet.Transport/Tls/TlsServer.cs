@@ -92,6 +92,8 @@ public sealed class TlsServer
 
     internal TrustWatch Watch { get; }
 
+    internal SideProtocol? Side { get; set; }
+
     /// <summary>True if its connections are <see cref="SslStream"/>s, which need more native memory.</summary>
     internal bool UsesSslStream => !_callsOpenSsl;
 
@@ -116,9 +118,30 @@ public sealed class TlsServer
             NoteUnbegun(connection, TlsFailures.EndOfFile);
         else if (turn is null)
             NoteUnbegun(connection, PendingHandshakes.TooMany);
+        else if (Side is { } side && protocols.Contains(side.Name))
+            await ServeSideAsync(side, connection);
         else
             return await SecureAsync(connection);
         return false;
+    }
+
+    private async Task ServeSideAsync(SideProtocol side, ConnectionContext connection)
+    {
+        LinkedListNode<ConnectionContext> pending = _pending.Enter(connection);
+        using CancellationTokenSource timeout = new(HandshakeMax, _clock);
+        try
+        {
+            await side.ServeAsync(connection.PlainStream(), AddressOf(connection), timeout.Token);
+        }
+        catch (Exception failure)
+        {
+            // Any exception, as in a handshake.
+            NoteUnbegun(connection, TlsFailures.Text(failure));
+        }
+        finally
+        {
+            _pending.Leave(pending);
+        }
     }
 
     /// <summary>Waits for the client's first message, and gets the protocols that it offers; null if it does not come.</summary>

@@ -1,49 +1,147 @@
-using Tenet.Interop.Tests.Processes;
+using System.Diagnostics;
 using Tenet.Interop.Tests.Shipped.Runtime;
+using Xunit.Abstractions;
+using static Tenet.Interop.Tests.Shipped.ProductionSite;
 
 namespace Tenet.Interop.Tests.Shipped;
 
-/// <summary>Follows docs/operations/production.md on three machines with systemd.</summary>
+/// <summary>Follows docs/operations/production.md on machines with systemd, each in a network namespace.</summary>
 [Collection(Images.Collection)]
-public sealed class ProductionTests(Images images) : IDisposable
+[Trait("Run", "Long")]
+public sealed class ProductionTests(Images images, ITestOutputHelper output)
 {
-    private const string Page = "docs/operations/production.md";
+    private const string AsApp = "tenetctl --cacert app/ca.crt --cert app/tls.crt --key app/tls.key";
+    private const string ThreeAreHealthy = "tenetctl endpoint health --cluster; test $(tenetctl member list | grep -c 'started.*false$') = 3";
+    private const string IsRenewed = "for each in peer server root; do openssl x509 -checkend $((80 * 86400)) -in /etc/tenet/pki/$each.crt; done";
 
-    private readonly Scratch _scratch = new();
+    /// <summary>Each write has a new connection to the machine's own member. The watch keeps one.</summary>
+    private const string Load = $"""
+        {AsApp} watch --rev 1 /app/$HOSTNAME >$HOSTNAME.watched 2>>failed &
+        (until test -e stop; do {AsApp} put /app/$HOSTNAME 1 || echo $HOSTNAME >&2; sleep 0.1; done; touch $HOSTNAME.stopped) >$HOSTNAME.written 2>>failed &
+        """;
 
-    public void Dispose() => _scratch.Dispose();
+    private static readonly string[] Three = ["n1", "n2", "n3"];
 
     [ShippedFact]
-    [Trait("Run", "Long")]
-    public async Task Three_machines_serve_with_TLS_users_and_an_archive()
+    public async Task Three_commands_give_a_cluster_that_looks_after_its_certificates_for_years()
     {
-        Release release = await images.ReleaseAsync();
-        Directory.CreateDirectory(_scratch["shared"]);
-        Directory.CreateDirectory(_scratch["backup"]);
-        File.Copy(Directory.GetFiles(release.Directory, $"*_{(Release.Platform == "linux-x64" ? "amd64" : "arm64")}.deb").Single(), _scratch["shared/tenet_1_amd64.deb"]);
         await using Network network = await Network.CreateAsync();
-        await using Machine first = await BootAsync(network, "n1");
-        await using Machine second = await BootAsync(network, "n2");
-        await using Machine third = await BootAsync(network, "n3");
+        await using ProductionSite site = new(images, network);
+        await InstallAsync(site);
+        await RunForTwoYearsAsync(site);
 
-        await first.TypeAsync(Step("1. Make certificates and a key"));
-        foreach ((Machine machine, string name) in ((Machine[])[first, second, third]).Zip(["n1", "n2", "n3"]))
-            await machine.TypeAsync(Step("2. Set up each machine").Replace("name=n1 ", $"name={name} ", StringComparison.Ordinal));
-        string users = Step("3. Add users");
-        await first.TypeAsync(users);
+        // One member misses its renewals and two changes of the CA.
+        await site.TypeAsync("n3", "systemctl stop tenet");
+        for (int change = 0; change < 2; change++)
+        {
+            await PassAsync(site, days: 70, "n1", "n2");
+            await site.TypeAsync("n1", "tenetctl ca rotate; tenetctl user issue app");
+            Assert.Contains("member n3", (await site.TryAsync("n1", "tenetctl ca retire")).Errors);
+            await site.TypeAsync("n1", "tenetctl ca retire --force");
+        }
 
-        string variables = string.Join('\n', users.Split('\n').Where(static line => line.StartsWith("export ", StringComparison.Ordinal)));
-        string check = $"{variables}\n{Step("4. Check it")}";
-        await Eventually.TrueAsync("the checks pass", async complaint => await first.TryAsync(check) is var result && (result.ExitCode == 0 || complaint.Note(result.Output + result.Errors)));
-        Assert.Contains("permission denied", (await second.TryAsync($"{variables}; cd /shared; ETCDCTL_CERT=app.crt ETCDCTL_KEY=app.key tenetctl put /other x")).Errors);
-        Assert.NotEqual(0, (await second.TryAsync("cd /shared; curl --cacert peer-ca.crt --cert app.crt --key app.key https://n1.example.com:2380/members")).ExitCode);
-        Assert.Contains("hello", await third.TypeAsync("""
-            until tenetutl backup get /app/greeting --backup-url file:///mnt/backup/tenet --backup-key-file /shared/backup.keys | grep hello; do sleep 1; done
-            """));
+        await site.TypeAsync("n3", $"systemctl start tenet; {AsApp} put /app/back 1");
+
+        await OnAllAsync(site, Three, "systemctl stop tenet");
+        site.Pass(days: 200);
+        await OnAllAsync(site, Three, "systemctl start tenet");
+        await site.EventuallyAsync("n2", ThreeAreHealthy);
+
+        await site.TypeAsync("n3", "systemctl stop tenet");
+        await site.EventuallyAsync("n1", Step("A lost machine"));
+        await PassAsync(site, days: 50, "n1", "n2");
+        await PassAsync(site, days: 50, "n1", "n2");
+        await site.TypeAsync("n3", "systemctl start --no-block tenet");
+        await site.EventuallyAsync("n3", "journalctl -u tenet | grep 'was removed from its cluster'; test $(systemctl is-active tenet) = inactive");
+        Assert.NotEqual(0, (await site.TryAsync("n3", "openssl x509 -checkend 0 -in /etc/tenet/pki/peer.crt")).ExitCode);
     }
 
-    private static string Step(string heading) => $"cd /shared\n{Assert.Single(ShippedFiles.Blocks(Page, heading, "sh"))}";
+    [ShippedFact]
+    public async Task A_cluster_comes_back_from_lost_machines_and_from_mistakes()
+    {
+        await using Network network = await Network.CreateAsync();
+        await using ProductionSite site = new(images, network);
+        await InstallAsync(site);
+        await site.TypeAsync("n1", "cp /etc/tenet/pki/backup.keys .");
 
-    private async Task<Machine> BootAsync(Network network, string name) =>
-        await Machine.BootAsync(images, await network.AddAsync(name, $"{name}.example.com"), (_scratch["shared"], "/shared"), (_scratch["backup"], "/mnt/backup"));
+        await site.LoseAsync("n3");
+        await site.BootAsync("n4");
+        await site.EventuallyAsync("n1", $"exec >token\n{Step("A lost machine")}");
+        await site.TypeAsync("n4", $"tenet join --token-file token\n{ThreeAreHealthy}");
+
+        await site.LoseAsync("n1", "n2");
+        await site.TypeAsync("n4", "echo 'force-new-cluster: true' >>/etc/tenet/tenet.yaml; systemctl restart tenet; sed -i '$d' /etc/tenet/tenet.yaml");
+        await site.BootAsync("n5", "n6");
+        await OnAllAsync(site, ["n5", "n6"], Join(await site.TypeAsync("n4", "tenetctl token create")));
+
+        string[] machines = ["n4", "n5", "n6"];
+        foreach (string round in (string[])["a", "b"])
+        {
+            await site.TypeAsync(machines[1], $"{ThreeAreHealthy}; {AsApp} put /app/round {round}");
+            await site.EventuallyAsync(machines[1], $"tenetutl backup get /app/round --backup-url file:///mnt/backup/tenet --backup-key-file backup.keys | grep -x {round}");
+            await site.LoseAsync(machines);
+            machines = [.. Three.Select(name => round + name)];
+            await site.BootAsync(machines);
+            Assert.Contains("the archive has the history", (await site.TryAsync(machines[0], Step("Install"))).Errors);
+            await OnAllAsync(site, machines[1..], Join(await site.TypeAsync(machines[0], Step("All machines are lost"))));
+            Assert.Equal(round, await site.TypeAsync(machines[2], $"{AsApp} get /app/round --print-value-only"));
+        }
+
+        foreach (string restoring in machines[1..])
+        {
+            string revision = await site.TypeAsync(restoring, "tenetctl put /mark 1 -w fields | grep -oP 'Revision\" : \\K\\d+'; tenetctl del /app/ --prefix >&2");
+            await site.EventuallyAsync(restoring, "tenetctl backup now");
+            await OnAllAsync(site, machines, Step("After a mistake"));
+            string printed = await site.TypeAsync(restoring, Step("After a mistake", 1).Replace("MOMENT", revision, StringComparison.Ordinal));
+            await OnAllAsync(site, machines.Except([restoring]), Join(printed));
+            Assert.EndsWith("hello", await site.TypeAsync(machines[0], $"{ThreeAreHealthy}; {AsApp} get /app/greeting"));
+        }
+    }
+
+    private static async Task OnAllAsync(ProductionSite site, IEnumerable<string> machines, string commands) => await Task.WhenAll(machines.Select(machine => site.TypeAsync(machine, commands)));
+
+    private static async Task PassAsync(ProductionSite site, int days, params string[] running)
+    {
+        site.Pass(days);
+        foreach (string machine in running)
+            await site.EventuallyAsync(machine, IsRenewed);
+    }
+
+    private async Task InstallAsync(ProductionSite site)
+    {
+        await site.BootAsync(Three);
+        Stopwatch time = Stopwatch.StartNew();
+        string join = Join(await site.TypeAsync("n1", Step("Install")));
+        await site.TypeAsync("n2", join);
+        await site.TypeAsync("n3", join);
+        output.WriteLine($"three commands took {time.Elapsed.TotalSeconds:F1} s");
+        await site.TypeAsync("n3", ThreeAreHealthy);
+
+        Assert.Equal(join, Join(await site.TypeAsync("n1", Step("Install"))));
+        await site.TypeAsync("n2", $"{join}\nsystemctl is-enabled tenet");
+        await site.EventuallyAsync("n3", Step("Install", 2));
+        await site.TypeAsync("n2", Step("Users") + Step("Tokens"));
+        Assert.Contains("permission denied", (await site.TryAsync("n3", $"{AsApp} put /config/a 1")).Errors);
+        Assert.Contains("run this as root", (await site.TryAsync("n3", "setpriv --reuid 65534 --regid 65534 --clear-groups tenetctl get a")).Errors);
+    }
+
+    private async Task RunForTwoYearsAsync(ProductionSite site)
+    {
+        await OnAllAsync(site, Three, Load);
+        for (int days = 35; days <= 735; days += 35)
+        {
+            await PassAsync(site, days: 35, Three);
+            if (days % 350 != 0)
+                continue;
+            await site.TypeAsync("n2", $"rm -rf old; cp -r app old\n{Step("Certificates")}{Step("Certificates", 1)}");
+            await site.EventuallyAsync("n1", "! tenetctl --cert old/tls.crt --key old/tls.key get /app/greeting");
+        }
+
+        await site.TypeAsync("n1", "touch stop");
+        foreach (string machine in Three)
+            await site.EventuallyAsync(machine, "test -e $HOSTNAME.stopped; test $(grep -c PUT $HOSTNAME.watched) = $(grep -c OK $HOSTNAME.written)");
+        Assert.Equal("", await site.TypeAsync("n1", "cat failed"));
+        output.WriteLine($"{await site.TypeAsync("n1", "cat *.written | grep -c OK")} writes in two years, and none has failed");
+        await OnAllAsync(site, Three, "pkill -x tenetctl");
+    }
 }

@@ -38,6 +38,9 @@ internal sealed record PeerStanding
     /// <summary>True if it seeks a place, and has no data of any cluster.</summary>
     public bool IsEmpty { get; init; }
 
+    /// <summary>The newest version of the cluster's record that it can keep; 0 for none.</summary>
+    public uint RecordVersion { get; init; }
+
     /// <summary>True if it runs with self-healing.</summary>
     public bool Heals { get; init; }
 

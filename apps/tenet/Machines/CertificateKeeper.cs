@@ -1,0 +1,147 @@
+using Tenet.Foundation.Logging;
+using Tenet.Protocol.Tenetpb;
+using Tenet.Server;
+using Tenet.Server.Pki;
+
+namespace Tenet.App.Machines;
+
+/// <summary>Keeps a machine's certificates and its copy of the cluster's record current, for as long as the process runs (docs/spec/cluster-record.md).</summary>
+internal sealed class CertificateKeeper(Machine machine, TimeProvider clock, ILog log) : IAsyncDisposable
+{
+    private const string Removed = "this machine was removed from its cluster, and gets no certificates. To bring it back, move its data away and run 'tenet join'";
+
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FileInterval = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan AskingInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan AskingTimeout = TimeSpan.FromSeconds(3);
+
+    /// <summary>A member has moved its connections to a new certificate after this time. Before that, the old CA must stay.</summary>
+    private static readonly TimeSpan MovingTime = TimeSpan.FromSeconds(3);
+
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly PkiDirectory _files = machine.Files;
+    private Task _running = Task.CompletedTask;
+    private long _heardAt = clock.GetTimestamp();
+    private long? _renewedAt;
+    private (ClusterRecord Record, DateTimeOffset At, RecordedMachine Entry)? _checked;
+    private string? _problem;
+
+    private Member? Connected => machine.Running is { Ready.IsCompleted: true, Status.Leader: not 0 } member ? member : null;
+
+    /// <summary>Renews what has run out while the machine was off, before the member starts. A failure does not stop that start.</summary>
+    /// <returns>Null if the member has no such certificates.</returns>
+    public static async Task<CertificateKeeper?> StartAsync(Hosting.TenetOptions options, TimeProvider clock, ILog log)
+    {
+        if (options.Machine is not Machine machine)
+            return null;
+        CertificateKeeper keeper = new(machine, clock, log);
+        await keeper.TryAsync(keeper.StepAsync);
+        keeper._running = keeper.RunAsync();
+        return keeper;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stopping.CancelAsync();
+        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (machine.WasRemoved && _files.Record is { } record)
+            await TryAsync(() => Task.FromResult(Forget(record)));
+        _stopping.Dispose();
+    }
+
+    private async Task RunAsync()
+    {
+        while (true)
+        {
+            await Task.Delay(Interval, clock, _stopping.Token);
+            await TryAsync(StepAsync);
+        }
+    }
+
+    private async Task TryAsync(Func<Task> step)
+    {
+        try
+        {
+            await step();
+            _problem = null;
+        }
+        catch (Exception failure)
+        {
+            // All exceptions: the member serves with the certificates that it has, and its metrics report them when they are overdue.
+            if (failure.Message != _problem && !_stopping.IsCancellationRequested)
+                log.Warn("failed to look after the certificates; trying again", new LogField("error", failure.Message));
+            _problem = failure.Message;
+        }
+    }
+
+    private async Task StepAsync()
+    {
+        if (Connected is not null)
+            _heardAt = clock.GetTimestamp();
+        ClusterRecord? record = _files.Record;
+        bool isBehind = Connected is { } member && RecordChanges.Newer(member.Machines.Applied, record)?.Equals(record) == false;
+        if (record is null || isBehind || clock.GetElapsedTime(_heardAt) > AskingInterval)
+            record = await RefreshAsync();
+        if (record.Ca.Key is null)
+            throw new IOException(Removed);
+
+        // By the wall clock, which also counts the time that a machine was suspended.
+        if (_checked is not { } last || !last.Record.Equals(record) || (clock.GetUtcNow() - last.At).Duration() > FileInterval)
+            _checked = last = await CheckFilesAsync(record);
+        if (Connected is { } connected && (_renewedAt is not { } renewedAt || clock.GetElapsedTime(renewedAt) > MovingTime))
+            await connected.Machines.KeepAsync(last.Entry, last.Record, _stopping.Token);
+    }
+
+    private async Task<(ClusterRecord, DateTimeOffset, RecordedMachine)> CheckFilesAsync(ClusterRecord record)
+    {
+        DateTimeOffset now = clock.GetUtcNow();
+        machine.Certificates.Trust(record);
+        if (machine.Certificates.AreDue(record, now))
+        {
+            record = await RefreshAsync();
+            machine.Certificates.Renew(record.Ca.Key is null ? throw new IOException(Removed) : record, now);
+            _renewedAt = clock.GetTimestamp();
+            log.Info("renewed the certificates of this machine");
+        }
+
+        return (record, now, machine.Entry(record.Ca));
+    }
+
+    /// <summary>
+    /// Gets the record from the cluster, which so confirms that this machine belongs to it. Without a quorum the other machines are asked directly: the CA
+    /// may have changed while this one was off. If none answers, the copy counts, so a cluster that was off as a whole comes back.
+    /// </summary>
+    private async Task<ClusterRecord> RefreshAsync()
+    {
+        if (Connected is { } member)
+            return Keep(await member.Machines.ConfirmAsync(_stopping.Token));
+        ClusterRecord own = _files.Record ?? machine.Running?.Machines.Applied ?? throw new IOException("the copy of the cluster's record is missing or damaged");
+        ClusterRecord?[] answers = await Task.WhenAll(machine.OthersIn(own).Select(address => AskAsync(address, own)));
+        _heardAt = clock.GetTimestamp();
+        ClusterRecord newest = answers.OfType<ClusterRecord>().Prepend(own).MaxBy(static answer => answer.Revision)!;
+        return newest.Ca is null ? Forget(own) : Keep(newest);
+    }
+
+    private async Task<ClusterRecord?> AskAsync(Uri address, ClusterRecord own)
+    {
+        async Task<ClusterRecord?> TalkAsync(JoinConnection server) => server.IsOf(own, clock.GetUtcNow()) ? (await server.AskAsync(new JoinRequest())).Record : null;
+        try
+        {
+            return await JoinConnection.CallAsync(address, _files, AskingTimeout, TalkAsync, _stopping.Token);
+        }
+        catch (IOException)
+        {
+            return null;
+        }
+    }
+
+    private ClusterRecord Keep(ClusterRecord record)
+    {
+        _files.Store(record);
+        return record;
+    }
+
+    /// <summary>Drops the CA's key, so that only the cluster can make this machine sign again. With the revision 0, the copy never wins over another.</summary>
+    private ClusterRecord Forget(ClusterRecord record) =>
+        Keep(new ClusterRecord { Version = record.Version, Ca = new RecordedCa(record.Ca) { Key = null }, OldCa = record.OldCa, Machines = { record.Machines } });
+}

@@ -1,0 +1,98 @@
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Tenet.Foundation.Certificates.Verification;
+using Tenet.Protocol.Tenetpb;
+using Tenet.Server.Pki;
+
+namespace Tenet.App.Machines;
+
+/// <summary>The caller's side of <see cref="JoinProtocol"/>. The handshake proves only that the server has its certificate's key, so nothing is sent before a check.</summary>
+internal sealed class JoinConnection(SslStream stream, List<byte[]> shown, JoinGreeting greeting, CancellationToken cancellation)
+{
+    /// <summary>True if a member with data runs there.</summary>
+    public bool HasData => greeting.HasData;
+
+    /// <summary>Connects, and lets <paramref name="talk"/> check and ask the server.</summary>
+    /// <exception cref="IOException">There is no such server, or no answer in time.</exception>
+    public static async Task<T> CallAsync<T>(Uri address, PkiDirectory? own, TimeSpan timeout, Func<JoinConnection, Task<T>> talk, CancellationToken cancellation)
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        deadline.CancelAfter(timeout);
+        try
+        {
+            using TcpClient socket = new();
+            await socket.ConnectAsync(address.IdnHost, address.Port, deadline.Token);
+            await using SslStream stream = new(socket.GetStream());
+            List<byte[]> shown = [];
+            await stream.AuthenticateAsClientAsync(OptionsOf(own, shown), deadline.Token);
+            if (stream.NegotiatedApplicationProtocol != new SslApplicationProtocol(JoinProtocol.Name))
+                throw new AuthenticationException();
+            JoinGreeting greeting = await JoinProtocol.ReadAsync(stream, JoinGreeting.Parser, JoinProtocol.ShortBytesMax, deadline.Token);
+            return await talk(new JoinConnection(stream, shown, greeting, deadline.Token));
+        }
+        catch (OperationCanceledException late) when (!cancellation.IsCancellationRequested)
+        {
+            throw new IOException("no answer in time", late);
+        }
+        catch (Exception failure) when (failure is AuthenticationException or CryptographicException)
+        {
+            throw new IOException("this is not the peer port of a cluster that 'tenet init' has made", failure);
+        }
+        catch (Exception failure) when (failure is SocketException or FormatException)
+        {
+            throw new IOException(failure.Message, failure);
+        }
+    }
+
+    /// <returns>Null if the server is a member of the cluster whose CA has this pin; otherwise the reason.</returns>
+    public string? ProblemWith(string pin, DateTimeOffset now)
+    {
+        if (ClusterCa.PinOf(greeting.Ca) != pin)
+            return "it has another CA than the token names. It is another cluster, or the token is from before a change of the CA";
+
+        // Only the pinned certificate is trusted, whatever follows it in the greeting.
+        using X509Certificate2 pinned = X509Certificate2.CreateFromPem(greeting.Ca);
+        return PeerProblem(pinned.ExportCertificatePem(), now);
+    }
+
+    /// <summary>True if the server is a machine of this record, or a later member that its CA has signed.</summary>
+    public bool IsOf(ClusterRecord record, DateTimeOffset now)
+    {
+        using X509Certificate2 leaf = X509CertificateLoader.LoadCertificate(shown[0]);
+        string key = ClusterCa.PinOf(leaf.PublicKey);
+        return record.Machines.Any(machine => machine.Key == key) || PeerProblem(record.Ca.Certificate, now) is null;
+    }
+
+    public async Task<JoinResponse> AskAsync(JoinRequest request)
+    {
+        await JoinProtocol.WriteAsync(stream, request, cancellation);
+        return await JoinProtocol.ReadAsync(stream, JoinResponse.Parser, JoinProtocol.ResponseBytesMax, cancellation);
+    }
+
+    private static SslClientAuthenticationOptions OptionsOf(PkiDirectory? own, List<byte[]> shown) => new()
+    {
+        TargetHost = "",
+        ApplicationProtocols = [new(JoinProtocol.Name)],
+        ClientCertificateContext = own is null ? null : JoinProtocol.PairOf(own),
+        CertificateChainPolicy = CertificateVerifier.HandshakePolicy(),
+        AllowTlsResume = false,
+        RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
+        {
+            if (certificate is X509Certificate2 leaf && chain is not null)
+                shown.AddRange(CertificateVerifier.Shown(leaf, chain));
+            return shown.Count > 0;
+        },
+    };
+
+    /// <summary>Any member may answer, at any address. So it is verified as the peer port verifies a caller: by its CA and its name.</summary>
+    private string? PeerProblem(string ca, DateTimeOffset now)
+    {
+        if (CertificateVerifier.OfPem(ca).OfClient(shown, now) is { IsTrusted: false } verdict)
+            return $"its certificate does not fit the token's CA, or a clock is wrong ({verdict.Problem})";
+        using X509Certificate2 leaf = X509CertificateLoader.LoadCertificate(shown[0]);
+        return leaf.Subject == $"CN={ClusterCa.PeerName}" ? null : "its certificate is not that of a member";
+    }
+}

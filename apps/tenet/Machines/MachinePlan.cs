@@ -1,0 +1,40 @@
+using Tenet.CommandLine;
+using Tenet.Foundation.Files;
+using Tenet.Protocol.Tenetpb;
+using Tenet.Server;
+using Tenet.Server.Pki;
+using Tenet.Server.Plans;
+using Tenet.Server.Startup;
+
+namespace Tenet.App.Machines;
+
+/// <summary>The plan of a cluster that <c>tenet init</c> has made: its members are the machines of its record. Users are the operator's, once root exists.</summary>
+internal sealed class MachinePlan(PkiDirectory files, MemberOptions options, Func<Member?> running) : IPlanSource
+{
+    public bool RequiresAuthentication => OsFileSystem.Instance.FileExists(Path.Combine(options.DataDirectory, FoundingFiles.TokenName));
+
+    public string AdviceAfterLoss => "Mount the members' disks, or run 'tenet init --restore=latest' on one machine";
+
+    public Task<ClusterPlan> ReadAsync(CancellationToken cancellation)
+    {
+        MachineRoll? roll = running()?.Machines;
+        ClusterRecord record = RecordChanges.Newer(roll?.Applied, files.Record) ?? throw Missing(MachineLayout.Record);
+
+        // A member that is removed must not be added again before the record says so too.
+        IEnumerable<RecordedMachine> others = record.Machines.Where(machine => !options.AdvertisePeerUrls.Contains(machine.PeerUrl) && roll?.Counts(machine) != false);
+        PlannedMember[] members = [new(options.Name, options.AdvertisePeerUrls[0]), .. others.Select(static machine => new PlannedMember(machine.Name, machine.PeerUrl))];
+        return Task.FromResult(new ClusterPlan(members) { TakesBackRemoved = false });
+    }
+
+    /// <summary>Every machine has a mark, so the service founds only what <c>tenet init</c> has begun.</summary>
+    public Task<FoundingMark?> ReadMarkAsync(CancellationToken cancellation) =>
+        Task.FromResult(running() is null ? files.Mark ?? throw Missing(MachineLayout.Mark) : files.Mark);
+
+    public Task WriteMarkAsync(FoundingMark mark, CancellationToken cancellation)
+    {
+        files.Store(mark);
+        return Task.CompletedTask;
+    }
+
+    private IOException Missing(string name) => new($"{files[name]} is missing or damaged: run 'tenet join' again");
+}

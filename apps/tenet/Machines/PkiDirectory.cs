@@ -1,0 +1,86 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using Google.Protobuf;
+using Tenet.Archive;
+using Tenet.CommandLine;
+using Tenet.Foundation.Checksums;
+using Tenet.Foundation.Files;
+using Tenet.Foundation.Text;
+using Tenet.Protocol.Calls;
+using Tenet.Protocol.Tenetpb;
+using Tenet.Server;
+using Tenet.Server.Pki;
+using Tenet.Server.Plans;
+
+namespace Tenet.App.Machines;
+
+/// <summary>The files of <c>--pki-dir</c> (docs/spec/cluster-record.md). Each is replaced atomically, and only its owner can read it.</summary>
+internal sealed class PkiDirectory(string directory) : IMachineSecrets
+{
+    private volatile ClusterRecord? _record;
+
+    /// <exception cref="IOException">The file cannot be read.</exception>
+    public ArchiveKeys Keys => field ??= ArchiveKeys.Read(OsFileSystem.Instance, this[MachineLayout.ArchiveKeys]);
+
+    /// <summary>A damaged copy counts as none. The database has the record too.</summary>
+    public ClusterRecord? Record => _record ??= Read(MachineLayout.Record) is { Length: > sizeof(uint) } bytes && IsWhole(bytes)
+        ? ClusterRecord.Parser.ParseChecked(bytes.AsSpan(sizeof(uint)))
+        : null;
+
+    /// <exception cref="IOException">The file is damaged.</exception>
+    public FoundingMark? Mark => Text(MachineLayout.Mark)?.TrimEnd('\n').Split(' ') switch
+    {
+        null => null,
+        [var cluster, var token] when HexId.TryParse(cluster, out ulong id) => new FoundingMark(id, token),
+        _ => throw new IOException($"{this[MachineLayout.Mark]} is damaged"),
+    };
+
+    public string this[string name] => Path.Combine(directory, name);
+
+    public void Store(FoundingMark mark) => Write(MachineLayout.Mark, $"{HexId.Text(mark.ClusterId)} {mark.Token}\n");
+
+    public void Store(ClusterRecord record)
+    {
+        byte[] bytes = [0, 0, 0, 0, .. record.ToByteArray()];
+        BinaryPrimitives.WriteUInt32BigEndian(bytes, Crc32C.Compute(bytes.AsSpan(sizeof(uint))));
+        Write(MachineLayout.Record, bytes);
+        _record = record;
+    }
+
+    /// <summary>Makes the key if there is none. A key stays when its certificate is renewed, so the two always fit.</summary>
+    /// <exception cref="IOException">The file is no key.</exception>
+    public PublicKey PublicKeyOf(string name)
+    {
+        using ECDsa key = Authority.NewKey();
+        try
+        {
+            if (Text(name) is { } stored)
+                key.ImportFromPem(stored);
+            else
+                Write(name, key.ExportPkcs8PrivateKeyPem() + "\n");
+        }
+        catch (Exception failure) when (failure is ArgumentException or CryptographicException)
+        {
+            throw new IOException($"{this[name]} is damaged: delete it to get a new one", failure);
+        }
+
+        return new PublicKey(key);
+    }
+
+    /// <returns>Null if there is no such file.</returns>
+    public byte[]? Read(string name) => WholeFile.Read(OsFileSystem.Instance, this[name]);
+
+    public string? Text(string name) => Read(name) is { } bytes ? Encoding.UTF8.GetString(bytes) : null;
+
+    public void Write(string name, string text) => Write(name, Encoding.UTF8.GetBytes(text));
+
+    public void Write(string name, byte[] content)
+    {
+        if (!content.AsSpan().SequenceEqual(Read(name)))
+            WholeFile.Write(OsFileSystem.Instance, this[name], content);
+    }
+
+    private static bool IsWhole(byte[] record) => BinaryPrimitives.ReadUInt32BigEndian(record) == Crc32C.Compute(record.AsSpan(sizeof(uint)));
+}

@@ -1,0 +1,125 @@
+using System.Diagnostics;
+using Tenet.App.Machines;
+using Tenet.CommandLine;
+using Tenet.Protocol.Tenetpb;
+using Tenet.Server.Pki;
+using Tenet.Server.Plans;
+
+namespace Tenet.App.Setup;
+
+/// <summary><c>tenet join</c>.</summary>
+internal sealed class JoinCommand(FlagSet flags, MemberRunner runMember)
+{
+    private const int TokenFileCharactersMax = 1 << 20;
+
+    private static readonly TimeSpan AskingTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+
+    private readonly SetupFlags _setup = new(flags);
+    private readonly Flag<string> _tokenFile = flags.Text("token-file", "", "file with the token, or - for standard input. Other users can see a token on the command line");
+    private readonly Flag<TimeSpan> _timeout = flags.Duration("timeout", TimeSpan.FromSeconds(15), "how long to try again while no member can admit this machine");
+
+    public static Command Create(MemberRunner runMember)
+    {
+        Command command = new("join <token>", "Makes this machine a member of a cluster that tenet init has founded")
+        {
+            Description = $"""
+                Makes this machine a member of a cluster that tenet init has founded.
+
+                The token comes from tenet init or tenetctl token create. It is sent only to a member with the CA that it names. The machine gets
+                its certificates, the key of the archive and the cluster's settings. It joins as a learner, and votes when it has caught up.
+                The command can be repeated, and never overwrites data.
+
+                {SetupFlags.MoreFlags}
+                """,
+        };
+        command.Run = new JoinCommand(command.Flags, runMember).RunAsync;
+        return command;
+    }
+
+    private async Task<int> RunAsync(Invocation invocation)
+    {
+        JoinToken token = ReadToken(invocation);
+        using Installation installation = new(_setup);
+        installation.Open(() => token.Addresses.Select(OwnAddress.Toward).FirstOrDefault(static address => address is not null));
+        if (!installation.HasLog)
+            await installation.WriteAsync(() => JoinAsync(installation, token, invocation.Cancellation));
+        else if (!installation.IsConfigured || installation.Machine.Files.Record is not { Ca.Key: not null } record || !IsOf(record, token))
+            throw new IOException($"this machine has the data of another cluster, or of a removed member. To join with none, stop it and move {installation.Member.MemberDirectory} away");
+        return await new FirstStart(installation, _setup, invocation, runMember).RunAsync("");
+    }
+
+    /// <summary>A container repeats its command for years, so the token may be from an earlier CA.</summary>
+    private static bool IsOf(ClusterRecord record, JoinToken token) => record.Ca.Pin == token.Pin || record.Ca.EarlierPins.Contains(token.Pin);
+
+    private JoinToken ReadToken(Invocation invocation)
+    {
+        if (invocation.Arguments.Count != (_tokenFile.IsGiven ? 0 : 1))
+            throw new CommandException(ExitCode.BadArguments, "give one token, or --token-file. 'tenetctl token create' on a member makes one");
+        return JoinToken.Find(_tokenFile.IsGiven ? ReadTokenFile() : invocation.Arguments[0])
+            ?? throw new CommandException(ExitCode.BadArguments, "this is no token, or a part of it is missing. A token begins with tenet1. and ends with a port");
+    }
+
+    private string ReadTokenFile()
+    {
+        if (_tokenFile.Value.Length == 0)
+            return "";
+        using StreamReader file = new(_tokenFile.Value == "-" ? Console.OpenStandardInput() : File.OpenRead(_tokenFile.Value));
+        char[] text = new char[TokenFileCharactersMax];
+        return new string(text, 0, file.ReadBlock(text));
+    }
+
+    private async Task JoinAsync(Installation installation, JoinToken token, CancellationToken cancellation)
+    {
+        JoinRequest request = new() { TokenId = token.Id, TokenSecret = token.Secret, Machine = installation.Machine.Identity() };
+        JoinResponse admitted = await AskAnyAsync(token, request, cancellation);
+        PkiDirectory files = installation.Machine.Files;
+        if (files.Record is { } own && !own.Ca.EarlierPins.Append(own.Ca.Pin).Intersect([token.Pin, .. admitted.Record.Ca.EarlierPins]).Any())
+            throw new IOException($"this machine was set up for another cluster, whose key is never overwritten. Move {_setup.Directory} away");
+        installation.Draft(admitted.Settings);
+        ArchiveAccess.Require(installation.Machine.Options.Archive, cancellation);
+
+        files = installation.Machine.Files;
+        if (files.Read(MachineLayout.ArchiveKeys) is { } earlier && !admitted.ArchiveKeys.Span.SequenceEqual(earlier))
+            files.Write($"{MachineLayout.ArchiveKeys}.{DateTimeOffset.UtcNow.ToUnixTimeSeconds()}", earlier);
+        files.Write(MachineLayout.ArchiveKeys, admitted.ArchiveKeys.ToByteArray());
+        files.Store(new FoundingMark(admitted.ClusterId, ""));
+        files.Store(admitted.Record);
+        installation.Machine.Certificates.Renew(admitted.Record, DateTimeOffset.UtcNow);
+    }
+
+    private async Task<JoinResponse> AskAnyAsync(JoinToken token, JoinRequest request, CancellationToken cancellation)
+    {
+        for (Stopwatch waited = Stopwatch.StartNew(); ; await Task.Delay(Pause, cancellation))
+        {
+            List<string> refusals = [];
+            bool mayPass = false;
+            foreach (Uri address in token.Addresses)
+            {
+                (JoinResponse response, bool isMember) = await AskAsync(address, token, request, cancellation);
+                if (isMember && !response.IsTransient)
+                    return response.Refusal.Length == 0 ? response : throw new IOException(response.Refusal);
+                refusals.Add($"{address.Authority}: {response.Refusal}");
+                mayPass |= response.IsTransient;
+            }
+
+            if (!mayPass || waited.Elapsed > _timeout.Value)
+                throw new IOException($"no member has admitted this machine:\n  {string.Join("\n  ", refusals)}");
+        }
+    }
+
+    private static async Task<(JoinResponse Response, bool IsMember)> AskAsync(Uri address, JoinToken token, JoinRequest request, CancellationToken cancellation)
+    {
+        async Task<(JoinResponse, bool)> TalkAsync(JoinConnection server) => server.ProblemWith(token.Pin, DateTimeOffset.UtcNow) is { } problem
+            ? (new JoinResponse { Refusal = $"{problem}. The token was not sent" }, false)
+            : (await server.AskAsync(request), true);
+        try
+        {
+            return await JoinConnection.CallAsync(address, null, AskingTimeout, TalkAsync, cancellation);
+        }
+        catch (IOException failure)
+        {
+            return (new JoinResponse { Refusal = failure.Message, IsTransient = true }, false);
+        }
+    }
+}

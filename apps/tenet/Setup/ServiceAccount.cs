@@ -1,0 +1,48 @@
+using System.Runtime.InteropServices;
+
+namespace Tenet.App.Setup;
+
+/// <summary>The Unix user of the service.</summary>
+internal sealed partial class ServiceAccount(uint user, uint group)
+{
+    private const uint Root = 0;
+
+    public void Own(string path) => Check(chown(path, user, group), path);
+
+    /// <summary>Lets the service read a file that stays root's.</summary>
+    public void Share(string path) => Check(chown(path, Root, group), path);
+
+    /// <summary>
+    /// Runs a step with this user's rights, in the whole process. Its files then belong to the service, it reaches the archive only if the service will,
+    /// and root writes nothing into directories that the service controls.
+    /// </summary>
+    public async Task RunAsync(Func<Task> step)
+    {
+        Check(setegid(group), "setegid");
+        Check(seteuid(user), "seteuid");
+        try
+        {
+            await step();
+        }
+        finally
+        {
+            Check(seteuid(Root), "seteuid");
+            Check(setegid(Root), "setegid");
+        }
+    }
+
+    private static void Check(int result, string what)
+    {
+        if (result != 0)
+            throw new IOException($"{what}: {Marshal.GetLastPInvokeErrorMessage()}");
+    }
+
+    [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int chown(string path, uint owner, uint group);
+
+    [LibraryImport("libc", SetLastError = true)]
+    private static partial int seteuid(uint user);
+
+    [LibraryImport("libc", SetLastError = true)]
+    private static partial int setegid(uint group);
+}

@@ -1,0 +1,40 @@
+using System.Security.Cryptography;
+using Tenet.CommandLine;
+using Tenet.Foundation.Certificates;
+using Tenet.Hosting.Settings;
+using Tenet.Server;
+
+namespace Tenet.App.Setup;
+
+/// <summary>Runs a member with these arguments until it stops, and gives the exit code.</summary>
+internal delegate Task<int> MemberRunner(string[] arguments);
+
+/// <summary><c>init</c> and <c>join</c>.</summary>
+internal static class SetupCommands
+{
+    public static bool Has(IReadOnlyList<string> arguments) => arguments is ["init" or "join", ..];
+
+    public static Command Create(MemberRunner runMember) =>
+        new Command("tenet", "a member of a Tenet or etcd cluster").Add(Guarded(InitCommand.Create(runMember)), Guarded(JoinCommand.Create(runMember)));
+
+    public static Task<int> RunAsync(IReadOnlyList<string> arguments, MemberRunner runMember) =>
+        new CommandProgram(Create(runMember)).RunAsync(arguments, CommandConsole.OfProcess());
+
+    private static Command Guarded(Command command)
+    {
+        Func<Invocation, Task<int>> run = command.Run!;
+        command.Run = async invocation =>
+        {
+            try
+            {
+                OpenSsl.Require("TLS");
+                return await run(invocation);
+            }
+            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or CryptographicException or FlagsRefusedException or MemberStartException)
+            {
+                throw new CommandException(ExitCode.Error, failure.Message, failure);
+            }
+        };
+        return command;
+    }
+}

@@ -1,0 +1,79 @@
+using System.Net;
+using Tenet.App.Machines;
+using Tenet.CommandLine;
+using MemberFlag = Tenet.Hosting.Settings.Flag;
+
+namespace Tenet.App.Setup;
+
+/// <summary>The flags of both <c>init</c> and <c>join</c>, and the settings that they give.</summary>
+internal sealed class SetupFlags
+{
+    public const string MoreFlags = "Other flags of a member, such as --memory-limit, are written into the configuration file.";
+
+    private const int PortsUsed = 3;
+
+    private static readonly Dictionary<string, string> Listed = new()
+    {
+        ["name"] = "name of the member (default: the host name)",
+        ["data-dir"] = "data directory (default: /var/lib/tenet, or data in another --dir)",
+        ["backup-url"] = "address of the continuous backup: file:///DIRECTORY or s3://BUCKET/PREFIX",
+        ["pki-extra-names"] = "more DNS names and IP addresses at which clients reach the members, comma-separated",
+    };
+
+    private readonly Flag<string> _directory;
+    private readonly Flag<string> _host;
+    private readonly Flag<uint> _port;
+    private readonly Flag<bool> _noStart;
+    private readonly List<Flag> _ofMember = [];
+
+    public SetupFlags(FlagSet flags)
+    {
+        _directory = flags.Text("dir", "", $"directory of the configuration and the certificates (default: ${MachineLayout.Variable}, or {MachineLayout.SystemDirectory})");
+        _host = flags.Text("host", "", "DNS name or IP address at which members and clients reach this machine (default: its IP address)");
+        _port = flags.Unsigned32("port", 2379, "port for clients. The next is for members, and the one after that for metrics");
+        _noStart = flags.Switch("no-start", false, "only write the files");
+        foreach (MemberFlag flag in SharedSettings.Writable)
+        {
+            string help = Listed.GetValueOrDefault(flag.Name, "");
+            _ofMember.Add(flag.Kind == Hosting.Settings.FlagKind.Switch ? flags.Switch(flag.Name, false, help) : flags.Text(flag.Name, "", help));
+            _ofMember[^1].IsHidden = help.Length == 0;
+        }
+    }
+
+    public string Directory => Path.TrimEndingDirectorySeparator(Path.GetFullPath(_directory.Value.Length > 0 ? _directory.Value : MachineLayout.Directory));
+
+    public bool Starts => !_noStart.Value;
+
+    /// <summary>The settings that the command line has.</summary>
+    public Dictionary<string, string> Given() => _ofMember.Where(static flag => flag.IsGiven).ToDictionary(
+        static flag => flag.Name, static flag => flag is { Name: "data-dir" or "wal-dir", ValueText.Length: > 0 } ? Path.GetFullPath(flag.ValueText) : flag.ValueText);
+
+    /// <summary>True if <c>--host</c> or <c>--port</c> contradicts this client URL.</summary>
+    public bool Contradicts(Uri url) => (_port.IsGiven && url.Port != _port.Value) || (_host.IsGiven && !url.IdnHost.Equals(_host.Value.Trim('[', ']'), StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>The settings that a machine gets unless something says otherwise.</summary>
+    /// <param name="findHost">Finds this machine's address; null if it cannot.</param>
+    public Dictionary<string, string> Defaults(Func<string?> findHost)
+    {
+        if (_port.Value is 0 or > ushort.MaxValue + 1 - PortsUsed)
+            throw new CommandException(ExitCode.BadArguments, $"--port must be between 1 and {ushort.MaxValue + 1 - PortsUsed}");
+        string host = _host.Value.Length > 0 ? _host.Value.Trim('[', ']') : findHost() ?? throw new IOException("cannot tell at which address this machine is reached: give --host");
+        if (Uri.CheckHostName(host) == UriHostNameType.Unknown || host is "0.0.0.0" or "::")
+            throw new CommandException(ExitCode.BadArguments, "--host must be a DNS name or an IP address of this machine, without a port");
+        bool isLoopback = host == "localhost" || (IPAddress.TryParse(host, out IPAddress? address) && IPAddress.IsLoopback(address));
+        bool isIpv6 = host.Contains(':');
+        string named = isIpv6 ? $"[{host}]" : host;
+        string everywhere = isIpv6 ? "[::]" : "0.0.0.0";
+        string listened = isLoopback ? named : everywhere;
+        return new()
+        {
+            ["name"] = Dns.GetHostName(),
+            ["data-dir"] = Directory == MachineLayout.SystemDirectory ? "/var/lib/tenet" : Path.Combine(Directory, "data"),
+            ["listen-client-urls"] = $"https://{listened}:{_port.Value}",
+            ["advertise-client-urls"] = $"https://{named}:{_port.Value}",
+            ["listen-peer-urls"] = $"https://{listened}:{_port.Value + 1}",
+            ["initial-advertise-peer-urls"] = $"https://{named}:{_port.Value + 1}",
+            ["listen-metrics-urls"] = $"http://{(isLoopback ? named : "127.0.0.1")}:{_port.Value + 2}",
+        };
+    }
+}

@@ -1,0 +1,42 @@
+using Tenet.CommandLine;
+
+namespace Tenet.Ctl.Connection;
+
+/// <summary>On a machine that <c>tenet init</c> or <c>tenet join</c> has set up, fills in the flags that reach its member as root.</summary>
+internal static class LocalMachine
+{
+    /// <summary>Changes no flag that is given, and nothing if the endpoints are not those of this machine's cluster.</summary>
+    /// <exception cref="CommandException">The machine's files are needed, and this user cannot read them.</exception>
+    public static void Complete(GlobalFlags flags, string directory)
+    {
+        string pki = Path.Combine(directory, MachineLayout.Pki);
+        if (flags.DiscoverySrv.IsGiven || !File.Exists(Path.Combine(directory, MachineLayout.Configuration)) || Endpoints(flags, pki) is not [var own, ..] known)
+            return;
+        if (!flags.Endpoints.IsGiven)
+            flags.Endpoints.Set(own);
+        else if (!flags.Endpoints.Value.All(endpoint => known.Contains(endpoint.Trim()) || known.Contains($"https://{endpoint.Trim()}")))
+            return;
+        if (!flags.CaCert.IsGiven)
+            flags.CaCert.Set(Path.Combine(pki, MachineLayout.Ca));
+        if (flags.Cert.IsGiven || flags.Key.IsGiven)
+            return;
+        flags.Cert.Set(Path.Combine(pki, MachineLayout.RootCertificate));
+        flags.Key.Set(Path.Combine(pki, MachineLayout.RootKey));
+    }
+
+    private static string[] Endpoints(GlobalFlags flags, string pki)
+    {
+        try
+        {
+            return File.ReadAllLines(Path.Combine(pki, MachineLayout.Endpoints));
+        }
+        catch (UnauthorizedAccessException denied) when (!flags.Endpoints.IsGiven && !flags.CaCert.IsGiven && !flags.Cert.IsGiven)
+        {
+            throw new CommandException(ExitCode.BadArguments, $"cannot read {pki}: run this as root, or give --endpoints and the files of your user", denied);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return [];
+        }
+    }
+}

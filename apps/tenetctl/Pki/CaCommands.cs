@@ -1,0 +1,110 @@
+using System.Diagnostics;
+using Tenet.CommandLine;
+using Tenet.Ctl.Connection;
+using Tenet.Ctl.Output;
+using Tenet.Ctl.Usage;
+using Tenet.Protocol.Tenetpb;
+
+namespace Tenet.Ctl.Pki;
+
+/// <summary><c>ca</c> and its sub-commands.</summary>
+internal static class CaCommands
+{
+    private const int PinDigits = 16;
+
+    private static readonly TimeSpan MembersTimeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+
+    public static Command Create(GlobalFlags globals) =>
+        new Command("ca <subcommand>", "Shows and changes the CA of tenet init") { Group = CommandGroups.Authentication }.Add(Status(globals), Rotate(globals), Retire(globals));
+
+    private static Command Status(GlobalFlags globals) => new("status", "Shows the trusted CAs, and who has certificates of each")
+    {
+        CheckArguments = PkiCalls.NoArguments,
+        Run = invocation => PkiCalls.RunAsync(globals, invocation, async session => Shown(await session.AskAsync(PkiCalls.Status, new PkiStatusRequest()))),
+    };
+
+    private static Command Rotate(GlobalFlags globals) => new("rotate", "Makes a new CA, without an outage")
+    {
+        Description = """
+            Makes a new CA, without an outage, and revokes all tokens.
+
+            The members get new certificates within seconds. Clients go on working with their old files. If no user has a certificate of the
+            old CA, it is retired by itself. Otherwise run `user issue` for those users, hand out the files, and run `ca retire`.
+            """,
+        CheckArguments = PkiCalls.NoArguments,
+        Run = invocation => PkiCalls.RunAsync(globals, invocation, RotateAsync),
+    };
+
+    private static Command Retire(GlobalFlags globals)
+    {
+        Command command = new("retire", "Ends the trust in the old CA, and closes the connections with its certificates") { CheckArguments = PkiCalls.NoArguments };
+        Flag<bool> force = command.Flags.Switch("force", false, "also if members or users have no certificate of the new CA");
+        command.Run = invocation => PkiCalls.RunAsync(globals, invocation, async session => Shown(await session.AskAsync(PkiCalls.Retire, new RetireRequest { Force = force.Value })));
+        return command;
+    }
+
+    private static async Task<Report> RotateAsync(Session session)
+    {
+        ClusterRecord record = await session.AskAsync(PkiCalls.Rotate, new RotateRequest());
+        Stopwatch waited = Stopwatch.StartNew();
+        while (record.OldCa is { } old && (old.Users.Count == 0 || MembersOf(record, old).Any()) && waited.Elapsed < MembersTimeout)
+        {
+            await Task.Delay(Pause, session.Cancellation);
+            record = await session.AskAsync(PkiCalls.Status, new PkiStatusRequest());
+        }
+
+        return Shown(record);
+    }
+
+    private static IEnumerable<string> MembersOf(ClusterRecord record, RecordedCa ca) =>
+        record.Machines.Where(machine => machine.Ca == ca.Pin).Select(static machine => machine.Name).Order(StringComparer.Ordinal);
+
+    private static string Names(IEnumerable<string> names) => string.Join(", ", names.Select(static name => PrintedText.Name(name)).DefaultIfEmpty("none"));
+
+    private static string NextStep(ClusterRecord record, RecordedCa old)
+    {
+        if (MembersOf(record, old).Any())
+            return $"Next: start {Names(MembersOf(record, old))}. A member that is down gets its new certificates when it returns.";
+        string[] users = [.. old.Users.Except(record.Ca.Users)];
+        return users.Length > 0
+            ? $"Next: run 'tenetctl user issue' for {Names(users)}. When the new files are in use, run 'tenetctl ca retire'."
+            : "Next: when the users' new files are in use, run 'tenetctl ca retire'.";
+    }
+
+    private static Report Shown(ClusterRecord record)
+    {
+        (string Role, RecordedCa Ca)[] trusted = record.OldCa is null ? [("current", record.Ca)] : [("current", record.Ca), ("old", record.OldCa)];
+        return new Report
+        {
+            Simple = writer =>
+            {
+                foreach ((string role, RecordedCa ca) in trusted)
+                    writer.Line($"{role} CA {ca.Pin[..PinDigits]}, expires {PkiCalls.TimeText(ca.Expires)}\n  members: {Names(MembersOf(record, ca))}\n  users: {Names(ca.Users)}");
+                if (record.OldCa is { } old)
+                    writer.Line(NextStep(record, old));
+            },
+            Json = json =>
+            {
+                json.BeginObject();
+                foreach ((string role, RecordedCa ca) in trusted)
+                {
+                    json.Name(role).BeginObject().Name("sha256").Text(ca.Pin).Name("expires").Text(PkiCalls.TimeText(ca.Expires));
+                    WriteNames(json.Name("members"), MembersOf(record, ca));
+                    WriteNames(json.Name("users"), ca.Users);
+                    json.EndObject();
+                }
+
+                json.EndObject();
+            },
+        };
+    }
+
+    private static void WriteNames(GoJsonWriter json, IEnumerable<string> names)
+    {
+        json.BeginArray();
+        foreach (string name in names)
+            json.Text(name);
+        json.EndArray();
+    }
+}

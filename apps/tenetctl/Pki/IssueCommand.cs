@@ -1,0 +1,126 @@
+using Google.Protobuf;
+using Tenet.Client.Calls;
+using Tenet.Client.Calls.Methods;
+using Tenet.CommandLine;
+using Tenet.Ctl.Connection;
+using Tenet.Ctl.Keys;
+using Tenet.Ctl.Output;
+using Tenet.Ctl.Usage;
+using Tenet.Protocol.Authpb;
+using Tenet.Protocol.Errors;
+using Tenet.Protocol.Etcdserverpb;
+using Tenet.Protocol.Tenetpb;
+using Tenet.Protocol.Wire;
+
+namespace Tenet.Ctl.Pki;
+
+/// <summary><c>user issue</c>. Each step can be repeated.</summary>
+internal sealed class IssueCommand(FlagSet flags)
+{
+    private readonly Flag<IReadOnlyList<string>> _written = flags.List("prefix", [], "prefixes that the user may read and write");
+    private readonly Flag<IReadOnlyList<string>> _read = flags.List("read-prefix", [], "prefixes that the user may read");
+    private readonly Flag<string> _output = flags.Text("output", "", "directory for ca.crt, tls.crt and tls.key (default: the user's name)");
+    private readonly Flag<TimeSpan> _lifetime = flags.Duration("valid-for", TimeSpan.Zero, "lifetime of the certificate (default: that of the CA)");
+
+    public static Command Create(GlobalFlags globals)
+    {
+        Command command = new("issue <user name> [options]", "Makes a user with access to a prefix, and its client certificate")
+        {
+            Description = """
+                Makes a user with access to a prefix, and its client certificate. It needs a cluster that tenet init has made.
+
+                The prefixes are added to the role user:NAME. Without any, an existing user only gets new files. The private key is made here,
+                and a key that is in the directory stays. To lock the user out, delete it.
+                """,
+            CheckArguments = static arguments => arguments.Count == 1 ? null : "give the name of one user",
+        };
+        IssueCommand issue = new(command.Flags);
+        command.Run = invocation => PkiCalls.RunAsync(globals, invocation, session => issue.RunAsync(session, invocation.Arguments[0]));
+        return command;
+    }
+
+    private async Task<Report> RunAsync(Session session, string user)
+    {
+        Permission[] permissions = [.. Permissions(_read, Permission.Types.Type.Read), .. Permissions(_written, Permission.Types.Type.Readwrite)];
+        if (_output.Value.Length == 0 && (user.AsSpan().ContainsAny('/', '\\') || user.StartsWith('.')))
+            throw new CommandException(ExitCode.BadArguments, "this user's name cannot name a directory: give --output");
+        ClusterRecord record = await session.AskAsync(PkiCalls.Status, new PkiStatusRequest());
+        try
+        {
+            using ClientFiles files = new(_output.Value.Length > 0 ? _output.Value : user);
+            IssueRequest request = new() { User = user, PublicKey = ByteString.CopyFrom(files.PublicKeyOf(user)), Seconds = (long)Math.Ceiling(_lifetime.Value.TotalSeconds) };
+            IssueResponse issued = await IssueAsync(session, request, mayAdd: permissions.Length > 0);
+            await GrantAsync(session, user, permissions);
+            return Written(user, files, files.Write(issued), string.Join(',', record.Machines.SelectMany(static machine => machine.ClientUrls).Order(StringComparer.Ordinal)));
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw new CommandException(ExitCode.InputOutput, failure.Message, failure);
+        }
+    }
+
+    /// <summary>A script's unset variable must not open all keys.</summary>
+    private static IEnumerable<Permission> Permissions(Flag<IReadOnlyList<string>> prefixes, Permission.Types.Type access) =>
+        prefixes.IsGiven && (prefixes.Value.Count == 0 || prefixes.Value.Contains(""))
+            ? throw new CommandException(ExitCode.BadArguments, $"--{prefixes.Name} is empty. For all keys, use 'role grant-permission'")
+            : prefixes.Value.Select(Bytes.Of).Select(prefix => new Permission { PermType = access, Key = prefix, RangeEnd = PrefixRange.EndOf(prefix) });
+
+    /// <summary>The user is added only after the member has accepted everything else.</summary>
+    private static async Task<IssueResponse> IssueAsync(Session session, IssueRequest request, bool mayAdd)
+    {
+        try
+        {
+            return await session.AskAsync(PkiCalls.Issue, request);
+        }
+        catch (CallException missing) when (missing.Message == EtcdErrors.UserNameNotFound.Message)
+        {
+            if (!mayAdd)
+                throw new CommandException(ExitCode.BadArguments, "there is no such user. To make it, give --prefix or --read-prefix", missing);
+        }
+
+        // The role of a deleted user of this name would bring its prefixes back.
+        await UnlessAsync(EtcdErrors.RoleNameNotFound, session.AskAsync(AuthMethods.RoleDelete, new AuthRoleDeleteRequest { Role = RoleOf(request.User) }));
+        await session.AskAsync(AuthMethods.UserAdd, new AuthUserAddRequest { Name = request.User, Options = new() { NoPassword = true } });
+        return await session.AskAsync(PkiCalls.Issue, request);
+    }
+
+    private static string RoleOf(string user) => $"user:{user}";
+
+    private static async Task GrantAsync(Session session, string user, Permission[] permissions)
+    {
+        if (permissions.Length == 0)
+            return;
+        await UnlessAsync(EtcdErrors.RoleNameAlreadyExists, session.AskAsync(AuthMethods.RoleAdd, new AuthRoleAddRequest { Name = RoleOf(user) }));
+        foreach (Permission permission in permissions)
+            await session.AskAsync(AuthMethods.RoleGrantPermission, new AuthRoleGrantPermissionRequest { Name = RoleOf(user), Perm = permission });
+        await session.AskAsync(AuthMethods.UserGrantRole, new AuthUserGrantRoleRequest { User = user, Role = RoleOf(user) });
+    }
+
+    private static async Task UnlessAsync(EtcdError done, Task call)
+    {
+        try
+        {
+            await call;
+        }
+        catch (CallException refusal) when (refusal.Message == done.Message)
+        {
+            // The cluster is as wanted.
+        }
+    }
+
+    private static Report Written(string user, ClientFiles files, DateTimeOffset expires, string endpoints)
+    {
+        (string Name, string Value)[] facts =
+            [("user", user), ("expires", PkiCalls.TimeText(expires.ToUnixTimeSeconds())), ("endpoints", endpoints), ("cacert", files.Ca), ("cert", files.Certificate), ("key", files.Key)];
+        return new Report
+        {
+            Simple = writer => Array.ForEach(facts, fact => writer.Line($"{fact.Name + ":",-11}{PrintedText.Name(fact.Value)}")),
+            Json = json =>
+            {
+                json.BeginObject();
+                Array.ForEach(facts, fact => json.Name(fact.Name).Text(fact.Value));
+                json.EndObject();
+            },
+        };
+    }
+}

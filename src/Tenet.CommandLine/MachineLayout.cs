@@ -1,0 +1,27 @@
+namespace Tenet.CommandLine;
+
+/// <summary>Where <c>tenet init</c> and <c>tenet join</c> put their files, and where <c>tenetctl</c> finds them.</summary>
+internal static class MachineLayout
+{
+    public const string Variable = "TENET_DIR";
+    public const string SystemDirectory = "/etc/tenet";
+    public const string Configuration = "tenet.yaml";
+
+    /// <summary>The folder of all files below.</summary>
+    public const string Pki = "pki";
+
+    public const string ArchiveKeys = "backup.keys";
+    public const string Record = "record";
+    public const string Mark = "mark";
+    public const string Ca = "ca.crt";
+    public const string MemberKey = "member.key";
+    public const string PeerCertificate = "peer.crt";
+    public const string ServerCertificate = "server.crt";
+    public const string RootKey = "root.key";
+    public const string RootCertificate = "root.crt";
+
+    /// <summary>The client URLs of all members, one on each line. This machine's come first.</summary>
+    public const string Endpoints = "endpoints";
+
+    public static string Directory => Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } given ? given : SystemDirectory;
+}

@@ -1,0 +1,147 @@
+using System.Security.Cryptography;
+using System.Text;
+using Google.Protobuf.Collections;
+using Tenet.Foundation.Logging;
+using Tenet.Protocol.Errors;
+using Tenet.Protocol.Tenetpb;
+using Tenet.Server.Apply;
+using Tenet.Server.Errors;
+using Tenet.Server.Messages;
+using Tenet.Server.Peers;
+using Tenet.State.Members;
+
+namespace Tenet.Server.Pki;
+
+/// <summary>Keeps the machines of the cluster's record in step with its members (docs/spec/cluster-record.md).</summary>
+internal sealed class MachineRoll(LocalMember member, EngineState state, IPeerTransport peers, MemberData data, RecordChanges records)
+{
+    /// <summary>How long a machine has to start after its admission, and how long an expired token is known as such.</summary>
+    public const long GraceSeconds = 7 * 24 * 3600;
+
+    private long Now => member.Clock.GetUtcNow().ToUnixTimeSeconds();
+
+    /// <summary>The record as this member has applied it; null if it has none.</summary>
+    public ClusterRecord? Applied => records.Applied;
+
+    /// <summary>False for a machine whose member was removed, or that has not come in time.</summary>
+    public bool Counts(RecordedMachine machine) => machine.AwaitedUntil > Now || IsMember(machine);
+
+    /// <summary>Drops every machine that is no member. One that was only admitted shows in no member list, and could still fetch the record.</summary>
+    public void KeepOnlyMembers(ClusterRecord record) => Drop(record.Machines, machine => !IsMember(machine));
+
+    /// <summary>Gets the record, once a quorum has confirmed that this member still is one.</summary>
+    /// <exception cref="RefusalException">That is not confirmed.</exception>
+    public async Task<ClusterRecord> ConfirmAsync(CancellationToken cancellation)
+    {
+        ClusterRecord record = await records.ReadAsync(cancellation);
+        RequireMember();
+        return record;
+    }
+
+    /// <summary>Expects a machine that has shown a token. The leader adds it as a learner when it runs.</summary>
+    /// <exception cref="RefusalException">It is refused.</exception>
+    public async Task<ClusterRecord> AdmitAsync(JoinRequest request, CancellationToken cancellation)
+    {
+        if (request.Machine is not { Name.Length: > 0, Key.Length: > 0 } asked || !Uri.TryCreate(asked.PeerUrl, UriKind.Absolute, out Uri? url) || url.Scheme != "https")
+            throw PkiErrors.BadMachine.ToException();
+        RecordedMachine machine = new() { Name = asked.Name, PeerUrl = asked.PeerUrl, Key = asked.Key, AwaitedUntil = Now + GraceSeconds };
+        ClusterRecord admitted = await records.ChangeAsync(Admit, cancellation);
+        member.Log.Warn("a machine was admitted to the cluster", new("name", machine.Name), new("peer-url", machine.PeerUrl), new LogField("token-id", request.TokenId));
+        return admitted;
+
+        void Admit(ClusterRecord record)
+        {
+            RequireValid(request, record);
+            RequireFree(machine);
+            Put(record, machine);
+        }
+    }
+
+    /// <summary>Writes this machine's entry if it has changed. The leader also drops what is over. Nothing is asked of the cluster while all is in order.</summary>
+    /// <exception cref="RefusalException">A change is refused.</exception>
+    public async Task KeepAsync(RecordedMachine own, ClusterRecord newest, CancellationToken cancellation)
+    {
+        ClusterRecord wanted = newest.Clone();
+        Keep(wanted);
+        if (!wanted.Equals(Applied))
+            await records.ChangeAsync(Keep, cancellation);
+
+        void Keep(ClusterRecord record)
+        {
+            RequireMember();
+            Put(record, own);
+            if (state.IsLeader)
+                Tidy(record);
+        }
+    }
+
+    private static bool Is(ClusterMember? listed, RecordedMachine machine) =>
+        listed is not null && (listed.PeerUrls.Contains(machine.PeerUrl) || (listed.Name == machine.Name && machine.AwaitedUntil == 0));
+
+    private static void Put(ClusterRecord record, RecordedMachine machine)
+    {
+        if (record.Machines.Contains(machine))
+            return;
+        Drop(record.Machines, other => other.PeerUrl == machine.PeerUrl || (other.Key == machine.Key && (other.Name == machine.Name || other.AwaitedUntil != 0)));
+        record.Machines.Add(machine);
+    }
+
+    private static void Drop<T>(RepeatedField<T> items, Func<T, bool> isOver)
+    {
+        foreach (T item in items.Where(isOver).ToArray())
+            items.Remove(item);
+    }
+
+    private bool IsMember(RecordedMachine machine) => data.Members.Current.Members.Append(data.Members.Awaited).Any(listed => Is(listed, machine));
+
+    private void RequireMember()
+    {
+        if (data.Members.Current.Find(member.MemberId) is null)
+            throw EtcdErrors.MemberNotFound.ToException();
+    }
+
+    private void RequireValid(JoinRequest request, ClusterRecord record)
+    {
+        RecordedToken? token = record.Tokens.FirstOrDefault(token => token.Id == request.TokenId);
+        if (token is null || !CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(records.Keys.Open(token.Secret)), Encoding.UTF8.GetBytes(request.TokenSecret)))
+            throw PkiErrors.TokenUnknown.ToException();
+        if (token.Expires <= Now)
+            throw PkiErrors.TokenExpired.ToException();
+    }
+
+    /// <summary>A machine that was set up anew may take the place of a member that does not run. The healing then replaces that one.</summary>
+    private void RequireFree(RecordedMachine machine)
+    {
+        bool Runs(ClusterMember listed) => listed.Id == member.MemberId || peers.ConnectedSince(listed.Id) is not null;
+        bool IsInTheWay(ClusterMember listed) => listed.PeerUrls.Contains(machine.PeerUrl) ? Runs(listed) : listed.Name == machine.Name;
+        if (data.Members.Current.Members.FirstOrDefault(IsInTheWay) is { } other)
+            throw PkiErrors.MachineTaken(other.Name, string.Join(',', other.PeerUrls), other.HexId).ToException();
+    }
+
+    private void Tidy(ClusterRecord record)
+    {
+        Drop(record.Machines, machine => !Counts(machine));
+        Drop(record.Tokens, token => token.Expires + GraceSeconds < Now);
+        Drop(record.Ca.Users, user => data.Auth.Current.FindUser(user) is null);
+        if (record.OldCa is { } old)
+            Drop(old.Users, user => data.Auth.Current.FindUser(user) is null);
+
+        // Nobody can tell whether a user's new files are in use yet. So a CA that has signed for a user is retired only by a person.
+        if (record.OldCa is { Users.Count: 0 } && !MembersOnOldCa(record).Any())
+            record.OldCa = null;
+        if (record.Ca.Key.KeyId != records.Keys.CurrentId && record.Machines.All(machine => machine.ArchiveKeyIds.Contains(records.Keys.CurrentId)))
+            Reseal(record);
+    }
+
+    /// <summary>The members that have not reported certificates of the present CA.</summary>
+    public IEnumerable<ClusterMember> MembersOnOldCa(ClusterRecord record) =>
+        data.Members.Current.Members.Where(listed => !record.Machines.Any(machine => Is(listed, machine) && machine.Ca == record.Ca.Pin));
+
+    /// <summary>Follows a rotation of the archive's key, so that the old key can go.</summary>
+    private void Reseal(ClusterRecord record)
+    {
+        record.Ca.Key = records.Keys.Seal(records.Keys.Open(record.Ca.Key));
+        foreach (RecordedToken token in record.Tokens)
+            token.Secret = records.Keys.Seal(records.Keys.Open(token.Secret));
+    }
+}

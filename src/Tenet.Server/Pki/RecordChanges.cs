@@ -1,0 +1,107 @@
+using System.Security.Cryptography;
+using Tenet.Archive;
+using Tenet.Protocol.Errors;
+using Tenet.Protocol.Etcdserverpb;
+using Tenet.Protocol.Tenetpb;
+using Tenet.Server.Errors;
+using Tenet.Server.Messages;
+using Tenet.Server.Peers;
+using Tenet.Server.Requests;
+using Tenet.State.Apply;
+using Tenet.State.Members;
+
+namespace Tenet.Server.Pki;
+
+/// <summary>Reads and changes the cluster's record, both linearizably.</summary>
+internal sealed class RecordChanges(LocalMember member, MemberEnvironment environment, IHealing healing, MemberStore members, MemberRequests requests)
+{
+    public const int BytesMax = 256 * 1024;
+
+    private const int AttemptsMax = 20;
+
+    /// <exception cref="RefusalException">The cluster has no CA of its own.</exception>
+    public ArchiveKeys Keys => environment.Machine?.Keys ?? throw PkiErrors.NoCa.ToException();
+
+    /// <summary>The record as this member has applied it; null if it has none.</summary>
+    public ClusterRecord? Applied => members.Record.Current;
+
+    /// <summary>The record never goes back, so a restore of the data brings back neither a retired CA nor a revoked token.</summary>
+    public static ClusterRecord? Newer(ClusterRecord? applied, ClusterRecord? copy) => copy?.Revision > (applied?.Revision ?? 0) ? copy : applied;
+
+    /// <exception cref="RefusalException">There is no quorum, or no record.</exception>
+    public async Task<ClusterRecord> ReadAsync(CancellationToken cancellation)
+    {
+        await CatchUpAsync(cancellation);
+        return Newest(Applied);
+    }
+
+    /// <summary>Changes the record. If another change is first, <paramref name="change"/> runs again on the result of that.</summary>
+    /// <exception cref="RefusalException">It is refused. After a timeout, the change may still happen.</exception>
+    public async Task<ClusterRecord> ChangeAsync(Action<ClusterRecord> change, CancellationToken cancellation)
+    {
+        await CatchUpAsync(cancellation);
+        for (int attempt = 0; attempt < AttemptsMax; attempt++)
+        {
+            ClusterRecord? applied = Applied;
+            ClusterRecord next = Changed(Newest(applied), change);
+            if (next.Equals(applied))
+                return next;
+            await RequireKeptAsync(next, cancellation);
+            next.Revision++;
+            ApplyOutcome outcome = await requests.Proposals.SubmitAsync(ClusterRecordStore.RequestFor(new RecordChange { BasedOn = applied?.Revision ?? 0, Record = next }));
+            outcome.Error.ThrowIfRefused();
+            if (outcome.Response is EmptyResponse)
+                return next;
+        }
+
+        throw PkiErrors.RecordBusy.ToException();
+    }
+
+    private static ClusterRecord Changed(ClusterRecord record, Action<ClusterRecord> change)
+    {
+        if (record.Version > ClusterRecordStore.FormatVersion)
+            throw PkiErrors.RecordTooNew.ToException();
+        ClusterRecord next = record.Clone();
+        try
+        {
+            change(next);
+        }
+        catch (CryptographicException failure)
+        {
+            throw PkiErrors.CannotSign(failure.Message).ToException();
+        }
+
+        return next.CalculateSize() <= Math.Max(BytesMax, record.CalculateSize()) ? next : throw PkiErrors.RecordFull.ToException();
+    }
+
+    private ClusterRecord Newest(ClusterRecord? applied) => Newer(applied, environment.Machine?.Record) ?? throw PkiErrors.NoCa.ToException();
+
+    private async Task CatchUpAsync(CancellationToken cancellation)
+    {
+        if (!healing.Serves)
+            throw healing.Refusal.ToException();
+        using Deadline deadline = new(member.Clock, member.Options.RequestTimeout, cancellation, member.StoppingToken);
+        try
+        {
+            await requests.Reads.WaitAsync(deadline.Token);
+        }
+        catch (OperationCanceledException)
+        {
+            throw deadline.Refusal.ToException();
+        }
+    }
+
+    /// <summary>A member that does not answer counts if it has joined with a token, so a lost machine can be replaced.</summary>
+    private async Task RequireKeptAsync(ClusterRecord record, CancellationToken cancellation)
+    {
+        ClusterMember[] others = [.. members.Current.Members.Where(other => other.Id != member.MemberId && other.Name.Length > 0)];
+        IEnumerable<string> urls = others.Where(other => environment.Peers.ConnectedSince(other.Id) is not null).SelectMany(static other => other.PeerUrls);
+        SurveyQuestion question = new(urls, member.ClusterId, HealingState.Healthy, member.Options.ElectionTimeout) { FollowsLists = false };
+        PeerSurvey peers = await PeerSurvey.TakeAsync(member.Options, environment.Questions, question, cancellation);
+        bool Keeps(ClusterMember other) => peers.Of(other) is { Process: 0 } peer
+            ? peer.RecordVersion >= record.Version
+            : record.Machines.Any(machine => other.PeerUrls.Contains(machine.PeerUrl));
+        if (others.FirstOrDefault(other => !Keeps(other)) is { } unable)
+            throw PkiErrors.CannotKeepRecord(unable.Name).ToException();
+    }
+}

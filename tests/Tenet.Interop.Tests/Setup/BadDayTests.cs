@@ -1,0 +1,91 @@
+using System.Security.Cryptography;
+using Tenet.Interop.Tests.Processes;
+
+namespace Tenet.Interop.Tests.Setup;
+
+[Trait("Run", "Long")]
+public sealed class BadDayTests
+{
+    [InteropFact]
+    public async Task Etcd_runs_on_a_members_data_and_the_record_waits_for_it()
+    {
+        await using Installed first = new("n1");
+        await using Installed second = new("n2");
+        await using Installed third = new("n3");
+        string token = await first.ServeAsync("init");
+        await Task.WhenAll(second.ServeAsync("join", token), third.ServeAsync("join", token));
+        await third.Member!.StopAsync();
+        await first.ControlAsync("put", "a", "1");
+        string missed = await first.ControlAsync("token", "create");
+
+        await using (RunningProgram etcd = RunningProgram.Start(Binaries.NewEtcd, ["--config-file", third["tenet.yaml"]]))
+        {
+            await etcd.ServesAsync();
+            Assert.Equal("1", await third.ControlAsync("get", "a", "--print-value-only"));
+            Assert.Single((await first.ControlAsync("endpoint", "hashkv", "--cluster")).Split('\n').Select(static line => line.Split(", ")[1]).Distinct());
+            Assert.Contains("the member n3 cannot keep the cluster's record", (await first.TryControlAsync("ca", "rotate")).Errors);
+            await etcd.StopAsync();
+        }
+
+        // etcd has dropped one change. The member must not answer from its older record.
+        await third.ServeAsync("join", token);
+        Assert.Contains(missed.Split('.')[1], await third.ControlAsync("token", "list"));
+        await third.ControlAsync("token", "revoke", missed);
+        Assert.DoesNotContain(missed.Split('.')[1], await first.ControlAsync("token", "list"));
+        Assert.DoesNotContain("old CA", await third.ControlAsync("ca", "rotate"));
+    }
+
+    [Fact]
+    public async Task A_member_gets_back_its_data_and_its_certificates()
+    {
+        await using Installed first = new("n1");
+        await using Installed second = new("n2");
+        await using Installed third = new("n3");
+        string token = await first.ServeAsync("init", "--memory-limit", "128MiB");
+        await Task.WhenAll(second.ServeAsync("join", token), third.ServeAsync("join", token));
+        await first.ControlAsync("put", "a", "1");
+
+        foreach (string damaged in (string[])["record", "peer.crt", "ca.crt"])
+        {
+            await second.Member!.KillAsync();
+            await File.WriteAllTextAsync(second[$"pki/{damaged}"], "damaged");
+            await second.ServeAsync("init");
+            await Eventually.TrueAsync($"{damaged} is mended", () => File.ReadAllText(second[$"pki/{damaged}"]) != "damaged");
+        }
+
+        await first.Member!.KillAsync();
+        Directory.Delete(first["data"], recursive: true);
+        await first.ServeAsync("init");
+        Assert.Equal("1", await first.ControlAsync("get", "a", "--print-value-only"));
+        Assert.Contains("members: n1, n2, n3", await first.ControlAsync("ca", "rotate"));
+    }
+
+    [Fact]
+    public async Task The_secrets_follow_a_rotation_of_the_archives_key()
+    {
+        await using Installed first = new("n1");
+        await using Installed second = new("n2");
+        await second.ServeAsync("join", await first.ServeAsync("init"));
+        string old = await File.ReadAllTextAsync(first["pki/backup.keys"]);
+        string next = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)) + "\n";
+        await RestartWithAsync(old + next);
+        await RestartWithAsync(next + old);
+
+        // Each machine lists the key's ID. The CA's key and the token name it once they are encrypted with it.
+        string id = Convert.ToHexStringLower(HKDF.DeriveKey(HashAlgorithmName.SHA256, Convert.FromBase64String(next), 8, [], "tenet archive key id"u8.ToArray()));
+        foreach (Installed machine in (Installed[])[first, second])
+            await Eventually.TrueAsync("the secrets have the new key", () => File.ReadAllText(machine["pki/record"]).AsSpan().Count(id) == 4);
+        await RestartWithAsync(next);
+        Assert.Contains("members: n1, n2", await second.ControlAsync("ca", "rotate"));
+
+        async Task RestartWithAsync(string keys)
+        {
+            foreach (Installed machine in (Installed[])[first, second])
+            {
+                await machine.Member!.StopAsync();
+                await File.WriteAllTextAsync(machine["pki/backup.keys"], keys);
+                await machine.ServeAsync("init");
+            }
+        }
+    }
+}

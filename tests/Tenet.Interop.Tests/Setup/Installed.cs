@@ -1,0 +1,73 @@
+using System.Text.RegularExpressions;
+using Tenet.Interop.Tests.Processes;
+
+namespace Tenet.Interop.Tests.Setup;
+
+/// <summary>A directory that stands for one machine of <c>tenet init</c> or <c>tenet join</c>, on the loopback address.</summary>
+internal sealed partial class Installed(string name) : IAsyncDisposable
+{
+    private readonly Scratch _scratch = new();
+
+    public int Port { get; } = ThreePorts();
+
+    public RunningProgram? Member { get; private set; }
+
+    public string this[string path] => _scratch[path];
+
+    private Dictionary<string, string> Variables => new() { ["TENET_DIR"] = _scratch.Path };
+
+    private string[] Place => ["--name", name, "--host", "127.0.0.1", "--port", $"{Port}"];
+
+    public static string TokenIn(string printed) => Token().Match(printed).Value;
+
+    /// <summary>Runs a command that ends by itself: with <c>--no-start</c>, or with a refusal.</summary>
+    public Task<ToolResult> SetUpAsync(params string[] command) => RunAsync("tenet", [command[0], .. Place, "--no-start", .. command[1..]]);
+
+    public async Task RefusesAsync(string expected, params string[] command)
+    {
+        ToolResult result = await SetUpAsync(command);
+        Assert.True(result.ExitCode != 0 && result.Errors.Contains(expected, StringComparison.Ordinal), $"{result}");
+    }
+
+    public RunningProgram Start(params string[] command) => Member = RunningProgram.Start(Binaries.Built("tenet") with { Variables = Variables }, [.. command, .. Place]);
+
+    /// <returns>The token that it prints, if any.</returns>
+    public async Task<string> ServeAsync(params string[] command)
+    {
+        RunningProgram member = Start(command);
+        string last = command[0] == "init" ? "Keep a copy" : " serves at ";
+        await Eventually.TrueAsync($"{name} serves", complaint => Task.FromResult(member.Log.Contains(last, StringComparison.Ordinal) || member.HasExited || complaint.Note(member.Log)), TimeSpan.FromMinutes(2));
+        Assert.False(member.HasExited, member.Log);
+        return TokenIn(member.Log);
+    }
+
+    public Task<ToolResult> TryControlAsync(params string[] command) => RunAsync("tenetctl", command);
+
+    public async Task<string> ControlAsync(params string[] command)
+    {
+        ToolResult result = await TryControlAsync(command);
+        Assert.True(result.ExitCode == 0, result.Errors);
+        return result.Output.Trim();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await (Member?.DisposeAsync() ?? default);
+        _scratch.Dispose();
+    }
+
+    private static int ThreePorts()
+    {
+        while (true)
+        {
+            int first = Ports.Next();
+            if (Ports.Next() == first + 1 && Ports.Next() == first + 2)
+                return first;
+        }
+    }
+
+    private Task<ToolResult> RunAsync(string program, string[] arguments) => Tool.RunAsync(Binaries.Built(program).FileName, [.. Binaries.Built(program).Prefix, .. arguments], null, Variables);
+
+    [GeneratedRegex(@"tenet1\.\S+")]
+    private static partial Regex Token();
+}

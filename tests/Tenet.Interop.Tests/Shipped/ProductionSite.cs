@@ -1,0 +1,78 @@
+using System.Text.RegularExpressions;
+using Tenet.Interop.Tests.Processes;
+using Tenet.Interop.Tests.Shipped.Runtime;
+
+namespace Tenet.Interop.Tests.Shipped;
+
+/// <summary>Machines with systemd and the package, a shared /mnt/backup, and a wall clock that the test moves.</summary>
+internal sealed partial class ProductionSite(Images images, Network network) : IAsyncDisposable
+{
+    private const string Page = "docs/operations/production.md";
+
+    /// <summary>Gives a shell, and through a drop-in the service, the clock of the file /shared/clock.</summary>
+    private const string FakeClock = """
+        printf '%s\n' LD_PRELOAD=$(echo /usr/lib/*/faketime/libfaketimeMT.so.1) FAKETIME_TIMESTAMP_FILE=/shared/clock FAKETIME_CACHE_DURATION=1 \
+          FAKETIME_DONT_FAKE_MONOTONIC=1 FAKETIME_FORCE_MONOTONIC_FIX=0 FAKETIME_DISABLE_SHM=1 NO_FAKE_STAT=1 >/etc/clock
+        mkdir -p /etc/systemd/system/tenet.service.d
+        printf '[Service]\nEnvironmentFile=/etc/clock\n' >/etc/systemd/system/tenet.service.d/clock.conf
+        """;
+
+    private readonly Scratch _scratch = new();
+    private readonly Dictionary<string, Machine> _machines = [];
+    private int _days;
+
+    public static string Step(string heading, int number = 0) => ShippedFiles.Blocks(Page, heading, "sh")[number];
+
+    /// <summary>The page's command, with the token that another command has printed.</summary>
+    public static string Join(string printed) => Step("Install", 1).Replace("TOKEN", Token().Match(printed).Value, StringComparison.Ordinal);
+
+    public async Task BootAsync(params string[] names)
+    {
+        Directory.CreateDirectory(_scratch["shared"]);
+        Directory.CreateDirectory(_scratch["backup/tenet"]);
+        Pass(days: 0);
+        foreach (string name in names)
+        {
+            _machines[name] = await Machine.BootAsync(images, await network.AddAsync(name), (_scratch["shared"], "/shared"), (_scratch["backup"], "/mnt/backup"));
+            await _machines[name].TypeAsync($"{FakeClock}\ndpkg --install ./tenet_*_$(dpkg --print-architecture).deb");
+        }
+    }
+
+    public void Pass(int days)
+    {
+        _days += days;
+        File.WriteAllText(_scratch["clock"], $"+{_days}d\n");
+        File.Move(_scratch["clock"], _scratch["shared/clock"], overwrite: true);
+    }
+
+    /// <summary>Types commands in /shared, which stands for the operator's own machine.</summary>
+    public Task<string> TypeAsync(string machine, string commands) => _machines[machine].TypeAsync(InShell(commands));
+
+    public Task<ToolResult> TryAsync(string machine, string commands) => _machines[machine].TryAsync(InShell(commands));
+
+    public Task EventuallyAsync(string machine, string commands) => Eventually.TrueAsync(
+        $"{machine}: {commands}",
+        async complaint => await TryAsync(machine, commands) is var result
+            && (result.ExitCode == 0 || complaint.Note(result.Output + result.Errors + (await TryAsync(machine, "journalctl -u tenet -n 15 -o cat")).Output)),
+        TimeSpan.FromMinutes(2));
+
+    public async Task LoseAsync(params string[] names)
+    {
+        foreach (string name in names)
+        {
+            await _machines[name].DisposeAsync();
+            _machines.Remove(name);
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await LoseAsync([.. _machines.Keys]);
+        _scratch.Dispose();
+    }
+
+    private static string InShell(string commands) => $"cd /shared; set -a; . /etc/clock; set +a\n{commands}";
+
+    [GeneratedRegex(@"tenet1\.\S+")]
+    private static partial Regex Token();
+}
