@@ -13,7 +13,7 @@ internal sealed class CertificateKeeper(Machine machine, TimeProvider clock, ILo
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan FileInterval = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan AskingInterval = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan AskingTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan AskingTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>A member has moved its connections to a new certificate after this time. Before that, the old CA must stay.</summary>
     private static readonly TimeSpan MovingTime = TimeSpan.FromSeconds(3);
@@ -78,6 +78,8 @@ internal sealed class CertificateKeeper(Machine machine, TimeProvider clock, ILo
     {
         if (Connected is not null)
             _heardAt = clock.GetTimestamp();
+        if (!_files.Compared.IsCompleted && Connected is { } first)
+            await CompareAsync(first);
         ClusterRecord? record = _files.Record;
         bool isBehind = Connected is { } member && RecordChanges.Newer(member.Machines.Applied, record)?.Equals(record) == false;
         if (record is null || isBehind || clock.GetElapsedTime(_heardAt) > AskingInterval)
@@ -88,7 +90,7 @@ internal sealed class CertificateKeeper(Machine machine, TimeProvider clock, ILo
         // By the wall clock, which also counts the time that a machine was suspended.
         if (_checked is not { } last || !last.Record.Equals(record) || (clock.GetUtcNow() - last.At).Duration() > FileInterval)
             _checked = last = await CheckFilesAsync(record);
-        if (Connected is { } connected && (_renewedAt is not { } renewedAt || clock.GetElapsedTime(renewedAt) > MovingTime))
+        if (Connected is { } connected && _files.Compared.IsCompleted && (_renewedAt is not { } renewedAt || clock.GetElapsedTime(renewedAt) > MovingTime))
             await connected.Machines.KeepAsync(last.Entry, last.Record, _stopping.Token);
     }
 
@@ -113,13 +115,26 @@ internal sealed class CertificateKeeper(Machine machine, TimeProvider clock, ILo
     /// </summary>
     private async Task<ClusterRecord> RefreshAsync()
     {
-        if (Connected is { } member)
+        if (Connected is { } member && _files.Compared.IsCompleted)
             return Keep(await member.Machines.ConfirmAsync(_stopping.Token));
         ClusterRecord own = _files.Record ?? machine.Running?.Machines.Applied ?? throw new IOException("the copy of the cluster's record is missing or damaged");
-        ClusterRecord?[] answers = await Task.WhenAll(machine.OthersIn(own).Select(address => AskAsync(address, own)));
+        ClusterRecord newest = await NewestAsync(own);
         _heardAt = clock.GetTimestamp();
-        ClusterRecord newest = answers.OfType<ClusterRecord>().Prepend(own).MaxBy(static answer => answer.Revision)!;
         return newest.Ca is null ? Forget(own) : Keep(newest);
+    }
+
+    private async Task CompareAsync(Member member)
+    {
+        if (RecordChanges.Newer(member.Machines.Applied, _files.Record) is { } own && await NewestAsync(own) is { Ca: not null } newest)
+            Keep(newest);
+        _files.NoteCompared();
+    }
+
+    /// <summary>Asks all other machines. A record without a CA says that this machine is not in it.</summary>
+    private async Task<ClusterRecord> NewestAsync(ClusterRecord own)
+    {
+        ClusterRecord?[] answers = await Task.WhenAll(machine.OthersIn(own).Select(address => AskAsync(address, own)));
+        return answers.OfType<ClusterRecord>().Prepend(own).MaxBy(static answer => answer.Revision)!;
     }
 
     private async Task<ClusterRecord?> AskAsync(Uri address, ClusterRecord own)

@@ -19,7 +19,10 @@ namespace Tenet.App.Machines;
 /// <summary>The files of <c>--pki-dir</c> (docs/spec/cluster-record.md). Each is replaced atomically, and only its owner can read it.</summary>
 internal sealed class PkiDirectory(string directory) : IMachineSecrets
 {
+    private readonly TaskCompletionSource _compared = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile ClusterRecord? _record;
+
+    public Task Compared => _compared.Task;
 
     /// <exception cref="IOException">The file cannot be read.</exception>
     public ArchiveKeys Keys => field ??= ArchiveKeys.Read(OsFileSystem.Instance, this[MachineLayout.ArchiveKeys]);
@@ -38,6 +41,8 @@ internal sealed class PkiDirectory(string directory) : IMachineSecrets
     };
 
     public string this[string name] => Path.Combine(directory, name);
+
+    public void NoteCompared() => _compared.TrySetResult();
 
     public void Store(FoundingMark mark) => Write(MachineLayout.Mark, $"{HexId.Text(mark.ClusterId)} {mark.Token}\n");
 

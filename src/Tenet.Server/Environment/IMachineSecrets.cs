@@ -11,4 +11,10 @@ internal interface IMachineSecrets
 
     /// <summary>The machine's copy of the record; null if it has none. It is newer than the database's in a new cluster, and after a restore.</summary>
     ClusterRecord? Record { get; }
+
+    /// <summary>
+    /// Completes when the copy has been compared with those of the other machines. Until then the record may lack changes: etcd or an older version
+    /// may have applied their entries to this member's data.
+    /// </summary>
+    Task Compared { get; }
 }

@@ -47,8 +47,8 @@ internal sealed class RecordChanges(LocalMember member, MemberEnvironment enviro
             if (next.Equals(applied))
                 return next;
             await RequireKeptAsync(next, cancellation);
-            next.Revision++;
-            ApplyOutcome outcome = await requests.Proposals.SubmitAsync(ClusterRecordStore.RequestFor(new RecordChange { BasedOn = applied?.Revision ?? 0, Record = next }));
+            RecordChange proposed = new() { BasedOn = next.Revision++, Record = next };
+            ApplyOutcome outcome = await requests.Proposals.SubmitAsync(ClusterRecordStore.RequestFor(proposed));
             outcome.Error.ThrowIfRefused();
             if (outcome.Response is EmptyResponse)
                 return next;
@@ -78,11 +78,13 @@ internal sealed class RecordChanges(LocalMember member, MemberEnvironment enviro
 
     private async Task CatchUpAsync(CancellationToken cancellation)
     {
+        IMachineSecrets machine = environment.Machine ?? throw PkiErrors.NoCa.ToException();
         if (!healing.Serves)
             throw healing.Refusal.ToException();
         using Deadline deadline = new(member.Clock, member.Options.RequestTimeout, cancellation, member.StoppingToken);
         try
         {
+            await machine.Compared.WaitAsync(deadline.Token);
             await requests.Reads.WaitAsync(deadline.Token);
         }
         catch (OperationCanceledException)
