@@ -62,7 +62,7 @@ long model           120s  command=tests/models/check.sh needs=spin reads='tests
 
 area clusters
 gate interop         100s  project=Interop needs='native etcd clients'
-gate processes        80s  project=Interop needs='native etcd clients' tests='.Clusters. .Client. .DataDirectory. .Faults. .Offline. .Proxy. .Tls. .Tools.' jit=slow
+gate processes        80s  project=Interop needs='native etcd clients' tests='.Clusters. .Client. .DataDirectory. .Faults. .Offline. .Proxy. .Setup. .Tls. .Tools.' jit=slow
 long membership      130s  project=Interop needs='native etcd' tests='.BootstrapTests. .ClusterLifeTests. .DiscoveryTests. ReplacementTests. .NewerEtcdTests.'
 long migration       120s  project=Interop needs='native etcd clients' tests=.MigrateTests.
 long healing         190s  project=Interop needs='native etcd' tests='HealingTests. .CorruptionTests. .FullDiskTests. .ProcessFaultTests.'
@@ -71,6 +71,7 @@ long restarts        120s  project=Interop needs='native etcd' tests='.DataDirec
 long overload        240s  project=Interop needs='native etcd' tests=.Limits.
 long heavy-reads     130s  project=Interop needs='native etcd' tests=.HeavyReadTests.
 long ca-change       200s  command=tests/change-of-ca.sh needs=native reads='bench tests/change-of-ca.sh :!*.md' alone=yes
+long setup           150s  project=Interop needs='native etcd' tests=.Setup.
 long interop-long    240s  project=Interop needs='native etcd clients'
 
 area archive
@@ -117,8 +118,9 @@ images='native etcd field release-tools image-tools'
 release='packaging LICENSE eng/licenses docs/getting-started.md'
 gate shipped-files    30s  project=Interop needs="$images" tests=.Shipped.
 long dotnet-tools     50s  project=Samples needs=native tests=.ToolTests. reads="$packages" alone=yes
-long installations   120s  project=Interop needs="$images" tests='.ReleaseTests. .DockerTests. .LinuxPackageTests. .SystemdTests. .KubernetesTests. .ProfilingTests. .ProductionTests.' \
-  reads="$release docs/migration.md docs/operations/README.md docs/operations/production.md"
+long installations   120s  project=Interop needs="$images" tests='.ReleaseTests. .DockerTests. .LinuxPackageTests. .SystemdTests. .KubernetesTests. .ProfilingTests.' \
+  reads="$release docs/migration.md docs/operations/README.md"
+long three-machines  300s  project=Interop needs="$images" tests=.ProductionTests. reads="$release docs/operations/production.md" alone=yes
 long pages           150s  project=Interop needs="$images" tests=.The_commands_of_a_page reads="$release docs/operations"
 # Its stories mostly wait, so they share one node and one job.
 long chart           720s  command=tests/chart/run.sh needs='native etcd release-tools image-tools node' alone=yes \

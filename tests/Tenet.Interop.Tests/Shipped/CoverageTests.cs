@@ -7,6 +7,11 @@ public sealed class CoverageTests
     /// <summary>These folders go whole into a package that a test installs. No test runs Windows.</summary>
     private static readonly string[] Whole = ["deb", "helm", "rpm", "tools", "windows"];
 
+    [Fact]
+    public void The_README_shows_the_three_commands_that_a_test_runs() => Assert.Equal(
+        $"n1# {ProductionSite.Step("Install")}n2# {ProductionSite.Step("Install", 1)}n3# {ProductionSite.Step("Install", 1)}",
+        Assert.Single(ShippedFiles.Blocks("README.md", "Install", "console")));
+
     /// <summary>The files for systemd are started through the commands of packaging/README.md.</summary>
     [Fact]
     public void Every_file_that_is_shipped_for_Linux_is_named_by_a_test_or_by_a_command_that_a_test_runs()
