@@ -57,6 +57,7 @@ gate simulation       40s  project=Simulation
 long odd-seeds       150s  project=Simulation tests=more_odd_seeds
 long even-seeds      150s  project=Simulation tests=more_even_seeds
 long bad-days        200s  project=Simulation tests=.BadDayTests.
+long planned-seeds   180s  project=Simulation tests=.InstallationTests.
 long simulation-long  80s  project=Simulation
 long model           120s  command=tests/models/check.sh needs=spin reads='tests/models :!*.md'
 

@@ -41,7 +41,7 @@ internal sealed class UserKeeper(LocalMember member, MemberRequests requests, Au
         {
             string role = RoleOf(user);
             await KeepRoleAsync(role, user.Name == AuthView.Root ? [] : user.Permissions);
-            await KeepLoginAsync(user);
+            await KeepLoginAsync(PasswordProblem(user) is null ? user : user with { Password = null });
             if (!View.HasRole(user.Name, role))
                 await ProposeAsync(new() { AuthUserGrantRole = new() { User = user.Name, Role = role } });
         }
@@ -49,8 +49,18 @@ internal sealed class UserKeeper(LocalMember member, MemberRequests requests, Au
         if (!View.Enabled)
             await ProposeAsync(new() { AuthEnable = new() });
         await DeleteOthersAsync(users);
-        return users.FirstOrDefault(user => user.Password is not null && View.FindUser(user.Name) is { Options.NoPassword: true }) is { } without
-            ? $"the user {without.Name} was made with --no-password, so it cannot get one. Delete it to have it made again, or use its certificate"
+        return users.Select(PasswordProblem).OfType<string>().FirstOrDefault();
+    }
+
+    /// <summary>One user's password must not keep others from being made or deleted.</summary>
+    private string? PasswordProblem(PlannedUser user)
+    {
+        if (user.Password is null)
+            return null;
+        if (Admission.CheckPassword(ByteText.Encode(user.Password)) is not null)
+            return $"the password of the user {user.Name} is not set, because it is longer than {Bcrypt.PasswordLengthMax} bytes";
+        return View.FindUser(user.Name) is { Options.NoPassword: true }
+            ? $"the user {user.Name} was made with --no-password, so it cannot get one. Delete it to have it made again, or use its certificate"
             : null;
     }
 
@@ -95,7 +105,7 @@ internal sealed class UserKeeper(LocalMember member, MemberRequests requests, Au
         ValueTask<string> HashAsync() => auth.HashAsync(user.Name, user.Password ?? Convert.ToBase64String(secrets(UnknownPasswordBytes)), member.StoppingToken);
         if (View.FindUser(user.Name) is not { } stored)
             await ProposeAsync(new() { AuthUserAdd = new() { Name = user.Name, HashedPassword = await HashAsync(), Options = new() } });
-        else if (user.Password is { } password && stored.Options is not { NoPassword: true } && !Fits(user.Name, stored.Password, password))
+        else if (user.Password is { } password && !Fits(user.Name, stored.Password, password))
             await ProposeAsync(new() { AuthUserChangePassword = new() { Name = user.Name, HashedPassword = await HashAsync() } });
     }
 

@@ -46,6 +46,17 @@ public sealed class SnapshotDamageTests
         Assert.Equal((Severity.Warning, old), (finding.Severity, finding.File));
     }
 
+    [Theory]
+    [InlineData("member.founding", "a founding or a restore has not finished")]
+    [InlineData("member.staging", "a founding or a restore has not finished")]
+    [InlineData("member.removed", "the data that this member had before it joined again")]
+    public void What_a_planned_start_has_left_is_explained(string name, string found)
+    {
+        SimFileSystem files = SampleMember.Stopped();
+        files.CreateDirectory($"{SampleMember.Directory.Root}/{name}");
+        Assert.Contains(files.Examine().Findings, finding => (finding.Severity, finding.Found) == (Severity.Notice, found));
+    }
+
     [Fact]
     public void Damaged_data_that_was_set_aside_is_told_with_its_story()
     {

@@ -105,6 +105,18 @@ public sealed class SnapshotRestoreTests
     }
 
     [Fact]
+    public async Task What_a_planned_start_has_left_is_no_obstacle_and_stays()
+    {
+        SimFileSystem files = WithSnapshot();
+        files.CreateDirectory(Target);
+        files.CreateDirectory($"{Target}/member.removed");
+        files.CreateDirectory($"{Target}/member.staging");
+        files.WriteFile($"{Target}/member.founding", "00"u8.ToArray());
+        await RestoreAsync(files, Options);
+        Assert.Equal(["member", "member.founding", "member.removed", "member.staging"], files.List(Target));
+    }
+
+    [Fact]
     public async Task An_existing_directory_is_never_overwritten()
     {
         SimFileSystem files = WithSnapshot();
