@@ -40,6 +40,9 @@ internal static class MemberProcess
         {
             log.Warn("server error", new LogField("error", removed.Message));
             log.Warn("data-dir used by this member must be removed", new LogField("data-dir", options.Member.DataDirectory));
+
+            // systemd takes an end before this message for a failure, whatever the exit code is.
+            ReadyNotification.Send(NoLog.Instance);
             return Done;
         }
         catch (Exception problem) when (problem is MemberStartException or CorruptionException or UnsupportedEntryException or InvariantException or IOException or UnauthorizedAccessException)

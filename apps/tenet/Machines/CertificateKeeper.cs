@@ -24,6 +24,7 @@ internal sealed class CertificateKeeper(Machine machine, TimeProvider clock, ILo
     private long _heardAt = clock.GetTimestamp();
     private long? _renewedAt;
     private (ClusterRecord Record, DateTimeOffset At, RecordedMachine Entry)? _checked;
+    private Member? _refused;
     private string? _problem;
 
     private Member? Connected => machine.Running is { Ready.IsCompleted: true, Status.Leader: not 0 } member ? member : null;
@@ -120,7 +121,19 @@ internal sealed class CertificateKeeper(Machine machine, TimeProvider clock, ILo
         ClusterRecord own = _files.Record ?? machine.Running?.Machines.Applied ?? throw new IOException("the copy of the cluster's record is missing or damaged");
         ClusterRecord newest = await NewestAsync(own);
         _heardAt = clock.GetTimestamp();
+        NoteRefusal(newest.Ca is null ? machine.Running : null);
         return newest.Ca is null ? Forget(own) : Keep(newest);
+    }
+
+    /// <summary>
+    /// Without a valid certificate, a member cannot hear of its removal from its peers, and would dial them for ever. It is told at the second refusal.
+    /// One that an operator has added again has connected by then.
+    /// </summary>
+    private void NoteRefusal(Member? refused)
+    {
+        if (refused is { Status.Leader: 0 } && refused == _refused)
+            refused.Peers.ReportRemoved();
+        _refused = refused;
     }
 
     private async Task CompareAsync(Member member)

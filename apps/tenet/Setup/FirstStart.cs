@@ -1,5 +1,8 @@
 using System.Diagnostics;
+using Tenet.App.Machines;
+using Tenet.Client.Calls;
 using Tenet.CommandLine;
+using Tenet.Foundation.Certificates;
 using Tenet.Server;
 
 namespace Tenet.App.Setup;
@@ -10,6 +13,8 @@ internal sealed class FirstStart(Installation installation, SetupFlags flags, In
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan WaitMax = TimeSpan.FromMinutes(10);
+
+    private IEnumerable<EtcdUrl> ClientUrls => installation.Machine.Options.ListenClientHttpUrls.Concat(installation.Machine.Options.ListenClientUrls);
 
     /// <param name="more">What to print once the member serves.</param>
     /// <returns>The exit code.</returns>
@@ -50,11 +55,13 @@ internal sealed class FirstStart(Installation installation, SetupFlags flags, In
 
     private async Task<bool> BecomesReadyAsync(Func<bool> hasEnded)
     {
-        using HttpClient http = LocalClient();
         Stopwatch waited = Stopwatch.StartNew();
         for (TimeSpan reportAt = ReportInterval; !hasEnded() && waited.Elapsed < WaitMax; await Task.Delay(Pause, invocation.Cancellation))
         {
-            if (await ProblemAsync(http) is not { } problem)
+            // The member logs each failed check as an error, so it is asked only when it should pass, or for a report.
+            if (waited.Elapsed < reportAt && !await VotesAsync())
+                continue;
+            if (await ProblemAsync() is not { } problem)
                 return true;
             if (waited.Elapsed < reportAt)
                 continue;
@@ -66,29 +73,37 @@ internal sealed class FirstStart(Installation installation, SetupFlags flags, In
         return false;
     }
 
-    /// <summary>For a machine whose only health pages have TLS.</summary>
-    private HttpClient LocalClient()
+    /// <summary>The files are read for each call, because the member may yet renew or mend them.</summary>
+    private HttpClient ClientFor(EtcdUrl url)
     {
-        Machines.PkiDirectory files = installation.Machine.Files;
-        Client.Calls.ClientTls tls = new(files[MachineLayout.RootCertificate], files[MachineLayout.RootKey], files[MachineLayout.Ca], "localhost");
-        return new HttpClient(new SocketsHttpHandler { UseProxy = false, SslOptions = tls.Options }) { Timeout = ReportInterval };
+        PkiDirectory files = installation.Machine.Files;
+        ClientTls? tls = url.IsSecure ? new(files[MachineLayout.RootCertificate], files[MachineLayout.RootKey], files[MachineLayout.Ca], "localhost") : null;
+        return new HttpClient(new SocketsHttpHandler { UseProxy = false, SslOptions = tls?.Options }) { Timeout = ReportInterval };
     }
 
+    private async Task<bool> VotesAsync() =>
+        (await GetAsync(ClientUrls.First(), "/metrics")).Text.Contains("\netcd_server_is_learner 0", StringComparison.Ordinal);
+
     /// <summary>A metrics URL also answers while the member waits for its cluster, and says why.</summary>
-    private async Task<string?> ProblemAsync(HttpClient http)
+    private async Task<string?> ProblemAsync()
     {
-        Hosting.TenetOptions options = installation.Machine.Options;
-        EtcdUrl url = options.ListenMetricsUrls.Where(static url => url.Scheme == "http").Concat(options.ListenClientHttpUrls).Concat(options.ListenClientUrls).First();
+        EtcdUrl url = installation.Machine.Options.ListenMetricsUrls.Where(static url => url.Scheme == "http").Concat(ClientUrls).First();
+        (bool isReady, string text) = await GetAsync(url, "/readyz");
+        return isReady ? null : (text.Split('\n').FirstOrDefault(static line => line.StartsWith("[-]", StringComparison.Ordinal))?[3..] ?? text);
+    }
+
+    private async Task<(bool IsSuccess, string Text)> GetAsync(EtcdUrl url, string path)
+    {
         string host = url.Host switch { "0.0.0.0" => "127.0.0.1", "::" => "::1", var other => other };
         try
         {
-            using HttpResponseMessage response = await http.GetAsync(new UriBuilder(url.Scheme, host, url.PortNumber() ?? 0, "/readyz").Uri, invocation.Cancellation);
-            string[] lines = (await response.Content.ReadAsStringAsync(invocation.Cancellation)).Split('\n');
-            return response.IsSuccessStatusCode ? null : (lines.FirstOrDefault(static line => line.StartsWith("[-]", StringComparison.Ordinal))?[3..] ?? lines[0]);
+            using HttpClient http = ClientFor(url);
+            using HttpResponseMessage response = await http.GetAsync(new UriBuilder(url.Scheme, host, url.PortNumber() ?? 0, path).Uri, invocation.Cancellation);
+            return (response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync(invocation.Cancellation));
         }
-        catch (Exception failure) when (failure is HttpRequestException or TaskCanceledException)
+        catch (Exception failure) when (failure is HttpRequestException or TaskCanceledException or NotSupportedException or UriFormatException or TrustException)
         {
-            return failure.Message;
+            return (false, failure.Message);
         }
     }
 }

@@ -20,7 +20,13 @@ internal sealed class Founding(Installation installation, RestoreRequest? restor
 
     private static readonly TimeSpan AskingTimeout = TimeSpan.FromSeconds(3);
 
-    private static readonly Dictionary<string, string> FirstSettings = new() { ["auto-compaction-retention"] = "1h", ["client-cert-gateway-identity"] = "true" };
+    /// <summary>The mode is the default. It is written because etcd needs it in a file.</summary>
+    private static readonly Dictionary<string, string> FirstSettings = new()
+    {
+        ["auto-compaction-mode"] = "periodic",
+        ["auto-compaction-retention"] = "1h",
+        ["client-cert-gateway-identity"] = "true",
+    };
 
     public bool RequiresAuthentication => true;
 

@@ -76,11 +76,11 @@ internal sealed class Installation : IDisposable
     public bool IsFounding => Machine.Options.Plan!.RequiresAuthentication;
 
     /// <summary>Drafts the configuration with the cluster's settings. The command line ranks above them. An existing file stays as it is.</summary>
-    public void Draft(IEnumerable<KeyValuePair<string, string>> shared)
+    public void Draft(IEnumerable<KeyValuePair<string, string>> shared, string? memberName = null)
     {
         if (IsConfigured)
             return;
-        Dictionary<string, string> settings = new(_defaults);
+        Dictionary<string, string> settings = new(_defaults) { ["name"] = memberName ?? _defaults["name"] };
         foreach ((string name, string value) in SharedSettings.Known(shared).Concat(_flags.Given()))
             settings[name] = value;
         _text = ConfigurationWriter.Text(settings, PkiPath);

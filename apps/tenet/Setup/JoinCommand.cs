@@ -11,6 +11,7 @@ namespace Tenet.App.Setup;
 internal sealed class JoinCommand(FlagSet flags, MemberRunner runMember)
 {
     private const int TokenFileCharactersMax = 1 << 20;
+    private const int NameDigits = 6;
 
     private static readonly TimeSpan AskingTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
@@ -72,11 +73,13 @@ internal sealed class JoinCommand(FlagSet flags, MemberRunner runMember)
     private async Task JoinAsync(Installation installation, JoinToken token, CancellationToken cancellation)
     {
         JoinRequest request = new() { TokenId = token.Id, TokenSecret = token.Secret, Machine = installation.Machine.Identity() };
+        if (!installation.IsConfigured && !_setup.Given().ContainsKey("name"))
+            request.OtherName = $"{request.Machine.Name}-{request.Machine.Key[..NameDigits]}";
         JoinResponse admitted = await AskAnyAsync(token, request, cancellation);
         PkiDirectory files = installation.Machine.Files;
         if (files.Record is { } own && !own.Ca.EarlierPins.Append(own.Ca.Pin).Intersect([token.Pin, .. admitted.Record.Ca.EarlierPins]).Any())
             throw new IOException($"this machine was set up for another cluster, whose key is never overwritten. Move {_setup.Directory} away");
-        installation.Draft(admitted.Settings);
+        installation.Draft(admitted.Settings, admitted.Record.Machines.First(machine => machine.PeerUrl == request.Machine.PeerUrl).Name);
         ArchiveAccess.Require(installation.Machine.Options.Archive, cancellation);
 
         files = installation.Machine.Files;

@@ -14,7 +14,7 @@ internal sealed class SetupFlags
 
     private static readonly Dictionary<string, string> Listed = new()
     {
-        ["name"] = "name of the member (default: the host name)",
+        ["name"] = "name of the member (default: the host name, with a suffix if another machine has it)",
         ["data-dir"] = "data directory (default: /var/lib/tenet, or data in another --dir)",
         ["backup-url"] = "address of the continuous backup: file:///DIRECTORY or s3://BUCKET/PREFIX",
         ["pki-extra-names"] = "more DNS names and IP addresses at which clients reach the members, comma-separated",

@@ -52,6 +52,7 @@ internal sealed class MachineRoll(LocalMember member, EngineState state, IPeerTr
         void Admit(ClusterRecord record)
         {
             RequireValid(request, record);
+            machine.Name = request.OtherName.Length > 0 && HasNamesake(record, asked) ? request.OtherName : asked.Name;
             RequireFree(machine);
             Put(record, machine);
         }
@@ -109,10 +110,16 @@ internal sealed class MachineRoll(LocalMember member, EngineState state, IPeerTr
             throw PkiErrors.TokenExpired.ToException();
     }
 
+    private bool Runs(ClusterMember listed) => listed.Id == member.MemberId || peers.ConnectedSince(listed.Id) is not null;
+
+    /// <summary>A member that is down does not count. The new machine is probably its replacement, so a person is told to remove it.</summary>
+    private bool HasNamesake(ClusterRecord record, RecordedMachine asked) =>
+        record.Machines.Any(other => other.Name == asked.Name && other.PeerUrl != asked.PeerUrl && other.Key != asked.Key && other.AwaitedUntil > Now)
+        || data.Members.Current.Members.Any(listed => listed.Name == asked.Name && !listed.PeerUrls.Contains(asked.PeerUrl) && Runs(listed));
+
     /// <summary>A machine that was set up anew may take the place of a member that does not run. The healing then replaces that one.</summary>
     private void RequireFree(RecordedMachine machine)
     {
-        bool Runs(ClusterMember listed) => listed.Id == member.MemberId || peers.ConnectedSince(listed.Id) is not null;
         bool IsInTheWay(ClusterMember listed) => listed.PeerUrls.Contains(machine.PeerUrl) ? Runs(listed) : listed.Name == machine.Name;
         if (data.Members.Current.Members.FirstOrDefault(IsInTheWay) is { } other)
             throw PkiErrors.MachineTaken(other.Name, string.Join(',', other.PeerUrls), other.HexId).ToException();

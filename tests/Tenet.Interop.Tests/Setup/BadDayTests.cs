@@ -38,9 +38,10 @@ public sealed class BadDayTests
     [Fact]
     public async Task A_member_gets_back_its_data_and_its_certificates()
     {
-        await using Installed first = new("n1");
-        await using Installed second = new("n2");
-        await using Installed third = new("n3");
+        // All three have the same host name.
+        await using Installed first = new(null);
+        await using Installed second = new(null);
+        await using Installed third = new(null);
         string token = await first.ServeAsync("init", "--memory-limit", "128MiB");
         await Task.WhenAll(second.ServeAsync("join", token), third.ServeAsync("join", token));
         await first.ControlAsync("put", "a", "1");
@@ -57,7 +58,7 @@ public sealed class BadDayTests
         Directory.Delete(first["data"], recursive: true);
         await first.ServeAsync("init");
         Assert.Equal("1", await first.ControlAsync("get", "a", "--print-value-only"));
-        Assert.Contains("members: n1, n2, n3", await first.ControlAsync("ca", "rotate"));
+        Assert.Matches(@"members: (\S+), \1-\w+, \1-\w+\n", await first.ControlAsync("ca", "rotate"));
     }
 
     [Fact]

@@ -4,7 +4,7 @@ using Tenet.Interop.Tests.Processes;
 namespace Tenet.Interop.Tests.Setup;
 
 /// <summary>A directory that stands for one machine of <c>tenet init</c> or <c>tenet join</c>, on the loopback address.</summary>
-internal sealed partial class Installed(string name) : IAsyncDisposable
+internal sealed partial class Installed(string? name) : IAsyncDisposable
 {
     private readonly Scratch _scratch = new();
 
@@ -16,7 +16,7 @@ internal sealed partial class Installed(string name) : IAsyncDisposable
 
     private Dictionary<string, string> Variables => new() { ["TENET_DIR"] = _scratch.Path };
 
-    private string[] Place => ["--name", name, "--host", "127.0.0.1", "--port", $"{Port}"];
+    private string[] Place => [.. name is null ? [] : new[] { "--name", name }, "--host", "127.0.0.1", "--port", $"{Port}"];
 
     public static string TokenIn(string printed) => Token().Match(printed).Value;
 

@@ -34,7 +34,7 @@ internal sealed partial class ProductionSite(Images images, Network network) : I
         foreach (string name in names)
         {
             _machines[name] = await Machine.BootAsync(images, await network.AddAsync(name), (_scratch["shared"], "/shared"), (_scratch["backup"], "/mnt/backup"));
-            await _machines[name].TypeAsync($"{FakeClock}\ndpkg --install ./tenet_*_$(dpkg --print-architecture).deb");
+            await _machines[name].TypeAsync($"hostname {name}\n{FakeClock}\ndpkg --install ./tenet_*_$(dpkg --print-architecture).deb");
         }
     }
 

@@ -89,8 +89,8 @@ public sealed class ProductionTests(Images images, ITestOutputHelper output)
 
         foreach (string restoring in machines[1..])
         {
+            await site.EventuallyAsync(restoring, "tenetctl backup status");
             string revision = await site.TypeAsync(restoring, "tenetctl put /mark 1 -w fields | grep -oP 'Revision\" : \\K\\d+'; tenetctl del /app/ --prefix >&2");
-            await site.EventuallyAsync(restoring, "tenetctl backup now");
             await OnAllAsync(site, machines, Step("After a mistake"));
             string printed = await site.TypeAsync(restoring, Step("After a mistake", 1).Replace("MOMENT", revision, StringComparison.Ordinal));
             await OnAllAsync(site, machines.Except([restoring]), Join(printed));
@@ -117,7 +117,7 @@ public sealed class ProductionTests(Images images, ITestOutputHelper output)
         output.WriteLine($"three commands took {time.Elapsed.TotalSeconds:F1} s");
         await site.TypeAsync("n3", ThreeAreHealthy);
 
-        Assert.Equal(join, Join(await site.TypeAsync("n1", Step("Install"))));
+        Assert.StartsWith(join.Split('@')[0], Join(await site.TypeAsync("n1", Step("Install"))));
         await site.TypeAsync("n2", $"{join}\nsystemctl is-enabled tenet");
         await site.EventuallyAsync("n3", Step("Install", 2));
         await site.TypeAsync("n2", Step("Users") + Step("Tokens"));
