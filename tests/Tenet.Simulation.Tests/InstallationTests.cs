@@ -58,6 +58,25 @@ public sealed class InstallationTests
     }
 
     [Fact]
+    public void An_archive_is_restored_although_a_member_was_first_refused_as_one_learner_too_many()
+    {
+        (Installation site, Owner owner) = InstallOne();
+        site.Plane.UseEmptyArchive();
+        owner.Settle();
+        owner.AddByHand(site.World.Members[2], isLearner: true);
+        owner.AddByHand(site.World.Members[1], isLearner: true);
+        site.Pass(2);
+        owner.Resize(2);
+        owner.Settle();
+
+        site.Planned.ToList().ForEach(Installation.Wipe);
+        site.Plane.Restore = new ArchiveRequest("", site.Plane.Mark!.ClusterId);
+        site.Ledger.PermitCluster(site.Ledger.Promised);
+        owner.Settle();
+        Assert.Equal(2, site.Ledger.Clusters.Count);
+    }
+
+    [Fact]
     [Trait("Run", "Long")]
     public void The_power_may_fail_at_each_step_of_a_founding() => CutEverywhere(["member"], static (site, _) => site.World.Members[0]);
 

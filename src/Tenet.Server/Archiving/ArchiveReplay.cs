@@ -3,6 +3,7 @@ using Tenet.Foundation;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Randomness;
 using Tenet.Protocol.Accounting;
+using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
 using Tenet.Raft.Wire;
 using Tenet.Server.Apply;
@@ -167,13 +168,13 @@ internal sealed class ArchiveReplay(ArchiveObjects archive, RestoreWay way, IFil
         }
     }
 
-    private static void Apply(Applier applier, in Entry entry)
+    private void Apply(Applier applier, in Entry entry)
     {
         EntryId id = new(entry.Term, entry.Index);
         switch (entry.Type)
         {
             case EntryType.Normal:
-                applier.Apply(id, EntryDecoder.DecodeWithRetry(entry.Data, entry.Index), hasWaiter: false, TimeSpan.Zero);
+                applier.Apply(id, RequestOf(entry), hasWaiter: false, TimeSpan.Zero);
                 break;
             case EntryType.ConfChange:
                 ConfChange change = RaftCodec.ReadConfChange(entry.Data);
@@ -184,5 +185,15 @@ internal sealed class ArchiveReplay(ArchiveObjects archive, RestoreWay way, IFil
                 applier.ApplyChange(id, new MemberChange((MemberChangeKind)general.Changes[0].Type, general.Changes[0].NodeId, general.Context));
                 break;
         }
+    }
+
+    /// <summary>
+    /// The archive does not have <c>--max-learners</c>. So a replay may add a learner that the cluster refused, and then refuse a later member at its URL. That
+    /// member's name is skipped. A restore replaces the membership anyway.
+    /// </summary>
+    private InternalRaftRequest? RequestOf(in Entry entry)
+    {
+        InternalRaftRequest? request = EntryDecoder.DecodeWithRetry(entry.Data, entry.Index);
+        return request?.ClusterMemberAttrSet is { } attributes && Data!.Members.Current.Find(attributes.MemberID) is null ? null : request;
     }
 }

@@ -57,7 +57,12 @@ internal sealed class Installation
     {
         Plane.Size = size;
         foreach (SimMember machine in World.Members)
+        {
             machine.IsWanted = machine.Index < size;
+
+            // A surplus member is removed, and may then give up its log.
+            machine.Injury.ToLog |= !machine.IsWanted && machine.Lives > 0;
+        }
     }
 
     public static void Wipe(SimMember machine)

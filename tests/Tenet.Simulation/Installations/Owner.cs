@@ -77,6 +77,9 @@ internal sealed class Owner(Installation site, SeededRandom random)
     public void RemoveByHand(SimMember machine)
     {
         Tell($"{machine.Name} is removed by hand");
+
+        // The log of a removed ID is of no use, so the healing may put the member into a place that was added for it.
+        machine.Injury.ToLog = true;
         CountLoss(machine);
         site.Await(() => _ledger.CallAsync<MemberRemoveResponse>(site.World.PickForClient(random), new MemberRemoveRequest { ID = machine.MemberId }));
     }
