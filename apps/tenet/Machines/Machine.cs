@@ -22,6 +22,8 @@ internal sealed class Machine : IMachine
         _shared = SharedSettings.Of(flags);
         Files = new PkiDirectory(flags.Text("pki-dir"));
         string[] extraNames = flags.Text("pki-extra-names").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        if (extraNames.FirstOrDefault(static name => Uri.CheckHostName(name is ['*', '.', .. var domain] ? domain : name) == UriHostNameType.Unknown) is { } wrong)
+            throw new FlagsRefusedException($"--pki-extra-names: \"{wrong}\" is no DNS name and no IP address");
         Certificates = new MachineCertificates(Files, _member, extraNames);
         Joining = new SideProtocol(JoinProtocol.Name, new JoinServer(Files, _shared, () => Running, log).ServeAsync);
         Options = options with { Machine = this, Plan = new MachinePlan(Files, _member, () => Running) };

@@ -14,7 +14,7 @@ internal static class LocalMachine
             return;
         if (!flags.Endpoints.IsGiven)
             flags.Endpoints.Set(own);
-        else if (!flags.Endpoints.Value.All(endpoint => known.Contains(endpoint.Trim()) || known.Contains($"https://{endpoint.Trim()}")))
+        else if (!flags.Endpoints.Value.All(endpoint => IsAmong(known, endpoint.Trim())))
             return;
         if (!flags.CaCert.IsGiven)
             flags.CaCert.Set(Path.Combine(pki, MachineLayout.Ca));
@@ -22,6 +22,13 @@ internal static class LocalMachine
             return;
         flags.Cert.Set(Path.Combine(pki, MachineLayout.RootCertificate));
         flags.Key.Set(Path.Combine(pki, MachineLayout.RootKey));
+    }
+
+    private static bool IsAmong(string[] known, string endpoint)
+    {
+        string url = endpoint.Contains("://", StringComparison.Ordinal) ? endpoint : $"https://{endpoint}";
+        string port = known[0][(known[0].LastIndexOf(':') + 1)..];
+        return known.Contains(url) || url == $"https://127.0.0.1:{port}" || url == $"https://localhost:{port}";
     }
 
     private static string[] Endpoints(GlobalFlags flags, string pki)

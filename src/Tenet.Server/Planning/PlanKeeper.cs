@@ -20,7 +20,7 @@ internal sealed class PlanKeeper(
     private readonly TaskCompletionSource _ready = new(environment.Completions.Options);
     private readonly Reachability _reachability = new(member, environment.Peers, data.Members);
     private readonly Dictionary<string, string?> _problems = [];
-    private volatile string _unready = "the cluster has no quorum";
+    private volatile string _unready = "this member does not serve yet";
     private bool _isMarked;
 
     /// <summary>Completes when clients may be served.</summary>
