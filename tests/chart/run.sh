@@ -18,16 +18,11 @@ fi
 
 export RESULTS=$2
 shift 2
-(($# > 0)) || set -- {upgrade,update,size,loss,restore}-{helm,apply} volumes five single snapshot dependency authority
+# The longest come first. The two of a kind are apart, because they need the processor at the same moments.
+(($# > 0)) || set -- loss-helm upgrade-helm update-helm size-helm volumes restore-helm loss-apply upgrade-apply update-apply size-apply restore-apply snapshot five single authority dependency
 : >"$RESULTS/summary"
 for image in "$NODE"/../images/*.tar; do ctr --namespace k8s.io images import "$image" >/dev/null; done
 
-stories=()
-for name in "$@"; do
-  "$here/story.sh" "$name" 3>&1 &>"$RESULTS/$name.log" </dev/null &
-  stories+=($!)
-  sleep 3
-done
-status=0
-for story in "${stories[@]}"; do wait "$story" || status=1; done
-exit $status
+# With more than three for each core, the members starve.
+at_once=$((3 * $(nproc)))
+printf '%s\n' "$@" | xargs --max-args 1 --max-procs "$at_once" "$here/story.sh"

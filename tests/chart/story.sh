@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
 # usage: story.sh STORY[-helm|-apply]
-# Runs one story in a namespace of that name, and has the words that stories use. The verdict goes to descriptor 3.
+# Runs one story in a namespace of that name, and has the words that stories use. It prints only its verdict.
 set -eEuo pipefail
 shopt -s inherit_errexit
 here=$(dirname "$(realpath "$0")")
 space=$1 installer=helm manual=docs/operations/kubernetes.md
 [[ $space != *-apply ]] || installer=apply
+exec 3>&1 &>"$RESULTS/$space.log"
 # The StatefulSet that the words below are about.
 set=tenet
 
@@ -48,7 +49,7 @@ page() {
 helm() {
   case $installer-$1 in
     apply-install | apply-upgrade)
-      command helm template "${@:2}" >manifests.yaml && k apply --filename manifests.yaml || return
+      command helm template "${@:2}" >manifests.yaml && k apply --validate=false --filename manifests.yaml || return
       [[ " $* " != *' --wait '* ]] || rolled_out ;;
     apply-uninstall) kubectl delete --ignore-not-found --filename manifests.yaml ;;
     *) command helm "$@" ;;
@@ -64,10 +65,11 @@ deploy() {
 
 rolled_out() { k rollout status "statefulset/$set" --timeout 8m; }
 
-# values HEADING: writes the manual's values, for a small node.
+# values HEADING: writes the manual's values, for a small and busy node.
 values() { { block yaml "$1" && echo "$small"; } >values.yaml; }
 small='oneMemberPerNode: false
-resources: {requests: {cpu: 15m, memory: 32Mi}, limits: {memory: 1Gi}}'
+extraArgs: [--heartbeat-interval=300, --election-timeout=3000]
+resources: {requests: {cpu: 25m, memory: 32Mi}, limits: {memory: 1Gi}}'
 
 claim() {
   k create --filename - <<END

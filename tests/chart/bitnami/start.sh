@@ -9,7 +9,8 @@ as() { "$TENET_PROGRAMS/tenetctl/tenetctl" --endpoints "$(address):2379" --dial-
 root=root:$(secret db-etcd etcd-root-password)
 
 k exec db-etcd-0 -- bash -ec '
-  for number in {1..20}; do etcdctl put /apisix/routes/$((number % 7)) $number; done
+  etcdctl() { command etcdctl --command-timeout 30s "$@"; }
+  for number in {1..10}; do etcdctl put /apisix/routes/$((number % 7)) $number; done
   etcdctl del /apisix/routes/3
   etcdctl put /leased yes --lease $(etcdctl lease grant 3600 | cut -d" " -f2)
   etcdctl role add routes
@@ -22,7 +23,7 @@ k exec db-etcd-0 -- bash -ec '
 
 everything() {
   as "$root" get '' --prefix -w fields | grep -v 'ClusterID\|MemberID\|RaftTerm' &&
-    as "$root" get '' --prefix --rev 10 &&
+    as "$root" get '' --prefix --rev 5 &&
     as "$root" lease list &&
     as "$root" user list &&
     as "$root" role get routes &&
@@ -31,5 +32,5 @@ everything() {
 }
 
 before=$(everything)
-[[ $before == *'"ModRevision" : 23'* ]]
+[[ $before == *'"ModRevision" : 13'* ]]
 page 'Before you begin'

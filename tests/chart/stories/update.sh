@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # The default chart: an installation, syncs, rolling updates, and changes of users and Secrets.
-# These members are timed, so they get more of the node than those of other stories.
-sed -i "s/cpu: 15m/cpu: 150m/" values.yaml
+# These members are timed, so they get the default timers, and more of the node than those of other stories.
+sed -i '/^extraArgs/d; s/cpu: 25m/cpu: 130m/' values.yaml
 step install
 page Install
 page Install 2

@@ -48,13 +48,14 @@ spec:
             - --initial-advertise-peer-urls=http://$(POD).{{ $domain }}:2380
             - --initial-cluster={{ range until (int .Values.replicaCount) }}{{ if . }},{{ end }}db-etcd-{{ . }}=http://db-etcd-{{ . }}.{{ $domain }}:2380{{ end }}
             - --initial-cluster-token=etcd-cluster-k8s
+            - --heartbeat-interval=300
+            - --election-timeout=3000
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: ETCDCTL_DIAL_TIMEOUT, value: 30s}
-            - {name: ETCDCTL_COMMAND_TIMEOUT, value: 30s}
           ports: [{name: client, containerPort: 2379}, {name: peer, containerPort: 2380}]
           readinessProbe: {httpGet: {path: /health, port: client}, periodSeconds: 5, timeoutSeconds: 5}
-          resources: {requests: {cpu: 20m}}
+          resources: {requests: {cpu: 50m}}
           securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
           volumeMounts: [{name: data, mountPath: /bitnami/etcd}]
   volumeClaimTemplates:
