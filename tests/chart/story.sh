@@ -102,7 +102,8 @@ waits() {
   local number
   for number in "${@:2}"; do
     eventually says "$1" k logs "$set-$number"
-    refuses 503 command curl --fail --silent --show-error "http://$(address "$number"):2381/readyz"
+    # A member that waits to be replaced reopens its ports from time to time.
+    eventually refuses 503 command curl --fail --silent --show-error "http://$(address "$number"):2381/readyz"
   done
 }
 
