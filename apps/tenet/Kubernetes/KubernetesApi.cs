@@ -17,9 +17,9 @@ internal sealed class KubernetesApi(HttpMessageHandler handler, Uri server, stri
     private const string AccountOfPod = "/var/run/secrets/kubernetes.io/serviceaccount";
     private const int LargestAnswerBytes = 4 << 20;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly HttpClient _http = new(handler) { BaseAddress = server, Timeout = Patience, MaxResponseContentBufferSize = LargestAnswerBytes };
+    private readonly HttpClient _http = new(handler) { BaseAddress = server, Timeout = CallTimeout, MaxResponseContentBufferSize = LargestAnswerBytes };
     private readonly string _namespace = File.ReadAllText(Path.Combine(account, "namespace")).Trim();
 
     /// <summary>Makes no call, so it works while the API server is down.</summary>
@@ -38,7 +38,7 @@ internal sealed class KubernetesApi(HttpMessageHandler handler, Uri server, stri
             throw new IOException($"cannot read the CA of the API server: {failure.Message}", failure);
         }
 
-        SocketsHttpHandler sockets = new() { UseProxy = false, AllowAutoRedirect = false, ConnectTimeout = Patience, SslOptions = { CertificateChainPolicy = trust } };
+        SocketsHttpHandler sockets = new() { UseProxy = false, AllowAutoRedirect = false, ConnectTimeout = CallTimeout, SslOptions = { CertificateChainPolicy = trust } };
         return new KubernetesApi(sockets, new UriBuilder("https", host, port).Uri, AccountOfPod);
     }
 
@@ -87,7 +87,7 @@ internal sealed class KubernetesApi(HttpMessageHandler handler, Uri server, stri
         catch (Exception failure) when (failure is HttpRequestException or UnauthorizedAccessException or OperationCanceledException)
         {
             cancellation.ThrowIfCancellationRequested();
-            string reason = failure is OperationCanceledException ? $"no answer within {Patience.TotalSeconds} s" : failure.GetBaseException().Message;
+            string reason = failure is OperationCanceledException ? $"no answer within {CallTimeout.TotalSeconds} s" : failure.GetBaseException().Message;
             throw new IOException($"cannot ask the API server of Kubernetes at {_http.BaseAddress}: {reason}", failure);
         }
     }

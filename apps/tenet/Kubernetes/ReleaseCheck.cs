@@ -67,7 +67,7 @@ internal sealed class ReleaseCheck(KubernetesApi api, SecretStore secrets, Wante
         if (await secrets.FindAsync(authority.Secret) is not { } ca)
             return trusted.Count > 0 || mounted.Overlaps(issued) ? $"The Secret {authority.Secret} is lost, and a new CA would lock out those who trust it. {advice}" : null;
         string own = SecretStore.Text(ca, "tls.crt").Trim();
-        return trusted.All(bundle => bundle.Contains(own, StringComparison.Ordinal)) ? null : $"The Secret {authority.Secret} no longer has the CA of its certificates. {advice}";
+        return trusted.All(bundle => bundle.Contains(own, StringComparison.Ordinal)) ? null : $"The Secret {authority.Secret} does not have the CA of its certificates. {advice}";
     }
 
     /// <summary>Asks by name, because the right to list would show the objects of others.</summary>

@@ -6,7 +6,7 @@ namespace Tenet.App.Kubernetes;
 /// <summary>The Secrets of one release. No template renders them, and no installer may delete them.</summary>
 internal sealed class SecretStore(KubernetesApi api, Dictionary<string, string> labels, TextWriter output)
 {
-    /// <summary>Earlier charts rendered the Secrets. Helm and Argo CD delete what is no longer rendered, unless the live object says this.</summary>
+    /// <summary>Earlier charts rendered the Secrets. Helm and Argo CD delete what a new chart does not render, unless the live object says this.</summary>
     private static readonly Dictionary<string, string> Kept = new()
     {
         ["helm.sh/resource-policy"] = "keep",
