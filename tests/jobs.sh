@@ -124,7 +124,7 @@ long installations   120s  project=Interop needs="$images" tests='.ReleaseTests.
 long three-machines  300s  project=Interop needs="$images" tests=.ProductionTests. reads="$release docs/operations/production.md" alone=yes
 long pages           150s  project=Interop needs="$images" tests=.The_commands_of_a_page reads="$release docs/operations"
 # Its stories mostly wait, so they share one node and one job.
-long chart           720s  command=tests/chart/run.sh needs='native etcd release-tools image-tools node' alone=yes \
+long chart           900s  command=tests/chart/run.sh needs='native etcd release-tools image-tools node' alone=yes \
   reads='tests/chart packaging/helm packaging/docker eng/get-released.sh docs/operations/kubernetes.md docs/bitnami.md'
 
 area field

@@ -25,4 +25,4 @@ for image in "$NODE"/../images/*.tar; do ctr --namespace k8s.io images import "$
 
 # With more than three for each core, the members starve.
 at_once=$((3 * $(nproc)))
-printf '%s\n' "$@" | xargs --max-args 1 --max-procs "$at_once" "$here/story.sh"
+printf '%s\n' "$@" | xargs --max-args 1 --max-procs "$at_once" timeout --foreground --verbose 15m "$here/story.sh"

@@ -139,11 +139,10 @@ has_written() {
 }
 
 finish() {
-  local status=$?
   set +e
   trap - ERR
   jobs -p | xargs -r kill
-  if ((status == 0)); then
+  if [[ -n ${has_ended:-} ]]; then
     echo "passed $space in $SECONDS s" >&3
   else
     { echo "FAILED $space after $SECONDS s"; tail -12 "$RESULTS/$space.log" | cut -c1-500; } >&3
@@ -164,3 +163,4 @@ claim backups
 values Install
 # shellcheck source=/dev/null
 source "$here/stories/${space%%-*}.sh"
+has_ended=yes

@@ -30,7 +30,7 @@ waits 'the archive cannot be read' 0
 
 step nor is one with a history
 deploy --set replicas=1
-k delete pod tenet-0 --ignore-not-found
+k delete pod tenet-0 --ignore-not-found --wait=false
 waits 'the archive has the history' 0
 refuses NotFound cluster_id
 

@@ -1,5 +1,7 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # From the released chart and member to today's, back, and again, while an application writes.
+# The released member is compiled as it runs.
+sed -i 's/cpu: 25m/cpu: 70m/' values.yaml
 helm install tenet "$NODE"/../released/tenet-*.tgz --namespace "$space" --values values.yaml --wait
 [[ $installer == helm ]] || cp manifests.yaml released.yaml
 k wait jobs --all --for condition=Complete --timeout 3m
