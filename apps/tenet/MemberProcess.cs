@@ -24,6 +24,12 @@ internal static class MemberProcess
         using CancellationTokenRegistration stopped = stop.Register(signals.Stop);
         using CancellationTokenSource starting = new();
         await using CertificateKeeper? certificates = await CertificateKeeper.StartAsync(options, TimeProvider.System, log);
+        if (certificates is { IsSuperseded: true })
+        {
+            log.Fatal("the cluster was restored without this machine: move its data away, and run 'tenet join'", new LogField("data", options.Member.MemberDirectory));
+            return Failed;
+        }
+
         Task<TenetMember> start = TenetMember.StartAsync(options, log, starting.Token);
         if (await Task.WhenAny(start, signals.Received) == signals.Received)
             await starting.CancelAsync();

@@ -13,6 +13,7 @@ internal static class MachineLayout
     public const string ArchiveKeys = "backup.keys";
     public const string Record = "record";
     public const string Mark = "mark";
+    public const string TokenId = "token-id";
     public const string Ca = "ca.crt";
     public const string MemberKey = "member.key";
     public const string PeerCertificate = "peer.crt";

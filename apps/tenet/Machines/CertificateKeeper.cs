@@ -13,7 +13,6 @@ internal sealed class CertificateKeeper(Machine machine, TimeProvider clock, ILo
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan FileInterval = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan AskingInterval = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan AskingTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>A member has moved its connections to a new certificate after this time. Before that, the old CA must stay.</summary>
     private static readonly TimeSpan MovingTime = TimeSpan.FromSeconds(3);
@@ -22,10 +21,13 @@ internal sealed class CertificateKeeper(Machine machine, TimeProvider clock, ILo
     private readonly PkiDirectory _files = machine.Files;
     private Task _running = Task.CompletedTask;
     private long _heardAt = clock.GetTimestamp();
-    private long? _renewedAt;
+    private long? _movedAt;
     private (ClusterRecord Record, DateTimeOffset At, RecordedMachine Entry)? _checked;
     private Member? _refused;
     private string? _problem;
+
+    /// <summary>True if the member must not start. With other machines from before a restore, it would form a second cluster that clients trust.</summary>
+    public bool IsSuperseded { get; private set; }
 
     private Member? Connected => machine.Running is { Ready.IsCompleted: true, Status.Leader: not 0 } member ? member : null;
 
@@ -36,6 +38,9 @@ internal sealed class CertificateKeeper(Machine machine, TimeProvider clock, ILo
         if (options.Machine is not Machine machine)
             return null;
         CertificateKeeper keeper = new(machine, clock, log);
+        await keeper.TryAsync(keeper.LookForRestoreAsync);
+        if (keeper.IsSuperseded)
+            return keeper;
         await keeper.TryAsync(keeper.StepAsync);
         keeper._running = keeper.RunAsync();
         return keeper;
@@ -49,6 +54,8 @@ internal sealed class CertificateKeeper(Machine machine, TimeProvider clock, ILo
             await TryAsync(() => Task.FromResult(Forget(record)));
         _stopping.Dispose();
     }
+
+    private async Task LookForRestoreAsync() => IsSuperseded = _files.Record is { } own && OtherMachines.Supersedes(await NewestAsync(own), own);
 
     private async Task RunAsync()
     {
@@ -91,7 +98,7 @@ internal sealed class CertificateKeeper(Machine machine, TimeProvider clock, ILo
         // By the wall clock, which also counts the time that a machine was suspended.
         if (_checked is not { } last || !last.Record.Equals(record) || (clock.GetUtcNow() - last.At).Duration() > FileInterval)
             _checked = last = await CheckFilesAsync(record);
-        if (Connected is { } connected && _files.Compared.IsCompleted && (_renewedAt is not { } renewedAt || clock.GetElapsedTime(renewedAt) > MovingTime))
+        if (Connected is { } connected && _files.Compared.IsCompleted && (_movedAt is not { } movedAt || clock.GetElapsedTime(movedAt) > MovingTime))
             await connected.Machines.KeepAsync(last.Entry, last.Record, _stopping.Token);
     }
 
@@ -103,7 +110,8 @@ internal sealed class CertificateKeeper(Machine machine, TimeProvider clock, ILo
         {
             record = await RefreshAsync();
             machine.Certificates.Renew(record.Ca.Key is null ? throw new IOException(Removed) : record, now);
-            _renewedAt = clock.GetTimestamp();
+            if (_checked is { } earlier && earlier.Entry.Ca != record.Ca.Pin)
+                _movedAt = clock.GetTimestamp();
             log.Info("renewed the certificates of this machine");
         }
 
@@ -143,25 +151,8 @@ internal sealed class CertificateKeeper(Machine machine, TimeProvider clock, ILo
         _files.NoteCompared();
     }
 
-    /// <summary>Asks all other machines. A record without a CA says that this machine is not in it.</summary>
-    private async Task<ClusterRecord> NewestAsync(ClusterRecord own)
-    {
-        ClusterRecord?[] answers = await Task.WhenAll(machine.OthersIn(own).Select(address => AskAsync(address, own)));
-        return answers.OfType<ClusterRecord>().Prepend(own).MaxBy(static answer => answer.Revision)!;
-    }
-
-    private async Task<ClusterRecord?> AskAsync(Uri address, ClusterRecord own)
-    {
-        async Task<ClusterRecord?> TalkAsync(JoinConnection server) => server.IsOf(own, clock.GetUtcNow()) ? (await server.AskAsync(new JoinRequest())).Record : null;
-        try
-        {
-            return await JoinConnection.CallAsync(address, _files, AskingTimeout, TalkAsync, _stopping.Token);
-        }
-        catch (IOException)
-        {
-            return null;
-        }
-    }
+    private async Task<ClusterRecord> NewestAsync(ClusterRecord own) =>
+        await new OtherMachines(_files, clock).AskAsync(machine.OthersIn(own), own, _stopping.Token) is { } answer && answer.Revision > own.Revision ? answer : own;
 
     private ClusterRecord Keep(ClusterRecord record)
     {

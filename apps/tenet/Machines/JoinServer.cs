@@ -1,9 +1,11 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
+using Tenet.App.CommandLine;
 using Tenet.CommandLine;
 using Tenet.Foundation.Certificates.Verification;
 using Tenet.Foundation.Logging;
+using Tenet.Hosting.Settings;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server;
@@ -26,10 +28,29 @@ internal sealed class JoinServer(PkiDirectory files, IDictionary<string, string>
     }
 
     /// <summary>It needs no quorum, because the caller may be the member that the quorum waits for.</summary>
-    private static JoinResponse Recognize(X509Certificate? shown, ClusterRecord record)
+    private JoinResponse Recognize(X509Certificate? shown, ClusterRecord record)
     {
         string? key = shown is X509Certificate2 certificate ? ClusterCa.PinOf(certificate.PublicKey) : null;
-        return new JoinResponse { Record = record.Machines.Any(machine => machine.Key == key) ? record : new ClusterRecord { Revision = record.Revision } };
+
+        // The record follows a removal a moment later. A member that still applies its log may not know all members.
+        MachineRoll? roll = running() is { Ready.IsCompleted: true } member ? member.Machines : null;
+        bool isKnown = record.Machines.Any(machine => machine.Key == key && roll?.Counts(machine) != false);
+        return new JoinResponse { Record = isKnown ? record : new ClusterRecord { Revision = record.Revision } };
+    }
+
+    private bool WouldForceAgain()
+    {
+        FlagValues values = new() { AreFromFile = true };
+        try
+        {
+            ConfigurationFile.Read(files[Path.Combine("..", MachineLayout.Configuration)], values);
+            return values.Switch("force-new-cluster");
+        }
+        catch (FlagsRefusedException)
+        {
+            // The member is configured in another way.
+            return false;
+        }
     }
 
     private SslServerAuthenticationOptions Options() => new()
@@ -48,6 +69,8 @@ internal sealed class JoinServer(PkiDirectory files, IDictionary<string, string>
     {
         if (running() is not { Ready.IsCompleted: true, Status.Leader: not 0 } member)
             return new JoinResponse { Refusal = "this member is starting, or the cluster has no quorum", IsTransient = true };
+        if (WouldForceAgain())
+            return new JoinResponse { Refusal = "the member's configuration has force-new-cluster, so its next start would drop this machine. Take that line out" };
         try
         {
             ClusterRecord record = await member.Machines.AdmitAsync(request, cancellation);

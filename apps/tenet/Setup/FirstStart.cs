@@ -22,6 +22,8 @@ internal sealed class FirstStart(Installation installation, SetupFlags flags, In
     {
         installation.Finish();
         MemberOptions member = installation.Member;
+        if (!OwnAddress.IsOwn(EtcdUrl.Parse(member.AdvertisePeerUrls[0]).Host))
+            Warn($"warning: {member.AdvertisePeerUrls[0]} is no address of this machine. Unless NAT leads it here, nobody will reach this member");
         string settings = $"Its settings are in {installation.ConfigurationPath}.";
         if (flags.Directory != MachineLayout.SystemDirectory)
             settings += $" For tenetctl, set {MachineLayout.Variable} to {flags.Directory}.";
@@ -53,6 +55,12 @@ internal sealed class FirstStart(Installation installation, SetupFlags flags, In
         invocation.Console.Out.Flush();
     }
 
+    private void Warn(string line)
+    {
+        invocation.Console.Error.Line(line);
+        invocation.Console.Error.Flush();
+    }
+
     private async Task<bool> BecomesReadyAsync(Func<bool> hasEnded)
     {
         Stopwatch waited = Stopwatch.StartNew();
@@ -66,8 +74,7 @@ internal sealed class FirstStart(Installation installation, SetupFlags flags, In
             if (waited.Elapsed < reportAt)
                 continue;
             reportAt += ReportInterval;
-            invocation.Console.Error.Line($"waiting: {problem}");
-            invocation.Console.Error.Flush();
+            Warn($"waiting: {problem}");
         }
 
         return false;

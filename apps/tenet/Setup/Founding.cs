@@ -15,9 +15,6 @@ namespace Tenet.App.Setup;
 /// <summary>What <c>tenet init</c> does on an empty machine. The member's own decision says whether a cluster may be founded or restored; this is its plan.</summary>
 internal sealed class Founding(Installation installation, RestoreRequest? restore, ILog log) : IPlanSource
 {
-    /// <summary>Other machines of a lost cluster may have seen a few more changes of the record. This one must be newer than theirs.</summary>
-    private const ulong RevisionsSkipped = 1_000_000;
-
     private static readonly TimeSpan AskingTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>The mode is the default. It is written because etcd needs it in a file.</summary>
@@ -30,9 +27,10 @@ internal sealed class Founding(Installation installation, RestoreRequest? restor
 
     public bool RequiresAuthentication => true;
 
-    public string AdviceAfterLoss =>
-        "If it runs, use 'tenet join'. If it is lost, add --restore=latest and --backup-key-file. "
-        + $"For a new cluster, give an empty archive, and move {Path.GetDirectoryName(installation.ConfigurationPath)} away";
+    public string AdviceAfterLoss => restore is not null
+        ? "A snapshot needs an empty archive. To restore from this one, give --restore=latest instead"
+        : "If it runs, use 'tenet join'. If it is lost, add --restore=latest and --backup-key-file. "
+            + $"For a new cluster, give an empty archive, and move {Path.GetDirectoryName(installation.ConfigurationPath)} away";
 
     private Machine Machine => installation.Machine;
 
@@ -60,7 +58,7 @@ internal sealed class Founding(Installation installation, RestoreRequest? restor
         ClusterRecord record = new()
         {
             Version = ClusterRecordStore.FormatVersion,
-            Revision = earlier?.Revision + RevisionsSkipped ?? 1,
+            Revision = earlier?.Revision + OtherMachines.RevisionsOfRestore ?? 1,
             Ca = earlier?.Ca ?? ClusterCa.Create(Machine.Files.Keys, null, now),
             OldCa = earlier?.OldCa,
             Tokens = { JoinToken.Create(Machine.Files.Keys, now + JoinToken.DefaultLifetime) },

@@ -181,6 +181,9 @@ internal sealed class Installation : IDisposable
     {
         string? other = _flags.Given().FirstOrDefault(given => stored.Text(given.Key) != given.Value).Key;
         if (other is not null || Member.AdvertiseClientUrls.All(url => _flags.Contradicts(new Uri(url))))
-            throw new IOException($"this machine is set up already, with another --{other ?? "host or --port"}. Change {ConfigurationPath}, and restart the member");
+        {
+            string advice = HasLog ? $"Change {ConfigurationPath}, and restart the member" : $"It has no data: stop it, delete {ConfigurationPath}, and repeat this command";
+            throw new IOException($"this machine is set up already, with another --{other ?? "host or --port"}. {advice}");
+        }
     }
 }

@@ -45,13 +45,21 @@ internal sealed class JoinCommand(FlagSet flags, MemberRunner runMember)
         installation.Open(() => token.Addresses.Select(OwnAddress.Toward).FirstOrDefault(static address => address is not null));
         if (!installation.HasLog)
             await installation.WriteAsync(() => JoinAsync(installation, token, invocation.Cancellation));
-        else if (!installation.IsConfigured || installation.Machine.Files.Record is not { Ca.Key: not null } record || !IsOf(record, token))
-            throw new IOException($"this machine has the data of another cluster, or of a removed member. To join with none, stop it and move {installation.Member.MemberDirectory} away");
+        else if (!installation.IsConfigured || !await BelongsAsync(installation.Machine.Files, token, invocation.Cancellation))
+            throw new IOException($"this machine has data, and the token's cluster does not confirm it as a member. To join, stop it and move {installation.Member.MemberDirectory} away");
         return await new FirstStart(installation, _setup, invocation, runMember).RunAsync("");
     }
 
-    /// <summary>A container repeats its command for years, so the token may be from an earlier CA.</summary>
-    private static bool IsOf(ClusterRecord record, JoinToken token) => record.Ca.Pin == token.Pin || record.Ca.EarlierPins.Contains(token.Pin);
+    /// <summary>
+    /// A container repeats its command for years, also while the others are down. For any other token, an equal CA proves nothing: a restored or forced
+    /// cluster has it too, and this data would bring the old one back.
+    /// </summary>
+    private static async Task<bool> BelongsAsync(PkiDirectory files, JoinToken token, CancellationToken cancellation) => files.Record switch
+    {
+        { Ca.Key: null } => false,
+        _ when files.Text(MachineLayout.TokenId) == token.Id => true,
+        var own => own is not null && await new OtherMachines(files, TimeProvider.System).AskAsync(token.Addresses, own, cancellation) is { Ca: not null },
+    };
 
     private JoinToken ReadToken(Invocation invocation)
     {
@@ -88,6 +96,7 @@ internal sealed class JoinCommand(FlagSet flags, MemberRunner runMember)
         files.Write(MachineLayout.ArchiveKeys, admitted.ArchiveKeys.ToByteArray());
         files.Store(new FoundingMark(admitted.ClusterId, ""));
         files.Store(admitted.Record);
+        files.Write(MachineLayout.TokenId, token.Id);
         installation.Machine.Certificates.Renew(admitted.Record, DateTimeOffset.UtcNow);
     }
 

@@ -5,20 +5,26 @@ using Tenet.App.CommandLine;
 
 namespace Tenet.App.Setup;
 
-/// <summary>Finds the address at which others reach this machine. Each method gives null if it cannot tell.</summary>
+/// <summary>Finds the address at which others reach this machine. Null means that it cannot tell.</summary>
 internal static class OwnAddress
 {
+    private static IEnumerable<IPAddress> All => NetworkInterface.GetAllNetworkInterfaces().SelectMany(static one => one.GetIPProperties().UnicastAddresses).Select(static one => one.Address);
+
     /// <summary>The address of the interface with the default route, or else the only one that there is.</summary>
-    public static string? Find()
+    public static string? Find() =>
+        AdvertisedHost.Find() ?? (All.Where(static one => !IPAddress.IsLoopback(one) && !one.IsIPv6LinkLocal).ToArray() is [var only] ? only.ToString() : null);
+
+    /// <summary>False for a typing error, but also behind NAT.</summary>
+    public static bool IsOwn(string host)
     {
-        IPAddress[] all =
-        [
-            .. NetworkInterface.GetAllNetworkInterfaces()
-                .SelectMany(static one => one.GetIPProperties().UnicastAddresses)
-                .Select(static one => one.Address)
-                .Where(static one => !IPAddress.IsLoopback(one) && !one.IsIPv6LinkLocal),
-        ];
-        return AdvertisedHost.Find() ?? (all is [var only] ? only.ToString() : null);
+        try
+        {
+            return Dns.GetHostAddresses(host).Any(static address => IPAddress.IsLoopback(address) || All.Contains(address));
+        }
+        catch (Exception failure) when (failure is SocketException or ArgumentException)
+        {
+            return false;
+        }
     }
 
     /// <summary>The address from which this machine would call another. Nothing is sent.</summary>

@@ -45,6 +45,8 @@ internal sealed class IssueCommand(FlagSet flags)
         if (_output.Value.Length == 0 && (user.AsSpan().ContainsAny('/', '\\') || user.StartsWith('.')))
             throw new CommandException(ExitCode.BadArguments, "this user's name cannot name a directory: give --output");
         ClusterRecord record = await session.AskAsync(PkiCalls.Status, new PkiStatusRequest());
+        if (permissions.Length > 0)
+            await UnlessAsync(EtcdErrors.UserNameNotFound, CheckOtherRightsAsync(session, user));
         try
         {
             using ClientFiles files = new(_output.Value.Length > 0 ? _output.Value : user);
@@ -64,6 +66,18 @@ internal sealed class IssueCommand(FlagSet flags)
         prefixes.IsGiven && (prefixes.Value.Count == 0 || prefixes.Value.Contains(""))
             ? throw new CommandException(ExitCode.BadArguments, $"--{prefixes.Name} is empty. For all keys, use 'role grant-permission'")
             : prefixes.Value.Select(Bytes.Of).Select(prefix => new Permission { PermType = access, Key = prefix, RangeEnd = PrefixRange.EndOf(prefix) });
+
+    /// <summary>Whoever names a prefix expects the files to open no more than that.</summary>
+    private static async Task CheckOtherRightsAsync(Session session, string user)
+    {
+        if (!(await session.AskAsync(AuthMethods.AuthStatus, new AuthStatusRequest())).Enabled)
+            session.Console.Error.Line("warning: authentication is off, so these files open all keys until 'tenetctl auth enable'");
+        string[] roles = [.. (await session.AskAsync(AuthMethods.UserGet, new AuthUserGetRequest { Name = user })).Roles];
+        if (roles.Contains("root"))
+            throw new CommandException(ExitCode.BadArguments, "this user has the role root, which no prefix limits. Choose another name, or leave the prefixes out");
+        if (roles.Length > 0)
+            session.Console.Error.Line($"warning: this user exists, and keeps the rights of its roles: {PrintedText.Name(string.Join(", ", roles))}");
+    }
 
     /// <summary>The user is added only after the member has accepted everything else.</summary>
     private static async Task<IssueResponse> IssueAsync(Session session, IssueRequest request, bool mayAdd)

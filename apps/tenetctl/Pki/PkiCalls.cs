@@ -51,6 +51,7 @@ internal static class PkiCalls
             {
                 StatusCode.Unimplemented => new CommandException(ExitCode.BadFeature, "this needs a cluster that 'tenet init' has made; the endpoint is etcd, a proxy or an older Tenet", failure),
                 StatusCode.FailedPrecondition or StatusCode.NotFound or StatusCode.InvalidArgument => new CommandException(ExitCode.Error, failure.Message, failure),
+                StatusCode.DeadlineExceeded => session.ToCommandException(failure, wrap: static text => $"{text}. This needs a running member and a quorum: see 'tenetctl endpoint health --cluster'"),
                 _ => session.ToCommandException(failure),
             };
         }

@@ -29,9 +29,10 @@ internal sealed record ArchiveRequest(string Moment, ulong Replaces) : RestoreRe
         {
             origin = Build(options, environment, database);
         }
-        catch (CommandException refused)
+        catch (Exception refused) when (refused is CommandException or ArchiveException)
         {
-            throw new IOException(refused.Message, refused);
+            // Only tenetutl has that flag. A point names its cluster too.
+            throw new IOException(refused.Message.Replace("choose one with --cluster", "choose one by a point", StringComparison.Ordinal), refused);
         }
 
         RestoreOptions restore = SnapshotRequest.For(options, environment, database);

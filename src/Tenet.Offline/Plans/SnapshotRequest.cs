@@ -35,7 +35,7 @@ internal sealed record SnapshotRequest(string File, ulong RevisionBump, ulong Re
         }
         catch (Exception failure) when (Commands.OfflineCommands.IsOfFiles(failure))
         {
-            throw new IOException(failure.Message, failure);
+            throw new IOException(failure.Message == SnapshotRestore.HashIsMissing ? "the snapshot has no checksum: it is incomplete, or not from 'snapshot save'" : failure.Message, failure);
         }
     }
 }

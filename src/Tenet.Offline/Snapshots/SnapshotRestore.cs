@@ -27,6 +27,8 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
     /// <summary>A database that is made in the data directory to restore it from. It is moved into place, not copied.</summary>
     public const string SourceDatabase = "member.restoring-db";
 
+    public const string HashIsMissing = "snapshot missing hash but --skip-hash-check=false";
+
     private const string Building = ".restoring";
     private const int ChecksumBytes = Sha256.Bytes;
     private const int SectorBytes = 512;
@@ -145,7 +147,7 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
         using IFile source = OpenSource(options.Snapshot);
         bool hasChecksum = source.Length % SectorBytes == ChecksumBytes;
         if (!hasChecksum && !options.SkipHashCheck)
-            throw new OfflineException("snapshot missing hash but --skip-hash-check=false");
+            throw new OfflineException(HashIsMissing);
         long length = hasChecksum ? source.Length - ChecksumBytes : source.Length;
         CopySpace space = CopySpace.Beside(files, target);
         space.Require(length);

@@ -48,7 +48,7 @@ public sealed class MemberPages
         HealthCheck voter = new("non_learner", _ => new ValueTask<string?>(health.IsLearner ? "not supported for learner" : null));
         _live = [serializable];
         _ready = [corruption, serializable, linearizable, voter];
-        if (health.Reachable is { } reachable)
+        if (health is { Reachable: { } reachable })
             _ready = [.. _ready, new("reachable", _ => new ValueTask<string?>(reachable()))];
         ForMetrics =
         [

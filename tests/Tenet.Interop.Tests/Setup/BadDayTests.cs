@@ -61,6 +61,42 @@ public sealed class BadDayTests
         Assert.Matches(@"members: (\S+), \1-\w+, \1-\w+\n", await first.ControlAsync("ca", "rotate"));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Old_data_does_not_join_a_restored_or_forced_cluster(bool isRestored)
+    {
+        await using Installed first = new("n1");
+        await using Installed second = new("n2");
+        string old = await first.ServeAsync("init");
+        await second.ServeAsync("join", old);
+        await Eventually.TrueAsync("both are recorded", async _ => (await first.ControlAsync("ca", "status")).Contains("n1, n2", StringComparison.Ordinal));
+        await first.ControlAsync("snapshot", "save", first["saved.db"]);
+        await Task.WhenAll(first.Member!.KillAsync(), second.Member!.KillAsync());
+        string settings = await File.ReadAllTextAsync(first["tenet.yaml"]);
+        if (isRestored)
+        {
+            Directory.Delete(first["data/member"], recursive: true);
+            await first.ServeAsync("init", "--snapshot", first["saved.db"]);
+            Assert.Equal(1, await second.Start("join", old).EndsAsync());
+            Assert.Contains("the cluster was restored without this machine", second.Member.Log);
+        }
+        else
+        {
+            await File.AppendAllTextAsync(first["tenet.yaml"], "force-new-cluster: true\n");
+            await first.ServeAsync("init");
+            await using Installed third = new("n3");
+            await third.RefusesAsync("Take that line out", "join", old);
+            await File.WriteAllTextAsync(first["tenet.yaml"], settings);
+        }
+
+        string token = await first.ControlAsync("token", "create");
+        await second.RefusesAsync("does not confirm it as a member", "join", token);
+        Directory.Delete(second["data/member"], recursive: true);
+        await second.ServeAsync("join", token);
+        Assert.Equal(0, (await second.SetUpAsync("join", await first.ControlAsync("token", "create"))).ExitCode);
+    }
+
     [Fact]
     public async Task The_secrets_follow_a_rotation_of_the_archives_key()
     {

@@ -44,13 +44,14 @@ public sealed class JoinTests
         Assert.Equal(2, (await second.ControlAsync("member", "list")).Split('\n').Count(static line => line.EndsWith("false", StringComparison.Ordinal)));
         Assert.Contains("max-txn-ops: 77", File.ReadAllText(second["tenet.yaml"]));
         Assert.Contains("\"revision\":1,", await second.ControlAsync("get", "", "--prefix", "-w", "json"));
-        await second.RefusesAsync("the data of another cluster", "join", Installed.TokenIn((await stranger.SetUpAsync("init")).Output));
+        await second.RefusesAsync("does not confirm it as a member", "join", Installed.TokenIn((await stranger.SetUpAsync("init")).Output));
 
         string[] asApp = ["--silent", "--fail", "--noproxy", "*", "--cacert", first["app/ca.crt"], "--cert", first["app/tls.crt"], "--key", first["app/tls.key"]];
         Assert.Equal(0, (await Tool.RunAsync("curl", [.. asApp, $"https://127.0.0.1:{second.Port}/v3/kv/range", "-d", """{"key":"L2FwcC9h"}"""])).ExitCode);
         Assert.NotEqual(0, (await Tool.RunAsync("curl", [.. asApp, $"https://127.0.0.1:{second.Port + 1}/members"])).ExitCode);
         Assert.Contains("does not begin with 'tenet:'", (await first.TryControlAsync("user", "issue", "tenet:peer", "--prefix", "/", "--output", first["peer"])).Errors);
         Assert.Contains("permission denied", (await first.TryControlAsync("--cert", first["app/tls.crt"], "--key", first["app/tls.key"], "token", "create")).Errors);
+        Assert.Contains("has the role root", (await first.TryControlAsync("user", "issue", "root", "--read-prefix", "/a/", "--output", first["root"])).Errors);
 
         await second.ControlAsync("snapshot", "save", second["saved.db"]);
         string saved = File.ReadAllText(second["saved.db"], Encoding.Latin1);

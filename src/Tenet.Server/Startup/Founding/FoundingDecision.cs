@@ -45,7 +45,7 @@ internal static class FoundingDecision
         PeerStanding? newest = listing.MaxBy(static peer => peer.AppliedIndex ?? 0);
         ClusterMember? place = newest?.Members.FirstOrDefault(listed => listed.Id != facts.RemovedId && listed.PeerUrls.Intersect(facts.OwnUrls).Any());
         if (newest is null || place is null)
-            return new FoundingStep.Wait($"{withData} has a cluster. Its leader adds this member; if that takes long, the cluster has no quorum or the leader's log says why");
+            return new FoundingStep.Wait($"{withData} has a cluster. Its leader adds this member once it has a quorum and reaches {string.Join(',', facts.OwnUrls)}. The leader's log says more");
 
         // A peer that lags may not know yet that the ID has run.
         bool hasRun = facts.Peers.Listed.Any(listed => listed.Id == place.Id && listed.Name.Length > 0);
