@@ -138,7 +138,7 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
         {
             // If the old member is removed already, an interruption must wait for this step: the same command could not continue otherwise.
             MemberAddRequest request = new() { IsLearner = true, PeerURLs = { peerUrls } };
-            added = await ChangeAsync(ClusterMethods.MemberAdd, request, isGone ? CancellationToken.None : interrupted);
+            added = await ChangeAsync(_client.Invoker, ClusterMethods.MemberAdd, request, isGone ? CancellationToken.None : interrupted);
         }
         catch (CallException refusal) when (isGone)
         {
@@ -234,7 +234,10 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
 
         // The old member stops as soon as it is removed, and may be the only endpoint that the user has named.
         _client.Invoker.UseEndpoints([.. others.Select(static other => other.Url)]);
-        MemberRemoveResponse removed = await ChangeAsync(ClusterMethods.MemberRemove, new MemberRemoveRequest { ID = leaving.ID }, cancellation);
+
+        // A follower may answer before the leader has applied the removal, and until then the leader drops the next change.
+        ClientInvoker calls = survey.Leader == leaving.ID ? _client.Invoker : AtLeader(survey);
+        MemberRemoveResponse removed = await ChangeAsync(calls, ClusterMethods.MemberRemove, new MemberRemoveRequest { ID = leaving.ID }, cancellation);
         Say($"Member {leaving.ID:x} removed from cluster {removed.Header.ClusterId:x}");
     }
 
@@ -252,7 +255,7 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
     }
 
     /// <summary>Changes the membership. Repeats what is refused because a member has not been connected for long enough.</summary>
-    private async Task<TResponse> ChangeAsync<TRequest, TResponse>(ClientMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellation)
+    private async Task<TResponse> ChangeAsync<TRequest, TResponse>(ClientInvoker calls, ClientMethod<TRequest, TResponse> method, TRequest request, CancellationToken cancellation)
         where TRequest : class
         where TResponse : class
     {
@@ -262,7 +265,7 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
             try
             {
                 // The answer tells whether the change was made, so an interruption waits for it.
-                return await _client.Invoker.UnaryAsync(method, request, session.Bounded, CancellationToken.None);
+                return await calls.UnaryAsync(method, request, session.Bounded, CancellationToken.None);
             }
             catch (CallException refusal) when (refusal.Message == EtcdErrors.UnhealthyCluster.Message && Stopwatch.GetElapsedTime(startedAt) < ConnectingMax)
             {
