@@ -86,7 +86,7 @@ internal static class GatewayBindings
     public static FrozenDictionary<string, string> ByPath { get; } =
         All.Concat(Own).ToFrozenDictionary(static binding => binding.Path, static binding => binding.Method, StringComparer.Ordinal);
 
-    /// <summary>The descriptors of all methods of the services that have paths.</summary>
+    /// <summary>The descriptors of all methods, also those without a path.</summary>
     public static IReadOnlyDictionary<string, MethodDescriptor> Methods { get; } = new[]
         {
             RpcReflection.Descriptor,
@@ -94,6 +94,7 @@ internal static class GatewayBindings
             V3ElectionReflection.Descriptor,
             UsageReflection.Descriptor,
             BackupReflection.Descriptor,
+            PkiReflection.Descriptor,
             HistoryReflection.Descriptor,
         }
         .SelectMany(file => file.Services)
