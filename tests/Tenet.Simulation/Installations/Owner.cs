@@ -15,7 +15,7 @@ namespace Tenet.Simulation.Installations;
 /// </summary>
 internal sealed class Owner(Installation site, SeededRandom random)
 {
-    private const int PatienceSeconds = 25;
+    private const int WaitSeconds = 25;
     private const int SecondsMax = 150;
 
     private readonly ControlPlane _plane = site.Plane;
@@ -95,13 +95,13 @@ internal sealed class Owner(Installation site, SeededRandom random)
     {
         bool hadFaults = site.Troubles.AreOn;
         site.Troubles.End();
-        if (_episode.MayStrandVoters && _plane.Size < _episode.Sizes.Max() && !Reaches(PatienceSeconds) && !site.Await(() => _ledger.WriteAsync(site.World.Members[0])))
+        if (_episode.MayStrandVoters && _plane.Size < _episode.Sizes.Max() && !Reaches(WaitSeconds) && !site.Await(() => _ledger.WriteAsync(site.World.Members[0])))
         {
             Tell("the shrinking is taken back");
             Resize(_episode.Sizes.Max());
         }
 
-        if (_episode.HasLostMajority && !Reaches(PatienceSeconds) && !TryForce())
+        if (_episode.HasLostMajority && !Reaches(WaitSeconds) && !TryForce())
             Replace(hadFaults);
         Require(Reaches(SecondsMax), "the cluster does not reach its plan");
         Tell("all is as planned");
