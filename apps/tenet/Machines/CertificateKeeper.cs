@@ -1,3 +1,5 @@
+using System.Globalization;
+using Tenet.CommandLine;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server;
@@ -55,7 +57,19 @@ internal sealed class CertificateKeeper(Machine machine, TimeProvider clock, ILo
         _stopping.Dispose();
     }
 
-    private async Task LookForRestoreAsync() => IsSuperseded = _files.Record is { } own && OtherMachines.Supersedes(await NewestAsync(own), own);
+    /// <summary>
+    /// The finding is stored, because systemd repeats the start, also while the restored cluster is down. It names the revision of this machine's record,
+    /// so it ends when a join or a restore brings another.
+    /// </summary>
+    private async Task LookForRestoreAsync()
+    {
+        if (_files.Record is not { } own)
+            return;
+        string revision = own.Revision.ToString(CultureInfo.InvariantCulture);
+        IsSuperseded = _files.Text(MachineLayout.Superseded) == revision || OtherMachines.Supersedes(await NewestAsync(own), own);
+        if (IsSuperseded)
+            _files.Write(MachineLayout.Superseded, revision);
+    }
 
     private async Task RunAsync()
     {

@@ -80,6 +80,11 @@ public sealed class BadDayTests
             await first.ServeAsync("init", "--snapshot", first["saved.db"]);
             Assert.Equal(1, await second.Start("join", old).EndsAsync());
             Assert.Contains("the cluster was restored without this machine", second.Member.Log);
+
+            await first.Member.StopAsync();
+            Assert.Equal(1, await second.Start("join", old).EndsAsync());
+            Assert.Contains("the cluster was restored without this machine", second.Member.Log);
+            await first.ServeAsync("init");
         }
         else
         {
