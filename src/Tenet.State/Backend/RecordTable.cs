@@ -74,4 +74,21 @@ internal readonly record struct RecordView(RecordTable? Table, RecordBlocks Pack
 
     /// <summary>True if the record may be in a page without a checksum.</summary>
     public bool IsUnprotected(Revision revision) => Table is not null && revision.Main <= Table.UnprotectedUpTo;
+
+    /// <summary>The size of a put's record, without its stored key.</summary>
+    public int SizeOf(Revision revision)
+    {
+        ReadOnlySpan<RecordRow> newest = Newest.Span;
+        if (!newest.IsEmpty && newest[0].Revision <= revision)
+            return newest[newest.BinarySearch(new RowAt(revision))].Length - Revision.KeyLength;
+        RecordBlock? block = null;
+        bool isFound = Packed.TryFind(revision, ref block, out int index);
+        Invariant.That(isFound, $"the table of records lacks revision {revision}");
+        return block![index].Length - Revision.KeyLength;
+    }
+
+    private readonly struct RowAt(Revision revision) : IComparable<RecordRow>
+    {
+        public int CompareTo(RecordRow other) => revision.CompareTo(other.Revision);
+    }
 }
