@@ -36,6 +36,7 @@ public sealed class BoltDatabase : IDisposable
     private MappingGeneration _generation;
     private long _fileLength;
     private long _freeBytes;
+    private long _pendingBytes;
     private IOException? _poison;
     private Action<IFile>? _takesFile;
 
@@ -115,6 +116,9 @@ public sealed class BoltDatabase : IDisposable
 
     /// <summary><see cref="Size"/> less the pages that were free when the last write transaction ended.</summary>
     public long SizeInUse => Size - Volatile.Read(ref _freeBytes);
+
+    /// <summary>The part of <see cref="SizeInUse"/> that only readers of older states need. It changes after that size, so read it first.</summary>
+    internal long PendingPageBytes => Volatile.Read(ref _pendingBytes);
 
     /// <summary>The number of open read transactions.</summary>
     public int OpenReads
@@ -342,6 +346,7 @@ public sealed class BoltDatabase : IDisposable
     {
         _ledger!.Rollback();
         Volatile.Write(ref _freeBytes, _ledger.FreeCount * PageSize);
+        Volatile.Write(ref _pendingBytes, (_ledger.StoredCount - _ledger.FreeCount) * PageSize);
         _writer.Release();
     }
 

@@ -95,6 +95,7 @@ internal static class GatewayBindings
             UsageReflection.Descriptor,
             BackupReflection.Descriptor,
             PkiReflection.Descriptor,
+            QuotaReflection.Descriptor,
             HistoryReflection.Descriptor,
         }
         .SelectMany(file => file.Services)

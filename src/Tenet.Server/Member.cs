@@ -71,6 +71,7 @@ public sealed class Member : IAsyncDisposable
         RecordChanges records = new(local, engine.Environment, engine.Healing, data.Members, requests);
         Machines = new MachineRoll(local, engine.State, engine.Environment.Peers, data, records);
         Pki = new PkiService(local.Clock, data.Auth, records, Machines);
+        Quotas = new QuotaService(local, data.Store, requests, records);
         Planner = engine.Environment.Plan is null ? null : NewPlanner();
         _threads = withThreads ? new MemberThreads(engine) : null;
     }
@@ -169,6 +170,8 @@ public sealed class Member : IAsyncDisposable
     internal ChangesService Changes { get; }
 
     internal PkiService Pki { get; }
+
+    internal QuotaService Quotas { get; }
 
     internal MachineRoll Machines { get; }
 

@@ -78,6 +78,7 @@ internal sealed class MemberEngine
         CommitLoop commitLoop = new(member, recovered.Snapshot.Index, Data.Backend, recovered.SnapshotFiles, dispatch.Send, _inboxes) { Entries = Data.Times?.Entries };
         StateGauges.Register(member, State, Data, Requests.Pending);
         UsageMetrics.Register(member.Metrics.Registry, Usage, Data, Requests);
+        UpkeepMetrics.Register(member, Data.Store, Requests);
         Audit.AuditLog.Register(member.Metrics.Registry, environment.Audit);
         AbsentParts.Register(member.Metrics.Registry);
         Witnesses = new Witnesses(member, State, Healing, Environment.Peers, Environment.Questions, Environment.Completions, Data, Requests);
@@ -406,7 +407,7 @@ internal sealed class MemberEngine
 
     private ApplyEvents NewApplyEvents()
     {
-        ApplyEvents events = new(Local, Healing, Data.Members, Data.Alarms, Data.Auth)
+        ApplyEvents events = new(Local, Healing, Data.Members, Data.Alarms, Data.Auth, Data.Compactions)
         {
             RaiseNoSpace = Requests.Admission.RaiseNoSpaceAsync,
             CompactionStarted = Tasks.Compaction.Wake,

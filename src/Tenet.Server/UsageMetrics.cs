@@ -5,6 +5,7 @@ using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Apply;
 using Tenet.Server.Requests;
+using Tenet.Server.Telemetry;
 
 namespace Tenet.Server;
 
@@ -55,14 +56,10 @@ internal sealed class UsageMetrics(UsageLedger usage)
 
         UsageMetrics metrics = new(usage);
         metrics.Register(registry, "caller", static report => report.Callers, metrics.AliasOf);
-        metrics.Register(registry, "method", static report => report.Methods, LabelOf);
+        metrics.Register(registry, "method", static report => report.Methods, NameText.Of);
         // --metrics-names needs no login, and keys do.
         metrics.Register(registry, "prefix", report => requests.Access.IsOn ? [] : report.Prefixes, hiddenLabelOf: null);
     }
-
-    /// <summary>Strangers choose the names, so every byte that is not printable ASCII is escaped. <c>tenetctl disconnect</c> reads this form too.</summary>
-    private static string LabelOf(ByteString name) =>
-        string.Concat(name.Select(static one => one is >= (byte)' ' and <= (byte)'~' and not (byte)'\\' ? ((char)one).ToString() : $"\\x{one:x2}"));
 
     private void Register(MetricRegistry registry, string label, Func<TopResponse, IEnumerable<UsageRow>> rowsOf, Func<ByteString, string>? hiddenLabelOf)
     {
@@ -73,7 +70,7 @@ internal sealed class UsageMetrics(UsageLedger usage)
                 $"{column.Help}, by {label}: the ten highest.",
                 column.Kind,
                 label,
-                () => Highest(column, rowsOf, LabelOf),
+                () => Highest(column, rowsOf, NameText.Of),
                 () => hiddenLabelOf is null ? [] : Highest(column, rowsOf, hiddenLabelOf));
         }
     }

@@ -167,7 +167,7 @@ public sealed class ConfigurationTests
         [
             "metrics-names", "same-user-only", "audit-log", "audit-log-reads", "audit-log-strict", "audit-log-rotation-config-json",
             "config-file", "version", "help", "console", "quota-mode", "read-only", "backup-url", "backup-interval", "backup-retention", "backup-key-file", "self-heal", "enable-grpc-reflection", "client-cert-allowed-cn",
-            "cluster-version", "memory-limit", "cluster-name", "pki-dir", "pki-extra-names",
+            "upkeep", "cluster-version", "memory-limit", "cluster-name", "pki-dir", "pki-extra-names",
             "client-cert-uri-identity", "peer-cert-uri-identity", "client-cert-gateway-identity",
         ];
         Assert.Equal(

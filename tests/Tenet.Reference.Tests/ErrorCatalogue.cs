@@ -26,6 +26,7 @@ internal sealed record ErrorCatalogue(string Title, string Source)
         new("JSON gateway", "Tenet.Rpc/Gateway/GatewayRefusals.cs"),
         new("gRPC proxy", "Tenet.Proxy/Calls/ProxyErrors.cs"),
         new("Tokens and certificates", "Tenet.Server/Errors/PkiErrors.cs"),
+        new("Quotas of prefixes", "Tenet.Server/Errors/QuotaErrors.cs"),
         new("Between members", "Tenet.Server/Errors/PeerErrors.cs"),
     ];
 

@@ -59,7 +59,7 @@ internal static class FailureKinds
             return new AccessDeniedException(code, text, inner);
         if (text == EtcdErrors.Compacted.Message)
             return new RevisionCompactedException(code, text, inner);
-        if (text == EtcdErrors.NoSpace.Message || IsExhausted(failure, "memory limit"))
+        if (text == EtcdErrors.NoSpace.Message || IsExhausted(failure, "memory limit") || IsExhausted(failure, "prefix quota exceeded"))
             return new NoSpaceException(code, text, inner);
         if (IsTooLarge(failure))
             return new TooLargeException(code, text, inner) { NeverSent = neverSent, IsTooLarge = failure.IsTooLarge };

@@ -126,7 +126,8 @@ internal static class FlagOptions
             MaxSnapshotFiles = Bounded(flags.Unsigned("max-snapshots")),
             MaxWalFiles = Bounded(flags.Unsigned("max-wals")),
             QuotaBackendBytes = flags.Integer("quota-backend-bytes"),
-            QuotaMode = flags.Text("quota-mode") == "in-use" ? QuotaMode.InUse : QuotaMode.File,
+            Upkeep = HasUpkeep(flags),
+            QuotaMode = flags.Text("quota-mode") == "in-use" || HasUpkeep(flags) ? QuotaMode.InUse : QuotaMode.File,
             FixedBatchInterval = flags.Duration("backend-batch-interval") is { Ticks: not 0 } interval ? interval : null,
             BackendBatchLimit = OrDefault(flags.Integer("backend-batch-limit"), defaults.BackendBatchLimit),
             MaxTransactionOperations = Bounded(flags.Unsigned("max-txn-ops")),
@@ -146,6 +147,8 @@ internal static class FlagOptions
             UnsafeNoFsync = flags.Switch("unsafe-no-fsync"),
         };
     }
+
+    private static bool HasUpkeep(FlagValues flags) => flags.Text("upkeep") == "auto";
 
     /// <summary>True if the members of a new cluster find each other by discovery.</summary>
     public static bool IsDiscovered(FlagValues flags) => flags.Text("discovery-endpoints").Length > 0 || flags.Text("discovery-srv").Length > 0;
@@ -174,6 +177,8 @@ internal static class FlagOptions
         string mode = flags.Text("auto-compaction-mode");
         if (mode is not ("periodic" or "revision"))
             throw new FlagsRefusedException(mode.Length == 0 ? "undefined auto-compaction-mode" : $"unknown auto-compaction-mode \"{mode}\"");
+        if (HasUpkeep(flags) && !flags.IsGiven("auto-compaction-retention"))
+            return options with { AutoCompaction = AutoCompactionMode.Periodic, AutoCompactionPeriod = TimeSpan.FromDays(1) };
         string retention = flags.Text("auto-compaction-retention") is { Length: > 0 } given ? given : "0";
         TimeSpan period;
         long revisions;

@@ -72,6 +72,9 @@ internal static class FlagTable
         new("quota-backend-bytes", Integer, "0", "Maximum size of the database in bytes. Beyond it, writes are refused and an alarm is raised. 0 means 2 GiB, a negative value no limit."),
         new("quota-mode", Choice, "file", "What --quota-backend-bytes limits: file (its size, as in etcd), or in-use (without free pages, so that a compaction alone ends the alarm). This flag is Tenet's own.")
             { Choices = ["file", "in-use"], ListsChoices = true },
+        new("upkeep", Choice, "off",
+            "auto keeps a day of history, or --auto-compaction-retention, and less if space runs short. It defragments when needed, and the quota counts bytes in use. This flag is Tenet's own.")
+            { Choices = ["off", "auto"], ListsChoices = true },
         new("backend-bbolt-freelist-type", Text, "map", "Accepted for compatibility with etcd; has no effect."),
         new("backend-batch-interval", Duration, "0s", "Maximum time between two commits of the database; 0 means 100ms, or up to 10s while little is written."),
         new("backend-batch-limit", Integer, "0", "Maximum number of operations between two commits of the database; 0 means 10000."),

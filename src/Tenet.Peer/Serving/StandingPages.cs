@@ -69,6 +69,8 @@ internal static class StandingPages
         Heals = root.GetProperty("heals").GetBoolean(),
         IsDamaged = root.GetProperty("damaged").GetBoolean(),
         IsStarting = root.TryGetProperty("starting", out JsonElement starting) && starting.GetBoolean(),
+        RecordRevision = root.TryGetProperty("recordRevision", out JsonElement revision) ? revision.GetUInt64() : 0,
+        IsDefragmenting = root.TryGetProperty("defragmenting", out JsonElement defragmenting) && defragmenting.GetBoolean(),
         IsSending = root.GetProperty("sending").GetBoolean(),
         Sent = root.TryGetProperty("sent", out JsonElement sent) ? new HistoryRange(sent.GetProperty("compactRevision").GetInt64(), sent.GetProperty("revision").GetInt64()) : null,
         DatabaseBytes = root.GetProperty("databaseBytes").GetInt64(),
@@ -128,6 +130,10 @@ internal static class StandingPages
             json.WriteBoolean("empty", standing.IsEmpty);
         if (standing.RecordVersion > 0)
             json.WriteNumber("record", standing.RecordVersion);
+        if (standing.RecordRevision > 0)
+            json.WriteNumber("recordRevision", standing.RecordRevision);
+        if (standing.IsDefragmenting)
+            json.WriteBoolean("defragmenting", true);
         json.WriteBoolean("heals", standing.Heals);
         json.WriteBoolean("damaged", standing.IsDamaged);
         json.WriteBoolean("starting", standing.IsStarting);

@@ -16,7 +16,7 @@ namespace Tenet.Server.Apply;
 /// <summary>
 /// What an applied entry causes outside the state: metrics, log lines, wake-ups, alarms. Called on the apply loop; returns at once.
 /// </summary>
-internal sealed class ApplyEvents(LocalMember member, IHealingReports healing, MemberStore members, AlarmStore alarms, AuthStore auth)
+internal sealed class ApplyEvents(LocalMember member, IHealingReports healing, MemberStore members, AlarmStore alarms, AuthStore auth, CompactionAuthors compactions)
 {
     private Alarm[] _alarms = [];
     private string? _clusterVersion;
@@ -44,6 +44,8 @@ internal sealed class ApplyEvents(LocalMember member, IHealingReports healing, M
     public void Applied(InternalRaftRequest request, in ApplyOutcome outcome, AuthView usersBefore, TimeSpan took)
     {
         TellHealing(request);
+        if (request.Compaction is { } compaction)
+            compactions.OnApplied(compaction);
         AuthLines.Applied(member.Log, request, outcome, usersBefore, auth.Current);
 
         // Compacted counts as success, as in etcd: it is no failure of the member.

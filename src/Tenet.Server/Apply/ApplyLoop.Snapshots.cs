@@ -63,6 +63,7 @@ internal sealed partial class ApplyLoop
         _times?.Entries.Begin(snapshot.Index, _store.CurrentRevision);
         using IDisposable? spill = _indexSpiller.Spill(_memory.Plan.ReplacedIndexBytesMax);
         ApplyEffects effects = _applier.Install(received, snapshot.Index, snapshot.Data, _environment.Parallel ?? SequentialRunner.Instance);
+        _prefixes.Follow();
         _times?.Entries.Installed(snapshot, _store.CurrentRevision);
         _schedule.Reset();
         _healing.ReportInstalled();

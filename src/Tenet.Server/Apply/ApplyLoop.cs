@@ -47,6 +47,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
     private readonly MvccStore _store;
     private readonly HeldEvents _heldEvents;
     private readonly StateMemory _memory;
+    private readonly PrefixCounter _prefixes;
     private readonly IndexSpiller _indexSpiller;
     private readonly ApplyInbox _inbox;
     private readonly ConsensusInbox _consensus;
@@ -100,6 +101,8 @@ internal sealed partial class ApplyLoop : ISharedTurn
         _store = data.Store;
         _heldEvents = new HeldEvents(data.Watches, member.Clock);
         _memory = data.Memory;
+        _prefixes = new PrefixCounter(_options, data.Store, data.Members);
+        _prefixes.Follow();
         _indexSpiller = data.IndexSpiller;
         _members = data.Members;
         _pending = pending;
@@ -152,6 +155,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
         worked |= DoWork();
         worked |= _heldEvents.SendDue();
         worked |= TakeSnapshotDemands();
+        worked |= _store.Prefixes.CountSome();
         _memory.Update();
         _schedule.Update();
         return Seal() || worked;
@@ -312,6 +316,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
         bool isNew = _applier.IsNew(entry.Index);
         AuthView usersBefore = _events.Users;
         ApplyOutcome outcome = _applier.ApplyWithoutReading(IdOf(entry), request, waiter is not null, LeaseNow);
+        _prefixes.Follow();
         long endedAt = _environment.Clock.GetTimestamp();
         Publish(entry, request, requestId, endedAt);
         if (request is not null && isNew)

@@ -53,7 +53,10 @@ internal sealed class MemberData
         Times = environment.KeepsTimes && hasDatabase ? new RevisionTimes(member, state, environment.Files, Store.CurrentRevision) : null;
         StorageVersion = new StorageVersions(backend);
         Executor = new KvExecutor(Store, Lessor);
-        Quota = new Quota(backend, options.QuotaBackendBytes, options.QuotaMode);
+        Quota = new Quota(backend, options.QuotaBackendBytes, options.QuotaMode) { IgnoresHeldPages = options.Upkeep };
+
+        // With upkeep only the admission judges, because it can wait for a compaction.
+        Quota whenApplying = options.Upkeep ? new Quota(backend, configuredBytes: -1) : Quota;
         Applier = new Applier(
             backend,
             Store,
@@ -62,7 +65,7 @@ internal sealed class MemberData
             Alarms,
             Members,
             Auth,
-            Quota,
+            whenApplying,
             new ApplierOptions { ServerVersion = Version.Parse(MemberOptions.ServerVersion), LearnersMax = options.MaxLearners });
         Watches = new WatchHub(Store, new WatchHubOptions
         {
@@ -80,6 +83,8 @@ internal sealed class MemberData
         DefaultShare share = new(member, environment.Files);
         Memory = new StateMemory(member.Log, budget, share.Fit(plan, Store.MemoryBytes + Lessor.MemoryBytes), share, Store, Lessor);
         Memory.Update();
+        HistoryBudget = options is { Upkeep: true, ReadOnly: false } ? new HistoryBudget(backend, Store, Quota, Memory, Alarms) : null;
+        Compactions = new CompactionAuthors(member.Clock);
         IndexSpiller = new IndexSpiller(member, environment, backend, Store);
     }
 
@@ -102,6 +107,11 @@ internal sealed class MemberData
     public Quota Quota { get; }
 
     public StateMemory Memory { get; }
+
+    /// <summary>Null without upkeep.</summary>
+    public HistoryBudget? HistoryBudget { get; }
+
+    public CompactionAuthors Compactions { get; }
 
     public IndexSpiller IndexSpiller { get; }
 

@@ -139,6 +139,9 @@ public sealed record MemberOptions
     /// <summary>What counts towards <see cref="QuotaBackendBytes"/>. All members should have the same.</summary>
     public QuotaMode QuotaMode { get; init; }
 
+    /// <summary>Compact when space runs short, and defragment when it pays (docs/operations/space.md). It needs <see cref="QuotaMode.InUse"/>.</summary>
+    internal bool Upkeep { get; init; }
+
     /// <summary>
     /// How long a write may wait for the backend's next commit (it is durable in the log all the while). Unless it is set, a small batch of keys and
     /// leases waits for up to 10 s.

@@ -113,6 +113,8 @@ internal static class AuditedRequest
         ResignRequest resign => resign.Leader?.Key,
         LeaderRequest leader => leader.Name,
         SpaceRequest space => space.Prefix,
+        PrefixQuota quota => quota.Prefix,
+        DeleteQuotaRequest quota => quota.Prefix,
         _ => null,
     };
 
@@ -157,6 +159,7 @@ internal static class AuditedRequest
             MoveLeaderRequest move => (move.TargetID, null),
             AlarmRequest alarm => (alarm.MemberID, $"{alarm.Action} {alarm.Alarm}".ToLowerInvariant()),
             DowngradeRequest downgrade => (null, $"{downgrade.Action} {downgrade.Version}".ToLowerInvariant()),
+            PrefixQuota quota => (null, $"{quota.Bytes} bytes, {quota.Keys} keys"),
             IssueRequest issue => (null, issue.User),
             RevokeTokenRequest revoke => (null, revoke.Id),
             DisconnectRequest disconnect => (null, disconnect.Caller.ToStringUtf8()),

@@ -33,6 +33,8 @@ internal sealed class DatabaseDonor(LocalMember member, EngineState state, Heali
             Position = state.Position,
             Awaited = data.Members.Awaited,
             RecordVersion = ClusterRecordStore.FormatVersion,
+            RecordRevision = data.Members.Record.Current?.Revision ?? 0,
+            IsDefragmenting = state.ClaimsDefragmentation || data.Backend.IsDefragmenting,
             Heals = member.Options.SelfHeal,
             IsDamaged = healing.Damage is not null || !healing.Serves,
             IsStarting = healing.IsStarting,

@@ -23,6 +23,7 @@ internal sealed class EngineState
     private volatile bool _leadsAlone;
     private volatile bool _isLogCrowded;
     private volatile bool _isPoolStalled;
+    private volatile bool _claimsDefragmentation;
     private volatile bool _stopping;
     private volatile ulong[] _unfitFollowers = [];
     private volatile Exception? _backgroundFailure;
@@ -190,6 +191,13 @@ internal sealed class EngineState
     {
         get => _sent;
         set => _sent = value;
+    }
+
+    /// <summary>See <see cref="PeerStanding.IsDefragmenting"/>. Written by the upkeep.</summary>
+    public bool ClaimsDefragmentation
+    {
+        get => _claimsDefragmentation;
+        set => _claimsDefragmentation = value;
     }
 
     /// <summary>New requests are refused.</summary>

@@ -31,6 +31,7 @@ internal sealed class RecordChanges(LocalMember member, MemberEnvironment enviro
     /// <exception cref="RefusalException">There is no quorum, or no record.</exception>
     public async Task<ClusterRecord> ReadAsync(CancellationToken cancellation)
     {
+        RequireMachine();
         await CatchUpAsync(cancellation);
         return Newest(Applied);
     }
@@ -39,6 +40,20 @@ internal sealed class RecordChanges(LocalMember member, MemberEnvironment enviro
     /// <exception cref="RefusalException">It is refused. After a timeout, the change may still happen.</exception>
     public async Task<ClusterRecord> ChangeAsync(Action<ClusterRecord> change, CancellationToken cancellation)
     {
+        RequireMachine();
+        return await ChangeAsync(change, RequireKeptAsync, cancellation);
+    }
+
+    /// <summary>Changes only the quotas, which every cluster can have.</summary>
+    /// <exception cref="RefusalException">It is refused. After a timeout, the change may still happen.</exception>
+    public async Task ChangeQuotasAsync(Action<ClusterRecord> change, CancellationToken cancellation)
+    {
+        Admission.CheckReadOnly(member.Options, request: null).ThrowIfRefused();
+        await ChangeAsync(change, RequireQuotasKeptAsync, cancellation);
+    }
+
+    private async Task<ClusterRecord> ChangeAsync(Action<ClusterRecord> change, Func<ClusterRecord, CancellationToken, Task> requireKept, CancellationToken cancellation)
+    {
         await CatchUpAsync(cancellation);
         for (int attempt = 0; attempt < AttemptsMax; attempt++)
         {
@@ -46,7 +61,7 @@ internal sealed class RecordChanges(LocalMember member, MemberEnvironment enviro
             ClusterRecord next = Changed(Newest(applied), change);
             if (next.Equals(applied))
                 return next;
-            await RequireKeptAsync(next, cancellation);
+            await requireKept(next, cancellation);
             RecordChange proposed = new() { BasedOn = next.Revision++, Record = next };
             ApplyOutcome outcome = await requests.Proposals.SubmitAsync(ClusterRecordStore.RequestFor(proposed));
             outcome.Error.ThrowIfRefused();
@@ -74,17 +89,28 @@ internal sealed class RecordChanges(LocalMember member, MemberEnvironment enviro
         return next.CalculateSize() <= Math.Max(BytesMax, record.CalculateSize()) ? next : throw PkiErrors.RecordFull.ToException();
     }
 
-    private ClusterRecord Newest(ClusterRecord? applied) => Newer(applied, environment.Machine?.Record) ?? throw PkiErrors.NoCa.ToException();
+    private ClusterRecord Newest(ClusterRecord? applied)
+    {
+        if (environment.Machine is not { } machine)
+            return applied ?? new ClusterRecord { Version = ClusterRecordStore.FormatVersion };
+        return Newer(applied, machine.Record) ?? throw PkiErrors.NoCa.ToException();
+    }
+
+    private void RequireMachine()
+    {
+        if (environment.Machine is null)
+            throw PkiErrors.NoCa.ToException();
+    }
 
     private async Task CatchUpAsync(CancellationToken cancellation)
     {
-        IMachineSecrets machine = environment.Machine ?? throw PkiErrors.NoCa.ToException();
         if (!healing.Serves)
             throw healing.Refusal.ToException();
         using Deadline deadline = new(member.Clock, member.Options.RequestTimeout, cancellation, member.StoppingToken);
         try
         {
-            await machine.Compared.WaitAsync(deadline.Token);
+            if (environment.Machine is { } machine)
+                await machine.Compared.WaitAsync(deadline.Token);
             await requests.Reads.WaitAsync(deadline.Token);
         }
         catch (OperationCanceledException)
@@ -96,14 +122,33 @@ internal sealed class RecordChanges(LocalMember member, MemberEnvironment enviro
     /// <summary>A member that does not answer counts if it has joined with a token, so a lost machine can be replaced.</summary>
     private async Task RequireKeptAsync(ClusterRecord record, CancellationToken cancellation)
     {
-        ClusterMember[] others = [.. members.Current.Members.Where(other => other.Id != member.MemberId && other.Name.Length > 0)];
-        IEnumerable<string> urls = others.Where(other => environment.Peers.ConnectedSince(other.Id) is not null).SelectMany(static other => other.PeerUrls);
-        SurveyQuestion question = new(urls, member.ClusterId, HealingState.Healthy, member.Options.ElectionTimeout) { FollowsLists = false };
-        PeerSurvey peers = await PeerSurvey.TakeAsync(member.Options, environment.Questions, question, cancellation);
+        (ClusterMember[] others, PeerSurvey peers) = await AskAsync(cancellation);
         bool Keeps(ClusterMember other) => peers.Of(other) is { Process: 0 } peer
             ? peer.RecordVersion >= record.Version
             : record.Machines.Any(machine => other.PeerUrls.Contains(machine.PeerUrl));
         if (others.FirstOrDefault(other => !Keeps(other)) is { } unable)
             throw PkiErrors.CannotKeepRecord(unable.Name).ToException();
+    }
+
+    /// <summary>A quota can always be changed or deleted, and a member that is down keeps nobody from stopping a flood.</summary>
+    private async Task RequireQuotasKeptAsync(ClusterRecord record, CancellationToken cancellation)
+    {
+        (ClusterMember[] others, PeerSurvey peers) = await AskAsync(cancellation);
+        bool addsQuota = record.Quotas.Count > Newest(Applied).Quotas.Count;
+        if (addsQuota && others.FirstOrDefault(other => peers.Of(other) is { Process: 0 } peer && peer.RecordVersion < record.Version) is { } unable)
+            throw PkiErrors.CannotKeepRecord(unable.Name).ToException();
+
+        // After this read, a peer's revision is higher only if this member has lost changes. The others would drop its change, and it would not.
+        await CatchUpAsync(cancellation);
+        if (others.FirstOrDefault(other => peers.Of(other)?.RecordRevision > Newest(Applied).Revision) is { } ahead)
+            throw QuotaErrors.RecordMissed(ahead.Name).ToException();
+    }
+
+    private async Task<(ClusterMember[] Others, PeerSurvey Peers)> AskAsync(CancellationToken cancellation)
+    {
+        ClusterMember[] others = [.. members.Current.Members.Where(other => other.Id != member.MemberId && other.Name.Length > 0)];
+        IEnumerable<string> urls = others.Where(other => environment.Peers.ConnectedSince(other.Id) is not null).SelectMany(static other => other.PeerUrls);
+        SurveyQuestion question = new(urls, member.ClusterId, HealingState.Healthy, member.Options.ElectionTimeout) { FollowsLists = false };
+        return (others, await PeerSurvey.TakeAsync(member.Options, environment.Questions, question, cancellation));
     }
 }

@@ -21,12 +21,13 @@ namespace Tenet.Server.Requests;
 /// <item>quota and arguments: the methods named <c>Check</c> and <c>CheckAsync</c>;</item>
 /// <item>load: <see cref="CheckLoad"/>;</item>
 /// <item>the caller's token and permissions: <see cref="Authorization.AdmitAsync"/>;</item>
+/// <item>the quotas of prefixes, which etcd does not have: <see cref="PrefixAdmission"/>;</item>
 /// <item>size: <see cref="Encode"/>.</item>
 /// </list>
 /// The checks of the call itself (is there a leader, is this member a learner) have run before. Membership changes have their own checks,
 /// <see cref="ReconfigurationChecks"/>. After all this, <see cref="Proposals"/> refuses only if the member stops or its queue is full.
 /// </summary>
-internal sealed class Admission(LocalMember member, Quota quota, StateMemory memory, Proposals proposals)
+internal sealed class Admission(LocalMember member, Quota quota, StateMemory memory, HistoryBudget? history, Proposals proposals)
 {
     /// <summary>Entries that may be committed and not yet applied before new requests are refused.</summary>
     public const ulong ApplyLagMax = 5_000;
@@ -34,19 +35,20 @@ internal sealed class Admission(LocalMember member, Quota quota, StateMemory mem
     /// <summary>A request up to this size is taken even while the log is crowded.</summary>
     public const int SmallEntryBytes = 4 * 1024;
 
+    private static readonly TimeSpan SpacePause = TimeSpan.FromMilliseconds(20);
+
     /// <summary>Checks the quota and the arguments of a put.</summary>
-    public ValueTask<EtcdError?> CheckAsync(PutRequest request) =>
-        quota.Allows(KvValidation.QuotaCost(request)) ? new(KvValidation.Check(request) ?? memory.CheckGrowth(request)) : RefuseForSpaceAsync();
+    public ValueTask<EtcdError?> CheckAsync(PutRequest request) => CheckSpaceAsync(KvValidation.QuotaCost(request), KvValidation.Check(request) ?? memory.CheckGrowth(request));
 
     /// <summary>Checks the quota and the arguments of a transaction.</summary>
     public ValueTask<EtcdError?> CheckAsync(TxnRequest request)
     {
         long cost = KvValidation.QuotaCost(request);
-        return quota.Allows(cost) ? new(KvValidation.Check(request, member.Options.MaxTransactionOperations) ?? (cost > 0 ? memory.CheckGrowth(request) : null)) : RefuseForSpaceAsync();
+        return CheckSpaceAsync(cost, KvValidation.Check(request, member.Options.MaxTransactionOperations) ?? (cost > 0 ? memory.CheckGrowth(request) : null));
     }
 
     /// <summary>Checks the quota for a new lease.</summary>
-    public ValueTask<EtcdError?> CheckAsync(LeaseGrantRequest request) => quota.Allows(Quota.LeaseCost) ? new(memory.CheckGrowth()) : RefuseForSpaceAsync();
+    public ValueTask<EtcdError?> CheckAsync(LeaseGrantRequest request) => CheckSpaceAsync(Quota.LeaseCost, memory.CheckGrowth());
 
     /// <summary>Refuses changes on a read-only member. Logins and queries of users and alarms pass: they go through the log, but change nothing.</summary>
     public static EtcdError? CheckReadOnly(MemberOptions options, InternalRaftRequest? request) =>
@@ -139,8 +141,22 @@ internal sealed class Admission(LocalMember member, Quota quota, StateMemory mem
         return data;
     }
 
-    private async ValueTask<EtcdError?> RefuseForSpaceAsync()
+    /// <summary>A lack of space comes before the request's <paramref name="otherError"/>.</summary>
+    private ValueTask<EtcdError?> CheckSpaceAsync(long cost, EtcdError? otherError) => quota.Allows(cost) ? new(otherError) : AwaitSpaceAsync(cost, otherError);
+
+    /// <summary>Writers that are faster than the upkeep's compaction wait for it. Only live data raises the alarm then.</summary>
+    private async ValueTask<EtcdError?> AwaitSpaceAsync(long cost, EtcdError? otherError)
     {
+        TimeSpan end = member.Now + member.Options.RequestTimeout;
+        while (history?.MayFreeSpace == true && !quota.Allows(cost))
+        {
+            if (member.Now >= end || member.StoppingToken.IsCancellationRequested)
+                return EtcdErrors.TooManyRequests;
+            await Task.Delay(SpacePause, member.Clock);
+        }
+
+        if (quota.Allows(cost))
+            return otherError;
         await RaiseNoSpaceAsync();
         return EtcdErrors.NoSpace;
     }

@@ -36,13 +36,14 @@ internal sealed class MemberRequests
         Pending = new PendingRequests();
         Applied = new AppliedIndexWaits(member.Clock, state, environment.Completions);
         Proposals = new Proposals(member, state, shedReason, environment.Completions, Ids, data.Auth, Pending, inboxes.Consensus);
-        Admission = new Admission(member, data.Quota, data.Memory, Proposals);
+        Admission = new Admission(member, data.Quota, data.Memory, data.HistoryBudget, Proposals);
         Reads = new LinearizableReads(member, state, environment.Completions, Ids, inboxes.Consensus);
         int threads = environment.CompleteOnPool ? LongReads.DefaultThreads : 0;
         Scheduler scheduler = environment.Scheduler;
         LongReads = new LongReads("tenet long reads", scheduler.HasThreads ? threads : 1, scheduler);
         WholeReads = new LongReads("tenet hashes", (threads + 1) / 2, scheduler);
         Stepped = new SteppedReads(member, state, reportDamage, data.Members, data.Memory, LongReads, data.Store.Limits, scheduler);
+        Prefixes = new PrefixAdmission(data, Reads, Stepped);
         Access = new Authorization(member, state, data.Auth, data.Lessor, tokens, Reads, Applied);
         Commits = new BackendCommits(environment.Completions, inboxes.Apply);
         Leadership = new Leadership(member, state, environment.Peers, environment.Completions, data.Members, inboxes.Consensus);
@@ -60,6 +61,8 @@ internal sealed class MemberRequests
     public Proposals Proposals { get; }
 
     public Admission Admission { get; }
+
+    public PrefixAdmission Prefixes { get; }
 
     public LinearizableReads Reads { get; }
 
@@ -97,7 +100,7 @@ internal sealed class MemberRequests
     /// <summary>Proposes a request, with its caller's identity if authentication is on.</summary>
     /// <exception cref="RefusalException">It is refused before it is proposed.</exception>
     public ValueTask<PendingRequest> SubmitAsync(InternalRaftRequest request, CallContext? context) =>
-        context is not null && Access.IsOn ? SubmitAdmittedAsync(request, context) : new(Submit(request, context, default));
+        context is not null && (Access.IsOn || Prefixes.MayExceed(request)) ? SubmitAdmittedAsync(request, context) : new(Submit(request, context, default));
 
     /// <summary>Replicates a request and gives its response.</summary>
     /// <exception cref="RefusalException">It is refused.</exception>
@@ -109,10 +112,14 @@ internal sealed class MemberRequests
     public ValueTask<IMessage> ReplicateUncheckedAsync(string kind, InternalRaftRequest request, CallContext context) =>
         ResultAsync(kind, Submit(request, context, default));
 
-    private async ValueTask<PendingRequest> SubmitAdmittedAsync(InternalRaftRequest request, CallContext context) =>
-        Admission.CheckLoad(_member.Options, _state, request) is { } refusal
-            ? throw refusal.ToException()
-            : Submit(request, context, await Access.AdmitAsync(request, context));
+    private async ValueTask<PendingRequest> SubmitAdmittedAsync(InternalRaftRequest request, CallContext context)
+    {
+        Admission.CheckLoad(_member.Options, _state, request).ThrowIfRefused();
+        AuthIdentity who = Access.IsOn ? await Access.AdmitAsync(request, context) : default;
+        if (Prefixes.MayExceed(request))
+            await Prefixes.RequireSpaceAsync(request, context);
+        return Submit(request, context, who);
+    }
 
     private PendingRequest Submit(InternalRaftRequest request, CallContext? context, AuthIdentity who)
     {

@@ -80,6 +80,9 @@ internal static class Routes
     public static readonly Route Disconnect = new("/tenetpb.Usage/Disconnect", Root, Small, AuditClass.Admin);
     public static readonly Route BackupStatus = new("/tenetpb.Backup/Status", Root, Small, AuditClass.Admin);
     public static readonly Route BackupCopy = new("/tenetpb.Backup/Copy", Root, Small, AuditClass.Admin);
+    public static readonly Route QuotaSet = new("/tenetpb.Quotas/Set", Root, Small, AuditClass.Admin);
+    public static readonly Route QuotaDelete = new("/tenetpb.Quotas/Delete", Root, Small, AuditClass.Admin);
+    public static readonly Route QuotaList = new("/tenetpb.Quotas/List", Root, Small, AuditClass.Admin);
     public static readonly Route PkiStatus = new("/tenetpb.Pki/Status", Root, Small, AuditClass.Admin);
     public static readonly Route PkiCreateToken = new("/tenetpb.Pki/CreateToken", Root, Small, AuditClass.Admin);
     public static readonly Route PkiRevokeToken = new("/tenetpb.Pki/RevokeToken", Root, Small, AuditClass.Admin);

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Etcdserverpb;
@@ -39,11 +40,11 @@ internal sealed class SpaceService(MemberOptions options, MemoryBudget budget, M
         response.Header = requests.Headers.Fill(response.Header);
         response.IsRestricted = users.CheckRead(who, start, end is [] ? [0] : end) is not null;
         if (users.CheckRoot(who) is null)
-            await DescribeDatabaseAsync(response, context);
+            await DescribeDatabaseAsync(query.Prefix, response, context);
         return response;
     }
 
-    private async ValueTask DescribeDatabaseAsync(SpaceResponse response, CallContext context)
+    private async ValueTask DescribeDatabaseAsync(ByteString prefix, SpaceResponse response, CallContext context)
     {
         response.HasNoSpaceAlarm = data.Alarms.IsRaised(AlarmType.Nospace);
         // Freed pages that a reader still held count as used until the next commit, and there is none while writes are refused.
@@ -52,6 +53,10 @@ internal sealed class SpaceService(MemberOptions options, MemoryBudget budget, M
         (response.DatabaseBytes, response.DatabaseBytesInUse) = data.Backend.Expected;
         response.QuotaBytes = Math.Max(0, data.Quota.Bytes);
         response.IsQuotaForBytesInUse = options.QuotaMode == QuotaMode.InUse;
+        response.HasUpkeep = options.Upkeep;
+        response.Quotas.Add(data.Store.Prefixes.Limited
+            .Where(counted => counted.Quota.Prefix.Span.StartsWith(prefix.Span) || prefix.Span.StartsWith(counted.Quota.Prefix.Span))
+            .Select(static counted => counted.ToMessage()));
     }
 
     private bool ReleasePages()

@@ -2,6 +2,7 @@ using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Server.Apply;
 using Tenet.Server.Loops;
 using Tenet.Server.Messages;
 using Tenet.Server.Requests;
@@ -30,6 +31,7 @@ internal sealed class AutoCompactionLoop : ITurn
     private readonly ILog _log;
     private readonly EngineState _state;
     private readonly MvccStore _store;
+    private readonly CompactionAuthors _authors;
     private readonly Proposals _requests;
     private readonly TimeSpan _interval;
     private readonly TimeSpan _period;
@@ -41,7 +43,7 @@ internal sealed class AutoCompactionLoop : ITurn
     private long _lastRevision;
     private Running? _running;
 
-    public AutoCompactionLoop(LocalMember member, EngineState state, MvccStore store, Proposals requests)
+    public AutoCompactionLoop(LocalMember member, EngineState state, MvccStore store, CompactionAuthors authors, Proposals requests)
     {
         MemberOptions options = member.Options;
         _options = options;
@@ -49,6 +51,7 @@ internal sealed class AutoCompactionLoop : ITurn
         _log = member.Log;
         _state = state;
         _store = store;
+        _authors = authors;
         _requests = requests;
         bool periodic = options.AutoCompaction == AutoCompactionMode.Periodic;
         _period = options.AutoCompactionPeriod < PeriodMax ? options.AutoCompactionPeriod : PeriodMax;
@@ -97,17 +100,26 @@ internal sealed class AutoCompactionLoop : ITurn
     private void RunRevision()
     {
         long revision = _store.CurrentRevision - _options.AutoCompactionRevisions;
-        if (_state.IsLeader && revision > 0 && revision != _lastRevision)
+        if (_state.IsLeader && revision > 0 && IsWanted(revision))
             Start(revision, "revision", new LogField("revision-compaction-retention", _options.AutoCompactionRevisions));
     }
 
     private void RunPeriodic(TimeSpan now)
     {
-        if (_state.IsLeader && now - _lastSuccess >= _wait && _notes.Peek() != _lastRevision)
+        if (_state.IsLeader && now - _lastSuccess >= _wait && IsWanted(_notes.Peek()))
         {
             _wait = _period;
             Start(_notes.Peek(), "periodic", new LogField("compact-period", _options.AutoCompactionPeriod));
         }
+    }
+
+    /// <summary>The upkeep leaves the length of the history to a client that compacts, until that has missed two periods and an hour has passed.</summary>
+    private bool IsWanted(long revision)
+    {
+        if (!_options.Upkeep)
+            return revision != _lastRevision;
+        bool isLeftToClient = _authors.HasClientCompacted(PeriodMax) || _authors.HasClientCompacted(2 * _options.AutoCompactionPeriod);
+        return revision > _store.CompactRevision && !isLeftToClient;
     }
 
     /// <summary>Notes the revision in periodic mode, and sets the time of the next turn.</summary>
@@ -124,7 +136,7 @@ internal sealed class AutoCompactionLoop : ITurn
     private void Start(long revision, string mode, LogField retention)
     {
         _log.Info($"starting auto {mode} compaction", new LogField("revision", revision), retention);
-        InternalRaftRequest request = new() { Compaction = new CompactionRequest { Revision = revision } };
+        InternalRaftRequest request = new() { Compaction = _options.Upkeep ? CompactionAuthors.OfUpkeep(revision) : new CompactionRequest { Revision = revision } };
         _running = new Running(revision, mode, retention, Now, _requests.SubmitAsync(request).AsTask());
     }
 

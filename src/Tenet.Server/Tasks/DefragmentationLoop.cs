@@ -37,6 +37,9 @@ internal sealed class DefragmentationLoop(
     private readonly long _restMax = member.Clock.TimestampsOf(RestMax);
     private BackendDefragmentation? _current;
     private int _served;
+
+    /// <summary>True if a person has asked for the running defragmentation.</summary>
+    private bool _isPromised;
     private long _nextAt = long.MinValue;
     private long _rest;
     private long _startedAt;
@@ -48,9 +51,9 @@ internal sealed class DefragmentationLoop(
     public long WakeAt => _demands.Count > 0 || _current is not null ? _nextAt : long.MaxValue;
 
     /// <summary>Asks for a defragmentation that begins after this call.</summary>
-    public DefragmentationDemand Demand()
+    public DefragmentationDemand Demand(bool isOptional = false)
     {
-        DefragmentationDemand demand = new(completions.Options, signal);
+        DefragmentationDemand demand = new(completions.Options, signal) { IsOptional = isOptional };
         _inbox.TryPost(demand);
         return demand;
     }
@@ -58,7 +61,9 @@ internal sealed class DefragmentationLoop(
     public bool RunTurn()
     {
         _demands.AddRange(_inbox.TakeAll());
+        _isPromised = (_isPromised && _current is not null) || _demands.Take(_served).Any(static demand => !demand.IsOptional);
         DropAbandoned();
+        DropWithdrawn();
         if (_demands.Count == 0 && _current is null)
             return false;
         long now = member.Clock.GetTimestamp();
@@ -102,6 +107,22 @@ internal sealed class DefragmentationLoop(
             if (i < _served)
                 _served--;
         }
+    }
+
+    private void DropWithdrawn()
+    {
+        int place = _demands.FindIndex(static demand => demand.WithdrawnFor is not null);
+        if (place < 0 || (place < _served && _isPromised))
+            return;
+        IOException reason = new(_demands[place].WithdrawnFor);
+        if (place < _served)
+        {
+            End(reason);
+            return;
+        }
+
+        _demands[place].End(reason);
+        _demands.RemoveAt(place);
     }
 
     private bool TryBegin()
@@ -185,12 +206,25 @@ internal sealed class DefragmentationDemand(TaskCreationOptions continuations, W
 {
     private readonly TaskCompletionSource _done = new(continuations);
     private volatile bool _isAbandoned;
+    private volatile string? _withdrawnFor;
 
     /// <summary>Completes when the defragmentation is done, or fails with the error of the disk.</summary>
     public Task Done => _done.Task;
 
     /// <summary>True if the caller has stopped waiting.</summary>
     public bool IsAbandoned => _isAbandoned;
+
+    /// <summary>True for the upkeep, which may withdraw it.</summary>
+    public bool IsOptional { get; init; }
+
+    public string? WithdrawnFor => _withdrawnFor;
+
+    /// <summary>Ends the defragmentation too, unless a person has asked for the same one.</summary>
+    public void Withdraw(string reason)
+    {
+        _withdrawnFor = reason;
+        signal.Set();
+    }
 
     public void Leave()
     {

@@ -49,12 +49,20 @@ internal sealed class MemberTasks
         }
 
         Checks = [new CorruptionLoop(member, state, healing, environment.Questions, data, requests, healing.Signal)];
-        List<ITurn> upkeep = [Leases, Compaction, Versions, LeaderWatch, new AutoCompactionLoop(member, state, data.Store, requests.Proposals)];
+        List<ITurn> upkeep = [Leases, Compaction, Versions, LeaderWatch, new AutoCompactionLoop(member, state, data.Store, data.Compactions, requests.Proposals)];
         if (Archive is not null)
             upkeep.Add(Archive.Watchdog);
         List<ITurn> onDisk = [purge];
         if (member.Options.QuotaMode == QuotaMode.InUse)
             onDisk.Add(new SpaceLoop(member, data, requests.Proposals));
+        if (data.HistoryBudget is { } budget)
+        {
+            EarlyCompaction early = new(member, environment, state, healing, data, budget, requests);
+            AutoDefragmentation rewriting = new(member, environment, data, new DefragmentationTurn(member, environment.Questions, state, healing, data), Defragmentation);
+            onDisk.Add(new UpkeepLoop(member, "early compaction", early.NextInterval, early.RunAsync));
+            onDisk.Add(new UpkeepLoop(member, "auto defragmentation", rewriting.NextInterval, rewriting.RunAsync));
+        }
+
         Times = data.Times is { } times ? new TimesLoop(member.Log, member.Clock, times) : null;
         if (Times is not null)
             onDisk.Add(Times);

@@ -25,7 +25,15 @@ public sealed class Quota(Backend backend, long configuredBytes, QuotaMode mode)
     public long Bytes { get; } = configuredBytes == 0 ? DefaultBytes : configuredBytes;
 
     /// <summary>The size that counts now, in bytes. It includes the revisions that wait for a commit.</summary>
-    public long UsedBytes => mode == QuotaMode.InUse ? backend.Expected.InUse : backend.Expected.Size;
+    public long UsedBytes => mode switch
+    {
+        QuotaMode.InUse when IgnoresHeldPages => backend.NeededBytes,
+        QuotaMode.InUse => backend.Expected.InUse,
+        _ => backend.Expected.Size,
+    };
+
+    /// <summary>True if what a compaction frees counts as free at once, also while a snapshot is being sent.</summary>
+    internal bool IgnoresHeldPages { get; init; }
 
     /// <summary>True if a tenth of the quota is free, so that an alarm that is cleared now is not raised again soon.</summary>
     public bool HasSpace => Bytes < 0 || UsedBytes < Bytes - (Bytes / 10);

@@ -9,6 +9,16 @@ public sealed partial class Backend
     /// <inheritdoc cref="WriteBatch.HasMetadata"/>
     internal bool HasPendingMetadata => _open.HasMetadata;
 
+    /// <summary>The bytes in use of <see cref="Expected"/>, without the freed pages that a snapshot or another reader still holds. Any thread.</summary>
+    internal long NeededBytes
+    {
+        get
+        {
+            long held = Volatile.Read(ref _database).PendingPageBytes;
+            return Math.Max(0, Expected.InUse - held);
+        }
+    }
+
     /// <summary>
     /// <see cref="Size"/> and <see cref="SizeInUse"/> with the whole pages that the new revisions in the batches will fill. Free pages are taken
     /// first. Any thread.

@@ -9,6 +9,16 @@ public sealed partial class Backend
     /// <summary>About the memory of the table. Any thread.</summary>
     internal long RecordTableBytes => Volatile.Read(ref _records)?.Blocks.Bytes ?? 0;
 
+    /// <summary>The table as it is now. Any thread.</summary>
+    internal RecordView Records
+    {
+        get
+        {
+            lock (_gate)
+                return _records?.View() ?? new RecordView(null, RecordBlocks.Empty, default);
+        }
+    }
+
     /// <summary>Takes the table of all records that are stored now, and keeps it up to date.</summary>
     internal void Keep(RecordTable records)
     {

@@ -9,19 +9,23 @@ namespace Tenet.State.Backends;
 internal sealed class RecordBlocks
 {
     private readonly ImmutableList<Entry> _entries;
+    private readonly Sums _sums;
 
-    private RecordBlocks(ImmutableList<Entry> entries, long bytes)
+    private RecordBlocks(ImmutableList<Entry> entries, Sums sums)
     {
         _entries = entries;
-        Bytes = bytes;
+        _sums = sums;
     }
 
-    public static RecordBlocks Empty { get; } = new([], 0);
+    public static RecordBlocks Empty { get; } = new([], default);
 
     public int Count => _entries.Count;
 
     /// <summary>About their memory.</summary>
-    public long Bytes { get; }
+    public long Bytes => _sums.Memory;
+
+    /// <summary>The number of records, and their length with their stored keys.</summary>
+    public (long Records, long Length) Total => (_sums.Records, _sums.Length);
 
     public RecordBlock this[int index] => _entries.ItemRef(index).Block!;
 
@@ -59,8 +63,24 @@ internal sealed class RecordBlocks
         }
     }
 
+    /// <summary>The length of the records from a revision on.</summary>
+    public long LengthFrom(Revision first) => RunsFrom(first).Sum(static run => run.Length);
+
+    /// <summary>The revision with which the records from <paramref name="first"/> on reach a length; null if they do not.</summary>
+    public long? RevisionAfter(Revision first, long length)
+    {
+        foreach ((Revision start, long run) in RunsFrom(first))
+        {
+            if (run >= length)
+                return RowReaching(start, length);
+            length -= run;
+        }
+
+        return null;
+    }
+
     /// <summary>Appends a block.</summary>
-    public RecordBlocks With(RecordBlock block) => new(_entries.Add(new Entry(block.Last, block)), Bytes + block.Bytes);
+    public RecordBlocks With(RecordBlock block) => new(_entries.Add(new Entry(block.Last, block)), _sums + block);
 
     /// <summary>Removes the rows of some ascending keys. A key without a row is ignored.</summary>
     public RecordBlocks Without(ReadOnlySpan<StoredRevision> keys)
@@ -80,6 +100,30 @@ internal sealed class RecordBlocks
         return blocks;
     }
 
+    /// <summary>Where the rows of each block start, and their length. Only the first block is unpacked.</summary>
+    private IEnumerable<(Revision Start, long Length)> RunsFrom(Revision first)
+    {
+        for (int place = LowerBound(first); place < Count; place++)
+        {
+            RecordBlock block = this[place];
+            yield return block.First >= first
+                ? (block.First, block.Run.Length)
+                : (first, From(first).TakeWhile(row => row.Revision <= block.Last).Sum(static row => (long)row.Length));
+        }
+    }
+
+    private long? RowReaching(Revision start, long length)
+    {
+        foreach (RecordRow row in From(start))
+        {
+            length -= row.Length;
+            if (length <= 0)
+                return row.Revision.Main;
+        }
+
+        return null;
+    }
+
     /// <summary>Joins what is left of a block with the neighbours that fit, so that blocks stay about half full or more.</summary>
     private RecordBlocks Shrink(int place, ReadOnlySpan<StoredRevision> keys, List<RecordRow> rows)
     {
@@ -93,21 +137,28 @@ internal sealed class RecordBlocks
         if (end - first == 1 && count > 0)
             return Replace(place, new RecordBlock(CollectionsMarshal.AsSpan(rows)));
         rows.Clear();
-        long bytes = Bytes;
+        Sums sums = _sums;
         for (int i = first; i < end; i++)
         {
             this[i].CopyTo(rows, keys);
-            bytes -= this[i].Bytes;
+            sums -= this[i];
         }
 
         ImmutableList<Entry> others = _entries.RemoveRange(first, end - first);
         if (rows.Count == 0)
-            return new RecordBlocks(others, bytes);
+            return new RecordBlocks(others, sums);
         RecordBlock joined = new(CollectionsMarshal.AsSpan(rows));
-        return new RecordBlocks(others.Insert(first, new Entry(joined.Last, joined)), bytes + joined.Bytes);
+        return new RecordBlocks(others.Insert(first, new Entry(joined.Last, joined)), sums + joined);
     }
 
-    private RecordBlocks Replace(int place, RecordBlock block) => new(_entries.SetItem(place, new Entry(block.Last, block)), Bytes - this[place].Bytes + block.Bytes);
+    private RecordBlocks Replace(int place, RecordBlock block) => new(_entries.SetItem(place, new Entry(block.Last, block)), _sums - this[place] + block);
+
+    private readonly record struct Sums(long Memory, long Records, long Length)
+    {
+        public static Sums operator +(Sums sums, RecordBlock block) => new(sums.Memory + block.Bytes, sums.Records + block.Count, sums.Length + block.Run.Length);
+
+        public static Sums operator -(Sums sums, RecordBlock block) => new(sums.Memory - block.Bytes, sums.Records - block.Count, sums.Length - block.Run.Length);
+    }
 
     /// <summary>The block is null only in what is searched for.</summary>
     private readonly record struct Entry(Revision Last, RecordBlock? Block);

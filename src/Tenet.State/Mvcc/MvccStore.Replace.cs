@@ -40,6 +40,7 @@ public sealed partial class MvccStore
     {
         Volatile.Write(ref _index, restore.Index);
         _backend.Keep(restore.Records);
+        _prefixes = new CountedPrefixes(this, _prefixes.All.Select(static counted => counted.Quota), earlier: null);
         _repeatedDeletions = restore.RepeatedDeletions;
         Volatile.Write(ref _currentRevision, restore.CurrentRevision);
         Volatile.Write(ref _compactRevision, Math.Max(restore.FinishedCompaction, restore.ScheduledCompaction));

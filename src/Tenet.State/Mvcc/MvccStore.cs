@@ -32,6 +32,7 @@ public sealed partial class MvccStore : IDisposable
 
     // Keys that the current write transaction created or deleted: the index counts them already, but readers must not see them.
     private readonly List<(ReadOnlyMemory<byte> Key, int Change)> _unpublished = [];
+    private volatile CountedPrefixes _prefixes;
     private long _currentRevision;
     private long _compactRevision;
 
@@ -41,6 +42,7 @@ public sealed partial class MvccStore : IDisposable
         _leases = leases;
         _index = new KeyIndex();
         _write = new MvccWrite(this);
+        _prefixes = new CountedPrefixes(this, [], earlier: null);
     }
 
     /// <summary>The revision of the last write transaction that changed something; 1 on an empty store.</summary>
@@ -74,6 +76,13 @@ public sealed partial class MvccStore : IDisposable
 
     /// <summary>Counts the operations; null if nobody reads the counts. Set it before the first one.</summary>
     internal StoreMetrics? Metrics { get; set; }
+
+    /// <summary>The prefixes whose keys are counted. Set by the apply thread, between entries.</summary>
+    internal CountedPrefixes Prefixes
+    {
+        get => _prefixes;
+        set => _prefixes = value;
+    }
 
     /// <summary>About the memory of the key index. Any thread.</summary>
     internal long IndexBytes => Volatile.Read(ref _index).Bytes;

@@ -36,6 +36,15 @@ internal sealed class TxnExecution(KvExecutor executor, MvccStore store, TxnRequ
     /// <summary>Evaluates the comparisons. It comes first.</summary>
     public IEnumerable<ReadStep> Decide() => Decide(request);
 
+    /// <summary>The operations on the chosen path, with those of nested transactions in their place.</summary>
+    public List<RequestOp> ChosenOperations()
+    {
+        int next = 0;
+        IEnumerable<RequestOp> Of(TxnRequest transaction) =>
+            (_path[next++] ? transaction.Success : transaction.Failure).SelectMany(operation => operation.RequestTxn is { } nested ? Of(nested) : [operation]);
+        return [.. Of(request)];
+    }
+
     /// <summary>Checks whether a read on the chosen path asks for an unavailable revision.</summary>
     public EtcdError? CheckRevisions() => CheckPath(onlyRanges: true);
 

@@ -102,8 +102,9 @@ public class JsonWritingTests
     public void Every_method_of_the_protos_has_its_path_but_the_streamed_range_and_Tenets_own_commands()
     {
         string[] without = [.. GatewayBindings.Methods.Keys.Except(GatewayBindings.ByPath.Values).Order()];
+        string[] quotas = ["/tenetpb.Quotas/Delete", "/tenetpb.Quotas/List", "/tenetpb.Quotas/Set"];
         string[] pki = ["CreateToken", "Issue", "Retire", "RevokeToken", "Rotate", "Status"];
-        Assert.Equal(["/etcdserverpb.KV/RangeStream", "/tenetpb.Backup/Copy", .. pki.Select(static name => $"/tenetpb.Pki/{name}"), "/tenetpb.Usage/Disconnect"], without);
+        Assert.Equal(["/etcdserverpb.KV/RangeStream", "/tenetpb.Backup/Copy", .. pki.Select(static name => $"/tenetpb.Pki/{name}"), .. quotas, "/tenetpb.Usage/Disconnect"], without);
         Assert.Equal(51, GatewayBindings.All.Count);
         Assert.All(GatewayBindings.All, binding => Assert.True(GatewayBindings.Methods.ContainsKey(binding.Method), binding.Method));
     }

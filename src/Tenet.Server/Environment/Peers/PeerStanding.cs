@@ -41,6 +41,12 @@ internal sealed record PeerStanding
     /// <summary>The newest version of the cluster's record that it can keep; 0 for none.</summary>
     public uint RecordVersion { get; init; }
 
+    /// <summary>The revision of the record that it has applied; 0 if it has none, or does not say.</summary>
+    public ulong RecordRevision { get; init; }
+
+    /// <summary>True while it defragments, or asks its peers whether it may.</summary>
+    public bool IsDefragmenting { get; init; }
+
     /// <summary>True if it runs with self-healing.</summary>
     public bool Heals { get; init; }
 

@@ -1,0 +1,24 @@
+using Tenet.Protocol.Calls;
+using Tenet.Protocol.Etcdserverpb;
+
+namespace Tenet.Server.Apply;
+
+/// <summary>Tells the upkeep's compactions from those of clients. The apply loop writes; any thread reads.</summary>
+internal sealed class CompactionAuthors(TimeProvider clock)
+{
+    /// <summary>It has the field 29808, which etcd and older versions skip.</summary>
+    private static readonly CompactionRequest Marked = CompactionRequest.Parser.ParseChecked(new byte[] { 0x80, 0xc7, 0x0e, 0x01 });
+
+    private long _byClientAt = long.MinValue;
+
+    /// <summary>A compaction of the upkeep.</summary>
+    public static CompactionRequest OfUpkeep(long revision) => new(Marked) { Revision = revision };
+
+    public bool HasClientCompacted(TimeSpan within) => Volatile.Read(ref _byClientAt) is not long.MinValue and long at && clock.GetElapsedTime(at) < within;
+
+    public void OnApplied(CompactionRequest request)
+    {
+        if (!request.Equals(OfUpkeep(request.Revision)))
+            Volatile.Write(ref _byClientAt, clock.GetTimestamp());
+    }
+}

@@ -1,0 +1,40 @@
+using Tenet.Foundation.Metrics;
+using Tenet.Server.Messages;
+using Tenet.Server.Requests;
+using Tenet.Server.Telemetry;
+using Tenet.State.Mvcc;
+
+namespace Tenet.Server;
+
+/// <summary>The metrics of the upkeep, and of the quotas of prefixes.</summary>
+internal static class UpkeepMetrics
+{
+    private const int SeriesMax = 100;
+
+    public static void Register(LocalMember member, MvccStore store, MemberRequests requests)
+    {
+        MetricRegistry registry = member.Metrics.Registry;
+        registry.Gauge("tenet_upkeep_enabled", "1 with --upkeep=auto, otherwise 0.", () => member.Options.Upkeep ? 1 : 0);
+        registry.Counter("tenet_prefix_quota_refusals_total", "Writes that were refused by the quota of a prefix.", () => requests.Prefixes.Refusals);
+
+        // --metrics-names needs no login, and keys do.
+        registry.Computed(
+            "tenet_prefix_quota_fill_ratio",
+            "The used share of a prefix's quota, by bytes or by keys: the 100 highest. hidden-N is row N of 'tenetctl quota list'.",
+            MetricKind.Gauge,
+            "prefix",
+            () => Fullest(store, hidesNames: requests.Access.IsOn),
+            () => Fullest(store, hidesNames: true));
+    }
+
+    private static IEnumerable<(string Label, double Value)> Fullest(MvccStore store, bool hidesNames) => store.Prefixes.Limited
+        .Index()
+        .Where(static row => row.Item.Fill.IsCounted)
+        .OrderByDescending(static row => RatioOf(row.Item))
+        .Take(SeriesMax)
+        .Select(row => (hidesNames ? $"hidden-{row.Index + 1}" : NameText.Of(row.Item.Quota.Prefix), RatioOf(row.Item)));
+
+    private static double RatioOf(CountedPrefix prefix) => Math.Max(RatioOf(prefix.Fill.Bytes, prefix.Quota.Bytes), RatioOf(prefix.Fill.Keys, prefix.Quota.Keys));
+
+    private static double RatioOf(long used, long limit) => limit > 0 ? (double)used / limit : 0;
+}
