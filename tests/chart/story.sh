@@ -112,6 +112,7 @@ log_in() { for file in ca.crt tls.crt tls.key; do secret "$set-user-$1" $file >$
 
 # There is no kube-proxy, so every name leads to the first pod.
 curl() { command curl --silent --show-error --max-time 20 --connect-to "::$(address):" "$@"; }
+has_upkeep() { for pod in 0 1 2; do says "tenet_upkeep_enabled $1" command curl --silent --max-time 20 "http://$(address $pod):2381/metrics"; done; }
 put_json() { curl --cacert ca.crt --cert tls.crt --key tls.key "https://${2:-$set.$space.svc}:2379/v3/kv/put" -d "{\"key\": \"$(printf %s "$1" | base64)\"}"; }
 
 start_writer() {

@@ -22,6 +22,9 @@ internal sealed class ChartPlanSource(KubernetesApi api, PlannedMember self, boo
 
     public bool RequiresAuthentication => requiresAuthentication;
 
+    /// <summary>See <see cref="ChartUpkeep"/>.</summary>
+    public bool IsNewInstallation { get; init; }
+
     public string AdviceAfterLoss =>
         "To restore it, set the chart's values restore.enabled=true and restore.replaces to its ID. " +
         $"To begin with no data, delete the ConfigMap {MarkName} if there is one, and name an empty archive";
@@ -58,7 +61,7 @@ internal sealed class ChartPlanSource(KubernetesApi api, PlannedMember self, boo
             ["apiVersion"] = "v1",
             ["kind"] = "ConfigMap",
             ["metadata"] = new JsonObject { ["name"] = MarkName, ["ownerReferences"] = new JsonArray(owner) },
-            ["data"] = new JsonObject { ["version"] = Version, ["cluster"] = HexId.Text(mark.ClusterId), ["token"] = mark.Token },
+            ["data"] = new JsonObject { ["version"] = Version, ["cluster"] = HexId.Text(mark.ClusterId), ["token"] = mark.Token, ["upkeep"] = IsNewInstallation ? "auto" : "off" },
         };
         await api.ApplyAsync(ObjectKind.ConfigMap, MarkName, map, cancellation);
     }

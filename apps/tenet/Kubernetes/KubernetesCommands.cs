@@ -46,12 +46,13 @@ internal static class KubernetesCommands
     private static async Task<int> RunMemberAsync(string[] flags, bool hasUsers)
     {
         using KubernetesApi api = KubernetesApi.OfPod();
-        return await Launcher.RunMemberAsync(flags, (options, _) =>
+        bool isNew = ChartUpkeep.IsNewInstallation(flags, Environment.GetEnvironmentVariable);
+        return await Launcher.RunMemberAsync(isNew ? ChartUpkeep.TurnOn(flags, Environment.GetEnvironmentVariable) : flags, (options, _) =>
         {
             PlannedMember self = new(options.Member.Name, options.Member.AdvertisePeerUrls[0]);
             if (!self.PeerUrl.Contains($"//{self.Name}.", StringComparison.Ordinal))
                 throw new IOException("--name and --initial-advertise-peer-urls must name the pod: take them out of extraArgs");
-            return options with { Plan = new ChartPlanSource(api, self, hasUsers, TimeProvider.System) };
+            return options with { Plan = new ChartPlanSource(api, self, hasUsers, TimeProvider.System) { IsNewInstallation = isNew } };
         });
     }
 

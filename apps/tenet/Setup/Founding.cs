@@ -17,11 +17,12 @@ internal sealed class Founding(Installation installation, RestoreRequest? restor
 {
     private static readonly TimeSpan AskingTimeout = TimeSpan.FromSeconds(3);
 
-    /// <summary>The mode is the default. It is written because etcd needs it in a file.</summary>
+    /// <summary>The mode is the default. It is written because etcd needs it in a file. etcd and older versions have no upkeep, and follow the retention.</summary>
     private static readonly Dictionary<string, string> FirstSettings = new()
     {
         ["auto-compaction-mode"] = "periodic",
-        ["auto-compaction-retention"] = "1h",
+        ["auto-compaction-retention"] = "24h",
+        ["upkeep"] = "auto",
         ["client-cert-gateway-identity"] = "true",
     };
 
@@ -61,6 +62,7 @@ internal sealed class Founding(Installation installation, RestoreRequest? restor
             Revision = earlier?.Revision + OtherMachines.RevisionsOfRestore ?? 1,
             Ca = earlier?.Ca ?? ClusterCa.Create(Machine.Files.Keys, null, now),
             OldCa = earlier?.OldCa,
+            Quotas = { earlier?.Quotas ?? [] },
             Tokens = { JoinToken.Create(Machine.Files.Keys, now + JoinToken.DefaultLifetime) },
         };
         record.Machines.Add(Machine.Entry(record.Ca));

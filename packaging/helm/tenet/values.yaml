@@ -90,6 +90,10 @@ monitoring:
 
 clusterDomain: cluster.local
 
+# auto: members keep a day of history, and compact and defragment as needed. off: they keep an hour, and do no more.
+# Empty: auto for a new installation, and off for one that was upgraded or found data on its volumes.
+upkeep: ""
+
 # More flags of the members, such as --quota-backend-bytes=8589934592.
 extraArgs: []
 extraEnv: []

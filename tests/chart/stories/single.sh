@@ -12,4 +12,5 @@ is "$before" everything
 step grow
 helm upgrade db ./tenet-*.tgz --namespace "$space" --values values.yaml --values takeover.yaml --wait
 voters 3
+has_upkeep 0
 is "$before" everything

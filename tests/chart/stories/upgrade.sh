@@ -21,6 +21,7 @@ upgrade() {
   start_writer
   page Upgrade 1 "$@"
   is_as_before
+  has_upkeep 0
   stop_writer upgrade
   says revision page Users
   eventually cluster_id

@@ -93,7 +93,12 @@ spec:
             # Only members have a certificate of the peers' CA. The reverse DNS name of a new pod can take a while to appear.
             - --peer-skip-client-san-verification
             {{- end }}
+            {{- if eq (toString .Values.upkeep) "auto" }}
+            - --upkeep=auto
+            {{- else }}
+            # With DEFAULT_UPKEEP, a member of a new installation takes --upkeep=auto in place of this.
             - --auto-compaction-retention=1h
+            {{- end }}
             {{- range .Values.extraArgs }}
             - {{ quote . }}
             {{- end }}
@@ -104,6 +109,15 @@ spec:
             - name: POD
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
+            {{- /* YAML reads a bare off as false. */}}
+            {{- if not (has (toString .Values.upkeep) (list "auto" "off" "false")) }}
+            - {name: DEFAULT_UPKEEP, value: new}
+            {{- end }}
+            {{- range list "cluster" "upkeep" }}
+            - name: FOUNDED_{{ upper . }}
+              valueFrom:
+                configMapKeyRef: {name: {{ $name }}-founded, key: {{ . }}, optional: true}
+            {{- end }}
             - {name: ETCDCTL_ENDPOINTS, value: "{{ $clients }}://127.0.0.1:2379"}
             {{- if eq $settings.login "certificate" }}
             - {name: ETCDCTL_CACERT, value: /etc/tenet/root/ca.crt}
