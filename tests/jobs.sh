@@ -73,6 +73,7 @@ long overload        240s  project=Interop needs='native etcd' tests=.Limits.
 long heavy-reads     130s  project=Interop needs='native etcd' tests=.HeavyReadTests.
 long ca-change       200s  command=tests/change-of-ca.sh needs=native reads='bench tests/change-of-ca.sh :!*.md' alone=yes
 long setup           150s  project=Interop needs='native etcd' tests=.Setup.
+long two-sites       150s  project=Interop needs=native tests=.Sites. reads=docs/operations/sites.md
 long interop-long    240s  project=Interop needs='native etcd clients'
 
 area archive

@@ -79,6 +79,16 @@ internal static class Launcher
         }
     }
 
+    /// <summary>Gets the options that a member with these flags would have.</summary>
+    /// <exception cref="FlagsRefusedException">It would not start.</exception>
+    public static TenetOptions OptionsOf(string[] arguments, ILog log)
+    {
+        FlagValues flags = new();
+        ParsedArguments parsed = FlagParser.Parse(arguments, flags);
+        flags = parsed.Problem is null ? Complete(flags, parsed.Rest, Variables(), log) : throw new FlagsRefusedException(parsed.Problem);
+        return WithMachine(Configuration.Options(flags), flags, log);
+    }
+
     /// <summary>
     /// Reads the configuration file or the environment variables, opens the log and checks the flags. Returns null after errors were
     /// reported.
@@ -94,13 +104,8 @@ internal static class Launcher
         TenetOptions? options = null;
         try
         {
-            if (rest.Count > 0)
-                throw new FlagsRefusedException($"\"{rest[0]}\" is not a valid flag");
             string file = ConfigurationFile.PathOf(flags, variables);
-            if (file.Length > 0)
-                ConfigurationFile.Read(file, flags = new FlagValues { AreFromFile = true });
-            else if (EnvironmentVariables.Apply(variables, flags, log) is { } malformed)
-                throw new FlagsRefusedException(malformed);
+            flags = Complete(flags, rest, variables, log);
             log = Configuration.Log(flags).Open(TimeProvider.System);
             if (file.Length > 0)
                 log.Info("loaded server configuration, other configuration command line flags and environment variables will be ignored if provided", new LogField("path", file));
@@ -108,8 +113,7 @@ internal static class Launcher
             options = Configuration.Options(flags);
             tracing = Configuration.Tracing(flags);
             options = options with { Audit = AuditFlags.Open(flags) };
-            if (flags.Text("pki-dir").Length > 0)
-                options = new Machine(flags, options, log).Options;
+            options = WithMachine(options, flags, log);
         }
         catch (Exception refused) when (refused is FlagsRefusedException or IOException)
         {
@@ -132,6 +136,19 @@ internal static class Launcher
             log.Warn("'data-dir' was empty; using default", new LogField("data-dir", options!.Member.DataDirectory));
         return problem is null ? options : null;
     }
+
+    private static FlagValues Complete(FlagValues flags, IReadOnlyList<string> rest, Dictionary<string, string> variables, ILog log)
+    {
+        if (rest.Count > 0)
+            throw new FlagsRefusedException($"\"{rest[0]}\" is not a valid flag");
+        if (ConfigurationFile.PathOf(flags, variables) is { Length: > 0 } file)
+            ConfigurationFile.Read(file, flags = new FlagValues { AreFromFile = true });
+        else if (EnvironmentVariables.Apply(variables, flags, log) is { } malformed)
+            throw new FlagsRefusedException(malformed);
+        return flags;
+    }
+
+    private static TenetOptions WithMachine(TenetOptions options, FlagValues flags, ILog log) => flags.Text("pki-dir").Length > 0 ? new Machine(flags, options, log).Options : options;
 
     private static Dictionary<string, string> Variables() => Environment.GetEnvironmentVariables()
         .Cast<DictionaryEntry>()

@@ -27,6 +27,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "A member of {{ $labels.job }} has another history, and does not count. tenetctl endpoint status names it."
+      - alert: TenetStandbyLags
+        expr: tenet_standby_lag_seconds > 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The standby {{ $labels.instance }} is more than a minute behind. A take-over would lose those writes."
       - alert: TenetDataWasDamaged
         expr: tenet_damaged_copies > 0
         labels: {severity: warning}

@@ -182,6 +182,7 @@ internal sealed class MemberRun : IAsyncDisposable
 
     private async Task StopOnceAsync(bool cutOff)
     {
+        Member.AnnounceStop();
         if (!cutOff && Member.Planner is { } planner)
             await planner.AwaitShrinkingAsync();
 

@@ -102,6 +102,8 @@ internal sealed class PeerClient(HttpMessageInvoker requests) : IPeerClient
                 throw EtcdErrors.LearnerNotReady.ToException();
             case HttpStatusCode.PreconditionFailed when answer.Text.Contains("can only promote a learner member", StringComparison.Ordinal):
                 throw EtcdErrors.MemberNotLearner.ToException();
+            case HttpStatusCode.PreconditionFailed when answer.Text.Contains(MemberErrors.IsStandby.Message, StringComparison.Ordinal):
+                throw MemberErrors.IsStandby.ToException();
             case HttpStatusCode.NotFound:
                 throw EtcdErrors.MemberNotFound.ToException();
             case HttpStatusCode.OK:

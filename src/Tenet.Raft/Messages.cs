@@ -143,6 +143,9 @@ public sealed record HeartbeatResponse(ulong To, ulong From, ulong Term, ReadOnl
 
     /// <summary>True if the follower would be a bad leader now. Raft ignores it, here and in etcd.</summary>
     internal bool IsUnfit { get; init; }
+
+    /// <summary>The follower's priority, if it would lead well now; otherwise 0. Raft ignores it too.</summary>
+    internal ulong Priority { get; init; }
 }
 
 /// <summary>A request to make <paramref name="From"/> the leader; any member may send it on that member's behalf.</summary>
@@ -165,6 +168,9 @@ public sealed record TimeoutNow(ulong To, ulong From, ulong Term) : Message(To, 
 {
     /// <inheritdoc/>
     public override MessageType Type => MessageType.MsgTimeoutNow;
+
+    /// <summary>True if an operator has chosen the receiver. Raft ignores it, here and in etcd.</summary>
+    internal bool IsChoice { get; init; }
 }
 
 /// <summary>A request for a read index: the index that must be applied before a read that starts now is answered.</summary>

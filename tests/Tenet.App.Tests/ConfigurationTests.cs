@@ -169,6 +169,7 @@ public sealed class ConfigurationTests
             "config-file", "version", "help", "console", "quota-mode", "read-only", "backup-url", "backup-interval", "backup-retention", "backup-key-file", "self-heal", "enable-grpc-reflection", "client-cert-allowed-cn",
             "upkeep", "cluster-version", "memory-limit", "cluster-name", "pki-dir", "pki-extra-names",
             "client-cert-uri-identity", "peer-cert-uri-identity", "client-cert-gateway-identity",
+            "leader-priority", "standby",
         ];
         Assert.Equal(
             FlagTable.Groups.SelectMany(group => group.Flags).Select(flag => flag.Name).Except(others).Order(StringComparer.Ordinal),

@@ -21,6 +21,9 @@ internal static class HelpText
           tenet join <token> [flags]
             Make this machine a member of that cluster.
 
+          tenet take-over [flags]
+            Make the standby on this machine a cluster, after the loss of the main site.
+
           tenet grpc-proxy start [flags]
             Run the gRPC proxy.
 

@@ -48,7 +48,8 @@ internal sealed class Machine : IMachine
     public void Attach(Member member) => _attached = member;
 
     /// <summary>Who this machine is.</summary>
-    public RecordedMachine Identity() => new() { Name = _member.Name, PeerUrl = _member.AdvertisePeerUrls[0], Key = ClusterCa.PinOf(Files.PublicKeyOf(MachineLayout.MemberKey)) };
+    public RecordedMachine Identity() =>
+        new() { Name = _member.Name, Standby = _member.IsStandby, PeerUrl = _member.AdvertisePeerUrls[0], Key = ClusterCa.PinOf(Files.PublicKeyOf(MachineLayout.MemberKey)) };
 
     /// <summary>Its entry in the cluster's record, with certificates of this CA.</summary>
     public RecordedMachine Entry(RecordedCa ca) =>

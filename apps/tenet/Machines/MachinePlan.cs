@@ -22,7 +22,8 @@ internal sealed class MachinePlan(PkiDirectory files, MemberOptions options, Fun
 
         // A member that is removed must not be added again before the record says so too.
         IEnumerable<RecordedMachine> others = record.Machines.Where(machine => !options.AdvertisePeerUrls.Contains(machine.PeerUrl) && roll?.Counts(machine) != false);
-        PlannedMember[] members = [new(options.Name, options.AdvertisePeerUrls[0]), .. others.Select(static machine => new PlannedMember(machine.Name, machine.PeerUrl))];
+        PlannedMember[] members =
+            [new(options.Name, options.AdvertisePeerUrls[0]), .. others.Select(static machine => new PlannedMember(machine.Name, machine.PeerUrl) { IsStandby = machine.Standby })];
         return Task.FromResult(new ClusterPlan(members) { TakesBackRemoved = false });
     }
 

@@ -9,7 +9,8 @@ internal static class SharedSettings
     /// <summary>The beginnings of the keys that a plan replaces, or that are meant for a single start.</summary>
     private static readonly string[] Replaced = ["initial-cluster", "discovery", "force-new-cluster", "pki-dir", "backup-key-file", "read-only", "unsafe-"];
 
-    private static readonly string[] OfOneMachine = ["name", "data-dir", "wal-dir", "listen-", "advertise-", "initial-advertise-", "distributed-tracing-instance-id"];
+    private static readonly string[] OfOneMachine =
+        ["name", "data-dir", "wal-dir", "listen-", "advertise-", "initial-advertise-", "distributed-tracing-instance-id", "leader-priority", "standby"];
 
     /// <summary>The flags that <c>tenet init</c> and <c>tenet join</c> can write into the file.</summary>
     public static IEnumerable<Flag> Writable => ConfigurationKeys.Top

@@ -67,7 +67,7 @@ internal sealed class FirstStart(Installation installation, SetupFlags flags, In
         for (TimeSpan reportAt = ReportInterval; !hasEnded() && waited.Elapsed < WaitMax; await Task.Delay(Pause, invocation.Cancellation))
         {
             // The member logs each failed check as an error, so it is asked only when it should pass, or for a report.
-            if (waited.Elapsed < reportAt && !await VotesAsync())
+            if (waited.Elapsed < reportAt && !await HasItsPlaceAsync())
                 continue;
             if (await ProblemAsync() is not { } problem)
                 return true;
@@ -88,14 +88,17 @@ internal sealed class FirstStart(Installation installation, SetupFlags flags, In
         return new HttpClient(new SocketsHttpHandler { UseProxy = false, SslOptions = tls?.Options }) { Timeout = ReportInterval };
     }
 
-    private async Task<bool> VotesAsync() =>
-        (await GetAsync(ClientUrls.First(), "/metrics")).Text.Contains("\netcd_server_is_learner 0", StringComparison.Ordinal);
+    private async Task<bool> HasItsPlaceAsync()
+    {
+        (bool answers, string metrics) = await GetAsync(ClientUrls.First(), "/metrics");
+        return installation.Member.IsStandby ? answers : metrics.Contains("\netcd_server_is_learner 0", StringComparison.Ordinal);
+    }
 
     /// <summary>A metrics URL also answers while the member waits for its cluster, and says why.</summary>
     private async Task<string?> ProblemAsync()
     {
         EtcdUrl url = installation.Machine.Options.ListenMetricsUrls.Where(static url => url.Scheme == "http").Concat(ClientUrls).First();
-        (bool isReady, string text) = await GetAsync(url, "/readyz");
+        (bool isReady, string text) = await GetAsync(url, installation.Member.IsStandby ? "/readyz?exclude=non_learner" : "/readyz");
         return isReady ? null : (text.Split('\n').FirstOrDefault(static line => line.StartsWith("[-]", StringComparison.Ordinal))?[3..] ?? text);
     }
 
@@ -105,7 +108,7 @@ internal sealed class FirstStart(Installation installation, SetupFlags flags, In
         try
         {
             using HttpClient http = ClientFor(url);
-            using HttpResponseMessage response = await http.GetAsync(new UriBuilder(url.Scheme, host, url.PortNumber() ?? 0, path).Uri, invocation.Cancellation);
+            using HttpResponseMessage response = await http.GetAsync(new Uri(new UriBuilder(url.Scheme, host, url.PortNumber() ?? 0).Uri, path), invocation.Cancellation);
             return (response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync(invocation.Cancellation));
         }
         catch (Exception failure) when (failure is HttpRequestException or TaskCanceledException or NotSupportedException or UriFormatException or TrustException)

@@ -107,6 +107,15 @@ internal sealed class Installation : IDisposable
         WholeFile.Write(OsFileSystem.Instance, ConfigurationPath, Encoding.UTF8.GetBytes(_text));
     }
 
+    /// <summary>Stops the service, and lets a step change its files as the member's user.</summary>
+    public Task ChangeAsync(Func<Task> step)
+    {
+        if (Service is null)
+            return step();
+        SystemdService.Stop();
+        return Service.Account.RunAsync(step);
+    }
+
     /// <summary>Makes the service use the configuration, and ends the setup.</summary>
     public void Finish()
     {

@@ -29,6 +29,7 @@ internal sealed class JoinCommand(FlagSet flags, MemberRunner runMember)
 
                 The token comes from tenet init or tenetctl token create. It is sent only to a member with the CA that it names. The machine gets
                 its certificates, the key of the archive and the cluster's settings. It joins as a learner, and votes when it has caught up.
+                With --standby it stays a learner, for tenet take-over.
                 The command can be repeated, and never overwrites data.
 
                 {SetupFlags.MoreFlags}

@@ -9,28 +9,31 @@ namespace Tenet.App.Setup;
 /// <summary>Runs a member with these arguments until it stops, and gives the exit code.</summary>
 internal delegate Task<int> MemberRunner(string[] arguments);
 
-/// <summary><c>init</c> and <c>join</c>.</summary>
+/// <summary><c>init</c>, <c>join</c> and <c>take-over</c>.</summary>
 internal static class SetupCommands
 {
-    public static bool Has(IReadOnlyList<string> arguments) => arguments is ["init" or "join", ..];
+    public static bool Has(IReadOnlyList<string> arguments) => arguments is ["init" or "join" or "take-over", ..];
 
     public static Command Create(MemberRunner runMember) =>
-        new Command("tenet", "a member of a Tenet or etcd cluster").Add(Guarded(InitCommand.Create(runMember)), Guarded(JoinCommand.Create(runMember)));
+        new Command("tenet", "a member of a Tenet or etcd cluster")
+            .Add(Guarded(InitCommand.Create(runMember)), Guarded(JoinCommand.Create(runMember)), Guarded(TakeOverCommand.Create(runMember), needsTls: false));
 
     public static Task<int> RunAsync(IReadOnlyList<string> arguments, MemberRunner runMember) =>
         new CommandProgram(Create(runMember)).RunAsync(arguments, CommandConsole.OfProcess());
 
-    private static Command Guarded(Command command)
+    private static Command Guarded(Command command, bool needsTls = true)
     {
         Func<Invocation, Task<int>> run = command.Run!;
         command.Run = async invocation =>
         {
             try
             {
-                OpenSsl.Require("TLS");
+                if (needsTls)
+                    OpenSsl.Require("TLS");
                 return await run(invocation);
             }
-            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or CryptographicException or FlagsRefusedException or MemberStartException)
+            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or CryptographicException or FlagsRefusedException or MemberStartException
+                or TrustException)
             {
                 throw new CommandException(ExitCode.Error, failure.Message, failure);
             }

@@ -26,13 +26,16 @@ internal sealed class SetupFlags
     private readonly Flag<bool> _noStart;
     private readonly List<Flag> _ofMember = [];
 
-    public SetupFlags(FlagSet flags)
+    /// <param name="flags">The command's flags.</param>
+    /// <param name="isSetUp">True for a command that needs no settings, because the machine has them.</param>
+    public SetupFlags(FlagSet flags, bool isSetUp = false)
     {
         _directory = flags.Text("dir", "", $"directory of the configuration and the certificates (default: ${MachineLayout.Variable}, or {MachineLayout.SystemDirectory})");
         _host = flags.Text("host", "", "DNS name or IP address at which members and clients reach this machine (default: its IP address)");
         _port = flags.Unsigned32("port", 2379, "port for clients. The next is for members, and the one after that for metrics");
         _noStart = flags.Switch("no-start", false, "only write the files");
-        foreach (MemberFlag flag in SharedSettings.Writable)
+        _host.IsHidden = _port.IsHidden = isSetUp;
+        foreach (MemberFlag flag in isSetUp ? [] : SharedSettings.Writable)
         {
             string help = Listed.GetValueOrDefault(flag.Name, "");
             _ofMember.Add(flag.Kind == Hosting.Settings.FlagKind.Switch ? flags.Switch(flag.Name, false, help) : flags.Text(flag.Name, "", help));

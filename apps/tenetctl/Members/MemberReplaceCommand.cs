@@ -30,6 +30,7 @@ internal static class MemberReplaceCommand
         };
         Flag<string> peerUrls = command.Flags.Text("peer-urls", "", "comma separated peer URLs for the new member.");
         Flag<string> name = command.Flags.Text("name", "", "name for the new member (default: the old name, or the same with a free number)");
+        Flag<bool> asVoter = command.Flags.Switch("as-voter", false, "add the new member with its vote at once, because a standby has the place for a learner");
         command.Run = async invocation =>
         {
             if (invocation.Arguments.Count != 1)
@@ -37,7 +38,7 @@ internal static class MemberReplaceCommand
             string[] urls = PeerUrls.Parse(peerUrls.Value);
             await using Session session = await Session.OpenAsync(globals, invocation);
             using Interruption interruption = new(session.Cancellation);
-            await using Replacement replacement = new(session, invocation.Arguments[0], urls, name.Value, interruption.Token);
+            await using Replacement replacement = new(session, invocation.Arguments[0], urls, name.Value, interruption.Token) { AddsVoter = asVoter.Value };
             try
             {
                 MemberListResponse members = await replacement.RunAsync();

@@ -16,6 +16,8 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
     /// <summary>A learner with at most this many entries to apply has caught up; a busy cluster always has some.</summary>
     private const ulong LagMax = 5_000;
 
+    private const string BesideStandby = "Beside a standby, add --as-voter";
+
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
     /// <summary>Members count as connected after five seconds; until then, changes are refused.</summary>
@@ -24,6 +26,9 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
     private readonly TenetClient _client = session.AnotherClient();
     private readonly TenetClient _anonymous = session.AnonymousClient();
     private readonly OutputWriter _steps = session.Display.Format == OutputFormat.Simple ? session.Console.Out : session.Console.Error;
+
+    /// <summary>True to add the new member as a voter. The others must then have a quorum without it.</summary>
+    public bool AddsVoter { get; init; }
 
     /// <summary>Performs all remaining steps.</summary>
     /// <returns>The members afterwards.</returns>
@@ -50,6 +55,8 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
         if (joining is null)
         {
             bool isGone = survey.AnswerOf(leaving!) is null;
+            if (AddsVoter)
+                survey.RequireQuorum(isGone ? survey.Voters : survey.Voters.Append(new Member { Name = "the new member" }), "the cluster with a voter that has not started");
             if (isGone)
                 await RemoveAsync(leaving!, interrupted);
             joining = await AddAsync(survey, leaving!, isGone);
@@ -60,8 +67,7 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
             SayHowToStart(joining, survey.Members, leaving);
         }
 
-        if (joining.IsLearner)
-            await PromoteAsync(joining);
+        await PromoteAsync(joining);
 
         // The same command could not continue after the promotion, so an interruption waits for the removal.
         if (leaving is not null)
@@ -87,8 +93,8 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
             throw new CommandException(ExitCode.Error, $"{ClusterSurvey.NameOf(leaving)} is a learner. Remove it with `member remove`, and add another one");
 
         // By default a cluster accepts only one learner. The old member must not be removed if the new one cannot be added.
-        if (joining is null && survey.AnswerOf(leaving!) is null && survey.Members.FirstOrDefault(static member => member.IsLearner) is { } learner)
-            throw new CommandException(ExitCode.Error, $"{ClusterSurvey.NameOf(learner)} is a learner, and the new member has to be one first. Promote or remove the other one before");
+        if (!AddsVoter && joining is null && survey.AnswerOf(leaving!) is null && survey.Members.FirstOrDefault(static member => member.IsLearner) is { } learner)
+            throw new CommandException(ExitCode.Error, $"{ClusterSurvey.NameOf(learner)} is a learner, and the new member has to be one first. Promote or remove the other one before. {BesideStandby}");
 
         // The member list cannot tell an interrupted replacement from a mistake in the arguments, and a removal cannot be undone.
         if (joining is { IsLearner: false })
@@ -137,7 +143,7 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
         try
         {
             // If the old member is removed already, an interruption must wait for this step: the same command could not continue otherwise.
-            MemberAddRequest request = new() { IsLearner = true, PeerURLs = { peerUrls } };
+            MemberAddRequest request = new() { IsLearner = !AddsVoter, PeerURLs = { peerUrls } };
             added = await ChangeAsync(_client.Invoker, ClusterMethods.MemberAdd, request, isGone ? CancellationToken.None : interrupted);
         }
         catch (CallException refusal) when (isGone)
@@ -145,12 +151,16 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
             throw new CommandException(ExitCode.Error, $"{CallErrors.Text(refusal)}. The old member has been removed already. "
                 + $"Add the new one with `member add {ClusterSurvey.NameOf(leaving)} --learner --peer-urls={string.Join(',', peerUrls)}`, and run this command again", refusal);
         }
+        catch (CallException refusal) when (refusal.Message == EtcdErrors.TooManyLearners.Message)
+        {
+            throw new CommandException(ExitCode.Error, $"{refusal.Message}. {BesideStandby}", refusal);
+        }
         catch (CallException refusal) when (refusal.Message == EtcdErrors.UnhealthyCluster.Message)
         {
             throw new CommandException(ExitCode.Error, $"{refusal.Message}. {survey.DescribeMissing(survey.Voters)}", refusal);
         }
 
-        Say($"Member {added.Member.ID:x} added as learner to cluster {added.Header.ClusterId:x}");
+        Say($"Member {added.Member.ID:x} added as {(AddsVoter ? "voter" : "learner")} to cluster {added.Header.ClusterId:x}");
         SayHowToStart(added.Member, added.Members, leaving);
         return added.Member;
     }
@@ -174,6 +184,7 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
         return name;
     }
 
+    /// <summary>Waits until the new member has caught up, and promotes it if it is a learner.</summary>
     private async Task PromoteAsync(Member joining)
     {
         using ProgressLine progress = new(session.Console);
@@ -183,11 +194,11 @@ internal sealed class Replacement(Session session, string old, string[] peerUrls
             {
                 ClusterSurvey survey = await SurveyAsync(linearizable: false);
                 Member? now = survey.Members.FirstOrDefault(member => member.ID == joining.ID);
-                if (now is { IsLearner: false })
+                if (now is { IsLearner: false } && (joining.IsLearner || HasCaughtUp(survey, now, progress)))
                     return;
                 if (now is null && (await SurveyAsync(linearizable: true)).Members.All(member => member.ID != joining.ID))
                     throw new CommandException(ExitCode.Error, "the new member has been removed");
-                if (now is not null && HasCaughtUp(survey, now, progress))
+                if (now is { IsLearner: true } && HasCaughtUp(survey, now, progress))
                 {
                     MemberPromoteResponse promoted = await AtLeader(survey).UnaryAsync(ClusterMethods.MemberPromote, new MemberPromoteRequest { ID = joining.ID }, session.Bounded);
                     progress.Dispose();

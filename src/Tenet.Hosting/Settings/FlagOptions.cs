@@ -132,6 +132,8 @@ internal static class FlagOptions
             BackendBatchLimit = OrDefault(flags.Integer("backend-batch-limit"), defaults.BackendBatchLimit),
             MaxTransactionOperations = Bounded(flags.Unsigned("max-txn-ops")),
             MaxRequestBytes = Bounded(flags.Unsigned("max-request-bytes")),
+            LeaderPriority = flags.Unsigned("leader-priority"),
+            IsStandby = flags.Switch("standby"),
             MaxLearners = Bounded((ulong)Math.Max(0, flags.Integer("max-learners"))),
             CompactionBatchLimit = OrDefault(flags.Integer("compaction-batch-limit"), defaults.CompactionBatchLimit),
             CompactionSleepInterval = OrDefault(flags.Duration("compaction-sleep-interval"), defaults.CompactionSleepInterval),

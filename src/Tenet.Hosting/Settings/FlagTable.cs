@@ -82,6 +82,8 @@ internal static class FlagTable
         new("max-request-bytes", Unsigned, "1572864", "Maximum size of a client's request, in bytes."),
         new("max-concurrent-streams", Unsigned, "4294967295", "Maximum number of concurrent streams (calls) on one client connection.") { Maximum = uint.MaxValue },
         new("max-learners", Integer, "1", "Maximum number of learners in the cluster."),
+        new("leader-priority", Unsigned, "0", "Leadership moves to the healthy, caught-up voter with the highest priority. Elections do not wait for it. This flag is Tenet's own."),
+        new("standby", Switch, "false", "Stay a learner, report the lag, and be ready for 'tenet take-over'. A member that votes keeps its vote. This flag is Tenet's own."),
         new("grpc-keepalive-min-time", Duration, "5s", "Minimum time between two pings of a client; clients that ping more often are disconnected. 0 means 5m."),
         new("grpc-keepalive-interval", Duration, "2h0m0s", "Time without traffic after which the member pings a client; 0 means 2h."),
         new("grpc-keepalive-timeout", Duration, "20s", "Time to wait for the answer to such a ping before the connection is closed."),

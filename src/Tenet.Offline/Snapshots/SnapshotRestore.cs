@@ -142,7 +142,8 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
         file.Sync();
     }
 
-    private void CopyDatabase(RestoreOptions options, string target)
+    /// <summary>Copies the snapshot without its checksum, if the disk has room.</summary>
+    public void CopyDatabase(RestoreOptions options, string target)
     {
         using IFile source = OpenSource(options.Snapshot);
         bool hasChecksum = source.Length % SectorBytes == ChecksumBytes;

@@ -5,6 +5,7 @@ using Tenet.Foundation.Logging;
 using Tenet.Foundation.Text;
 using Tenet.Peer.Sending;
 using Tenet.Protocol.Errors;
+using Tenet.Server.Errors;
 using Tenet.State.Members;
 
 namespace Tenet.Peer.Serving;
@@ -85,7 +86,7 @@ internal static class MembershipPages
             return Replies.ErrorAsync(http, StatusCodes.Status404NotFound, "membership: ID not found");
         if (error == EtcdErrors.MemberNotLearner)
             return Replies.ErrorAsync(http, StatusCodes.Status412PreconditionFailed, "membership: can only promote a learner member");
-        if (error == EtcdErrors.LearnerNotReady)
+        if (error == EtcdErrors.LearnerNotReady || error == MemberErrors.IsStandby)
             return Replies.ErrorAsync(http, StatusCodes.Status412PreconditionFailed, error.Message);
         return Replies.BodyAsync(http, StatusCodes.Status500InternalServerError, Json, "{\"message\":\"Internal Server Error\"}"u8.ToArray());
     }

@@ -74,7 +74,8 @@ internal static class StandingPages
         IsSending = root.GetProperty("sending").GetBoolean(),
         Sent = root.TryGetProperty("sent", out JsonElement sent) ? new HistoryRange(sent.GetProperty("compactRevision").GetInt64(), sent.GetProperty("revision").GetInt64()) : null,
         DatabaseBytes = root.GetProperty("databaseBytes").GetInt64(),
-        AppliedIndex = root.TryGetProperty("applied", out JsonElement applied) ? applied.GetUInt64() : null,
+        AppliedIndex = root.TryGetProperty("applied", out JsonElement applied) || root.TryGetProperty("standbyApplied", out applied) ? applied.GetUInt64() : null,
+        IsStandby = root.TryGetProperty("standby", out JsonElement standby) && standby.GetBoolean(),
         Markers = History.Parse(root.TryGetProperty("markers", out JsonElement markers) ? markers.GetString() : null),
         History = root.GetProperty("history").GetUInt64(),
         IsIndependent = root.GetProperty("independent").GetBoolean(),
@@ -141,8 +142,12 @@ internal static class StandingPages
         if (standing.Sent is { } sent)
             WriteSent(json, sent);
         json.WriteNumber("databaseBytes", standing.DatabaseBytes);
+        if (standing.IsStandby)
+            json.WriteBoolean("standby", true);
+
+        // A leader that knows no standbys promotes a planned learner only if it finds "applied".
         if (standing.AppliedIndex is { } applied)
-            json.WriteNumber("applied", applied);
+            json.WriteNumber(standing.IsStandby ? "standbyApplied" : "applied", applied);
         if (standing.Markers.Last.Term > 0)
             json.WriteString("markers", standing.Markers.ToString());
         json.WriteNumber("history", standing.History);

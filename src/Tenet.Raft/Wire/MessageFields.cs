@@ -63,6 +63,10 @@ internal ref struct MessageFields
             case HeartbeatResponse response:
                 fields.Context = response.Context;
                 fields.Reject = response.IsUnfit ? true : null;
+                fields.RejectHint = response.Priority > 0 ? response.Priority : null;
+                break;
+            case TimeoutNow { IsChoice: true }:
+                fields.Reject = true;
                 break;
             case ReadIndexRequest request:
                 fields.Term = null;
@@ -100,9 +104,9 @@ internal ref struct MessageFields
                 To, From, term, (MessageType)Type == MessageType.MsgPreVoteResp, Reject ?? false),
             MessageType.MsgSnap => new InstallSnapshot(To, From, term, Snapshot ?? Raft.Snapshot.Empty),
             MessageType.MsgHeartbeat => new Heartbeat(To, From, term, Commit ?? 0, Context),
-            MessageType.MsgHeartbeatResp => new HeartbeatResponse(To, From, term, Context) { IsUnfit = Reject ?? false },
+            MessageType.MsgHeartbeatResp => new HeartbeatResponse(To, From, term, Context) { IsUnfit = Reject ?? false, Priority = RejectHint ?? 0 },
             MessageType.MsgTransferLeader => new TransferLeader(To, From, term),
-            MessageType.MsgTimeoutNow => new TimeoutNow(To, From, term),
+            MessageType.MsgTimeoutNow => new TimeoutNow(To, From, term) { IsChoice = Reject ?? false },
             MessageType.MsgReadIndex => new ReadIndexRequest(To, From, Entries),
             MessageType.MsgReadIndexResp => new ReadIndexResponse(To, From, term, index, Entries),
             _ => new ForeignMessage(To, From, term, Type),

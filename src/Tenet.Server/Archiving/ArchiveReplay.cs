@@ -56,6 +56,24 @@ internal sealed class ArchiveReplay(ArchiveObjects archive, RestoreWay way, IFil
     /// <exception cref="IOException">The archive is damaged, has two histories, or cannot be read.</exception>
     public IEnumerable<ReplayProgress> Run(string path, CancellationToken cancellation) => CopyBase(path, cancellation).Concat(ApplyEntries(path, cancellation));
 
+    /// <summary>Applies the entries of a member's log that a copy of its database lacks.</summary>
+    /// <returns>What the copy has afterwards.</returns>
+    public static (ulong Index, long Revision) ApplyLog(IFileSystem files, string path, IEnumerable<Entry> entries)
+    {
+        using Backend backend = Backend.Open(files, path, new BackendOptions());
+        MemberData data = Open(backend, path, files, PoolRunner.Instance);
+        using MvccStore store = data.Store;
+        foreach (Entry entry in entries.Where(entry => data.Applier.IsNew(entry.Index)))
+        {
+            Apply(data, entry);
+            if (backend.WantsCommit)
+                backend.CommitNow();
+        }
+
+        backend.CommitNow();
+        return (backend.ConsistentIndex, store.CurrentRevision);
+    }
+
     public void Dispose()
     {
         _writes.Dispose();
@@ -98,7 +116,7 @@ internal sealed class ArchiveReplay(ArchiveObjects archive, RestoreWay way, IFil
     private IEnumerable<ReplayProgress> ApplyEntries(string path, CancellationToken cancellation)
     {
         Backend backend = _backend = Backend.Open(files, path, isGentle ? new BackendOptions { BatchLimit = 1_000, BatchBytes = 1 << 20 } : new BackendOptions());
-        MemberData data = Data = Open(backend, path);
+        MemberData data = Data = Open(backend, path, files, Runner);
         if (backend.ConsistentIndex != way.Base.Last.Index)
             throw new CorruptionException(archive.PathOf(way.Base.ToString()), 0, $"the state after entry {way.Base.Last.Index}", $"that after entry {backend.ConsistentIndex}");
         IEnumerable<ArchivedItem> items = _history.Read(_copyHeader, cancellation);
@@ -111,7 +129,7 @@ internal sealed class ArchiveReplay(ArchiveObjects archive, RestoreWay way, IFil
             if (item.IsMark || data.Store.CurrentRevision >= way.Revision)
                 continue;
             Applying?.Invoke(data, item.Entry);
-            Apply(data.Applier, item.Entry, cancellation);
+            Apply(data, item.Entry, cancellation);
             applied++;
 
             // Otherwise the database would hold the history of a whole day, which may be many times the quota.
@@ -144,21 +162,21 @@ internal sealed class ArchiveReplay(ArchiveObjects archive, RestoreWay way, IFil
             _writes.Start(() => backend.Commit(batch));
     }
 
-    private MemberData Open(Backend backend, string path)
+    private static MemberData Open(Backend backend, string path, IFileSystem files, IParallelRunner runner)
     {
         MemberOptions options = new() { Name = "archive", DataDirectory = Path.GetDirectoryName(path) ?? ".", MaxLearners = int.MaxValue, QuotaBackendBytes = -1 };
-        MemberEnvironment environment = new() { Files = files, Random = new SeededRandom(0), Parallel = Runner };
+        MemberEnvironment environment = new() { Files = files, Random = new SeededRandom(0), Parallel = runner };
         LocalMember member = new(options, environment.Clock, environment.Log, new MemberMetrics(environment.Metrics), memberId: default, clusterId: 0, CancellationToken.None);
         MemoryPlan plan = MemoryPlan.Of(options, environment).WithWholeHeap();
         UsageLedger usage = new(plan.BudgetBeside(0), options.WarningUnaryRequestDuration, member.Log);
         return MemberData.Open(member, environment, new EngineState(), hasDatabase: true, usage.Budget, plan, backend, tokens: null, watchersWait: static () => { });
     }
 
-    private void Apply(Applier applier, in Entry entry, CancellationToken cancellation)
+    private void Apply(MemberData data, in Entry entry, CancellationToken cancellation)
     {
         try
         {
-            Apply(applier, entry);
+            Apply(data, entry);
         }
         catch (Exception failure) when (failure is not (IOException or OutOfMemoryException))
         {
@@ -168,13 +186,14 @@ internal sealed class ArchiveReplay(ArchiveObjects archive, RestoreWay way, IFil
         }
     }
 
-    private void Apply(Applier applier, in Entry entry)
+    private static void Apply(MemberData data, in Entry entry)
     {
+        Applier applier = data.Applier;
         EntryId id = new(entry.Term, entry.Index);
         switch (entry.Type)
         {
             case EntryType.Normal:
-                applier.Apply(id, RequestOf(entry), hasWaiter: false, TimeSpan.Zero);
+                applier.Apply(id, RequestOf(data, entry), hasWaiter: false, TimeSpan.Zero);
                 break;
             case EntryType.ConfChange:
                 ConfChange change = RaftCodec.ReadConfChange(entry.Data);
@@ -191,9 +210,9 @@ internal sealed class ArchiveReplay(ArchiveObjects archive, RestoreWay way, IFil
     /// The archive does not have <c>--max-learners</c>. So a replay may add a learner that the cluster refused, and then refuse a later member at its URL. That
     /// member's name is skipped. A restore replaces the membership anyway.
     /// </summary>
-    private InternalRaftRequest? RequestOf(in Entry entry)
+    private static InternalRaftRequest? RequestOf(MemberData data, in Entry entry)
     {
         InternalRaftRequest? request = EntryDecoder.DecodeWithRetry(entry.Data, entry.Index);
-        return request?.ClusterMemberAttrSet is { } attributes && Data!.Members.Current.Find(attributes.MemberID) is null ? null : request;
+        return request?.ClusterMemberAttrSet is { } attributes && data.Members.Current.Find(attributes.MemberID) is null ? null : request;
     }
 }

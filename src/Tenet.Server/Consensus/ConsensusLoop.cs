@@ -45,6 +45,8 @@ internal sealed class ConsensusLoop : ISharedTurn
     private readonly SnapshotsUnderWay _snapshots;
     private readonly StalledDisk _disk;
     private readonly LeaderTransfers _transfers;
+    private readonly LeaderPriority _priority;
+    private readonly LeaderBid _bid;
     private readonly LeaderLoss _loss;
     private readonly FormerLeaders _formerLeaders;
     private readonly FirstElection _firstElection;
@@ -101,6 +103,8 @@ internal sealed class ConsensusLoop : ISharedTurn
         _awaitingDisk = new AwaitingDisk(node, _apply, _outbox);
         _disk = new StalledDisk(member, node);
         _transfers = new LeaderTransfers(member.Options, member.Clock, peers, node);
+        _priority = new LeaderPriority(member, state, node);
+        _bid = new LeaderBid(member, state, healing, peers, _disk);
         _tickInterval = member.Clock.TimestampsOf(options.HeartbeatInterval);
         _loss = new LeaderLoss(node, options.PreVote && options.FastFailover, _tickInterval);
         _formerLeaders = new FormerLeaders(state, peers, node);
@@ -204,6 +208,8 @@ internal sealed class ConsensusLoop : ISharedTurn
         _floor.OnTick();
         _disk.OnTick(now);
         Pool.OnTick(now);
+        _priority.OnTick(now);
+        _outbox.Priority = _bid.OnTick(_confState.Voters, now);
         _outbox.IsMute = _disk.IsMute;
         _outbox.IsUnfit = Pool.IsSlow || _disk.IsStalled || !_healing.Serves;
         if (!_floor.TakesPart())
@@ -447,10 +453,15 @@ internal sealed class ConsensusLoop : ISharedTurn
                     break;
                 case HeartbeatResponse response:
                     Pool.OnHeartbeatResponse(response, now);
+                    _priority.OnHeartbeatResponse(response, now);
                     _node.Step(response);
                     break;
                 case TimeoutNow when _disk.IsStalled:
                     // The leader has to choose another member.
+                    break;
+                case TimeoutNow order:
+                    _priority.OnTimeoutNow(order);
+                    _node.Step(order);
                     break;
                 default:
                     _node.Step(message);
@@ -490,6 +501,7 @@ internal sealed class ConsensusLoop : ISharedTurn
 
         // Before a follower learns of the commit. Its client may renew a new lease at once, and this index makes the renewal wait for the grant.
         _state.CommittedIndex = _node.Commit;
+        _outbox.Chosen = _priority.IsInUse ? _transfers.Chosen : 0;
         _outbox.Send(_awaitingDisk.HoldVoteRequests(ready), now);
 
         if (ready.Append is { } append)
@@ -514,6 +526,7 @@ internal sealed class ConsensusLoop : ISharedTurn
             if (lead != 0)
             {
                 _state.LeaderKnownSince = now;
+                _priority.OnLeader(lead, _confState.Voters, now);
                 _metrics.LeaderChanges.Increment();
                 _reads.OnLeaderChanged(now, _askReadIndex);
             }

@@ -6,10 +6,10 @@ using Tenet.Server.Messages;
 namespace Tenet.Server.Consensus;
 
 /// <summary>
-/// How a leader that cannot serve hands over: only to a follower that does much better, first to the one with the longest log, and to each one once.
+/// How a leader hands over by itself: only to a follower that does much better, first to the one with the longest log, and to each one once.
 /// </summary>
 /// <remarks>Belongs to the consensus loop.</remarks>
-internal sealed class LeaderHandOver(LocalMember member, RaftNode node, string line)
+internal sealed class LeaderHandOver(LocalMember member, RaftNode node, string line, LogLevel level = LogLevel.Warn)
 {
     /// <summary>What "much better" means. An append may wait for the sync before it and then for its own, so equal disks differ by a factor of two.</summary>
     public const int BetterFactor = 4;
@@ -35,7 +35,7 @@ internal sealed class LeaderHandOver(LocalMember member, RaftNode node, string l
             return false;
         _tried.Add(follower.Id);
         _triedAt = now;
-        member.Log.Warn(line, new LogField("current-leader-member-id", member.MemberId), new LogField("transferee-member-id", new MemberId(follower.Id)));
+        member.Log.Write(level, null, line, [new("current-leader-member-id", member.MemberId), new("transferee-member-id", new MemberId(follower.Id))]);
         node.TransferLeader(follower.Id);
         return true;
     }

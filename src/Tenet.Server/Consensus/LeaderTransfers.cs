@@ -15,6 +15,9 @@ internal sealed class LeaderTransfers(MemberOptions options, TimeProvider clock,
     // Raft gives a transfer up after an election timeout; the message that starts the election may have been lost.
     private readonly long _askAgainAfter = clock.TimestampsOf(options.ElectionTimeout);
 
+    /// <summary>The member that an operator is making the leader; otherwise 0.</summary>
+    public ulong Chosen => _waiting.FindLast(static request => request.IsChoice)?.To.Value ?? 0;
+
     public void Add(LeaderTransferRequest request, long now)
     {
         if (node.Role != RaftRole.Leader)

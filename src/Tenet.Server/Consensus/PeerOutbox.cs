@@ -25,6 +25,12 @@ internal sealed class PeerOutbox(LocalMember member, IPeerTransport peers, RaftN
     /// <summary>True to tell the leader that it should not hand over to this member (see <see cref="StalledPool"/>).</summary>
     public bool IsUnfit { get; set; }
 
+    /// <summary>See <see cref="LeaderBid"/>.</summary>
+    public ulong Priority { get; set; }
+
+    /// <summary>The follower that is to hear that an operator has chosen it; otherwise 0.</summary>
+    public ulong Chosen { get; set; }
+
     /// <summary>Forgets when heartbeats were sent, because the leader has changed.</summary>
     public void ForgetHeartbeats() => _heartbeatAt.Clear();
 
@@ -50,8 +56,8 @@ internal sealed class PeerOutbox(LocalMember member, IPeerTransport peers, RaftN
         }
 
         messages = kept ?? messages;
-        if (IsUnfit)
-            messages = [.. messages.Select(static message => message is HeartbeatResponse response ? response with { IsUnfit = true } : message)];
+        if (IsUnfit || Priority > 0 || Chosen != 0)
+            messages = [.. messages.Select(Marked)];
         if (messages.Count > 0)
             peers.Send(messages);
     }
@@ -92,6 +98,13 @@ internal sealed class PeerOutbox(LocalMember member, IPeerTransport peers, RaftN
 
         return false;
     }
+
+    private Message Marked(Message message) => message switch
+    {
+        HeartbeatResponse response => response with { IsUnfit = IsUnfit, Priority = IsUnfit ? 0 : Priority },
+        TimeoutNow order when order.To == Chosen => order with { IsChoice = true },
+        _ => message,
+    };
 
     private bool Goes(Message message, long now)
     {

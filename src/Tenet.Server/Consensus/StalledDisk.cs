@@ -21,6 +21,7 @@ internal sealed class StalledDisk(LocalMember member, RaftNode node)
     private readonly Queue<(long At, ulong LastIndex)> _posted = new();
     private readonly LeaderHandOver _handOver = new(member, node, "the disk does not answer; handing over leadership");
     private long _votesDueAt = long.MinValue;
+    private long _slowUntil = long.MinValue;
     private long? _othersBetterSince;
 
     // The newest of the unanswered appends that a majority has stored, and how long that took.
@@ -32,6 +33,9 @@ internal sealed class StalledDisk(LocalMember member, RaftNode node)
     /// <summary>True if no follower took over: nothing is sent any more.</summary>
     public bool IsMute { get; private set; }
 
+    /// <summary>True if an append that is under way, or has just ended, is not much better than a stall.</summary>
+    public bool IsSlow(long now) => now < _slowUntil || (_posted.Count > 0 && LeaderHandOver.BetterFactor * (now - _posted.Peek().At) > _timeout);
+
     /// <summary>Work was handed to the log loop.</summary>
     public void Posted(StorageAppend append, long now) => _posted.Enqueue((now, append.Entries.Count > 0 ? append.Entries[^1].Index : 0));
 
@@ -39,6 +43,8 @@ internal sealed class StalledDisk(LocalMember member, RaftNode node)
     public void Stored(long now)
     {
         long took = now - _posted.Dequeue().At;
+        if (LeaderHandOver.BetterFactor * took > _timeout)
+            _slowUntil = now + _timeout;
         if (node.Role == RaftRole.Candidate)
             _votesDueAt = Math.Max(_votesDueAt, now + Math.Min(2 * took, VoteTimeoutsMax * _timeout));
     }

@@ -182,6 +182,12 @@ public sealed record MemberOptions
     /// <summary>Whether a leader is replaced at once if its process ends or its disk stalls. Simulations turn it off to compare the outcomes.</summary>
     internal bool FastFailover { get; init; } = true;
 
+    /// <summary>Leadership moves to the healthy voter with the highest priority.</summary>
+    internal ulong LeaderPriority { get; init; }
+
+    /// <summary>True if this member is not promoted while it is a learner, and can take over (docs/spec/sites.md).</summary>
+    internal bool IsStandby { get; init; }
+
     /// <summary>Whether and how old revisions are compacted automatically.</summary>
     public AutoCompactionMode AutoCompaction { get; init; }
 

@@ -52,6 +52,9 @@ internal static class MemberErrors
     public static EtcdError PromoteAtLeader { get; } =
         new(StatusCode.FailedPrecondition, "etcdserver: a user that is named by a certificate can promote only at the leader: call the leader, or use a password");
 
+    /// <summary>A standby stays a learner. To give it a vote, restart it without <c>--standby</c>.</summary>
+    public static EtcdError IsStandby { get; } = new(StatusCode.FailedPrecondition, "etcdserver: this learner is a standby: restart it without --standby to promote it");
+
     /// <summary>That member would refuse a change that the others apply. Add learners one at a time.</summary>
     public static EtcdError OneLearnerOnly(string id, string version) => new(
         EtcdErrors.TooManyLearners.Code,

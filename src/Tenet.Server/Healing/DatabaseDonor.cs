@@ -41,6 +41,7 @@ internal sealed class DatabaseDonor(LocalMember member, EngineState state, Heali
             IsSending = data.Backend.SendsUnderWay > 0,
             Sent = state.Sent,
             DatabaseBytes = data.Backend.Size,
+            IsStandby = member.Options.IsStandby && data.Members.Current.Find(member.MemberId) is not { IsLearner: false },
             Markers = state.History,
             History = healing.Lineage.History,
             IsIndependent = healing.Lineage.IsIndependent,

@@ -153,6 +153,9 @@ internal sealed class LeaderTransferRequest(MemberId to, long deadline, TaskCrea
     /// <summary>True if the request fails as soon as this member has lost the connection to the other one.</summary>
     public bool NeedsConnection { get; init; }
 
+    /// <summary>True if an operator asks. Priorities do not undo that at once.</summary>
+    public bool IsChoice { get; init; }
+
     /// <summary>When Raft was asked last, as a timestamp.</summary>
     public long AskedAt { get; set; } = long.MinValue;
 }

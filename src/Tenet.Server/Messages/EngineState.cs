@@ -10,6 +10,7 @@ internal sealed class EngineState
     private readonly Lock _positionLock = new();
     private LogPosition _position;
     private long _lead;
+    private long _preferredFollower;
     private long _term;
     private long _committedIndex;
     private long _appliedIndex;
@@ -25,6 +26,8 @@ internal sealed class EngineState
     private volatile bool _isPoolStalled;
     private volatile bool _claimsDefragmentation;
     private volatile bool _stopping;
+    private volatile bool _isLeaving;
+    private volatile string[] _formerMembers = [];
     private volatile ulong[] _unfitFollowers = [];
     private volatile Exception? _backgroundFailure;
     private volatile History _history = History.Unknown;
@@ -156,6 +159,27 @@ internal sealed class EngineState
     {
         get => _unfitFollowers;
         set => _unfitFollowers = value;
+    }
+
+    /// <summary>The follower with the highest priority among those that could lead now; 0 if none has one.</summary>
+    public MemberId PreferredFollower
+    {
+        get => new((ulong)Volatile.Read(ref _preferredFollower));
+        set => Volatile.Write(ref _preferredFollower, (long)value.Value);
+    }
+
+    /// <summary>A line for each running member of the cluster from which this one has taken over. Written by the standby's loop.</summary>
+    public string[] FormerMembers
+    {
+        get => _formerMembers;
+        set => _formerMembers = value;
+    }
+
+    /// <summary>True once the member is told to stop. Its calls may still finish.</summary>
+    public bool IsLeaving
+    {
+        get => _isLeaving || _stopping;
+        set => _isLeaving = value;
     }
 
     /// <summary>What work outside the loops has thrown. The consensus loop stops the member with it. Written by any thread.</summary>

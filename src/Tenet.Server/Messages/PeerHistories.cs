@@ -24,7 +24,10 @@ internal sealed class PeerHistories
         _member = member;
         _state = state;
         _members = members;
-        member.Metrics.Registry.Gauge("tenet_forked_peers", "Other members that have another history with the same cluster ID.", () => state.Forks.Lines.Count);
+        member.Metrics.Registry.Gauge(
+            "tenet_forked_peers",
+            "Other members that have another history with the same cluster ID, or that run with the data from before this member's take-over.",
+            () => state.Forks.Lines.Count + state.FormerMembers.Length);
     }
 
     /// <summary>Takes the history that a peer has sent.</summary>

@@ -44,7 +44,7 @@ internal sealed class MachineRoll(LocalMember member, EngineState state, IPeerTr
     {
         if (request.Machine is not { Name.Length: > 0, Key.Length: > 0 } asked || !Uri.TryCreate(asked.PeerUrl, UriKind.Absolute, out Uri? url) || url.Scheme != "https")
             throw PkiErrors.BadMachine.ToException();
-        RecordedMachine machine = new() { Name = asked.Name, PeerUrl = asked.PeerUrl, Key = asked.Key, AwaitedUntil = Now + GraceSeconds };
+        RecordedMachine machine = new() { Name = asked.Name, PeerUrl = asked.PeerUrl, Key = asked.Key, Standby = asked.Standby, AwaitedUntil = Now + GraceSeconds };
         ClusterRecord admitted = await records.ChangeAsync(Admit, cancellation);
         member.Log.Warn("a machine was admitted to the cluster", new("name", machine.Name), new("peer-url", machine.PeerUrl), new LogField("token-id", request.TokenId));
         return admitted;
@@ -54,6 +54,7 @@ internal sealed class MachineRoll(LocalMember member, EngineState state, IPeerTr
             RequireValid(request, record);
             machine.Name = request.OtherName.Length > 0 && HasNamesake(record, asked) ? request.OtherName : asked.Name;
             RequireFree(machine);
+            RequirePlace(machine, record);
             Put(record, machine);
         }
     }
@@ -123,6 +124,16 @@ internal sealed class MachineRoll(LocalMember member, EngineState state, IPeerTr
         bool IsInTheWay(ClusterMember listed) => listed.PeerUrls.Contains(machine.PeerUrl) ? Runs(listed) : listed.Name == machine.Name;
         if (data.Members.Current.Members.FirstOrDefault(IsInTheWay) is { } other)
             throw PkiErrors.MachineTaken(other.Name, string.Join(',', other.PeerUrls), other.HexId).ToException();
+    }
+
+    /// <summary>A standby never gives its place up, so this machine would wait for ever.</summary>
+    private void RequirePlace(RecordedMachine machine, ClusterRecord record)
+    {
+        ClusterView view = data.Members.Current;
+        int standbys = view.Members.Count(listed => listed.IsLearner && record.Machines.Any(other => other.Standby && Is(listed, other)));
+        bool needsPlace = !IsMember(machine) && (machine.Standby || view.Voters.Count == 1);
+        if (needsPlace && standbys > 0 && standbys >= member.Options.MaxLearners)
+            throw PkiErrors.NoPlaceBesideStandby.ToException();
     }
 
     private void Tidy(ClusterRecord record)

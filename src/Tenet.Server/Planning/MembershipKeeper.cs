@@ -23,8 +23,8 @@ internal sealed class MembershipKeeper(LocalMember member, EngineState state, Pe
     public async Task<string?> StepAsync(ClusterPlan plan)
     {
         ClusterView view = members.Current;
-        PlannedMember[] missing = [.. plan.Members.Where(planned => !view.Members.Any(planned.Is))];
-        ClusterMember[] learners = [.. view.Members.Where(listed => listed.IsLearner && plan.Members.Any(planned => planned.Is(listed)))];
+        PlannedMember[] missing = [.. plan.Members.Where(planned => !view.Members.Any(planned.Is)).OrderBy(static planned => planned.IsStandby)];
+        ClusterMember[] learners = [.. view.Members.Where(listed => listed.IsLearner && plan.Members.Any(planned => planned.Is(listed) && !planned.IsStandby))];
         bool hasSurplus = view.Members.Any(plan.IsSurplus);
         if (missing.Length == 0 && learners.Length == 0 && !hasSurplus)
             return null;
@@ -39,11 +39,14 @@ internal sealed class MembershipKeeper(LocalMember member, EngineState state, Pe
             return "a member is being replaced";
         if (hasSurplus)
             return await ShrinkAsync(plan, view, peers);
-        if (learners.FirstOrDefault(learner => IsSound(learner, peers) && peers.Of(learner)!.AppliedIndex + LagMax >= committed) is { } ready)
+        if (learners.FirstOrDefault(learner => IsSound(learner, peers) && peers.Of(learner) is { IsStandby: false } peer && peer.AppliedIndex + LagMax >= committed) is { } ready)
             return await PromoteAsync(ready);
+        int standbys = view.Members.Count(listed => listed.IsLearner && plan.Members.Any(planned => planned.Is(listed) && planned.IsStandby));
+        if (missing.Length > 0 && learners.Length == 0 && standbys > 0 && standbys >= member.Options.MaxLearners)
+            return await GrowBesideStandbyAsync(missing, view, peers);
         if (missing.Length == 0 || view.Learners.Count >= member.Options.MaxLearners)
             return $"{PeerSurvey.Names(view.Members.Where(static listed => listed.IsLearner))} is still a learner. If it is gone for good, remove it";
-        return await GrowAsync(missing, peers);
+        return await GrowAsync(missing, peers, isLearner: true);
     }
 
     private Task<PeerSurvey> AskAsync(IEnumerable<string> urls)
@@ -55,8 +58,21 @@ internal sealed class MembershipKeeper(LocalMember member, EngineState state, Pe
     private bool IsSound(ClusterMember listed, PeerSurvey peers) =>
         listed.Id == member.MemberId || (listed.Name.Length > 0 && peers.Of(listed) is { Remembers: true, IsDamaged: false } peer && peer.ClusterId == member.ClusterId);
 
+    /// <summary>
+    /// Members apply their limit of learners alike, so a standby cannot be exempt from it. The new member gets its vote at once instead, if the others have
+    /// a quorum of the larger cluster without it.
+    /// </summary>
+    private async Task<string?> GrowBesideStandbyAsync(PlannedMember[] missing, ClusterView view, PeerSurvey peers)
+    {
+        PlannedMember[] voters = [.. missing.Where(planned => !planned.IsStandby && !peers.Answers.Any(answer => answer.Url == planned.PeerUrl && answer.Standing.IsStandby))];
+        int sound = view.Members.Count(listed => !listed.IsLearner && IsSound(listed, peers));
+        if (voters.Length == 0 || sound <= (view.Voters.Count + 1) / 2)
+            return $"{missing[0].Name} has to join as a learner, and a standby has that place. Start or remove the voters that are down, or raise max-learners on all members";
+        return await GrowAsync(voters, peers, isLearner: false);
+    }
+
     /// <summary>A member is added only when it waits at its URL, so a wrong address or a pod without a node never gets into the membership.</summary>
-    private async Task<string?> GrowAsync(PlannedMember[] missing, PeerSurvey peers)
+    private async Task<string?> GrowAsync(PlannedMember[] missing, PeerSurvey peers, bool isLearner)
     {
         PlannedMember? next = missing.FirstOrDefault(planned => peers.Answers.Any(answer => answer.Url == planned.PeerUrl && answer.Standing.SeeksPlace));
         if (next is null)
@@ -65,8 +81,8 @@ internal sealed class MembershipKeeper(LocalMember member, EngineState state, Pe
             return answers ? $"{missing[0].Name} runs with data that is not of this cluster's members" : $"{missing[0].Name} does not answer at {missing[0].PeerUrl}";
         }
 
-        member.Log.Info("adding a planned member as a learner", new("name", next.Name), new LogField("peer-url", next.PeerUrl));
-        await cluster.AddAsync(cluster.NewMember([next.PeerUrl], isLearner: true), null);
+        member.Log.Info($"adding a planned member as a {(isLearner ? "learner" : "voter")}", new("name", next.Name), new LogField("peer-url", next.PeerUrl));
+        await cluster.AddAsync(cluster.NewMember([next.PeerUrl], isLearner), null);
         return null;
     }
 

@@ -16,9 +16,12 @@ internal sealed class Leadership(LocalMember member, EngineState state, IPeerTra
 {
     /// <summary>Makes another voter the leader, as leader.</summary>
     /// <returns>Null once this member sees the target as leader; otherwise etcd's error.</returns>
-    public ValueTask<EtcdError?> MoveAsync(MemberId to, CancellationToken cancellation) => MoveAsync(to, needsConnection: false, cancellation);
+    public ValueTask<EtcdError?> MoveAsync(MemberId to, CancellationToken cancellation) => MoveAsync(to, needsConnection: false, isChoice: false, cancellation);
 
-    private async ValueTask<EtcdError?> MoveAsync(MemberId to, bool needsConnection, CancellationToken cancellation)
+    /// <summary>The same for an operator, whose choice ranks above priorities for a while.</summary>
+    public ValueTask<EtcdError?> ChooseAsync(MemberId to, CancellationToken cancellation) => MoveAsync(to, needsConnection: false, isChoice: true, cancellation);
+
+    private async ValueTask<EtcdError?> MoveAsync(MemberId to, bool needsConnection, bool isChoice, CancellationToken cancellation)
     {
         if (members.Current.Find(to) is not { IsLearner: false })
             return EtcdErrors.BadLeaderTransferee;
@@ -31,7 +34,7 @@ internal sealed class Leadership(LocalMember member, EngineState state, IPeerTra
             member.IdField,
             new LogField("current-leader-member-id", member.MemberId),
             new LogField("transferee-member-id", to));
-        LeaderTransferRequest request = new(to, deadline, completions.Options, cancellation) { NeedsConnection = needsConnection };
+        LeaderTransferRequest request = new(to, deadline, completions.Options, cancellation) { NeedsConnection = needsConnection, IsChoice = isChoice };
         consensus.Transfers.TryPost(request);
         if (state.Stopping)
             request.TrySetResult(EtcdErrors.Stopped);
@@ -47,8 +50,8 @@ internal sealed class Leadership(LocalMember member, EngineState state, IPeerTra
     }
 
     /// <summary>
-    /// Before the member stops, transfers leadership to the voter that has been connected longest, if possible among those that are fit to lead.
-    /// If that fails, the member stops anyway. If the target disconnects, the transfer fails at once.
+    /// Before the member stops, transfers leadership to the voter with the highest priority. Without one, it takes the voter that has been connected longest,
+    /// if possible among those that are fit to lead. If that fails, the member stops anyway. If the target disconnects, the transfer fails at once.
     /// </summary>
     public async Task LeaveAsync()
     {
@@ -71,8 +74,9 @@ internal sealed class Leadership(LocalMember member, EngineState state, IPeerTra
             return;
         }
 
-        MemberId? chosen = LongestConnected(view.Voters.Except(state.UnfitFollowers)) ?? LongestConnected(view.Voters);
-        EtcdError? refusal = chosen is { } successor ? await MoveAsync(successor, needsConnection: true, CancellationToken.None) : EtcdErrors.UnhealthyCluster;
+        MemberId? chosen = LongestConnected(view.Voters.Where(id => id == state.PreferredFollower))
+            ?? LongestConnected(view.Voters.Except(state.UnfitFollowers)) ?? LongestConnected(view.Voters);
+        EtcdError? refusal = chosen is { } successor ? await MoveAsync(successor, needsConnection: true, isChoice: false, CancellationToken.None) : EtcdErrors.UnhealthyCluster;
         if (refusal is not null)
             member.Log.Warn("leadership transfer failed", member.IdField, new LogField("error", refusal.Message));
     }

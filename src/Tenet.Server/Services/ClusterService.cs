@@ -25,16 +25,19 @@ public sealed class ClusterService
     private readonly EngineState _state;
     private readonly LeaderChanges _leaderChanges;
     private readonly IPeerTransport _peers;
+    private readonly PeerQuestions _questions;
     private readonly MemberStore _members;
     private readonly MemberRequests _requests;
     private readonly ReconfigurationChecks _checks;
 
-    internal ClusterService(LocalMember member, EngineState state, LeaderChanges leaderChanges, IPeerTransport peers, MemberData data, MemberRequests requests)
+    internal ClusterService(
+        LocalMember member, EngineState state, LeaderChanges leaderChanges, IPeerTransport peers, PeerQuestions questions, MemberData data, MemberRequests requests)
     {
         _member = member;
         _state = state;
         _leaderChanges = leaderChanges;
         _peers = peers;
+        _questions = questions;
         _members = data.Members;
         _requests = requests;
         _checks = new ReconfigurationChecks(member, peers, _members);
@@ -126,7 +129,7 @@ public sealed class ClusterService
         // Repeating is safe: a member that has a vote never becomes a learner again, so at most one try changes something.
         LeaderCall<IReadOnlyList<ClusterMember>> call = new(_member, _state, _leaderChanges, _peers, _requests.Leadership)
         {
-            Here = deadline => PromoteHereAsync(id, context, deadline),
+            Here = deadline => PromoteUnlessStandbyAsync(id, context, deadline),
             There = (peer, url, deadline) => canForward ? peer.PromoteAsync(url, id, token, deadline) : throw MemberErrors.PromoteAtLeader.ToException(),
             FailureLine = "failed to promote a member at the leader",
             IsFinal = IsFinal,
@@ -150,6 +153,19 @@ public sealed class ClusterService
         ClientURLs = { member.ClientUrls },
         IsLearner = member.IsLearner,
     };
+
+    private async ValueTask<IReadOnlyList<ClusterMember>?> PromoteUnlessStandbyAsync(MemberId id, CallContext? context, CancellationToken cancellation)
+    {
+        if (_state.IsLeader && _members.Current.Find(id) is { IsLearner: true } learner && _peers.ConnectedSince(id) is not null)
+        {
+            (PeerStanding? standing, _) = await _questions.FirstAsync(
+                learner.PeerUrls, _member.Options.ElectionTimeout, static (client, url, token) => client.GetStandingAsync(url, null, token), null, cancellation);
+            if (standing is { IsStandby: true })
+                throw MemberErrors.IsStandby.ToException();
+        }
+
+        return await PromoteHereAsync(id, context, cancellation);
+    }
 
     /// <returns>The members afterwards; null if this member does not lead.</returns>
     internal async ValueTask<IReadOnlyList<ClusterMember>?> PromoteHereAsync(MemberId id, CallContext? context, CancellationToken cancellation)
@@ -191,7 +207,8 @@ public sealed class ClusterService
 
     /// <summary>Whether asking again would give the same answer.</summary>
     private static bool IsFinal(EtcdError error) =>
-        error == EtcdErrors.LearnerNotReady || error == EtcdErrors.MemberNotFound || error == EtcdErrors.MemberNotLearner || error == MemberErrors.PromoteAtLeader;
+        error == EtcdErrors.LearnerNotReady || error == EtcdErrors.MemberNotFound || error == EtcdErrors.MemberNotLearner || error == MemberErrors.PromoteAtLeader
+        || error == MemberErrors.IsStandby;
 
     /// <summary>Replicates a change and waits until Raft has applied it, so that the caller's next change is not refused because of this one.</summary>
     internal async ValueTask<IReadOnlyList<ClusterMember>> ChangeAsync(ConfChangeType type, MemberId id, ReadOnlyMemory<byte> change, CallContext? context)

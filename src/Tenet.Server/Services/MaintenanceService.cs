@@ -84,6 +84,7 @@ public sealed class MaintenanceService
         if (_audit is { Refuses: true })
             response.Errors.Add(LimitErrors.NotAudited.Message);
         response.Errors.AddRange(_state.Forks.Lines);
+        response.Errors.AddRange(_state.FormerMembers);
         response.Errors.AddRange(_healing.StatusLines());
         return new(response);
     }
@@ -135,7 +136,7 @@ public sealed class MaintenanceService
     {
         if (!_state.IsLeader)
             throw EtcdErrors.NotLeader.ToException();
-        if (await _requests.Leadership.MoveAsync(new(request.TargetID), context.Cancellation) is { } refusal)
+        if (await _requests.Leadership.ChooseAsync(new(request.TargetID), context.Cancellation) is { } refusal)
             throw refusal.ToException();
         return new MoveLeaderResponse();
     }

@@ -39,6 +39,9 @@ internal sealed class MemberTasks
         data.Backend.TakesReplaced = UnlinkedFiles.Add;
         Archive = archive is null ? null : new MemberArchive(member, environment, state, healing, plan, archive, data, requests.Commits, UnlinkedFiles.Add);
         PurgeLoop purge = new(member.Options, environment, log, UnlinkedFiles, Archive);
+        StandbyLoop? standby = member.Options.IsStandby ? new(member, environment, state, healing, data.Members, requests.Reads) : null;
+        member.Metrics.Registry.Gauge(
+            "tenet_standby_lag_seconds", "Age of the newest state that this standby is known to have; +Inf if it cannot tell, and 0 on other members.", () => standby?.LagSeconds ?? 0);
 
         // The other tasks would take the stand-in for the member's state.
         if (!healing.HasDatabase)
@@ -66,6 +69,8 @@ internal sealed class MemberTasks
         Times = data.Times is { } times ? new TimesLoop(member.Log, member.Clock, times) : null;
         if (Times is not null)
             onDisk.Add(Times);
+        if (standby is not null)
+            onDisk.Add(standby);
         Shells =
         [
             new("tenet defragment", defragmentationSignal, [Defragmentation]),

@@ -24,6 +24,10 @@ internal static class SocketOwner
         return null;
     }
 
+    /// <summary>True if this process has dialled the connection.</summary>
+    public static bool Is(int processId, Socket accepted) =>
+        accepted is { RemoteEndPoint: IPEndPoint dialler, LocalEndPoint: IPEndPoint relay } && Holds(processId, $"socket:[{Inode(dialler.Port, relay.Port)}]");
+
     /// <summary>The socket with these two ports; both tables are looked at, because a socket for both address families stands in the second.</summary>
     private static string? Inode(int localPort, int remotePort)
     {

@@ -29,7 +29,8 @@ internal sealed partial class Installed(string? name) : IAsyncDisposable
         Assert.True(result.ExitCode != 0 && result.Errors.Contains(expected, StringComparison.Ordinal), $"{result}");
     }
 
-    public RunningProgram Start(params string[] command) => Member = RunningProgram.Start(Binaries.Built("tenet") with { Variables = Variables }, [.. command, .. Place]);
+    public RunningProgram Start(params string[] command) =>
+        Member = RunningProgram.Start(Binaries.Built("tenet") with { Variables = Variables }, command is ["take-over", ..] ? command : [.. command, .. Place]);
 
     /// <returns>The token that it prints, if any.</returns>
     public async Task<string> ServeAsync(params string[] command)
@@ -66,7 +67,7 @@ internal sealed partial class Installed(string? name) : IAsyncDisposable
         }
     }
 
-    private Task<ToolResult> RunAsync(string program, string[] arguments) => Tool.RunAsync(Binaries.Built(program).FileName, [.. Binaries.Built(program).Prefix, .. arguments], null, Variables);
+    public Task<ToolResult> RunAsync(string program, params string[] arguments) => Tool.RunAsync(Binaries.Built(program).FileName, [.. Binaries.Built(program).Prefix, .. arguments], null, Variables);
 
     [GeneratedRegex(@"tenet1\.\S+")]
     private static partial Regex Token();

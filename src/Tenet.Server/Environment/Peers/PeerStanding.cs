@@ -67,6 +67,9 @@ internal sealed record PeerStanding
     /// <summary>The index that it has applied; null if it does not say.</summary>
     public ulong? AppliedIndex { get; init; }
 
+    /// <summary>True if it must not be given a vote.</summary>
+    public bool IsStandby { get; init; }
+
     /// <summary>Its history; unknown for etcd and older versions.</summary>
     public History Markers { get; init; } = Server.History.Unknown;
 

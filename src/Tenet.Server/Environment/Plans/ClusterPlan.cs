@@ -3,7 +3,7 @@ using Tenet.State.Members;
 namespace Tenet.Server.Plans;
 
 /// <summary>What a cluster should be. Members and users that it does not mention are left alone.</summary>
-/// <param name="Members">Those that should vote. Only the first one founds or restores the cluster.</param>
+/// <param name="Members">The voters and the standbys. Only the first one founds or restores the cluster.</param>
 internal sealed record ClusterPlan(IReadOnlyList<PlannedMember> Members)
 {
     /// <summary>The peer URLs at which no member should be.</summary>
@@ -27,6 +27,9 @@ internal sealed record ClusterPlan(IReadOnlyList<PlannedMember> Members)
 /// <summary>A member of a plan. Its peer URL identifies it.</summary>
 internal sealed record PlannedMember(string Name, string PeerUrl)
 {
+    /// <summary>True if it stays a learner.</summary>
+    public bool IsStandby { get; init; }
+
     public bool Is(ClusterMember member) => member.PeerUrls.Contains(PeerUrl);
 }
 

@@ -76,7 +76,8 @@ internal sealed class FoundingFiles(MemberOptions options, MemberEnvironment env
         environment.Log.Warn("this member joins again; its old data was set aside", new LogField("path", InData(RemovedName)));
     }
 
-    private void Replace(string from, string to)
+    /// <summary>Moves a directory durably into the place of another.</summary>
+    public void Replace(string from, string to)
     {
         _files.DeleteDirectory(to);
         _files.Rename(from, to);

@@ -38,7 +38,7 @@ internal sealed class PlannedStart(MemberOptions options, MemberEnvironment envi
     public async Task<ClusterStart?> RunAsync(ulong? removedId)
     {
         bool hasRemains = removedId is not null || _files.HasDatabase;
-        environment.Peers.Announce(new PeerStanding { Kind = PeerKind.Tenet, IsDamaged = true, SeeksPlace = true, IsEmpty = !hasRemains });
+        environment.Peers.Announce(new PeerStanding { Kind = PeerKind.Tenet, IsDamaged = true, SeeksPlace = true, IsEmpty = !hasRemains, IsStandby = options.IsStandby });
         while (true)
         {
             _pause = Pause;

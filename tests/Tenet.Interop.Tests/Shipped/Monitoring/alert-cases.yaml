@@ -34,6 +34,14 @@ tests:
     promql_expr_test:
       - {expr: 'count by (job) (ALERTS{alertname="TenetForkedMember",alertstate="firing"})', eval_time: 4m}
       - {expr: 'count by (job) (ALERTS{alertname="TenetForkedMember",alertstate="firing"})', eval_time: 5m, exp_samples: [{labels: '{job="bad"}', value: 1}]}
+  - name: TenetStandbyLags
+    interval: 1m
+    input_series:
+      - {series: 'tenet_standby_lag_seconds{job="bad",instance="m1"}', values: '61+60x10'}
+      - {series: 'tenet_standby_lag_seconds{job="good",instance="m2"}', values: '61 121 1x8'}
+    promql_expr_test:
+      - {expr: 'count by (job) (ALERTS{alertname="TenetStandbyLags",alertstate="firing"})', eval_time: 4m}
+      - {expr: 'count by (job) (ALERTS{alertname="TenetStandbyLags",alertstate="firing"})', eval_time: 5m, exp_samples: [{labels: '{job="bad"}', value: 1}]}
   - name: TenetDataWasDamaged
     interval: 1m
     input_series:

@@ -1,0 +1,121 @@
+using Tenet.Protocol.Etcdserverpb;
+using Tenet.Raft;
+
+namespace Tenet.Server.Tests.Cluster;
+
+/// <summary>Only one member has a priority, and it does not lead at first.</summary>
+public sealed class LeaderPriorityTests
+{
+    private readonly TestCluster _cluster = TestCluster.Started();
+    private readonly ClusterMemberUnderTest _preferred;
+
+    public LeaderPriorityTests() => _preferred = Restart(_cluster.FollowerOf(_cluster.Leader), priority: 5);
+
+    [Fact]
+    public void A_member_that_keeps_crashing_waits_twice_as_long_each_time_and_delays_no_election()
+    {
+        foreach (int wait in (int[])[10, 20, 40])
+        {
+            LeadsAfter(wait);
+            _preferred.CutPower(_preferred.Disk);
+            Run(3);
+            Assert.NotNull(_cluster.FindLeader());
+            _preferred.Start();
+        }
+    }
+
+    [Fact]
+    public void The_highest_priority_wins_in_one_step()
+    {
+        ulong term = _cluster.Leader.State.Term;
+        ClusterMemberUnderTest highest = Restart(_cluster.Members.Except([_cluster.Leader, _preferred]).Single(), priority: 6);
+        Run(25);
+        Assert.Equal((highest, term + 1), (_cluster.Leader, highest.State.Term));
+    }
+
+    [Fact]
+    public void An_equal_priority_moves_nothing_until_the_leader_stops()
+    {
+        LeadsAfter(10);
+        ulong term = _preferred.State.Term;
+        ClusterMemberUnderTest equal = Restart(_cluster.FollowerOf(_preferred), priority: 5);
+        Run(25);
+        Assert.Equal(term, _preferred.State.Term);
+        _preferred.Stop();
+        Assert.Same(equal, _cluster.Leader);
+    }
+
+    [Theory]
+    [InlineData("log", 0.4)]
+    [InlineData("apply", 2.5)]
+    public void A_member_with_a_slow_loop_gets_it_only_when_that_is_over(string loop, double seconds)
+    {
+        ulong term = _cluster.Leader.State.Term;
+        for (int round = 0; round < 4; round++)
+        {
+            Run(4);
+            _preferred.Stalled = [loop];
+            _cluster.Put(_cluster.Leader, "a", "1");
+            Run(seconds);
+            _preferred.Stalled = [];
+        }
+
+        Assert.Equal(term, _cluster.Leader.State.Term);
+        LeadsAfter(10);
+    }
+
+    [Theory]
+    [InlineData("starved")]
+    [InlineData("damaged")]
+    [InlineData("stopping")]
+    public void An_unfit_member_does_not_get_it(string trouble)
+    {
+        ulong term = _cluster.Leader.State.Term;
+        _cluster.Network.HoldsSnapshots = true;
+        if (trouble == "starved")
+            _preferred.Pool = static _ => { };
+        else if (trouble == "damaged")
+            _preferred.Healing.ReportDamage("a wrong checksum");
+        else
+            _preferred.Running.AnnounceStop();
+        Run(15);
+        Assert.Equal(term, _cluster.Leader.State.Term);
+    }
+
+    [Fact]
+    public void An_attempt_that_fails_doubles_the_wait()
+    {
+        _cluster.Network.Loses = static message => message is TimeoutNow;
+        Run(13);
+        _cluster.Network.Loses = static _ => false;
+        _cluster.Put(_cluster.Leader, "a", "1");
+        LeadsAfter(20);
+    }
+
+    [Fact]
+    [Trait("Run", "Long")]
+    public void The_choice_of_an_operator_holds_for_ten_minutes()
+    {
+        LeadsAfter(10);
+        _cluster.Run(_preferred.Running.Maintenance.MoveLeader(new MoveLeaderRequest { TargetID = _cluster.FollowerOf(_preferred).Id }, _cluster.Call));
+        LeadsAfter(600);
+    }
+
+    private static ClusterMemberUnderTest Restart(ClusterMemberUnderTest member, ulong priority)
+    {
+        member.Stop();
+        member.Options = member.Options with { LeaderPriority = priority };
+        member.Start();
+        return member;
+    }
+
+    private void LeadsAfter(int seconds)
+    {
+        Run(seconds - 1);
+        Assert.NotSame(_preferred, _cluster.Leader);
+        Run(4);
+        Assert.Same(_preferred, _cluster.Leader);
+    }
+
+    private void Run(double seconds) => _cluster.RunFor(TimeSpan.FromSeconds(seconds));
+}
