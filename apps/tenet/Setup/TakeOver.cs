@@ -14,6 +14,7 @@ using Tenet.Server.Pki;
 using Tenet.Server.Plans;
 using Tenet.State.Backends;
 using Tenet.State.Members;
+using Tenet.Transport.Tls;
 
 namespace Tenet.App.Setup;
 

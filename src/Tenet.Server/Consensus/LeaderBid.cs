@@ -15,7 +15,7 @@ internal sealed class LeaderBid(LocalMember member, EngineState state, IHealing 
     private (ulong Commit, long At) _checked;
     private bool _lags;
 
-    private bool IsSound => healing is { Serves: true, Damage: null, Floor: null, Step.State: HealingState.Healthy };
+    private bool IsSound => healing is { Serves: true, Damage: null, Step.State: HealingState.Healthy };
 
     /// <summary>Once for each tick.</summary>
     public ulong OnTick(IReadOnlyList<ulong> voters, long now)

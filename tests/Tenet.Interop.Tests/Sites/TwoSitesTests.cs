@@ -4,7 +4,8 @@ using System.Text.Json.Nodes;
 using Tenet.Interop.Tests.Clusters;
 using Tenet.Interop.Tests.Processes;
 using Tenet.Interop.Tests.Setup;
-using Tenet.Interop.Tests.Shipped;
+using Tenet.Interop.Tests.Shipped.Runtime;
+using Xunit.Abstractions;
 
 namespace Tenet.Interop.Tests.Sites;
 

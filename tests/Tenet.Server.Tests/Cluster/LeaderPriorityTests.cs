@@ -1,3 +1,4 @@
+using Tenet.Foundation.Randomness;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
 
@@ -17,7 +18,7 @@ public sealed class LeaderPriorityTests
         foreach (int wait in (int[])[10, 20, 40])
         {
             LeadsAfter(wait);
-            _preferred.CutPower(_preferred.Disk);
+            _preferred.CutPower(new SeededRandom(1));
             Run(3);
             Assert.NotNull(_cluster.FindLeader());
             _preferred.Start();
@@ -34,6 +35,7 @@ public sealed class LeaderPriorityTests
     }
 
     [Fact]
+    [Trait("Run", "Long")]
     public void An_equal_priority_moves_nothing_until_the_leader_stops()
     {
         LeadsAfter(10);
@@ -48,6 +50,7 @@ public sealed class LeaderPriorityTests
     [Theory]
     [InlineData("log", 0.4)]
     [InlineData("apply", 2.5)]
+    [Trait("Run", "Long")]
     public void A_member_with_a_slow_loop_gets_it_only_when_that_is_over(string loop, double seconds)
     {
         ulong term = _cluster.Leader.State.Term;
@@ -83,6 +86,7 @@ public sealed class LeaderPriorityTests
     }
 
     [Fact]
+    [Trait("Run", "Long")]
     public void An_attempt_that_fails_doubles_the_wait()
     {
         _cluster.Network.Loses = static message => message is TimeoutNow;

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Tenet.Foundation.Files.Simulation;
+using Tenet.Foundation.Randomness;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
@@ -33,7 +34,7 @@ public sealed class StandbyTests
         _cluster.Network.Connects = (from, to) => from != _standby.Id && to != _standby.Id;
         _cluster.RunFor(TimeSpan.FromSeconds(10));
         Assert.InRange(Lag, 10, 12);
-        _standby.CutPower(_standby.Disk);
+        _standby.CutPower(new SeededRandom(1));
         _standby.Start();
         Assert.InRange(Lag, 10, 14);
         _cluster.Network.Connects = static (_, _) => true;
