@@ -48,6 +48,7 @@ public sealed class TwoSitesTests(ITestOutputHelper output) : IAsyncLifetime
             TimeSpan.FromMinutes(1));
         string id = ((ulong)(await StatusAsync(_far))["header"]!["member_id"]!).ToString("x", CultureInfo.InvariantCulture);
         await Eventually.TrueAsync("the former standby is removed", async _ => (await _main[0].TryControlAsync([.. Step("The way back", 1)[0][1..^1], id])).ExitCode == 0);
+        _token = Installed.TokenIn(await _main[0].ControlAsync("token", "create"));
         await JoinAgainAsync(_far);
         await TakeOverAsync(round: 2);
 
