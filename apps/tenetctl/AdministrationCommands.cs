@@ -22,6 +22,7 @@ internal static class AdministrationCommands
         AlarmCommands.Create(globals),
         DefragCommand.Create(globals),
         SpaceCommand.Create(globals),
+        QuotaCommands.Create(globals),
         TopCommand.Create(globals),
         DisconnectCommand.Create(globals),
         MoveLeaderCommand.Create(globals),

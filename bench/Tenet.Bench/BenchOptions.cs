@@ -58,7 +58,8 @@ internal sealed class BenchOptions
         kubernetes takes --servers, --tenet, --directory, and:
 
           --members A,B    1, 3 or both (default 1,3)
-          --only A,B       some of the loads: 200 and 1000 (updates a second), full (no fixed rate), large (Tenet alone, with few objects and with many)
+          --only A,B       some of the loads: 200 and 1000 (updates a second), full (no fixed rate), large (Tenet alone, with few objects and with many),
+                           quotas and upkeep (Tenet alone, with and without them)
           --objects N      how many objects are many (default 400000)
           --seconds N      how long each load is measured (default 30)
 

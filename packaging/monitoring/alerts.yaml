@@ -84,6 +84,31 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has used 80% of its quota. tenetctl usage shows what would free space."
+      - alert: TenetUpkeepDiffers
+        expr: min by (job) (tenet_upkeep_enabled) < max by (job) (tenet_upkeep_enabled)
+        for: 6h
+        labels: {severity: info}
+        annotations:
+          summary: "Only some members of {{ $labels.job }} have --upkeep=auto. The others can still run out of space."
+      - alert: TenetLiveDataGrows
+        expr: (tenet_growth_days_left < 14) * ignoring (limit, prefix) group_left (prefix) (tenet_growth_bytes_per_day > bool 0)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            Live data fills the {{ $labels.limit }} of {{ $labels.instance }} {{ if lt $value 2.0 }}within two{{ else }}in about {{ $value }}{{ end }} days.
+            {{ with $labels.prefix }}It grows mostly below {{ . }}{{ else }}tenetctl usage shows what grows{{ end }}.
+      - alert: TenetPrefixQuotaNearlyFull
+        expr: max by (job, prefix) (tenet_prefix_quota_fill_ratio) > 0.8
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The prefix {{ $labels.prefix }} of {{ $labels.job }} has used 80% of its quota. See tenetctl quota list."
+      - alert: TenetPrefixQuotaRefuses
+        expr: sum by (job) (increase(tenet_prefix_quota_refusals_total[10m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} refuses writes to a full prefix. tenetctl quota list shows which, and tenetctl top who writes."
       - alert: TenetKeyIndexNearlyFull
         expr: tenet_memory_state_bytes / tenet_memory_state_max_bytes > 0.75
         for: 10m

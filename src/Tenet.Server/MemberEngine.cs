@@ -80,6 +80,7 @@ internal sealed class MemberEngine
         UsageMetrics.Register(member.Metrics.Registry, Usage, Data, Requests);
         UpkeepMetrics.Register(member, Data.Store, Requests);
         Audit.AuditLog.Register(member.Metrics.Registry, environment.Audit);
+        GrowthMetrics.Register(member.Metrics.Registry, Tasks.Growth, Requests.Access);
         AbsentParts.Register(member.Metrics.Registry);
         Witnesses = new Witnesses(member, State, Healing, Environment.Peers, Environment.Questions, Environment.Completions, Data, Requests);
         _healingLoop = new HealingLoop(member, Environment, State, Healing, Events, Copies, Witnesses, Data, Requests, PeerInbox);

@@ -1,7 +1,10 @@
 using System.Text.RegularExpressions;
+using Google.Protobuf;
 using Microsoft.Playwright;
 using Tenet.Client;
+using Tenet.Client.Calls;
 using Tenet.Hosting;
+using Tenet.Protocol.Tenetpb;
 using static Microsoft.Playwright.Assertions;
 
 namespace Tenet.WebConsole.Tests;
@@ -65,6 +68,27 @@ public sealed class OverviewTests(Browser browser)
         // Rates are those of the last seconds, so she goes on.
         ILocator hers = window.Card("Heaviest callers").GetByRole(AriaRole.Row).Filter(new() { HasText = "user alice" });
         await Eventually.TrueAsync("alice is among the callers", async _ => await alice.Kv.GetAsync("/app/flood/0") is not null && await hers.CountAsync() == 1);
+    }
+
+    [BrowserFact]
+    public async Task Growth_is_a_warning_that_names_its_prefix_and_quotas_show_their_fill()
+    {
+        await using Deployment deployment = await Deployment.StartAsync();
+        await FillAsync(deployment.Client);
+        PrefixQuota quota = new() { Prefix = ByteString.CopyFromUtf8("/app/"), Keys = 8 };
+        await deployment.Client.Invoker.UnaryAsync(ClientMethod.Of<PrefixQuota, QuotaList>("/tenetpb.Quotas/Set"), quota, CallOptions.None, default);
+        await using Window window = await deployment.OpenAsync(browser, "overview");
+        await Expect(window.TableRow("2 of 8")).ToHaveTextAsync(new Regex("^/app/.*25 %$"));
+        await Expect(window.Card("Space and writes")).ToContainTextAsync("The growth of live data is not known yet");
+        await window.PictureAsync("quotas");
+
+        // A real forecast takes days.
+        string growth = $$"""{"is_known":true,"bytes_per_day":"5000000","days_left":"9","prefix":"{{ByteString.CopyFromUtf8(Markup).ToBase64()}}"}""";
+        await window.Page.RouteAsync("**/tenet/usage/space", route => route.FulfillAsync(new() { Body = $$"""{"header":{},"growth":{{growth}} }""" }));
+        await window.Page.EvaluateAsync("dispatchEvent(new CustomEvent('signed-in'))");
+
+        await Expect(window.Page.Locator(".health")).ToHaveTextAsync("Live data grows");
+        await Expect(window.Card("Health")).ToContainTextAsync($"MB a day, mostly below {Markup}, and fills the quota in about 9 days.");
     }
 
     [BrowserFact]

@@ -8,9 +8,11 @@ using Tenet.Protocol.Tenetpb;
 
 namespace Tenet.Ctl.Pki;
 
-/// <summary>The methods of <c>tenetpb.Pki</c>, and the frame of the commands that call them.</summary>
+/// <summary>The methods of <c>tenetpb.Pki</c>, and the frame of the commands on the cluster's record.</summary>
 internal static class PkiCalls
 {
+    private const string Unimplemented = "this needs a cluster that 'tenet init' has made; the endpoint is etcd, a proxy or an older Tenet";
+
     public static ClientMethod<PkiStatusRequest, ClusterRecord> Status { get; } = ClientMethod.Of<PkiStatusRequest, ClusterRecord>("/tenetpb.Pki/Status");
 
     public static ClientMethod<CreateTokenRequest, CreateTokenResponse> CreateToken { get; } = ClientMethod.Of<CreateTokenRequest, CreateTokenResponse>("/tenetpb.Pki/CreateToken");
@@ -32,7 +34,7 @@ internal static class PkiCalls
         where TResponse : class
         => session.TryCallAsync(method, request, session.Bounded);
 
-    public static async Task<int> RunAsync(GlobalFlags globals, Invocation invocation, Func<Session, Task<Report>> run)
+    public static async Task<int> RunAsync(GlobalFlags globals, Invocation invocation, Func<Session, Task<Report>> run, string unimplemented = Unimplemented)
     {
         await using Session session = await Session.OpenAsync(globals, invocation);
 
@@ -49,7 +51,7 @@ internal static class PkiCalls
         {
             throw failure.Code switch
             {
-                StatusCode.Unimplemented => new CommandException(ExitCode.BadFeature, "this needs a cluster that 'tenet init' has made; the endpoint is etcd, a proxy or an older Tenet", failure),
+                StatusCode.Unimplemented => new CommandException(ExitCode.BadFeature, unimplemented, failure),
                 StatusCode.FailedPrecondition or StatusCode.NotFound or StatusCode.InvalidArgument => new CommandException(ExitCode.Error, failure.Message, failure),
                 StatusCode.DeadlineExceeded => session.ToCommandException(failure, wrap: static text => $"{text}. This needs a running member and a quorum: see 'tenetctl endpoint health --cluster'"),
                 _ => session.ToCommandException(failure),

@@ -51,14 +51,18 @@ internal sealed class SpaceAdvisor(GlobalFlags globals, SpaceResponse space, boo
     public SpaceAdvice Advise()
     {
         List<SpaceRemedy> remedies = [];
-        if (!OnlyKeysFillIt && Cleaning() is { Commands.Count: > 0 } cleaning)
+        bool awaitsUpkeep = IsKeptUp(space) && space.Total.HistoryBytes >= Quota / 20;
+        if (!IsKeptUp(space) && !OnlyKeysFillIt && Cleaning() is { Commands.Count: > 0 } cleaning)
             remedies.Add(cleaning);
         if (KeysMayFillIt && Risk is not null)
-            remedies.AddRange(Growing(isSecond: remedies.Count > 0), Choosing());
+            remedies.AddRange(Growing(isSecond: awaitsUpkeep || remedies.Count > 0), Choosing());
         else if (KeysMayFillIt)
-            remedies.Add(Deleting(isSecond: remedies.Count > 0));
+            remedies.Add(Deleting(isSecond: awaitsUpkeep || remedies.Count > 0));
         return new([.. Findings()], remedies);
     }
+
+    /// <summary>True if the member frees the history and clears its alarm by itself.</summary>
+    private static bool IsKeptUp(SpaceResponse space) => space is { HasUpkeep: true, IsQuotaForBytesInUse: true };
 
     private static bool IsNearlyFull(SpaceResponse space) =>
         space.QuotaBytes > 0 && (space.IsQuotaForBytesInUse ? space.DatabaseBytesInUse : space.DatabaseBytes) >= NearlyFull * space.QuotaBytes;
@@ -76,6 +80,8 @@ internal sealed class SpaceAdvisor(GlobalFlags globals, SpaceResponse space, boo
         foreach (SpaceRow row in KeysMayFillIt && Risk is not null ? LargePrefixes() : [])
             yield return Finding(row.LiveBytes, $"held by the {SpaceText.Keys(row.Keys)} with the prefix {SpaceText.Name(row.Name)}");
         yield return "A larger --quota-backend-bytes on all members gives space too.";
+        if (IsKeptUp(space))
+            yield return "Upkeep compacts and clears the alarm by itself. If much history stays, check that all members have --upkeep=auto.";
 
         static string Finding(long bytes, string step) => $"{ByteCounts.Format(bytes),8}  {step}";
     }
@@ -91,13 +97,15 @@ internal sealed class SpaceAdvisor(GlobalFlags globals, SpaceResponse space, boo
     {
         string reason = isSecond ? "If that is not enough, the keys need more space." : "The keys themselves fill the database.";
         string step = $"{reason} Restart the members one by one with a larger quota, such as --quota-backend-bytes={2 * Math.Max(Quota, space.DatabaseBytes)}";
-        return space.HasNoSpaceAlarm ? new($"{step}, and then run:", [Command("alarm disarm")]) : new($"{step}.", []);
+        return space.HasNoSpaceAlarm && !IsKeptUp(space) ? new($"{step}, and then run:", [Command("alarm disarm")]) : new($"{step}.", []);
     }
 
-    private SpaceRemedy Choosing() => new($"{Risk} If you delete keys, these commands free their space. Older revisions cannot be read afterwards:", AfterDeletion());
+    private SpaceRemedy Choosing() => IsKeptUp(space)
+        ? new($"{Risk} If you delete keys, upkeep frees their space.", [])
+        : new($"{Risk} If you delete keys, these commands free their space. Older revisions cannot be read afterwards:", AfterDeletion());
 
     /// <summary>Each deletion raises the revision, so its number is not known in advance.</summary>
-    private string[] AfterDeletion() => [Slow("compaction --physical now"), .. LastSteps()];
+    private string[] AfterDeletion() => IsKeptUp(space) ? [] : [Slow("compaction --physical now"), .. LastSteps()];
 
     private SpaceRemedy Cleaning()
     {
@@ -113,7 +121,7 @@ internal sealed class SpaceAdvisor(GlobalFlags globals, SpaceResponse space, boo
         string reason = isSecond ? "If that is not enough, keys must go." : "The keys themselves fill the database.";
         string[] steps = AfterDeletion();
         if (Bulk is not { } bulk)
-            return new($"{reason} Delete those that are not needed, and then run these commands:", steps);
+            return new($"{reason} Delete those that are not needed{(steps is [] ? "." : ", and then run these commands:")}", steps);
         string deletion = Slow($"del --prefix {(bulk.Name[0] == '-' ? "-- " : "")}{UndoCommand.Quoted(bulk.Name.Span)}");
         return new($"{reason} These commands DELETE {SpaceText.Keys(bulk.Keys)} for good. Run them only if nobody needs those:", [deletion, .. steps]);
     }

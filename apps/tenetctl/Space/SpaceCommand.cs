@@ -30,7 +30,8 @@ internal static class SpaceCommand
             YieldsAbbreviations = true,
             Description = $"""
                 Shows keys, bytes and writes for each sub-prefix, and the largest and most rewritten keys. If the database is nearly full, it
-                also says what would free how much, with the commands. It changes nothing.
+                also says what would free how much, with the commands. It changes nothing. Root also sees how live data grows, and how full the
+                quotas of prefixes are.
 
                 {SpaceFlags.Columns}
 

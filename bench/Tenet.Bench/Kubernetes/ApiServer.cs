@@ -11,8 +11,9 @@ namespace Tenet.Bench.Kubernetes;
 /// </summary>
 internal sealed class ApiServer : IDisposable
 {
+    public const int Kinds = 4;
+
     private const string TxnPath = "/etcdserverpb.KV/Txn";
-    private const int Kinds = 4;
     private const int Workers = 128;
     private const int WatchesPerKind = 3;
 
@@ -77,6 +78,16 @@ internal sealed class ApiServer : IDisposable
         if (await Task.WhenAny(_running, Task.Delay(StopTimeout)) != _running)
             throw new InvalidOperationException($"{_inFlight} updates have no answer, and {_missingEvents} events are missing");
         await _running;
+    }
+
+    /// <summary>Measures the CPU time of all members for an update, in microseconds.</summary>
+    public async Task<double> MeasureCpuAsync(TlsCluster cluster, TimeSpan time)
+    {
+        Usage before = await Usage.ReadAsync(cluster);
+        _ = Updates.Take();
+        await Task.Delay(time);
+        int updates = Updates.Take().Length;
+        return ((await Usage.ReadAsync(cluster)).CpuTime - before.CpuTime).TotalMicroseconds / updates;
     }
 
     public void Dispose() => _connections.ForEach(static connection => connection.Dispose());

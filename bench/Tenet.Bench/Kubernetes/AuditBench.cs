@@ -45,7 +45,7 @@ internal sealed class AuditBench(BenchOptions options, ServerProgram tenet, Resu
         using ApiServer auditedLoad = new(audited, shape);
         await Task.WhenAll(plainLoad.StartAsync(), auditedLoad.StartAsync());
         await Task.Delay(2 * shape.CompactionInterval - TimeSpan.FromSeconds(1));
-        double[] costs = await Task.WhenAll(CpuMicrosecondsAsync(plain, plainLoad), CpuMicrosecondsAsync(audited, auditedLoad));
+        double[] costs = await Task.WhenAll(plainLoad.MeasureCpuAsync(plain, options.KubernetesTime), auditedLoad.MeasureCpuAsync(audited, options.KubernetesTime));
         await Task.WhenAll(plainLoad.StopAsync(), auditedLoad.StopAsync());
         await Task.Delay(FlushTime);
 
@@ -59,14 +59,5 @@ internal sealed class AuditBench(BenchOptions options, ServerProgram tenet, Resu
         Add("audit log for a write", "bytes", Directory.GetFiles(logs).Sum(static file => new FileInfo(file).Length) / (double)recorded.Length);
 
         void Add(string figure, string unit, double value) => table.Add(tenet.Name, $"{row}: {figure}", unit, value, 0, moreIsBetter: false);
-    }
-
-    private async Task<double> CpuMicrosecondsAsync(TlsCluster cluster, ApiServer load)
-    {
-        Usage before = await Usage.ReadAsync(cluster);
-        _ = load.Updates.Take();
-        await Task.Delay(options.KubernetesTime);
-        int updates = load.Updates.Take().Length;
-        return ((await Usage.ReadAsync(cluster)).CpuTime - before.CpuTime).TotalMicroseconds / updates;
     }
 }

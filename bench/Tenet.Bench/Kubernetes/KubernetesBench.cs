@@ -32,7 +32,21 @@ internal sealed class KubernetesBench(BenchOptions options, IReadOnlyList<Server
         string[] alone = [.. table.Loads.Where(static load => load.StartsWith("one member", StringComparison.Ordinal))];
         string[] three = [.. table.Loads.Except(growth).Except(alone)];
         string tables = table.ColumnPerLoad(three) + table.ColumnPerLoad(alone) + table.ColumnPerLoad(growth);
-        return new Report(table.Render(), tables, table.Ratios(three, [CpuTime, Memory, Written, Throughput]));
+        string own = await MeasureOwnFeaturesAsync();
+        return table.Loads is [] ? new Report(own, own) : new Report($"{table.Render()}\n{own}", tables, table.Ratios(three, [CpuTime, Memory, Written, Throughput]));
+    }
+
+    /// <summary>Compares Tenet with itself. The manual has this table from a run of its own.</summary>
+    private async Task<string> MeasureOwnFeaturesAsync()
+    {
+        if (!options.WantsMembers(3) || programs.FirstOrDefault(static program => program.Name == ServerProgram.TenetName) is not { } tenet)
+            return "";
+        List<FeatureCost> costs = [];
+        if (options.WantsScenario("quotas"))
+            costs.Add(await new QuotaBench(options, tenet).RunAsync());
+        if (options.WantsScenario("upkeep"))
+            costs.AddRange(await new UpkeepBench(options, tenet).RunAsync());
+        return FeatureCost.Table(costs);
     }
 
     private static double Percentile(double[] sorted, double share) => sorted[(int)(share * (sorted.Length - 1))];

@@ -78,12 +78,15 @@ internal sealed class TlsCluster : IDisposable
     }
 
     /// <summary>Adds up a metric of all members.</summary>
-    public async Task<double> SumAsync(string name)
+    public async Task<double> SumAsync(string name) => (await SumsAsync(name))[0];
+
+    /// <summary>Adds up each of several metrics, from one page of each member.</summary>
+    public async Task<double[]> SumsAsync(params string[] names)
     {
-        double sum = 0;
+        List<string[]> pages = [];
         foreach (string url in _metricsUrls)
-            sum += Metric((await _http.GetStringAsync(new Uri(url + "/metrics"))).Split('\n'), name);
-        return sum;
+            pages.Add((await _http.GetStringAsync(new Uri(url + "/metrics"))).Split('\n'));
+        return [.. names.Select(name => pages.Sum(lines => Metric(lines, name)))];
     }
 
     /// <summary>The number of a member that does not lead.</summary>

@@ -2,6 +2,7 @@
 
 import { counted, listed } from './amounts.js';
 import { size } from './bytes.js';
+import { growthText, isFullSoon } from './growth.js';
 
 /** etcd refuses writes at a member whose applied index is so far behind. */
 const lagMax = 5000;
@@ -152,10 +153,11 @@ const laggards = survey => survey.members.filter(member => member.status && lagO
 
 /** @type {(survey: Survey) => Finding[]} */
 function space(survey) {
-  const advice = `Raise the quota, or delete what is not needed${survey.isQuotaForUse ? ' and compact' : ', compact, and defragment each member'}.`;
+  const chores = survey.isQuotaForUse ? ' and compact' : ', compact, and defragment each member';
+  const advice = `Raise the quota, or delete what is not needed${survey.hasUpkeep ? '. Upkeep does the rest' : chores}.`;
   if (hasAlarm(survey, 'NOSPACE')) {
     const text = 'The alarm NOSPACE is raised, so the cluster refuses writes. Reads and deletions work.';
-    return [{ level: 'bad', title: 'Out of space', text, advice: `${advice} Then clear the alarm.`, section: 'cluster' }];
+    return [{ level: 'bad', title: 'Out of space', text, advice: survey.hasUpkeep ? advice : `${advice} Then clear the alarm.`, section: 'cluster' }];
   }
 
   const field = survey.isQuotaForUse ? 'dbSizeInUse' : 'dbSize';
@@ -169,6 +171,14 @@ function space(survey) {
     advice: `${advice} The quota is \`--quota-backend-bytes\`.`,
     section: 'cluster',
   }];
+}
+
+/** @type {(survey: Survey) => Finding[]} */
+function growing({ growth }) {
+  if (!growth || !isFullSoon(growth)) return [];
+  const more = growth.is_limit_disk ? 'enlarge the disk' : 'raise `--quota-backend-bytes`';
+  const advice = `Delete what is not needed, limit the prefix with \`tenetctl quota set\`, or ${more}.`;
+  return [{ level: 'warn', title: 'Live data grows', text: growthText(growth), advice }];
 }
 
 /** @type {(survey: Survey) => Finding[]} */
@@ -265,7 +275,7 @@ const takeovers = survey => survey.takeovers.filter(({ member }) => member.statu
  */
 export function findingsOf(survey) {
   if (survey.failure) return [unlisted(survey.failure)];
-  const checks = [leadership, corruption, space, healing, absences, newcomers, laggards, otherErrors, doubts, archive, takeovers];
+  const checks = [leadership, corruption, space, growing, healing, absences, newcomers, laggards, otherErrors, doubts, archive, takeovers];
   const [worst, ...others] = checks.flatMap(check => check(survey)).sort((a, b) => worstFirst.indexOf(a.level) - worstFirst.indexOf(b.level));
   if (worst) return [worst, ...others];
   const { length } = survey.members;

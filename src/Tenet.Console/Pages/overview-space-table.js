@@ -73,7 +73,7 @@ export function spaceTable(space, list, count) {
  * @param {Space} space A count of all keys.
  * @returns {HTMLElement | null}
  */
-export function remedies({ database, total, bulk, prefixes }) {
+export function remedies({ database, total, bulk, prefixes, hasUpkeep }) {
   if (!database) return null;
   const { file, used, quota, hasAlarm, countsUse } = database;
   const isNear = quota > 0 && (countsUse ? used : file) >= 0.8 * quota;
@@ -81,7 +81,7 @@ export function remedies({ database, total, bulk, prefixes }) {
   const inside = prefixes.filter(row => !bulk || (!row.isKey && row.name.startsWith(bulk.name)));
   const largest = bulk && inside.length === 0 ? [bulk] : inside.sort((a, b) => b.live - a.live).slice(0, 3);
   /** @type {[number, ...(Node | string)[]][]} */
-  const ways = [[total.history, 'Compacting the history']];
+  const ways = [[total.history, hasUpkeep ? 'The history, which upkeep compacts' : 'Compacting the history']];
   for (const row of largest) {
     const link = h('a', { class: 'mono', href: row.isKey ? linkToKey(row.name) : linkToPrefix(row.name) }, show(row.name));
     ways.push([row.live, 'Held by ', link, row.isKey ? '' : ` (${counted(row.keys, 'key')})`]);
@@ -91,7 +91,7 @@ export function remedies({ database, total, bulk, prefixes }) {
   return h('div', { class: 'remedies', 'data-level': hasAlarm ? 'bad' : 'warn' },
     h('h3', {}, 'What would free how much'),
     h('ul', {}, useful.map(([bytes, ...text]) => h('li', {}, h('span', {}, ...text), h('strong', {}, size(bytes))))),
-    h('p', {}, 'If the keys are needed, raise ', h('code', {}, '--quota-backend-bytes'), ' on all members. Otherwise delete some, and compact. ',
-      'Delete objects of Kubernetes only with kubectl.'),
+    h('p', {}, 'If the keys are needed, raise ', h('code', {}, '--quota-backend-bytes'), ' on all members. ',
+      hasUpkeep ? 'Otherwise delete some. ' : 'Otherwise delete some, and compact. ', 'Delete objects of Kubernetes only with kubectl.'),
     h('p', {}, countsUse ? 'Free pages do not count for this quota.' : 'The file shrinks only when each member is defragmented afterwards.'));
 }

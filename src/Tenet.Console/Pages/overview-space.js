@@ -2,8 +2,10 @@ import { counted } from './amounts.js';
 import { codes, isMissing, user } from './api.js';
 import { number } from './bytes.js';
 import { button, choice, h } from './dom.js';
+import { growthText } from './growth.js';
 import { hasAlarm, sentence } from './health.js';
 import { Card, footnote, message } from './overview-card.js';
+import { quotaTable } from './overview-quotas.js';
 import { crumbs, remedies, spaceTable, totals } from './overview-space-table.js';
 import { askSpace, countSpace } from './space-count.js';
 import { timeElement } from './times.js';
@@ -183,6 +185,8 @@ export class SpaceCard extends Card {
       length > 0 ? spaceTable(space, this.#list, shown) : message(none),
       footnote(isUnlisted && `${number(space.otherPrefixes)} smaller ones are not listed. `,
         'Counted at ', timeElement(date), `${space.revision ? `, revision ${number(space.revision)}` : ''}. ${meaningOf(space)} `,
-        length > shownMin && button(turn, { text: this.#showsAll ? 'Show fewer' : `Show ${length - shown} more`, class: 'link' })));
+        length > shownMin && button(turn, { text: this.#showsAll ? 'Show fewer' : `Show ${length - shown} more`, class: 'link' })),
+      quotaTable(space.quotas ?? []),
+      this.#prefix === '' && space.growth && footnote(growthText(space.growth)));
   }
 }

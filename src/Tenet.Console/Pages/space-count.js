@@ -34,7 +34,10 @@ const pageKeysMax = 5000;
  * @property {boolean} [isMixed] Whether a compaction has made the count go on at a later revision.
  * @property {number} [compacted]
  * @property {Row} [bulk] The longest prefix with a large part of the live bytes.
- * @property {{ file: number, used: number, quota: number, hasAlarm: boolean, countsUse: boolean }} [database] Only root gets it.
+ * @property {{ file: number, used: number, quota: number, hasAlarm: boolean, countsUse: boolean }} [database] Only root gets it, and what follows.
+ * @property {boolean} [hasUpkeep]
+ * @property {import('./growth.js').Growth} [growth]
+ * @property {import('./overview-quotas.js').QuotaFill[]} [quotas]
  */
 
 /** @type {(row?: Record<string, string | undefined>) => Row} */
@@ -75,6 +78,9 @@ export async function askSpace(prefix, signal) {
     compacted: Number(answer.compact_revision ?? 0),
     bulk: answer.bulk && rowOf(answer.bulk),
     database: database.file > 0 ? database : undefined,
+    hasUpkeep: answer.has_upkeep,
+    growth: answer.growth,
+    quotas: answer.quotas,
   };
 }
 

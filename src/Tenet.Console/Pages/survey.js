@@ -5,6 +5,7 @@ import { clusterFacts, noteMembers, readAbout } from './cluster-name.js';
 
 const answerMilliseconds = 4000;
 const takeoverMilliseconds = 30_000;
+const spaceMilliseconds = 60_000;
 
 /**
  * @typedef {object} Status
@@ -68,6 +69,8 @@ const takeoverMilliseconds = 30_000;
  * @property {Reply<ArchiveStatus>[]} takeovers Whether each member could continue the archive. Empty if nobody writes one.
  * @property {Member} [leader] The one that the members name for the latest term.
  * @property {boolean} [isQuotaForUse] Whether free pages are known not to count for the quota.
+ * @property {boolean} [hasUpkeep] Whether the member that serves the page is known to compact and defragment by itself.
+ * @property {import('./growth.js').Growth} [growth] That member's forecast.
  * @property {Error & { code?: number, needsSignIn?: boolean }} [failure] Why the members could not be listed.
  */
 
@@ -166,20 +169,24 @@ async function withStatus(member) {
   return { ...member, status: answer, gap };
 }
 
-/** @type {Promise<boolean> | null} */
-let quotaMode = null;
-addEventListener('signed-in', () => { quotaMode = null; });
+/** @typedef {Pick<Survey, 'isQuotaForUse' | 'hasUpkeep' | 'growth'>} SpaceFacts */
+
+/** @type {SpaceFacts} */
+let spaceFacts = {};
+let spaceDueAt = 0;
+addEventListener('signed-in', () => { [spaceFacts, spaceDueAt] = [{}, 0]; });
 
 /**
- * The status does not tell --quota-mode. The count of a prefix that nobody uses does, and is asked for once, when a file has half of its quota.
- * @param {Member[]} members
- * @returns {Promise<boolean>}
+ * The status tells neither --quota-mode nor upkeep nor growth. The count of a prefix that nobody uses does.
+ * @param {Reply<ArchiveStatus>[]} archives Like that count, they are answered only by Tenet and only to root.
+ * @returns {Promise<SpaceFacts>}
  */
-async function askQuotaMode(members) {
-  if (!members.some(({ status }) => Number(status?.dbSize) > Number(status?.dbSizeQuota) / 2)) return false;
-  quotaMode ??= call('tenet/usage/space', { prefix: btoa('\0\0\0\0') }, AbortSignal.timeout(answerMilliseconds))
-    .then((/** @type {{ is_quota_for_bytes_in_use?: boolean }} */ answer) => Boolean(answer.is_quota_for_bytes_in_use), () => false);
-  return await quotaMode ?? false;
+async function askSpaceFacts(archives) {
+  if (performance.now() < spaceDueAt || !archives.some(({ answer }) => answer)) return spaceFacts;
+  const answer = await call('tenet/usage/space', { prefix: btoa('\0\0\0\0') }, AbortSignal.timeout(answerMilliseconds)).catch(() => null);
+  spaceDueAt = performance.now() + spaceMilliseconds;
+  if (answer) spaceFacts = { isQuotaForUse: answer.is_quota_for_bytes_in_use, hasUpkeep: answer.has_upkeep, growth: answer.growth };
+  return spaceFacts;
 }
 
 /** @type {{ basis: string, time: number, replies: Promise<Reply<ArchiveStatus>[]> } | null} */
@@ -221,9 +228,10 @@ async function askCluster() {
   const time = performance.now();
   const led = members.flatMap(member => Number(member.status?.leader ?? 0) ? member.status ?? [] : []);
   const [newest] = led.sort((a, b) => Number(b.raftTerm) - Number(a.raftTerm));
-  const [archives, isQuotaForUse] = await Promise.all([askAll(members, 'tenet/backup/status'), askQuotaMode(members)]);
+  const archives = await askAll(members, 'tenet/backup/status');
   const leader = members.find(member => member.ID === newest?.leader);
-  return { time, members, leader, archives, takeovers: await askTakeovers(archives, leader), isQuotaForUse };
+  const [takeovers, space] = await Promise.all([askTakeovers(archives, leader), askSpaceFacts(archives)]);
+  return { time, members, leader, archives, takeovers, ...space };
 }
 
 /** Makes a new survey. One that is overtaken by a later one is dropped. */

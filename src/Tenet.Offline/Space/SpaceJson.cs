@@ -26,6 +26,8 @@ internal static class SpaceJson
             Rows(json, "largest_keys", space.LargestKeys, report);
             Rows(json, "most_written_keys", report.KnowsHistory ? space.MostWrittenKeys : null, report);
             Database(json, space);
+            Growth(json, space.Growth);
+            Quotas(json, space);
             Remedies(json, report.Advice?.Remedies ?? []);
             json.WriteEndObject();
         }
@@ -46,7 +48,33 @@ internal static class SpaceJson
         json.WriteNumber("bytes_in_use", space.DatabaseBytesInUse);
         Number(json, "quota_bytes", space.QuotaBytes, space.QuotaBytes > 0);
         json.WriteBoolean("no_space_alarm", space.HasNoSpaceAlarm);
+        json.WriteBoolean("upkeep", space.HasUpkeep);
         json.WriteEndObject();
+    }
+
+    private static void Growth(Utf8JsonWriter json, GrowthForecast? growth)
+    {
+        if (growth is not { IsKnown: true })
+        {
+            json.WriteNull("growth");
+            return;
+        }
+
+        json.WriteStartObject("growth");
+        json.WriteNumber("live_bytes", growth.LiveBytes);
+        json.WriteNumber("bytes_per_day", growth.BytesPerDay);
+        json.WriteString("limit", growth.IsLimitDisk ? "disk" : "quota");
+        json.WriteNumber("limit_bytes", growth.LimitBytes);
+        Number(json, "days_left", growth.DaysLeft, growth.BytesPerDay > 0);
+        json.WriteString("prefix", growth.Prefix.IsEmpty ? null : GoQuote.Bytes(growth.Prefix.Span)[1..^1]);
+        json.WriteEndObject();
+    }
+
+    /// <summary>An answer without a forecast does not tell the quotas either: it is not for root, or not from a member that knows them.</summary>
+    private static void Quotas(Utf8JsonWriter json, SpaceResponse space)
+    {
+        json.WritePropertyName("quotas");
+        json.WriteRawValue(space.Growth is null ? "null" : QuotaReport.Json(new(), space.Quotas).ToString(), skipInputValidation: true);
     }
 
     private static void Remedies(Utf8JsonWriter json, IEnumerable<SpaceRemedy> remedies)

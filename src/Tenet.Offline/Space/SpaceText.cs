@@ -10,11 +10,13 @@ namespace Tenet.Offline.Space;
 /// <summary>Writes a <see cref="SpaceReport"/> for people. Names stand last in their lines, so none has to be cut to fit.</summary>
 internal static class SpaceText
 {
-    private const string Unknown = "?";
+    public const string Unknown = "?";
+
+    private const int QuotasMax = 10;
 
     public static void Write(OutputWriter output, SpaceReport report)
     {
-        foreach (string line in Heading(report).Concat(Tables(report)).Concat(Advice(report.Advice)))
+        foreach (string line in Heading(report).Concat(Tables(report)).Concat(Quotas(report.Space)).Concat(Advice(report.Advice)))
             output.Line(line);
     }
 
@@ -44,6 +46,10 @@ internal static class SpaceText
             yield return "Writes are counted since revision 1: the history was never compacted.";
         if (space.DatabaseBytes > 0)
             yield return Database(space);
+        if (space.HasUpkeep)
+            yield return "Upkeep compacts and defragments it as needed.";
+        if (space.Growth is { } growth)
+            yield return Growth(growth);
         if (space.HasNoSpaceAlarm)
             yield return "The NOSPACE alarm is raised: only reads and deletions are served.";
     }
@@ -53,6 +59,30 @@ internal static class SpaceText
         string sizes = $"The database has {ByteCounts.Format(space.DatabaseBytes)}, of which {ByteCounts.Format(space.DatabaseBytesInUse)} are in use.";
         long used = space.IsQuotaForBytesInUse ? space.DatabaseBytesInUse : space.DatabaseBytes;
         return space.QuotaBytes > 0 ? $"{sizes} It fills {Share(used, space.QuotaBytes)} of its quota of {ByteCounts.Format(space.QuotaBytes)}." : sizes;
+    }
+
+    private static string Growth(GrowthForecast growth)
+    {
+        if (!growth.IsKnown)
+            return "The growth of live data is not known yet: a member needs up to three days after its start.";
+        if (growth.BytesPerDay == 0)
+            return "Live data shows no steady growth.";
+        string place = growth.Prefix.IsEmpty ? "" : $", mostly below {Name(growth.Prefix)}";
+        string end = growth.IsLimitDisk ? "this member's disk" : "the quota";
+        string time = growth.DaysLeft switch
+        {
+            0 => "within a day",
+            1 => "in about 1 day",
+            > 365 => "in more than a year",
+            _ => $"in about {growth.DaysLeft} days",
+        };
+        return $"Live data grows by {ByteCounts.Format(growth.BytesPerDay)} a day{place}, and fills {end} {time}.";
+    }
+
+    private static IEnumerable<string> Quotas(SpaceResponse space)
+    {
+        IEnumerable<string> table = QuotaReport.Table(space.Quotas.OrderByDescending(QuotaReport.FillOf).Take(QuotasMax));
+        return space.Quotas.Count > QuotasMax ? table.Append($"These are the fullest of {Number(space.Quotas.Count)} quotas. 'tenetctl quota list' shows all.") : table;
     }
 
     private static IEnumerable<string> Tables(SpaceReport report)
@@ -83,14 +113,14 @@ internal static class SpaceText
 
     private static string KeyName(SpaceRow row) => row.IsCut ? $"{Name(row.Name)} (cut)" : Name(row.Name);
 
-    private static string Share(long part, long whole) => (100.0 * part / Math.Max(1, whole)) switch
+    public static string Share(double part, long whole) => (100.0 * part / Math.Max(1, whole)) switch
     {
         > 0 and < 1 => "<1%",
         > 99 and < 100 => ">99%",
         var percent => string.Create(CultureInfo.InvariantCulture, $"{percent:0}%"),
     };
 
-    private static IEnumerable<string> Table(string[] titles, List<string[]> rows)
+    public static IEnumerable<string> Table(string[] titles, List<string[]> rows)
     {
         if (rows.Count == 0)
             return [];

@@ -7,6 +7,7 @@ using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Apply;
 using Tenet.Server.Errors;
 using Tenet.Server.Requests;
+using Tenet.Server.Tasks;
 using Tenet.State.Apply;
 using Tenet.State.Auth;
 using Tenet.State.Mvcc;
@@ -14,7 +15,7 @@ using Tenet.State.Mvcc;
 namespace Tenet.Server.Services;
 
 /// <summary>tenetpb.Usage/Space. It reads the member's own data like a serializable range, so it needs neither a leader nor free space.</summary>
-internal sealed class SpaceService(MemberOptions options, MemoryBudget budget, MemberData data, MemberRequests requests)
+internal sealed class SpaceService(MemberOptions options, MemoryBudget budget, MemberData data, MemberRequests requests, GrowthLoop growth)
 {
     public async ValueTask<SpaceResponse> Space(SpaceRequest request, CallContext context)
     {
@@ -46,6 +47,7 @@ internal sealed class SpaceService(MemberOptions options, MemoryBudget budget, M
 
     private async ValueTask DescribeDatabaseAsync(ByteString prefix, SpaceResponse response, CallContext context)
     {
+        response.Growth = growth.Forecast;
         response.HasNoSpaceAlarm = data.Alarms.IsRaised(AlarmType.Nospace);
         // Freed pages that a reader still held count as used until the next commit, and there is none while writes are refused.
         if (response.HasNoSpaceAlarm)

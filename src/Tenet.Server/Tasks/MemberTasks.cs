@@ -35,6 +35,7 @@ internal sealed class MemberTasks
         Versions = new VersionLoop(
             member, state, healing, environment.Files, environment.Questions, data.Members, data.StorageVersion, requests.Proposals, inboxes.Apply, upkeepSignal);
         LeaderWatch = new LeaderWatch(member, state, environment.Completions);
+        Growth = new GrowthLoop(member, environment.Files, data);
         UnlinkedFiles = new UnlinkedFiles(PurgeSignal);
         data.Backend.TakesReplaced = UnlinkedFiles.Add;
         Archive = archive is null ? null : new MemberArchive(member, environment, state, healing, plan, archive, data, requests.Commits, UnlinkedFiles.Add);
@@ -55,7 +56,7 @@ internal sealed class MemberTasks
         List<ITurn> upkeep = [Leases, Compaction, Versions, LeaderWatch, new AutoCompactionLoop(member, state, data.Store, data.Compactions, requests.Proposals)];
         if (Archive is not null)
             upkeep.Add(Archive.Watchdog);
-        List<ITurn> onDisk = [purge];
+        List<ITurn> onDisk = [purge, Growth];
         if (member.Options.QuotaMode == QuotaMode.InUse)
             onDisk.Add(new SpaceLoop(member, data, requests.Proposals));
         if (data.HistoryBudget is { } budget)
@@ -99,6 +100,8 @@ internal sealed class MemberTasks
     public DefragmentationLoop Defragmentation { get; }
 
     public VersionLoop Versions { get; }
+
+    public GrowthLoop Growth { get; }
 
     public LeaderWatch LeaderWatch { get; }
 

@@ -125,6 +125,17 @@ public sealed class SpaceAdviceTests
         Assert.Equal(["tenetctl --command-timeout=10m compaction --physical now", "tenetctl --command-timeout=10m defrag --cluster", "tenetctl alarm disarm"], remedy.Commands);
     }
 
+    [Theory]
+    [InlineData(100_000)]
+    [InlineData(750_000, "tenetctl --command-timeout=10m del --prefix /a/")]
+    public void With_upkeep_no_chore_is_left_to_a_person(long live, params string[] expected)
+    {
+        SpaceResponse space = Full(bulk: "/a/");
+        (space.HasUpkeep, space.IsQuotaForBytesInUse, space.Total.LiveBytes, space.Total.HistoryBytes) = (true, true, live, 900_000 - live);
+
+        Assert.Equal(expected, Advise(space).Remedies.SelectMany(static remedy => remedy.Commands));
+    }
+
     /// <summary>Enough other keys that a flood is not nearly all.</summary>
     private static async Task PutSettingsAsync(SpaceSubject member) => await Task.WhenAll(Enumerable.Range(0, Settings).Select(i => member.PutAsync($"/settings/{i}", 10)));
 

@@ -1,6 +1,9 @@
 using System.Text;
 using System.Text.Json;
 using Tenet.CommandLine;
+using Tenet.Ctl.Keys;
+using Tenet.Offline.Space;
+using Tenet.Protocol.Tenetpb;
 
 namespace Tenet.Ctl.Tests.Space;
 
@@ -20,6 +23,7 @@ public sealed class SpaceCommandTests
             """
             5 keys at revision 11.
             Writes are counted since the compaction at revision 3.
+            The growth of live data is not known yet: a member needs up to three days after its start.
 
             SHARE  KEYS   LIVE  HISTORY  WRITES  PREFIX
               98%     2  30 kB      0 B       0  /registry/pods/
@@ -92,6 +96,23 @@ public sealed class SpaceCommandTests
     public async Task Wrong_arguments_are_refused_before_a_call(string problem, params string[] words) =>
         Assert.Equal((128, "", $"Error: {problem}\n"), await Tool.RunAsync([$"--endpoints=127.0.0.1:{Ports.Next()}", "usage", .. words]));
 
+    [Theory]
+    [InlineData(false, 5_000_000, "Live data grows by 5.0 MB a day, mostly below /jobs/, and fills this member's disk in about 9 days.\n")]
+    [InlineData(false, 0, "Live data shows no steady growth.\n")]
+    [InlineData(true, 5_000_000, """ "bytes_per_day":5000000,"limit":"disk","limit_bytes":99,"days_left":9,"prefix":"/jobs/"}""")]
+    [InlineData(true, 0, """ "days_left":null""")]
+    public void A_forecast_says_when_and_where(bool asJson, long rate, string expected)
+    {
+        GrowthForecast growth = new() { IsKnown = true, BytesPerDay = rate, DaysLeft = 9, IsLimitDisk = true, LimitBytes = 99, Prefix = Bytes.Of("/jobs/") };
+        using MemoryStream stream = new();
+        OutputWriter output = new(stream);
+
+        new SpaceReport(new() { Header = new(), Total = new(), Growth = growth }, IsByWrites: false).Write(output, asJson);
+        output.Flush();
+
+        Assert.Contains(expected.TrimStart(), Encoding.UTF8.GetString(stream.ToArray()));
+    }
+
     [RealEtcdFact]
     public async Task Etcd_gives_the_same_keys_and_bytes_and_the_rest_is_unknown()
     {
@@ -108,6 +129,8 @@ public sealed class SpaceCommandTests
         (JsonElement expected, JsonElement read) = (await member.UsageAsync(), await etcd.UsageAsync());
         (_, string text, string progress) = await etcd.TryAsync("usage");
 
+        Assert.Equal((JsonValueKind.Null, JsonValueKind.Null), (read.GetProperty("growth").ValueKind, read.GetProperty("quotas").ValueKind));
+        Assert.StartsWith("Error: this endpoint has no quotas for prefixes: it is etcd", (await etcd.TryAsync("quota", "list")).Error);
         foreach (string part in (string[])["revision", "total", "prefixes", "largest_keys"])
             Assert.Equal(expected.GetProperty(part).GetRawText().Replace("\"history_bytes\":0,\"writes\":0", "\"history_bytes\":null,\"writes\":null"), read.GetProperty(part).GetRawText());
         Assert.All((string[])["compact_revision", "most_written_keys"], part => Assert.Equal(JsonValueKind.Null, read.GetProperty(part).ValueKind));

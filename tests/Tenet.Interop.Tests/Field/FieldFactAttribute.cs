@@ -13,10 +13,10 @@ internal sealed class FieldFactAttribute : FactAttribute
     }
 }
 
-/// <summary>A test that needs kube-apiserver, kubectl, etcdctl and one more program.</summary>
+/// <summary>A test that needs kube-apiserver, kubectl, etcdctl and the given programs.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class KubernetesFactAttribute : FactAttribute
 {
-    public KubernetesFactAttribute(string program) =>
-        Skip = Binaries.Missing() ?? (Array.Find([.. ApiServer.Needs, program], static path => !Path.Exists(path)) is { } missing ? $"needs {missing}: run ./dev tools" : null);
+    public KubernetesFactAttribute(params string[] programs) =>
+        Skip = Binaries.Missing() ?? (Array.Find([.. ApiServer.Needs, .. programs], static path => !Path.Exists(path)) is { } missing ? $"needs {missing}: run ./dev tools" : null);
 }

@@ -35,7 +35,7 @@ public sealed partial class MonitoringTests
         string[] inAlerts = NamesIn(Alerts.Select(static alert => alert["expr"].Text()));
         string[] own = [.. Metrics.Where(static name => name.StartsWith("tenet_", StringComparison.Ordinal))];
         Assert.InRange(own.Length, 40, 1000);
-        Assert.All(own, name => Assert.Contains(name, Rankings.Contains(name.Split('_')[1]) ? NamesIn(Queries) : inAlerts));
+        Assert.All(own, name => Assert.Contains(name, IsRanking(name) ? NamesIn(Queries) : inAlerts));
         Assert.Empty(inAlerts.Concat(NamesIn(Queries)).Except(Metrics));
     }
 
@@ -77,6 +77,8 @@ public sealed partial class MonitoringTests
             }, TimeSpan.FromMinutes(2));
         });
     }
+
+    private static bool IsRanking(string metric) => metric.Split('_') is [_, var by, not "quota", ..] && Rankings.Contains(by);
 
     private static string[] NamesIn(IEnumerable<string> queries) =>
         [.. queries.SelectMany(static query => MetricName().Matches(query)).Select(static name => Regex.Replace(name.Value, "_bucket$", ""))];

@@ -113,6 +113,52 @@ tests:
     promql_expr_test:
       - {expr: 'count by (job) (ALERTS{alertname="TenetQuotaNearlyFull",alertstate="firing"})', eval_time: 9m}
       - {expr: 'count by (job) (ALERTS{alertname="TenetQuotaNearlyFull",alertstate="firing"})', eval_time: 10m, exp_samples: [{labels: '{job="bad"}', value: 1}]}
+  - name: TenetUpkeepDiffers
+    interval: 1m
+    input_series:
+      - {series: 'tenet_upkeep_enabled{job="bad",instance="m1"}', values: '1x370'}
+      - {series: 'tenet_upkeep_enabled{job="bad",instance="m3"}', values: '0x370'}
+      - {series: 'tenet_upkeep_enabled{job="good",instance="m2"}', values: '1x370'}
+      - {series: 'tenet_upkeep_enabled{job="good",instance="m3"}', values: '1x370'}
+    promql_expr_test:
+      - {expr: 'count by (job) (ALERTS{alertname="TenetUpkeepDiffers",alertstate="firing"})', eval_time: 359m}
+      - {expr: 'count by (job) (ALERTS{alertname="TenetUpkeepDiffers",alertstate="firing"})', eval_time: 360m, exp_samples: [{labels: '{job="bad"}', value: 1}]}
+  - name: TenetLiveDataGrows
+    interval: 1m
+    input_series:
+      - {series: 'tenet_growth_days_left{job="bad",instance="m1",limit="quota"}', values: '13x20'}
+      - {series: 'tenet_growth_bytes_per_day{job="bad",instance="m1",prefix="/jobs/"}', values: '5000x20'}
+      - {series: 'tenet_growth_days_left{job="bad",instance="m3",limit="disk"}', values: '0x20'}
+      - {series: 'tenet_growth_bytes_per_day{job="bad",instance="m3"}', values: '5000x20'}
+      - {series: 'tenet_growth_days_left{job="good",instance="m2",limit="quota"}', values: '14x20'}
+      - {series: 'tenet_growth_bytes_per_day{job="good",instance="m2"}', values: '5000x20'}
+    promql_expr_test:
+      - {expr: 'count by (job) (ALERTS{alertname="TenetLiveDataGrows",alertstate="firing"})', eval_time: 14m}
+      - {expr: 'count by (job) (ALERTS{alertname="TenetLiveDataGrows",alertstate="firing"})', eval_time: 15m, exp_samples: [{labels: '{job="bad"}', value: 2}]}
+    alert_rule_test:
+      - alertname: TenetLiveDataGrows
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {job: bad, instance: m1, limit: quota, prefix: /jobs/, severity: warning}
+            exp_annotations: {summary: Live data fills the quota of m1 in about 13 days. It grows mostly below /jobs/.}
+          - exp_labels: {job: bad, instance: m3, limit: disk, severity: warning}
+            exp_annotations: {summary: Live data fills the disk of m3 within two days. tenetctl usage shows what grows.}
+  - name: TenetPrefixQuotaNearlyFull
+    interval: 1m
+    input_series:
+      - {series: 'tenet_prefix_quota_fill_ratio{job="bad",instance="m1",prefix="/a/"}', values: '0.81x15'}
+      - {series: 'tenet_prefix_quota_fill_ratio{job="good",instance="m2",prefix="/a/"}', values: '0.79x15'}
+    promql_expr_test:
+      - {expr: 'count by (job) (ALERTS{alertname="TenetPrefixQuotaNearlyFull",alertstate="firing"})', eval_time: 9m}
+      - {expr: 'count by (job) (ALERTS{alertname="TenetPrefixQuotaNearlyFull",alertstate="firing"})', eval_time: 10m, exp_samples: [{labels: '{job="bad"}', value: 1}]}
+  - name: TenetPrefixQuotaRefuses
+    interval: 1m
+    input_series:
+      - {series: 'tenet_prefix_quota_refusals_total{job="bad",instance="m1"}', values: '4x19 5x10'}
+      - {series: 'tenet_prefix_quota_refusals_total{job="good",instance="m2"}', values: '4x30'}
+    promql_expr_test:
+      - {expr: 'count by (job) (ALERTS{alertname="TenetPrefixQuotaRefuses",alertstate="firing"})', eval_time: 19m}
+      - {expr: 'count by (job) (ALERTS{alertname="TenetPrefixQuotaRefuses",alertstate="firing"})', eval_time: 20m, exp_samples: [{labels: '{job="bad"}', value: 1}]}
   - name: TenetKeyIndexNearlyFull
     interval: 1m
     input_series:

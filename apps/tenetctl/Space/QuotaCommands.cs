@@ -1,0 +1,97 @@
+using Google.Protobuf;
+using Tenet.Client.Calls;
+using Tenet.CommandLine;
+using Tenet.Ctl.Connection;
+using Tenet.Ctl.Keys;
+using Tenet.Ctl.Output;
+using Tenet.Ctl.Pki;
+using Tenet.Offline.Space;
+using Tenet.Protocol.Tenetpb;
+
+namespace Tenet.Ctl.Space;
+
+/// <summary><c>quota</c> and its sub-commands.</summary>
+internal static class QuotaCommands
+{
+    private const string Unimplemented = "this endpoint has no quotas for prefixes: it is etcd, an older Tenet or a gRPC proxy";
+
+    private static readonly ClientMethod<PrefixQuota, QuotaList> SetMethod = ClientMethod.Of<PrefixQuota, QuotaList>("/tenetpb.Quotas/Set");
+    private static readonly ClientMethod<DeleteQuotaRequest, QuotaList> DeleteMethod = ClientMethod.Of<DeleteQuotaRequest, QuotaList>("/tenetpb.Quotas/Delete");
+    private static readonly ClientMethod<ListQuotasRequest, QuotaList> ListMethod = ClientMethod.Of<ListQuotasRequest, QuotaList>("/tenetpb.Quotas/List");
+
+    public static Command Create(GlobalFlags globals) =>
+        new Command("quota <subcommand>", "Limits the bytes and the keys below a prefix") { Group = CommandGroups.Cluster }.Add(Set(globals), List(globals), Delete(globals));
+
+    private static Command Set(GlobalFlags globals)
+    {
+        Command command = new("set [options] <prefix>", "Sets the limits of a prefix. A limit that is not given stays as it is")
+        {
+            Description = """
+                Sets the limits of a prefix. A limit that is not given stays as it is. Writes that would grow a full prefix are refused.
+                Deletions and other writes go on, and no key is deleted. It needs root.
+                """,
+            Example = "  tenetctl quota set /registry/events/ --bytes 500MiB --keys 100000",
+            CheckArguments = OnePrefix,
+        };
+        QuotaFlags limits = new(command.Flags);
+        command.Run = invocation =>
+        {
+            limits.Check();
+            return PkiCalls.RunAsync(globals, invocation, session => SetAsync(session, Bytes.Of(invocation.Arguments[0]), limits), Unimplemented);
+        };
+        return command;
+    }
+
+    private static Command List(GlobalFlags globals) => new("list", "Lists the quotas, and how full they are")
+    {
+        CheckArguments = PkiCalls.NoArguments,
+        Run = invocation => PkiCalls.RunAsync(globals, invocation, ListAsync, Unimplemented),
+    };
+
+    private static Command Delete(GlobalFlags globals) => new("delete <prefix>", "Deletes the quota of a prefix. Its keys stay")
+    {
+        CheckArguments = OnePrefix,
+        Run = invocation => PkiCalls.RunAsync(globals, invocation, session => DeleteAsync(session, Bytes.Of(invocation.Arguments[0])), Unimplemented),
+    };
+
+    private static string? OnePrefix(IReadOnlyList<string> arguments) => arguments is [{ Length: > 0 }] ? null : "give one prefix that is not empty";
+
+    private static async Task<Report> SetAsync(Session session, ByteString prefix, QuotaFlags limits)
+    {
+        QuotaList all = await session.AskAsync(ListMethod, new());
+        PrefixQuota old = all.Quotas.FirstOrDefault(other => other.Quota.Prefix == prefix)?.Quota ?? new() { Prefix = prefix };
+        QuotaList set = await session.AskAsync(SetMethod, limits.ApplyTo(old));
+        QuotaFill fill = set.Quotas[0];
+        return Listed([fill], QuotaReport.FillOf(fill) switch
+        {
+            > 1 => "The prefix is already over its quota. Its keys stay, and writes that would grow it are refused.",
+            1 => "The prefix is full. Writes that would grow it are refused.",
+            _ when !fill.IsCounted => "The member still counts the prefix, and refuses no write until then. See 'tenetctl quota list'.",
+            _ => null,
+        });
+    }
+
+    private static async Task<Report> ListAsync(Session session)
+    {
+        QuotaList list = await session.AskAsync(ListMethod, new());
+        return Listed(list.Quotas, list.Quotas.Count == 0 ? "No prefix has a quota." : null);
+    }
+
+    private static async Task<Report> DeleteAsync(Session session, ByteString prefix)
+    {
+        await session.AskAsync(DeleteMethod, new() { Prefix = prefix });
+        return Listed([], $"Quota of {SpaceText.Name(prefix)} deleted");
+    }
+
+    private static Report Listed(IReadOnlyList<QuotaFill> fills, string? note) => new()
+    {
+        Simple = writer =>
+        {
+            foreach (string line in QuotaReport.Table(fills).Skip(1))
+                writer.Line(line);
+            if (note is not null)
+                writer.Line(note);
+        },
+        Json = json => QuotaReport.Json(json, fills),
+    };
+}
