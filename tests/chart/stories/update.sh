@@ -8,6 +8,7 @@ page Install 2
 is 32 eval 'base64 -d backup.keys | wc -c'
 eventually page Install 3
 voters 3
+has_upkeep 1
 
 step rights
 log_in shop
@@ -58,6 +59,7 @@ for round in 1 2; do
   stop_writer "rolling update $round" 2
   refuses '' grep --file before <(runs 0 1 2)
   is "$members" ctl member list
+  has_upkeep 1
 done
 
 step lost Secrets are not made again

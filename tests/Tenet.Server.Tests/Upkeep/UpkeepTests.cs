@@ -1,0 +1,157 @@
+using Tenet.Foundation.Files.Simulation;
+using Tenet.Protocol.Errors;
+using Tenet.Server.Apply;
+using Tenet.Server.Tests.Cluster;
+using Tenet.Server.Tests.Support;
+using Tenet.State.Apply;
+
+namespace Tenet.Server.Tests.Upkeep;
+
+/// <summary>The upkeep keeps as much history as fits, and defragments when that harms nobody.</summary>
+public sealed class UpkeepTests
+{
+    private const int QuotaBytes = 2 << 20;
+
+    private static readonly string Value = new('v', 20_000);
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(50)]
+    public void History_is_shortened_only_as_far_as_the_quota_demands_and_no_write_is_refused(int pauseMilliseconds)
+    {
+        using TestMember member = TestMember.Started(configure: Kept(TimeSpan.FromDays(1)));
+        member.Put("old", "stays");
+        for (int i = 0; i < 400; i++)
+        {
+            long revision = member.Put("k", Value).Header.Revision;
+            member.RunFor(TimeSpan.FromMilliseconds(pauseMilliseconds));
+            Assert.InRange(revision - DataOf(member).Store.CompactRevision, Math.Min(i, 50), 110);
+        }
+
+        Assert.Equal("stays", member.Get("old"));
+        Assert.Contains(member.Log.Entries, static line => line.Message == "upkeep compacts early, because the history takes too much of the quota");
+    }
+
+    [Fact]
+    public void A_snapshot_that_holds_freed_pages_costs_neither_writes_nor_history()
+    {
+        using TestMember member = TestMember.Started(configure: Kept(TimeSpan.FromDays(1)));
+        Fill(member, 70);
+        member.RunFor(Second);
+        using IDisposable held = DataOf(member).Backend.OpenRead();
+        Fill(member, 200);
+        Assert.InRange(DataOf(member).Store.CurrentRevision - DataOf(member).Store.CompactRevision, 50, 110);
+    }
+
+    [Fact]
+    public void Live_keys_still_raise_the_alarm_and_deleting_some_ends_it()
+    {
+        using TestMember member = TestMember.Started(configure: Kept(TimeSpan.FromDays(1)));
+        int keys = 0;
+        Assert.Equal(EtcdErrors.NoSpace, Assert.Throws<RefusalException>(() =>
+        {
+            for (; keys < 200; keys++)
+                member.Put($"k{keys}", Value);
+        }).Error);
+        member.RunFor(3 * Second);
+        Assert.Equal(keys, DataOf(member).Store.KeyCount);
+
+        for (int i = 0; i < 20; i++)
+            member.Delete($"k{i}");
+        member.RunUntil(() => DataOf(member).Alarms.All.Count == 0);
+        member.Put("k", Value);
+    }
+
+    [Fact]
+    public void A_client_that_compacts_decides_the_length_of_the_history_until_space_runs_short()
+    {
+        using TestMember member = TestMember.Started(configure: Kept(Second));
+        for (int round = 0; round < 2; round++)
+        {
+            long revision = member.Put("k", "").Header.Revision;
+            member.RunUntil(() => DataOf(member).Store.CompactRevision == revision);
+        }
+
+        long chosen = member.Put("k", "").Header.Revision;
+        member.Run(member.Member.Kv.Compact(new() { Revision = chosen }, member.Call));
+        Fill(member, 10);
+        member.RunFor(5 * Second);
+        Assert.Equal(chosen, DataOf(member).Store.CompactRevision);
+        Fill(member, 150);
+        Assert.True(DataOf(member).Store.CompactRevision > chosen);
+    }
+
+    [Fact]
+    [Trait("Run", "Long")]
+    public void History_leaves_space_on_a_volume_that_is_smaller_than_the_quota()
+    {
+        using TestMember member = TestMember.Started(
+            new SimFileSystem { CapacityBytes = 96 << 20 },
+            static options => Kept(TimeSpan.FromDays(1))(options) with { QuotaBackendBytes = 0, SnapshotCount = 50, MaxWalFiles = 1, MaxSnapshotFiles = 1 },
+            replace: static environment => environment with { WalSegmentBytes = 1 << 20 });
+        for (int i = 0; i < 600; i++)
+        {
+            Fill(member, 10);
+            member.RunFor(Second);
+        }
+
+        Assert.InRange(DataOf(member).Backend.Size, 16 << 20, 48 << 20);
+    }
+
+    [Fact]
+    public void Members_defragment_one_at_a_time_and_not_while_one_is_down()
+    {
+        TestCluster cluster = TestCluster.Started(configure: Kept(Second));
+        ClusterMemberUnderTest away = cluster.FollowerOf(cluster.Leader);
+        static MemberData Data(ClusterMemberUnderTest member) => member.Running.Engine.Data;
+        for (int i = 0; i < 50; i++)
+            cluster.Put(cluster.Leader, "k", Value);
+        cluster.CommitDatabases();
+        away.Stop();
+        cluster.RunFor(8 * Second);
+        Assert.All(cluster.Running, static member => Assert.True(Data(member).Backend.Size > QuotaBytes / 4));
+        Assert.Contains(cluster.Leader.Log.Lines, line => line.Contains($"not healthy: {away.Name}", StringComparison.Ordinal));
+
+        // The first one's work hangs, so that the others have time to begin too.
+        away.Start();
+        cluster.Members.ForEach(static member => member.Stalled = ["defragmentation"]);
+        cluster.RunFor(8 * Second);
+        Assert.Single(cluster.Members, static member => member.Log.Entries.Any(static line => line.Message == "upkeep defragments, because most of the file is free"));
+        cluster.Members.ForEach(static member => member.Stalled = []);
+        cluster.RunUntil(() => cluster.Members.TrueForAll(static member => Data(member).Backend.Size < QuotaBytes / 10));
+        cluster.Settle();
+    }
+
+    [Fact]
+    public void A_defragmentation_gives_way_to_an_urgent_compaction()
+    {
+        using TestMember member = TestMember.Started(configure: Kept(Second), replace: static environment => environment with { DefragmentStepRecords = 1 });
+        Fill(member, 50);
+        member.RunUntil(() => DataOf(member).Backend.IsDefragmenting);
+        member.Stalled = "defragmentation";
+        Fill(member, 95);
+        member.RunFor(3 * Second);
+        member.Stalled = null;
+        Fill(member, 50);
+        member.RunFor(2 * Second);
+        Assert.Contains(member.Log.Lines, static line => line.Contains("a compaction is urgent", StringComparison.Ordinal));
+    }
+
+    private static Func<MemberOptions, MemberOptions> Kept(TimeSpan retention) => options => options with
+    {
+        Upkeep = true,
+        QuotaMode = QuotaMode.InUse,
+        QuotaBackendBytes = QuotaBytes,
+        AutoCompaction = AutoCompactionMode.Periodic,
+        AutoCompactionPeriod = retention,
+    };
+
+    private static MemberData DataOf(TestMember member) => member.Member.Engine.Data;
+
+    private static void Fill(TestMember member, int writes)
+    {
+        for (int i = 0; i < writes; i++)
+            member.Put("k", Value);
+    }
+}
