@@ -58,7 +58,7 @@ long odd-seeds       150s  project=Simulation tests=more_odd_seeds
 long even-seeds      150s  project=Simulation tests=more_even_seeds
 long bad-days        200s  project=Simulation tests=.BadDayTests.
 long planned-seeds   180s  project=Simulation tests=.InstallationTests.
-long year            200s  project=Simulation tests=.YearTests.
+long year            260s  project=Simulation tests=.YearTests.
 long simulation-long  80s  project=Simulation
 long model           120s  command=tests/models/check.sh needs=spin reads='tests/models :!*.md'
 

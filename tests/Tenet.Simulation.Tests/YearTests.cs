@@ -20,6 +20,7 @@ public sealed class YearTests(ITestOutputHelper output)
         output.WriteLine($"with upkeep: {kept}");
         Assert.DoesNotContain(kept.Load.Failures, static failure => failure.Error.Code == StatusCode.ResourceExhausted);
         Assert.Empty(kept.UnexplainedFailures);
+        Assert.InRange(kept.Load.Failures.Count, 0, kept.Load.Writes / 100);
         Assert.True(kept.Load.WrittenBytes >= 100 * Year.QuotaBytes);
         Assert.True(kept is { Load.RunawayRefusals: > 0, Defragmentations: > 0, LostDisks: > 1 });
 

@@ -57,7 +57,7 @@ internal sealed class HistoryBudget(Backend backend, MvccStore store, Quota quot
     /// <summary>True if the sizes show the result of the last compaction, and the live keys are counted.</summary>
     public bool IsKnown => Volatile.Read(ref _settledRevision) == store.CompactRevision && store.Prefixes.Whole is { IsCounted: true };
 
-    /// <summary>True if a write that does not fit into the quota may fit in a moment.</summary>
+    /// <summary>True if a write that does not fit into the quota or the memory may fit in a moment.</summary>
     public bool MayFreeSpace => !IsKnown || Excesses(diskBytes: null).Any();
 
     /// <summary>True if history has taken a third of the space that its allowance leaves free.</summary>

@@ -31,11 +31,13 @@ internal sealed class StateMemory(ILog log, MemoryBudget budget, MemoryPlan plan
     /// <summary>An estimate, as of the last applied entries. Any thread.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
 
+    public bool IsFull => Bytes > plan.StateBytesMax;
+
     /// <summary>The most that one request can get.</summary>
     public long Free => plan.FreeBeside(Bytes);
 
     /// <summary>Refuses growth if the state is full. The expiry of a lease cannot be refused, so the memory to delete its keys stays free too.</summary>
-    public EtcdError? CheckGrowth() => Bytes > plan.StateBytesMax || Volatile.Read(ref _revocationBytes) > Free ? LimitErrors.StateIsFull : null;
+    public EtcdError? CheckGrowth() => IsFull || Volatile.Read(ref _revocationBytes) > Free ? LimitErrors.StateIsFull : null;
 
     public EtcdError? CheckGrowth(PutRequest put) => CheckGrowth() ?? (put.Lease != 0 && put.Lease == Volatile.Read(ref _fullLease) ? LimitErrors.LeaseIsFull : null);
 

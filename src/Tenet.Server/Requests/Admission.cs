@@ -38,17 +38,13 @@ internal sealed class Admission(LocalMember member, Quota quota, StateMemory mem
     private static readonly TimeSpan SpacePause = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Checks the quota and the arguments of a put.</summary>
-    public ValueTask<EtcdError?> CheckAsync(PutRequest request) => CheckSpaceAsync(KvValidation.QuotaCost(request), KvValidation.Check(request) ?? memory.CheckGrowth(request));
+    public ValueTask<EtcdError?> CheckAsync(PutRequest request) => CheckAsync(KvValidation.QuotaCost(request), request);
 
     /// <summary>Checks the quota and the arguments of a transaction.</summary>
-    public ValueTask<EtcdError?> CheckAsync(TxnRequest request)
-    {
-        long cost = KvValidation.QuotaCost(request);
-        return CheckSpaceAsync(cost, KvValidation.Check(request, member.Options.MaxTransactionOperations) ?? (cost > 0 ? memory.CheckGrowth(request) : null));
-    }
+    public ValueTask<EtcdError?> CheckAsync(TxnRequest request) => CheckAsync(KvValidation.QuotaCost(request), request);
 
     /// <summary>Checks the quota for a new lease.</summary>
-    public ValueTask<EtcdError?> CheckAsync(LeaseGrantRequest request) => CheckSpaceAsync(Quota.LeaseCost, memory.CheckGrowth());
+    public ValueTask<EtcdError?> CheckAsync(LeaseGrantRequest request) => CheckAsync(Quota.LeaseCost, request);
 
     /// <summary>Refuses changes on a read-only member. Logins and queries of users and alarms pass: they go through the log, but change nothing.</summary>
     public static EtcdError? CheckReadOnly(MemberOptions options, InternalRaftRequest? request) =>
@@ -141,14 +137,22 @@ internal sealed class Admission(LocalMember member, Quota quota, StateMemory mem
         return data;
     }
 
-    /// <summary>A lack of space comes before the request's <paramref name="otherError"/>.</summary>
-    private ValueTask<EtcdError?> CheckSpaceAsync(long cost, EtcdError? otherError) => quota.Allows(cost) ? new(otherError) : AwaitSpaceAsync(cost, otherError);
+    private ValueTask<EtcdError?> CheckAsync(long cost, IMessage request) => Fits(cost) ? new(CheckBesideQuota(cost, request)) : AwaitSpaceAsync(cost, request);
 
-    /// <summary>Writers that are faster than the upkeep's compaction wait for it. Only live data raises the alarm then.</summary>
-    private async ValueTask<EtcdError?> AwaitSpaceAsync(long cost, EtcdError? otherError)
+    private bool Fits(long cost) => cost == 0 || (quota.Allows(cost) && !memory.IsFull);
+
+    private EtcdError? CheckBesideQuota(long cost, IMessage request) => request switch
+    {
+        PutRequest put => KvValidation.Check(put) ?? memory.CheckGrowth(put),
+        TxnRequest txn => KvValidation.Check(txn, member.Options.MaxTransactionOperations) ?? (cost > 0 ? memory.CheckGrowth(txn) : null),
+        _ => memory.CheckGrowth(),
+    };
+
+    /// <summary>Writers that are faster than the upkeep's compaction wait for it. Only live data makes it refuse then.</summary>
+    private async ValueTask<EtcdError?> AwaitSpaceAsync(long cost, IMessage request)
     {
         TimeSpan end = member.Now + member.Options.RequestTimeout;
-        while (history?.MayFreeSpace == true && !quota.Allows(cost))
+        while (history?.MayFreeSpace == true && !Fits(cost))
         {
             if (member.Now >= end || member.StoppingToken.IsCancellationRequested)
                 return EtcdErrors.TooManyRequests;
@@ -156,7 +160,7 @@ internal sealed class Admission(LocalMember member, Quota quota, StateMemory mem
         }
 
         if (quota.Allows(cost))
-            return otherError;
+            return CheckBesideQuota(cost, request);
         await RaiseNoSpaceAsync();
         return EtcdErrors.NoSpace;
     }

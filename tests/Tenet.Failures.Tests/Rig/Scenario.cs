@@ -123,7 +123,7 @@ internal sealed class Scenario(Site site, Failure failure, RestoreKind restore)
             case Failure.ChangedRoles:
                 await site.RevokeAsync();
 
-                // Members check a watch's permission only when it opens.
+                // etcd checks a watch's permission only when it opens.
                 site.SetRelays(RelayState.Cut);
                 site.SetRelays(RelayState.Open);
                 await DuringAsync();

@@ -39,6 +39,19 @@ public sealed class GrowthTests
     }
 
     [Fact]
+    [Trait("Run", "Long")]
+    public async Task With_upkeep_history_never_fills_the_index()
+    {
+        await using LimitedMember limited = await StartAsync(96, [.. Flags, "--upkeep=auto"]);
+        await limited.AssertSurvivesAsync(static async member =>
+        {
+            for (int round = 0; round < 200; round++)
+                await PutShortKeysAsync(member, 10_000);
+        });
+        Assert.True(await limited.MetricAsync("etcd_debugging_mvcc_compact_revision") > 1);
+    }
+
+    [Fact]
     public async Task The_values_of_keys_with_a_lease_do_not_stay_in_memory()
     {
         await using LimitedMember limited = await StartAsync(64);

@@ -14,6 +14,7 @@ public sealed class LimitsPageTests
         ("gRPC", "message of a caller without a login, while authentication is on", "OversizedTests.A_gRPC_message_is_refused_by_its_header"),
         ("gRPC", "message for a method without keys, such as a login", "WithdrawalTests.A_large_message_needs_a_login_and_a_route_that_takes_keys"),
         ("gRPC", "operations in each list of a transaction", "RequestLimitTests.Transactions_and_leases_have_a_largest_size"),
+        ("gRPC", "quotas for prefixes", "PrefixQuotaTests.Quotas_are_bounded"),
         ("gRPC", "lease TTL", "RequestLimitTests.Transactions_and_leases_have_a_largest_size"),
         ("gRPC", "entries that are committed and not applied", "RefusalTests.A_member_that_cannot_keep_up_refuses_new_requests_and_reads_on"),
         ("gRPC", "open calls of a connection", "RequestLimitTests.Flags_bound_the_open_calls_and_the_silence_of_a_connection"),

@@ -116,12 +116,12 @@ public sealed class PrefixQuotaTests : IDisposable
         cluster.Run(leader.Running.Quotas.Set(new() { Prefix = Bytes("k"), Keys = 1 }, cluster.Call));
         cluster.Settle();
         away.Stop();
-        cluster.Run(leader.Running.Quotas.Set(new() { Prefix = Bytes("k"), Keys = 150 }, cluster.Call));
+        cluster.Run(leader.Running.Quotas.Set(new() { Prefix = Bytes("k"), Keys = 50 }, cluster.Call));
         cluster.PutMany(leader, 150);
         away.Start();
         cluster.Settle();
         Assert.NotEqual(0, cluster.Network.SnapshotsDelivered);
-        Assert.Contains("may have 150 keys", Assert.Throws<RefusalException>(() => cluster.Put(away, "k-more", "")).Error.Message, StringComparison.Ordinal);
+        Assert.Contains("may have 50 keys", Assert.Throws<RefusalException>(() => cluster.Put(away, "k-more", "")).Error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
