@@ -51,8 +51,8 @@ internal sealed class SpaceAdvisor(GlobalFlags globals, SpaceResponse space, boo
     public SpaceAdvice Advise()
     {
         List<SpaceRemedy> remedies = [];
-        bool awaitsUpkeep = IsKeptUp(space) && space.Total.HistoryBytes >= Quota / 20;
-        if (!IsKeptUp(space) && !OnlyKeysFillIt && Cleaning() is { Commands.Count: > 0 } cleaning)
+        bool awaitsUpkeep = space.HasUpkeep && space.Total.HistoryBytes >= Quota / 20;
+        if (!space.HasUpkeep && !OnlyKeysFillIt && Cleaning() is { Commands.Count: > 0 } cleaning)
             remedies.Add(cleaning);
         if (KeysMayFillIt && Risk is not null)
             remedies.AddRange(Growing(isSecond: awaitsUpkeep || remedies.Count > 0), Choosing());
@@ -60,9 +60,6 @@ internal sealed class SpaceAdvisor(GlobalFlags globals, SpaceResponse space, boo
             remedies.Add(Deleting(isSecond: awaitsUpkeep || remedies.Count > 0));
         return new([.. Findings()], remedies);
     }
-
-    /// <summary>True if the member frees the history and clears its alarm by itself.</summary>
-    private static bool IsKeptUp(SpaceResponse space) => space is { HasUpkeep: true, IsQuotaForBytesInUse: true };
 
     private static bool IsNearlyFull(SpaceResponse space) =>
         space.QuotaBytes > 0 && (space.IsQuotaForBytesInUse ? space.DatabaseBytesInUse : space.DatabaseBytes) >= NearlyFull * space.QuotaBytes;
@@ -80,7 +77,7 @@ internal sealed class SpaceAdvisor(GlobalFlags globals, SpaceResponse space, boo
         foreach (SpaceRow row in KeysMayFillIt && Risk is not null ? LargePrefixes() : [])
             yield return Finding(row.LiveBytes, $"held by the {SpaceText.Keys(row.Keys)} with the prefix {SpaceText.Name(row.Name)}");
         yield return "A larger --quota-backend-bytes on all members gives space too.";
-        if (IsKeptUp(space))
+        if (space.HasUpkeep)
             yield return "Upkeep compacts and clears the alarm by itself. If much history stays, check that all members have --upkeep=auto.";
 
         static string Finding(long bytes, string step) => $"{ByteCounts.Format(bytes),8}  {step}";
@@ -97,15 +94,15 @@ internal sealed class SpaceAdvisor(GlobalFlags globals, SpaceResponse space, boo
     {
         string reason = isSecond ? "If that is not enough, the keys need more space." : "The keys themselves fill the database.";
         string step = $"{reason} Restart the members one by one with a larger quota, such as --quota-backend-bytes={2 * Math.Max(Quota, space.DatabaseBytes)}";
-        return space.HasNoSpaceAlarm && !IsKeptUp(space) ? new($"{step}, and then run:", [Command("alarm disarm")]) : new($"{step}.", []);
+        return space.HasNoSpaceAlarm && !space.HasUpkeep ? new($"{step}, and then run:", [Command("alarm disarm")]) : new($"{step}.", []);
     }
 
-    private SpaceRemedy Choosing() => IsKeptUp(space)
+    private SpaceRemedy Choosing() => space.HasUpkeep
         ? new($"{Risk} If you delete keys, upkeep frees their space.", [])
         : new($"{Risk} If you delete keys, these commands free their space. Older revisions cannot be read afterwards:", AfterDeletion());
 
     /// <summary>Each deletion raises the revision, so its number is not known in advance.</summary>
-    private string[] AfterDeletion() => IsKeptUp(space) ? [] : [Slow("compaction --physical now"), .. LastSteps()];
+    private string[] AfterDeletion() => space.HasUpkeep ? [] : [Slow("compaction --physical now"), .. LastSteps()];
 
     private SpaceRemedy Cleaning()
     {

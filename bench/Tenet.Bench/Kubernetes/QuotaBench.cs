@@ -1,19 +1,18 @@
+using System.Diagnostics;
 using System.Globalization;
 using Google.Protobuf;
 using Tenet.Protocol.Tenetpb;
 
 namespace Tenet.Bench.Kubernetes;
 
-/// <summary>
-/// What 1,000 quotas cost under the load of an API server. Two clusters run side by side, and each has the quotas for half of the time. The geometric means
-/// then cancel both the noise of a half and any difference between the clusters.
-/// </summary>
+/// <summary>What 1,000 quotas cost under the load of an API server. Three members with them run beside three without, so that both meet the same noise.</summary>
 internal sealed class QuotaBench(BenchOptions options, ServerProgram tenet)
 {
     private const int Members = 3;
     private const int Quotas = 1_000;
 
-    private static readonly LoadShape Shape = LoadShape.Busy;
+    /// <summary>Two clusters share the cores. A paged list then takes longer, and a compaction must not overtake it.</summary>
+    private static readonly LoadShape Shape = LoadShape.Busy with { CompactionInterval = LoadShape.Quiet.CompactionInterval };
 
     /// <summary>Each object is below the quota of its kind and that of its namespace.</summary>
     private static readonly ByteString[] Prefixes =
@@ -25,41 +24,28 @@ internal sealed class QuotaBench(BenchOptions options, ServerProgram tenet)
 
     public async Task<FeatureCost> RunAsync()
     {
-        using TlsCluster one = await TlsCluster.StartAsync(tenet, Members, DataDirectory.Fresh(options.Directory, "one"));
-        using TlsCluster other = await TlsCluster.StartAsync(tenet, Members, DataDirectory.Fresh(options.Directory, "other"));
-        await SetAsync(one);
-        using ApiServer oneLoad = new(one, Shape);
-        using ApiServer otherLoad = new(other, Shape);
-        await Task.WhenAll(oneLoad.StartAsync(), otherLoad.StartAsync());
+        using TlsCluster plain = await TlsCluster.StartAsync(tenet, Members, DataDirectory.Fresh(options.Directory, "plain"));
+        using TlsCluster limited = await TlsCluster.StartAsync(tenet, Members, DataDirectory.Fresh(options.Directory, "limited"));
+        await SetAsync(limited);
+        using ApiServer plainLoad = new(plain, Shape);
+        using ApiServer limitedLoad = new(limited, Shape);
+        await Task.WhenAll(plainLoad.StartAsync(), limitedLoad.StartAsync());
 
-        double[] first = await MeasureAsync(limited: one);
-        await Task.WhenAll(DeleteAsync(one), SetAsync(other));
-        double[] second = await MeasureAsync(limited: other);
-        await Task.WhenAll(oneLoad.StopAsync(), otherLoad.StopAsync());
-        return new("1,000 quotas: CPU time for an update", "µs", Math.Sqrt(first[1] * second[0]), Math.Sqrt(first[0] * second[1]), RatioMax: 1.03);
-
-        async Task<double[]> MeasureAsync(TlsCluster limited)
-        {
-            await Task.Delay(Shape.CompactionInterval);
-            await CheckCountsAsync(limited);
-            double[] costs = await Task.WhenAll(oneLoad.MeasureCpuAsync(one, options.KubernetesTime / 2), otherLoad.MeasureCpuAsync(other, options.KubernetesTime / 2));
-            Console.Error.WriteLine(string.Create(CultureInfo.InvariantCulture, $"  quotas in the {(limited == one ? "first" : "second")} cluster: {costs[0]:0} and {costs[1]:0} µs"));
-            return costs;
-        }
+        // The measured time begins and ends between two compactions, so both clusters have the same number of them.
+        await Task.Delay(Shape.CompactionInterval / 2);
+        double[] costs = await Task.WhenAll(plainLoad.MeasureCpuAsync(plain, options.KubernetesTime), limitedLoad.MeasureCpuAsync(limited, options.KubernetesTime));
+        await Task.WhenAll(plainLoad.StopAsync(), limitedLoad.StopAsync());
+        await CheckCountsAsync(limited);
+        return new("1,000 quotas: CPU time for an update", "µs", costs[0], costs[1], RatioMax: 1.03);
     }
 
     private static async Task SetAsync(TlsCluster cluster)
     {
         using OperatorCalls calls = new(cluster);
+        long began = Stopwatch.GetTimestamp();
         foreach (ByteString prefix in Prefixes)
             await calls.CallAsync("/tenetpb.Quotas/Set", new PrefixQuota { Prefix = prefix, Bytes = 1 << 30, Keys = 1_000_000 });
-    }
-
-    private static async Task DeleteAsync(TlsCluster cluster)
-    {
-        using OperatorCalls calls = new(cluster);
-        foreach (ByteString prefix in Prefixes)
-            await calls.CallAsync("/tenetpb.Quotas/Delete", new DeleteQuotaRequest { Prefix = prefix });
+        Console.Error.WriteLine($"  setting {Quotas} quotas took {Stopwatch.GetElapsedTime(began)}");
     }
 
     private static async Task CheckCountsAsync(TlsCluster cluster)

@@ -21,8 +21,8 @@ internal sealed class UpkeepBench(BenchOptions options, ServerProgram tenet)
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan WaitMax = TimeSpan.FromMinutes(2);
 
-    /// <summary>The client leaves compaction to the members.</summary>
-    private static readonly LoadShape Shape = LoadShape.Busy with { CompactionInterval = TimeSpan.FromDays(1) };
+    /// <summary>The client leaves compaction to the members. It lists nothing, because they keep only seconds of history here.</summary>
+    private static readonly LoadShape Shape = LoadShape.Busy with { CompactionInterval = TimeSpan.FromDays(1), ListInterval = null };
 
     public async Task<FeatureCost[]> RunAsync()
     {
