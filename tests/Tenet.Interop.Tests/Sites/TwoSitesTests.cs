@@ -74,6 +74,7 @@ public sealed class TwoSitesTests(ITestOutputHelper output) : IAsyncLifetime
         await _main[2].ServeAsync("join", _token, Linked(_main[2]));
         Assert.DoesNotMatch("leader-priority|standby:", await File.ReadAllTextAsync(_main[2]["tenet.yaml"]));
         await _main[0].ControlAsync("user", "add", "app:secret");
+        await _main[0].ControlAsync("quota", "set", "/limited/", "--keys", "7");
     }
 
     private async Task TakeOverAsync(int round)
@@ -96,6 +97,7 @@ public sealed class TwoSitesTests(ITestOutputHelper output) : IAsyncLifetime
         Assert.Equal(revision + 1_000_000_001, (long)(await StatusAsync(_far))["header"]!["revision"]!);
         Assert.Contains("compacted", (await _far.TryControlAsync("watch", "before", $"--rev={revision + 1}")).Errors);
         Assert.Equal("app\nroot", await _far.ControlAsync("user", "list"));
+        Assert.Contains("/limited/", await _far.ControlAsync("quota", "list"));
         Assert.Equal(await File.ReadAllTextAsync(_main[0]["pki/ca.crt"]), await File.ReadAllTextAsync(_far["pki/ca.crt"]));
     }
 

@@ -26,6 +26,7 @@ public sealed class LeaderPriorityTests
     }
 
     [Fact]
+    [Trait("Run", "Long")]
     public void The_highest_priority_wins_in_one_step()
     {
         ulong term = _cluster.Leader.State.Term;
@@ -71,6 +72,7 @@ public sealed class LeaderPriorityTests
     [InlineData("starved")]
     [InlineData("damaged")]
     [InlineData("stopping")]
+    [Trait("Run", "Long")]
     public void An_unfit_member_does_not_get_it(string trouble)
     {
         ulong term = _cluster.Leader.State.Term;
