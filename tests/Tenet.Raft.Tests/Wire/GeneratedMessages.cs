@@ -130,10 +130,15 @@ internal static class GeneratedMessages
                 AddContext(sparse, full);
                 break;
             case Pb.MessageType.MsgHeartbeatResp:
-                // The one field that only Tenet assigns (docs/adr/0020).
+                // Only Tenet assigns reject and its hint here, and reject in the next kind (docs/adr/0020, docs/spec/sites.md).
                 if (full.Reject)
                     sparse.Reject = true;
+                if (full.RejectHint > 0)
+                    sparse.RejectHint = full.RejectHint;
                 AddContext(sparse, full);
+                break;
+            case Pb.MessageType.MsgTimeoutNow when full.Reject:
+                sparse.Reject = true;
                 break;
             case Pb.MessageType.MsgReadIndexResp:
                 sparse.Index = full.Index;
