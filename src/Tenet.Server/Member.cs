@@ -283,7 +283,7 @@ public sealed class Member : IAsyncDisposable
         _engine.EndFail(failure);
     }
 
-    /// <summary>The member will stop soon, so its priority no longer counts.</summary>
+    /// <summary>The member will stop soon, so it should not be made the leader.</summary>
     internal void AnnounceStop() => _engine.State.IsLeaving = true;
 
     private PlanKeeper NewPlanner()

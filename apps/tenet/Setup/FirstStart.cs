@@ -34,6 +34,12 @@ internal sealed class FirstStart(Installation installation, SetupFlags flags, In
         }
 
         string serves = $"{member.Name} serves at {member.AdvertiseClientUrls[0]}. {settings}\n";
+        if (installation.Service is null && await HasItsPlaceAsync())
+        {
+            Print($"{member.Name} runs already. {settings}\n{more}");
+            return ExitCode.Success;
+        }
+
         if (installation.Service is null)
         {
             Task<int> running = runMember(["--config-file", installation.ConfigurationPath]);

@@ -142,7 +142,7 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
         file.Sync();
     }
 
-    /// <summary>Copies the snapshot without its checksum, if the disk has room.</summary>
+    /// <summary>Copies the snapshot without its checksum, if it fits on the disk.</summary>
     public void CopyDatabase(RestoreOptions options, string target)
     {
         using IFile source = OpenSource(options.Snapshot);

@@ -80,6 +80,10 @@ internal sealed class HistoryBudget(Backend backend, MvccStore store, Quota quot
         long current = store.CurrentRevision;
         Revision first = MvccStore.EndOf(store.CompactRevision);
         RecordBlocks blocks = backend.Records.All();
+
+        // There is no table while a leader's snapshot is installed.
+        if (blocks.Count == 0)
+            return store.CompactRevision;
         double wanted = share * Math.Max(blocks.LengthFrom(first), HistoryIn(blocks).Length);
         return Math.Min(current, blocks.RevisionAfter(first, (long)wanted) ?? current);
     }

@@ -106,6 +106,9 @@ internal sealed class MemberData
 
     public Quota Quota { get; }
 
+    /// <summary>The sizes of the database for tools, which compare them with the quota.</summary>
+    public (long Size, long InUse) Sizes => Quota.IgnoresHeldPages ? (Backend.Expected.Size, Quota.UsedBytes) : Backend.Expected;
+
     public StateMemory Memory { get; }
 
     /// <summary>Null without upkeep.</summary>

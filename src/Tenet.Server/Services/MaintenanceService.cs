@@ -57,7 +57,7 @@ public sealed class MaintenanceService
 
     internal ValueTask<StatusResponse> StatusAsync(StatusRequest request, CallContext context)
     {
-        (long size, long inUse) = _data.Backend.Expected;
+        (long size, long inUse) = _data.Sizes;
         StatusResponse response = new()
         {
             Header = _requests.Headers.New(),

@@ -52,7 +52,7 @@ internal sealed class SpaceService(MemberOptions options, MemoryBudget budget, M
         // Freed pages that a reader still held count as used until the next commit, and there is none while writes are refused.
         if (response.HasNoSpaceAlarm)
             await requests.WholeReads.RunAsync(ReleasePages, context.Account, context.Cancellation);
-        (response.DatabaseBytes, response.DatabaseBytesInUse) = data.Backend.Expected;
+        (response.DatabaseBytes, response.DatabaseBytesInUse) = data.Sizes;
         response.QuotaBytes = Math.Max(0, data.Quota.Bytes);
         response.IsQuotaForBytesInUse = options.QuotaMode == QuotaMode.InUse;
         response.HasUpkeep = options.Upkeep;
