@@ -11,6 +11,9 @@ internal sealed class QuotaBench(BenchOptions options, ServerProgram tenet)
     private const int Members = 3;
     private const int Quotas = 1_000;
 
+    /// <summary>One round varies by more than the cost. Each has new clusters, and they take turns in starting first.</summary>
+    private const int Rounds = 4;
+
     /// <summary>Two clusters share the cores. A paged list then takes longer, and a compaction must not overtake it.</summary>
     private static readonly LoadShape Shape = LoadShape.Busy with { CompactionInterval = LoadShape.Quiet.CompactionInterval };
 
@@ -24,19 +27,33 @@ internal sealed class QuotaBench(BenchOptions options, ServerProgram tenet)
 
     public async Task<FeatureCost> RunAsync()
     {
-        using TlsCluster plain = await TlsCluster.StartAsync(tenet, Members, DataDirectory.Fresh(options.Directory, "plain"));
-        using TlsCluster limited = await TlsCluster.StartAsync(tenet, Members, DataDirectory.Fresh(options.Directory, "limited"));
-        await SetAsync(limited);
-        using ApiServer plainLoad = new(plain, Shape);
-        using ApiServer limitedLoad = new(limited, Shape);
-        await Task.WhenAll(plainLoad.StartAsync(), limitedLoad.StartAsync());
+        (double without, double with) = (0, 0);
+        for (int round = 0; round < Rounds; round++)
+        {
+            int limited = round % 2;
+            double[] costs = await MeasureAsync(limited);
+            Console.Error.WriteLine(string.Create(CultureInfo.InvariantCulture, $"  {costs[1 - limited]:0} µs without quotas, {costs[limited]:0} µs with them"));
+            (without, with) = (without + costs[1 - limited], with + costs[limited]);
+        }
+
+        return new("1,000 quotas: CPU time for an update", "µs", without / Rounds, with / Rounds, RatioMax: 1.03);
+    }
+
+    private async Task<double[]> MeasureAsync(int limited)
+    {
+        using TlsCluster first = await TlsCluster.StartAsync(tenet, Members, DataDirectory.Fresh(options.Directory, "first"));
+        using TlsCluster second = await TlsCluster.StartAsync(tenet, Members, DataDirectory.Fresh(options.Directory, "second"));
+        await SetAsync(limited == 0 ? first : second);
+        using ApiServer firstLoad = new(first, Shape);
+        using ApiServer secondLoad = new(second, Shape);
+        await Task.WhenAll(firstLoad.StartAsync(), secondLoad.StartAsync());
 
         // The measured time begins and ends between two compactions, so both clusters have the same number of them.
         await Task.Delay(Shape.CompactionInterval / 2);
-        double[] costs = await Task.WhenAll(plainLoad.MeasureCpuAsync(plain, options.KubernetesTime), limitedLoad.MeasureCpuAsync(limited, options.KubernetesTime));
-        await Task.WhenAll(plainLoad.StopAsync(), limitedLoad.StopAsync());
-        await CheckCountsAsync(limited);
-        return new("1,000 quotas: CPU time for an update", "µs", costs[0], costs[1], RatioMax: 1.03);
+        double[] costs = await Task.WhenAll(firstLoad.MeasureCpuAsync(first, options.KubernetesTime), secondLoad.MeasureCpuAsync(second, options.KubernetesTime));
+        await Task.WhenAll(firstLoad.StopAsync(), secondLoad.StopAsync());
+        await CheckCountsAsync(limited == 0 ? first : second);
+        return costs;
     }
 
     private static async Task SetAsync(TlsCluster cluster)

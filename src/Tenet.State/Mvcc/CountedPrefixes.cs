@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Tenet.Bolt;
 using Tenet.Protocol.Tenetpb;
 
 namespace Tenet.State.Mvcc;
@@ -6,10 +7,13 @@ namespace Tenet.State.Mvcc;
 /// <summary>A prefix with its limits, and the nearest counted prefix that contains it.</summary>
 internal sealed record CountedPrefix(PrefixQuota Quota, PrefixFill Fill, CountedPrefix? Outer)
 {
-    /// <summary>True if so many more keys would pass the limit. Nothing does while the fill is unknown.</summary>
-    public bool ExceedsKeys(long more) => Exceeds(Quota.Keys, Fill.Keys, more);
+    private readonly long _keysMax = Quota.Keys;
+    private readonly long _bytesMax = Quota.Bytes;
 
-    public bool ExceedsBytes(long more) => Exceeds(Quota.Bytes, Fill.Bytes, more);
+    /// <summary>True if so many more keys would pass the limit. Nothing does while the fill is unknown.</summary>
+    public bool ExceedsKeys(long more) => Exceeds(_keysMax, Fill.Keys, more);
+
+    public bool ExceedsBytes(long more) => Exceeds(_bytesMax, Fill.Bytes, more);
 
     public QuotaFill ToMessage() => Fill.IsCounted ? new() { Quota = Quota, IsCounted = true, Bytes = Fill.Bytes, Keys = Fill.Keys } : new() { Quota = Quota };
 
@@ -20,7 +24,12 @@ internal sealed record CountedPrefix(PrefixQuota Quota, PrefixFill Fill, Counted
 internal sealed class CountedPrefixes
 {
     private readonly CountedPrefix[] _sorted;
-    private readonly byte[][] _names;
+    private readonly Dictionary<byte[], CountedPrefix>.AlternateLookup<ReadOnlySpan<byte>> _byName;
+
+    /// <summary>How the prefixes end, the longest first. Most end in a slash, so a key needs about one lookup for each of its segments.</summary>
+    private readonly (int Length, byte Last)[] _endings;
+
+    private readonly CountedPrefix? _whole;
     private int _counted;
 
     /// <param name="store">The store.</param>
@@ -36,9 +45,10 @@ internal sealed class CountedPrefixes
         }
 
         _sorted = [.. sorted];
-        _names = [.. sorted.Select(static counted => counted.Quota.Prefix.ToByteArray())];
-        Whole = Named(ByteString.Empty)?.Fill;
-        Limited = Whole is null ? _sorted : _sorted[1..];
+        _byName = sorted.ToDictionary(static counted => counted.Quota.Prefix.ToByteArray(), ByteStringComparer.Instance).GetAlternateLookup<ReadOnlySpan<byte>>();
+        _whole = Named(ByteString.Empty);
+        Limited = _whole is null ? _sorted : _sorted[1..];
+        _endings = [.. Limited.Select(static counted => (counted.Quota.Prefix.Length, counted.Quota.Prefix[^1])).Distinct().OrderByDescending(static ending => ending.Length)];
     }
 
     public IReadOnlyList<CountedPrefix> All => _sorted;
@@ -47,24 +57,20 @@ internal sealed class CountedPrefixes
     public IReadOnlyList<CountedPrefix> Limited { get; }
 
     /// <summary>Null if the whole store is not counted.</summary>
-    public PrefixFill? Whole { get; }
+    public PrefixFill? Whole => _whole?.Fill;
 
-    public CountedPrefix? Named(ByteString prefix) => InnermostOf(prefix.Span) is { } found && found.Quota.Prefix.Length == prefix.Length ? found : null;
+    public CountedPrefix? Named(ByteString prefix) => _byName.TryGetValue(prefix.Span, out CountedPrefix? found) ? found : null;
 
-    /// <summary>The longest counted prefix of a key. It is the last one that sorts before the key, or contains that one.</summary>
+    /// <summary>The longest counted prefix of a key. Each write asks, with a cold CPU cache, where a binary search costs several times as much.</summary>
     public CountedPrefix? InnermostOf(ReadOnlySpan<byte> key)
     {
-        (int low, int high) = (0, _names.Length);
-        while (low < high)
+        foreach ((int length, byte last) in _endings)
         {
-            int middle = (low + high) >>> 1;
-            if (key.SequenceCompareTo(_names[middle]) >= 0)
-                low = middle + 1;
-            else
-                high = middle;
+            if (length <= key.Length && key[length - 1] == last && _byName.TryGetValue(key[..length], out CountedPrefix? found))
+                return found;
         }
 
-        return low == 0 ? null : Around(_sorted[low - 1], key);
+        return _whole;
     }
 
     /// <summary>Does one step of the first counts. Apply thread, between entries.</summary>
