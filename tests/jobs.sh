@@ -123,7 +123,7 @@ gate shipped-files    30s  project=Interop needs="$images" tests=.Shipped.
 long dotnet-tools     50s  project=Samples needs=native tests=.ToolTests. reads="$packages" alone=yes
 long installations   120s  project=Interop needs="$images" tests='.ReleaseTests. .DockerTests. .LinuxPackageTests. .SystemdTests. .KubernetesTests. .ProfilingTests.' \
   reads="$release docs/migration.md docs/operations/README.md"
-long three-machines  300s  project=Interop needs="$images" tests=.ProductionTests. reads="$release docs/operations/production.md" alone=yes
+long three-machines  300s  project=Interop needs="$images" tests=.ProductionTests. reads="$release docs/operations/production.md docs/operations/sites.md" alone=yes
 long pages           150s  project=Interop needs="$images" tests=.The_commands_of_a_page reads="$release docs/operations"
 # Its stories mostly wait, so they share one node and one job.
 long chart           900s  command=tests/chart/run.sh needs='native etcd release-tools image-tools node' alone=yes \

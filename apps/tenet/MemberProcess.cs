@@ -26,7 +26,7 @@ internal static class MemberProcess
         await using CertificateKeeper? certificates = await CertificateKeeper.StartAsync(options, TimeProvider.System, log);
         if (certificates is { IsSuperseded: true })
         {
-            log.Fatal("the cluster was restored without this machine: move its data away, and run 'tenet join'", new LogField("data", options.Member.MemberDirectory));
+            log.Fatal("the cluster was restored without this machine, or a standby has taken over: move its data away, and run 'tenet join'", new LogField("data", options.Member.MemberDirectory));
             return Failed;
         }
 

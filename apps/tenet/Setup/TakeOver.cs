@@ -59,7 +59,7 @@ internal sealed class TakeOver
             return false;
         }
 
-        Say($"This standby has every write that was acknowledged before {ArchivePoint.Text(note.Time)}, {(DateTimeOffset.UtcNow - note.Time).TotalSeconds:F0} seconds ago.");
+        Say($"This standby has every write that was acknowledged before {ArchivePoint.Text(note.Time)}, {(DateTimeOffset.UtcNow - note.Time).TotalSeconds:F0} s ago.");
         RequireNoQuorum(await SurveyAsync(note));
         return true;
     }

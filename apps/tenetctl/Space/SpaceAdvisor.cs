@@ -58,6 +58,8 @@ internal sealed class SpaceAdvisor(GlobalFlags globals, SpaceResponse space, boo
             remedies.AddRange(Growing(isSecond: awaitsUpkeep || remedies.Count > 0), Choosing());
         else if (KeysMayFillIt)
             remedies.Add(Deleting(isSecond: awaitsUpkeep || remedies.Count > 0));
+        if (space is { HasUpkeep: true, HasNoSpaceAlarm: true } && members > 1 && space.DatabaseBytesInUse < Quota / 10 * 9)
+            remedies.Add(new("etcd and members without upkeep do not clear their alarms. If one stays although there is space, run:", [Slow("defrag --cluster"), Command("alarm disarm")]));
         return new([.. Findings()], remedies);
     }
 
@@ -78,7 +80,7 @@ internal sealed class SpaceAdvisor(GlobalFlags globals, SpaceResponse space, boo
             yield return Finding(row.LiveBytes, $"held by the {SpaceText.Keys(row.Keys)} with the prefix {SpaceText.Name(row.Name)}");
         yield return "A larger --quota-backend-bytes on all members gives space too.";
         if (space.HasUpkeep)
-            yield return "Upkeep compacts and clears the alarm by itself. If much history stays, check that all members have --upkeep=auto.";
+            yield return "A member with upkeep compacts, and clears its own alarm. If much history stays, check that all members have --upkeep=auto.";
 
         static string Finding(long bytes, string step) => $"{ByteCounts.Format(bytes),8}  {step}";
     }

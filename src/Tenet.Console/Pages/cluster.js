@@ -110,7 +110,7 @@ class ClusterView {
     this.#alarms.replaceChildren(...[
       hasNoSpace && ['NOSPACE', 'The database has reached its quota, so the cluster refuses writes. '
         + 'Raise the quota, or delete what is not needed'
-        + (latestSurvey()?.hasUpkeep ? '. Upkeep does the rest.' : ', compact and defragment each member. Then clear this alarm.')],
+        + (latestSurvey()?.hasUpkeep ? '. Upkeep does the rest. Defragment a member without it, and then clear its alarm.' : ', compact and defragment each member. Then clear this alarm.')],
       hasDamage && ['CORRUPT', 'Members have different data. Members of Tenet replace the one that is wrong, which ends this alarm. If it stays, find out which one is wrong and replace it before you clear the alarm.'],
     ].filter(Boolean).map(([name, text]) => h('div', { class: 'alarm', role: 'alert' }, icon('warn'), h('span', { class: 'grow' }, h('strong', {}, name), ' ', text),
       mayManage() && button(attempt(async () => {

@@ -154,7 +154,7 @@ const laggards = survey => survey.members.filter(member => member.status && lagO
 /** @type {(survey: Survey) => Finding[]} */
 function space(survey) {
   const chores = survey.isQuotaForUse ? ' and compact' : ', compact, and defragment each member';
-  const advice = `Raise the quota, or delete what is not needed${survey.hasUpkeep ? '. Upkeep does the rest' : chores}.`;
+  const advice = `Raise the quota, or delete what is not needed${survey.hasUpkeep ? '. Upkeep does the rest, on the members that have it' : chores}.`;
   if (hasAlarm(survey, 'NOSPACE')) {
     const text = 'The alarm NOSPACE is raised, so the cluster refuses writes. Reads and deletions work.';
     return [{ level: 'bad', title: 'Out of space', text, advice: survey.hasUpkeep ? advice : `${advice} Then clear the alarm.`, section: 'cluster' }];

@@ -125,6 +125,15 @@ public sealed class SpaceAdviceTests
         Assert.Equal(["tenetctl --command-timeout=10m compaction --physical now", "tenetctl --command-timeout=10m defrag --cluster", "tenetctl alarm disarm"], remedy.Commands);
     }
 
+    [Fact]
+    public void With_upkeep_the_alarm_of_another_member_still_gets_its_commands()
+    {
+        SpaceResponse space = Full(bulk: "/a/");
+        (space.HasUpkeep, space.IsQuotaForBytesInUse, space.Total.LiveBytes, space.DatabaseBytesInUse) = (true, true, 1_000, 30_000);
+
+        Assert.Equal(["tenetctl --command-timeout=10m defrag --cluster", "tenetctl alarm disarm"], Advise(space).Remedies.SelectMany(static remedy => remedy.Commands));
+    }
+
     [Theory]
     [InlineData(100_000)]
     [InlineData(750_000, "tenetctl --command-timeout=10m del --prefix /a/")]

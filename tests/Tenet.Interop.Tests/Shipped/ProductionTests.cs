@@ -96,6 +96,22 @@ public sealed class ProductionTests(Images images, ITestOutputHelper output)
             await OnAllAsync(site, machines.Except([restoring]), Join(printed));
             Assert.EndsWith("hello", await site.TypeAsync(machines[0], $"{ThreeAreHealthy}; {AsApp} get /app/greeting"));
         }
+
+        await TakeOverAsync(site, machines);
+    }
+
+    /// <summary>The commands of docs/operations/sites.md that need systemd.</summary>
+    private static async Task TakeOverAsync(ProductionSite site, string[] machines)
+    {
+        static string Block(string heading) => ShippedFiles.Blocks("docs/operations/sites.md", heading, "sh")[0];
+        const string NewToken = "tenetctl token create | grep -o 'tenet1[.][^ ]*' | tail -1";
+        await site.BootAsync("far");
+        await site.TypeAsync("far", $"TOKEN={await site.TypeAsync(machines[0], NewToken)}\n{Block("A standby")}");
+        await site.EventuallyAsync("far", "test -e /var/lib/tenet/member/standby");
+        await OnAllAsync(site, machines, "systemctl stop tenet");
+        await site.TypeAsync("far", Block("Take over"));
+        await site.TypeAsync(machines[0], $"TOKEN={await site.TypeAsync("far", NewToken)}\n{Block("The way back")}");
+        Assert.EndsWith("hello", await site.TypeAsync(machines[0], $"{AsApp} get /app/greeting"));
     }
 
     private static async Task OnAllAsync(ProductionSite site, IEnumerable<string> machines, string commands) => await Task.WhenAll(machines.Select(machine => site.TypeAsync(machine, commands)));
