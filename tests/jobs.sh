@@ -42,8 +42,8 @@ gate peer             20s  project=Peer
 gate hosting          30s  project=Hosting
 gate fuzz             25s  project=Fuzz
 long wal-long         15s  project=Wal needs=etcd
-long bolt-long        20s  project=Bolt needs=etcd
-long server-long      10s  project=Server
+long bolt-long        45s  project=Bolt needs=etcd
+long server-long      50s  project=Server
 long transport-long   20s  project=Transport
 long rpc-long         15s  project=Rpc
 
@@ -59,7 +59,7 @@ long even-seeds      150s  project=Simulation tests=more_even_seeds
 long bad-days        200s  project=Simulation tests=.BadDayTests.
 long planned-seeds   180s  project=Simulation tests=.InstallationTests.
 long year            260s  project=Simulation tests=.YearTests.
-long simulation-long  80s  project=Simulation
+long simulation-long 115s  project=Simulation
 long model           120s  command=tests/models/check.sh needs=spin reads='tests/models :!*.md'
 
 area clusters
@@ -91,7 +91,7 @@ gate aspire            5s  project=Aspire.Hosting
 gate testing          10s  project=Testing
 gate frozen-leader    55s  project=Failures needs=native
 gate samples          25s  project=Samples
-long client-long      40s  project=Client needs=etcd
+long client-long      55s  project=Client needs=etcd
 long orleans-long     25s  project=Orleans needs=etcd
 long aspire-long      30s  project=Aspire.Hosting
 long failures-long   190s  project=Failures needs='native etcd' alone=yes

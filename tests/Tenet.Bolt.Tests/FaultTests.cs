@@ -34,6 +34,7 @@ public sealed class FaultTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Run", "Long")]
     public void A_write_that_fails_anywhere_drops_the_commit_only(bool noFreelistSync)
     {
         int failures = 0;

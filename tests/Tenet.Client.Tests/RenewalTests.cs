@@ -16,6 +16,7 @@ public sealed class RenewalTests
     [Theory]
     [OnTenet]
     [OnEtcd]
+    [Trait("Run", "Long")]
     public async Task Thousands_of_leases_are_renewed_at_once(ServerKind kind)
     {
         await using TestServer server = await TestServer.StartAsync(kind);

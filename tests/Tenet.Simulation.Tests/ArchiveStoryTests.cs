@@ -23,6 +23,7 @@ public sealed class ArchiveStoryTests(ITestOutputHelper output)
     /// <param name="seed">A story with encryption, whose salts are not decided by the seed, and with damaged objects.</param>
     [Theory]
     [InlineData(26UL)]
+    [Trait("Run", "Long")]
     public void The_same_seed_gives_the_same_story_twice(ulong seed) => Assert.Equal(Runner.RunStory(seed).Hash, Runner.RunStory(seed).Hash);
 
     private ArchiveCounts RequireToPass(ulong first, ulong last)

@@ -35,6 +35,7 @@ public sealed class HealingTests(ITestOutputHelper output)
     [InlineData(nameof(DamagedMemberStops), 1UL)]
     [InlineData(nameof(RemovedMemberReturns), 7UL)]
     [InlineData(nameof(AccusedCannotCompare), 5UL)]
+    [Trait("Run", "Long")]
     public void A_planted_bug_of_the_healing_is_found(string name, ulong first)
     {
         (Func<PlantedBug> plant, string checker) = PlantedBugs.All[name];

@@ -31,6 +31,7 @@ public sealed class ProofTests : ArchiveTestBase
     }
 
     [Fact]
+    [Trait("Run", "Long")]
     public void Each_day_has_a_proof_whatever_is_written_and_compacted()
     {
         using TestMember member = Started(Store, OftenCopied);

@@ -190,6 +190,7 @@ public sealed class ForgettingTests
     }
 
     [Fact]
+    [Trait("Run", "Long")]
     public void Power_may_fail_at_any_step_while_one_of_two_voters_sets_its_damaged_log_aside()
     {
         int cuts = 0;
