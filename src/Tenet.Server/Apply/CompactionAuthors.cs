@@ -10,6 +10,9 @@ internal sealed class CompactionAuthors(TimeProvider clock)
     private static readonly CompactionRequest Marked = CompactionRequest.Parser.ParseChecked(new byte[] { 0x80, 0xc7, 0x0e, 0x01 });
 
     private long _byClientAt = long.MinValue;
+    private volatile bool _isLastOfUpkeep;
+
+    public bool IsLastOfUpkeep => _isLastOfUpkeep;
 
     /// <summary>A compaction of the upkeep.</summary>
     public static CompactionRequest OfUpkeep(long revision) => new(Marked) { Revision = revision };
@@ -18,7 +21,8 @@ internal sealed class CompactionAuthors(TimeProvider clock)
 
     public void OnApplied(CompactionRequest request)
     {
-        if (!request.Equals(OfUpkeep(request.Revision)))
+        _isLastOfUpkeep = request.Equals(OfUpkeep(request.Revision));
+        if (!_isLastOfUpkeep)
             Volatile.Write(ref _byClientAt, clock.GetTimestamp());
     }
 }

@@ -53,23 +53,33 @@ internal sealed class HistoryBudget(Backend backend, MvccStore store, Quota quot
     private const double PageFactorMax = 2;
 
     private long _settledRevision = long.MinValue;
+    private long _diskBytes;
+
+    /// <summary>The size that the file can reach on its volume, as last seen; 0 if unknown.</summary>
+    public long DiskBytes
+    {
+        get => Volatile.Read(ref _diskBytes);
+        set => Volatile.Write(ref _diskBytes, value);
+    }
 
     /// <summary>True if the sizes show the result of the last compaction, and the live keys are counted.</summary>
     public bool IsKnown => Volatile.Read(ref _settledRevision) == store.CompactRevision && store.Prefixes.Whole is { IsCounted: true };
 
     /// <summary>True if a write that does not fit into the quota or the memory may fit in a moment.</summary>
-    public bool MayFreeSpace => !IsKnown || Excesses(diskBytes: null).Any();
+    public bool MayFreeSpace => !IsKnown || Excesses().Any();
 
     /// <summary>True if history has taken a third of the space that its allowance leaves free.</summary>
-    public bool IsUrgent => Limits(diskBytes: null).Any(static limit => limit.IsUrgent);
+    public bool IsUrgent => Limits().Any(static limit => limit.IsUrgent);
+
+    /// <summary>True if a compaction may take its time.</summary>
+    public bool HasTime => quota.HasSpace && !memory.IsFull && store.Prefixes.Whole is { IsCounted: true } && !IsUrgent;
 
     /// <summary>The compaction at a revision has ended, and is committed.</summary>
     public void OnSettled(long compactRevision) => Volatile.Write(ref _settledRevision, compactRevision);
 
     /// <summary>The limits for which history has to go, and can.</summary>
-    /// <param name="diskBytes">The size that the file can reach on its volume; null if unknown.</param>
-    public IEnumerable<HistoryLimit> Excesses(long? diskBytes) =>
-        store.CompactRevision < store.CurrentRevision ? Limits(diskBytes).Where(static limit => limit.Excess > 0) : [];
+    public IEnumerable<HistoryLimit> Excesses() =>
+        store.CompactRevision < store.CurrentRevision ? Limits().Where(static limit => limit.Excess > 0) : [];
 
     /// <summary>
     /// The revision at which a compaction frees about this share of the history. A write frees about its own size when its predecessor goes. Where that is
@@ -88,7 +98,7 @@ internal sealed class HistoryBudget(Backend backend, MvccStore store, Quota quot
         return Math.Min(current, blocks.RevisionAfter(first, (long)wanted) ?? current);
     }
 
-    private IEnumerable<HistoryLimit> Limits(long? diskBytes)
+    private IEnumerable<HistoryLimit> Limits()
     {
         RecordBlocks blocks = backend.Records.All();
         (long records, long length) = HistoryIn(blocks);
@@ -100,7 +110,7 @@ internal sealed class HistoryBudget(Backend backend, MvccStore store, Quota quot
         // An alarm ends only when a tenth of the quota is free.
         if (quota.Bytes > 0)
             yield return new("quota", alarms.IsRaised(AlarmType.Nospace) ? quota.Bytes / 10 * 9 : quota.Bytes, used, pages, QuotaLevel);
-        if (diskBytes is { } disk)
+        if (DiskBytes is > 0 and long disk)
             yield return new("disk", disk, used, pages, DiskLevel);
         long index = (long)((double)store.MemoryBytes * records / blocks.Total.Records);
         yield return new("memory", memory.Plan.StateBytesMax, memory.Bytes, index, MemoryLevel);

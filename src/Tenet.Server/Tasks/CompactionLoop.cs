@@ -16,6 +16,9 @@ namespace Tenet.Server.Tasks;
 /// </summary>
 internal sealed class CompactionLoop(LocalMember member, Completions completions, MvccStore store, Backend backend, WakeSignal signal, Action backendWritten) : ITurn
 {
+    /// <summary>A compaction that has time deletes this many times fewer records in a step, so that its commits stay small beside the fsyncs of the log.</summary>
+    private const int GentleFactor = 16;
+
     /// <summary>Time between two checks whether the file is still being defragmented.</summary>
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(50);
 
@@ -37,6 +40,9 @@ internal sealed class CompactionLoop(LocalMember member, Completions completions
     public string Name => "compaction";
 
     public long WakeAt => store.HasCompactionWork ? _nextAt : long.MaxValue;
+
+    /// <summary>Says whether the running compaction is the upkeep's, and space is not short.</summary>
+    public required Func<bool> HasTime { get; init; }
 
     /// <summary>A compaction has been applied.</summary>
     public void Wake() => signal.Set();
@@ -73,7 +79,8 @@ internal sealed class CompactionLoop(LocalMember member, Completions completions
 
         RevokeViews(now);
         bool prunes = store.IsPruningIndex;
-        bool more = store.RunCompactionBatch(member.Options.CompactionBatchLimit);
+        int factor = !prunes && HasTime() && !IsAwaited() ? GentleFactor : 1;
+        bool more = store.RunCompactionBatch(Math.Max(1, member.Options.CompactionBatchLimit / factor));
         if (prunes)
             MeasurePruning(member.Clock.GetElapsedTime(now));
         backendWritten();
@@ -148,6 +155,12 @@ internal sealed class CompactionLoop(LocalMember member, Completions completions
         }
 
         ReleaseWaiters();
+    }
+
+    private bool IsAwaited()
+    {
+        lock (_lock)
+            return _waiters.Count > 0;
     }
 
     private bool ReleaseWaiters()

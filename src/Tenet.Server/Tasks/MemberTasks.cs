@@ -29,7 +29,10 @@ internal sealed class MemberTasks
         WakeSignal upkeepSignal = new();
         WakeSignal defragmentationSignal = new();
         Leases = new LeaseClock(member, state, data.Lessor, requests.Proposals);
-        Compaction = new CompactionLoop(member, environment.Completions, data.Store, data.Backend, upkeepSignal, inboxes.ApplySignal.Set);
+        Compaction = new CompactionLoop(member, environment.Completions, data.Store, data.Backend, upkeepSignal, inboxes.ApplySignal.Set)
+        {
+            HasTime = () => data.Compactions.IsLastOfUpkeep && data.HistoryBudget is { HasTime: true },
+        };
         Defragmentation = new DefragmentationLoop(
             member, healing.ReportDamage, environment.Completions, environment.DefragmentStepRecords, data.Store, data.Backend, defragmentationSignal);
         Versions = new VersionLoop(

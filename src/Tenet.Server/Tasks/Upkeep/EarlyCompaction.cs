@@ -31,6 +31,8 @@ internal sealed class EarlyCompaction(
 
     public async Task RunAsync()
     {
+        budget.DiskBytes = DiskBytes();
+
         // Read first: a compaction that is applied after the check below then leaves the budget unknown.
         long compacted = data.Store.CompactRevision;
         if (data.Store.HasCompactionWork || data.Store.Prefixes.Whole is not { IsCounted: true })
@@ -41,7 +43,7 @@ internal sealed class EarlyCompaction(
             budget.OnSettled(compacted);
         }
 
-        if (!MayPropose || budget.Excesses(DiskBytes()).MaxBy(static limit => limit.Excess) is not { } limit)
+        if (!MayPropose || budget.Excesses().MaxBy(static limit => limit.Excess) is not { } limit)
             return;
         long revision = budget.RevisionFreeing(limit.Excess);
         if (budget.IsKnown)
@@ -49,8 +51,8 @@ internal sealed class EarlyCompaction(
     }
 
     /// <summary>The log needs its next segments on the same volume.</summary>
-    private long? DiskBytes() =>
-        environment.Files.FreeBytes(member.Options.MemberDirectory) is { } free ? data.Backend.Size + Math.Clamp(free - 2 * environment.WalSegmentBytes, 0, long.MaxValue / 2) : null;
+    private long DiskBytes() =>
+        environment.Files.FreeBytes(member.Options.MemberDirectory) is { } free ? data.Backend.Size + Math.Clamp(free - 2 * environment.WalSegmentBytes, 0, long.MaxValue / 2) : 0;
 
     private async Task CompactAsync(long revision, HistoryLimit limit)
     {
