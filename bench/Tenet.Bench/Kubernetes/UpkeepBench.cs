@@ -12,6 +12,10 @@ namespace Tenet.Bench.Kubernetes;
 internal sealed class UpkeepBench(BenchOptions options, ServerProgram tenet)
 {
     private const int Members = 3;
+
+    /// <summary>The percentile of a single run varies by half, also without upkeep.</summary>
+    private const int Rounds = 3;
+
     private const int BallastMegabytes = 250;
     private const string Compacted = "etcd_debugging_mvcc_db_compaction_keys_total ";
     private const string Defragmented = "etcd_disk_backend_defrag_duration_seconds_count ";
@@ -26,23 +30,30 @@ internal sealed class UpkeepBench(BenchOptions options, ServerProgram tenet)
 
     public async Task<FeatureCost[]> RunAsync()
     {
-        double without = await MeasureAsync([], hasBallast: false, static (_, _) => true, now => now.Time > options.KubernetesTime / 2);
-        double compacting = await MeasureAsync(
-            ["--upkeep=auto", "--quota-backend-bytes=150000000"],
-            hasBallast: false,
-            static (before, now) => now.Compacted > before.Compacted,
-            now => now.Time > options.KubernetesTime * 2 / 3 && now.Compacted > 0);
-        double defragmenting = await MeasureAsync(
+        (List<double> without, List<double> compacting) = ([], []);
+        for (int round = 0; round < Rounds; round++)
+        {
+            without.AddRange(await MeasureAsync([], hasBallast: false, static (_, _) => true, now => now.Time > options.KubernetesTime / 2));
+            compacting.AddRange(await MeasureAsync(
+                ["--upkeep=auto", "--quota-backend-bytes=150000000"],
+                hasBallast: false,
+                static (before, now) => now.Compacted > before.Compacted,
+                now => now.Time > options.KubernetesTime * 2 / 3 && now.Compacted > 0));
+        }
+
+        List<double> defragmenting = await MeasureAsync(
             ["--upkeep=auto", "--auto-compaction-retention=5s"],
             hasBallast: true,
             static (before, now) => now.Defragmenting > 0 || now.Defragmented > before.Defragmented,
             static now => now.Defragmented >= Members);
         return
         [
-            new("upkeep compacts: update, 99th percentile", "ms", without, compacting, RatioMax: 2),
-            new("upkeep defragments: update, 99th percentile", "ms", without, defragmenting, RatioMax: 2),
+            new("upkeep compacts: update, 99th percentile", "ms", Percentile99(without), Percentile99(compacting), RatioMax: 2),
+            new("upkeep defragments: update, 99th percentile", "ms", Percentile99(without), Percentile99(defragmenting), RatioMax: 2),
         ];
     }
+
+    private static double Percentile99(List<double> times) => times.Order().ElementAt((int)(0.99 * (times.Count - 1)));
 
     private static ByteString BallastKey(int number) => ByteString.CopyFromUtf8(string.Create(CultureInfo.InvariantCulture, $"/ballast/{number:000}"));
 
@@ -74,8 +85,8 @@ internal sealed class UpkeepBench(BenchOptions options, ServerProgram tenet)
         }
     }
 
-    /// <returns>The 99th percentile, in milliseconds.</returns>
-    private async Task<double> MeasureAsync(string[] flags, bool hasBallast, Func<Progress, Progress, bool> counts, Func<Progress, bool> isDone)
+    /// <returns>The times of the updates that count, in milliseconds.</returns>
+    private async Task<List<double>> MeasureAsync(string[] flags, bool hasBallast, Func<Progress, Progress, bool> counts, Func<Progress, bool> isDone)
     {
         using TlsCluster cluster = await TlsCluster.StartAsync(tenet, Members, DataDirectory.Fresh(options.Directory, "upkeep"), _ => flags);
         using OperatorCalls calls = new(cluster);
@@ -87,8 +98,7 @@ internal sealed class UpkeepBench(BenchOptions options, ServerProgram tenet)
         await calls.CallAsync("/etcdserverpb.KV/DeleteRange", new DeleteRangeRequest { Key = BallastKey(0), RangeEnd = BallastKey(BallastMegabytes) });
         await Task.Delay(SettleTime);
 
-        List<double> times = await SampleAsync(cluster, load, counts, isDone);
-        return times.Order().ElementAt((int)(0.99 * (times.Count - 1)));
+        return await SampleAsync(cluster, load, counts, isDone);
     }
 
     private sealed record Progress(TimeSpan Time, double Compacted, double Defragmented, double Defragmenting);
