@@ -11,9 +11,15 @@ public sealed class YearTests(ITestOutputHelper output)
     [Trait("Run", "Long")]
     [InlineData(1UL)]
     [InlineData(2UL)]
+    public void In_a_year_only_the_runaway_is_refused_for_space(ulong seed) => RequireGoodYear(seed);
+
+    [Theory]
+    [Trait("Run", "Long")]
     [InlineData(3UL)]
     [InlineData(4UL)]
-    public void In_a_year_only_the_runaway_is_refused_for_space(ulong seed)
+    public void That_holds_with_a_day_of_history_and_with_five_members(ulong seed) => RequireGoodYear(seed);
+
+    private void RequireGoodYear(ulong seed)
     {
         Year kept = new(seed, hasUpkeep: true);
         kept.Run();

@@ -52,8 +52,8 @@ public sealed class TwoSitesTests(ITestOutputHelper output) : IAsyncLifetime
         await JoinAgainAsync(_far);
         await TakeOverAsync(round: 2);
 
-        // The archive knows which of its three timelines is the newest.
-        await _far.ControlAsync("backup", "now");
+        // The archive knows which of its three timelines is the newest. A new leader begins to write it within an interval.
+        await Eventually.TrueAsync("the new cluster is archived", async _ => (await _far.TryControlAsync("backup", "now")).ExitCode == 0, TimeSpan.FromMinutes(1));
         await _far.Member!.StopAsync();
         await using Installed restored = new("restored");
         await restored.ServeAsync("init", "--restore=latest", "--backup-url", Archive, "--backup-key-file", _far["pki/backup.keys"]);
