@@ -91,8 +91,16 @@ public sealed class LeaderPriorityTests
     [Trait("Run", "Long")]
     public void An_attempt_that_fails_doubles_the_wait()
     {
-        _cluster.Network.Loses = static message => message is TimeoutNow;
-        Run(13);
+        bool wasTried = false;
+        _cluster.Network.Loses = message =>
+        {
+            wasTried |= message is TimeoutNow;
+            return message is TimeoutNow;
+        };
+        _cluster.RunUntil(() => wasTried);
+
+        // The wait begins when the attempt counts as failed, after two election timeouts.
+        Run(2);
         _cluster.Network.Loses = static _ => false;
         _cluster.Put(_cluster.Leader, "a", "1");
         LeadsAfter(20);
