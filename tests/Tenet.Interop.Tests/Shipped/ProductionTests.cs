@@ -103,7 +103,7 @@ public sealed class ProductionTests(Images images, ITestOutputHelper output)
     /// <summary>The commands of docs/operations/sites.md that need systemd.</summary>
     private static async Task TakeOverAsync(ProductionSite site, string[] machines)
     {
-        static string Block(string heading) => ShippedFiles.Blocks("docs/operations/sites.md", heading, "sh")[0];
+        static string Block(string heading) => ShippedFiles.Blocks("docs/operations/sites.md", heading, "sh")[0].Replace("sudo ", "", StringComparison.Ordinal);
         const string NewToken = "tenetctl token create | grep -o 'tenet1[.][^ ]*' | tail -1";
         await site.BootAsync("far");
         await site.TypeAsync("far", $"TOKEN={await site.TypeAsync(machines[0], NewToken)}\n{Block("A standby")}");
