@@ -6,39 +6,8 @@ using Tenet.State.Mvcc;
 
 namespace Tenet.Server.Apply;
 
-/// <summary>One limit that history and live data share, in bytes.</summary>
-/// <param name="Name">What is limited, for the log.</param>
-/// <param name="Limit">Where writes would be refused, or the member would stop.</param>
-/// <param name="Used">What is used of it.</param>
-/// <param name="History">The part of that which a compaction could free.</param>
-/// <param name="Level">The share of the limit up to which history may fill it.</param>
-internal sealed record HistoryLimit(string Name, long Limit, long Used, long History, double Level)
-{
-    /// <summary>A compaction goes this far below the allowance, so that the next one is not due at once.</summary>
-    private const double Kept = 0.8;
-
-    /// <summary>So much history stays even in a full database. Without any, each paged list and each returning watcher would fail.</summary>
-    private const double Least = 0.02;
-
-    /// <summary>The share of the history that has to go; 0 if it fits.</summary>
-    public double Excess => History > Allowed ? 1 - Kept * Allowed / History : 0;
-
-    public bool IsUrgent => History - Allowed > (Limit - Used) / 2.0;
-
-    /// <summary>Where live data comes near the level, history still gets a part of what is left.</summary>
-    private double Allowed
-    {
-        get
-        {
-            long live = Used - History;
-            double partOfRest = (Limit - live) * Level / 2;
-            return Math.Max(Level * Limit - live, Math.Max(partOfRest, Least * Limit));
-        }
-    }
-}
-
 /// <summary>Says how much history this member can afford (docs/operations/space.md). It reads only memory. Any thread.</summary>
-internal sealed class HistoryBudget(Backend backend, MvccStore store, Quota quota, StateMemory memory, AlarmStore alarms)
+internal sealed class HistoryBudget(Backend backend, MvccStore store, Quota quota, StateMemory memory, AlarmStore alarms, long writeBytesMax)
 {
     /// <summary>Below the 80 % at which alerts fire.</summary>
     private const double QuotaLevel = 0.75;
@@ -66,7 +35,7 @@ internal sealed class HistoryBudget(Backend backend, MvccStore store, Quota quot
     public bool IsKnown => Volatile.Read(ref _settledRevision) == store.CompactRevision && store.Prefixes.Whole is { IsCounted: true };
 
     /// <summary>True if a write that does not fit into the quota or the memory may fit in a moment.</summary>
-    public bool MayFreeSpace => !IsKnown || Excesses().Any();
+    public bool MayFreeSpace => !IsKnown || Excesses().Any(limit => limit.Spared(writeBytesMax) == 0);
 
     /// <summary>True if history has taken a third of the space that its allowance leaves free.</summary>
     public bool IsUrgent => Limits().Any(static limit => limit.IsUrgent);
@@ -77,25 +46,46 @@ internal sealed class HistoryBudget(Backend backend, MvccStore store, Quota quot
     /// <summary>The compaction at a revision has ended, and is committed.</summary>
     public void OnSettled(long compactRevision) => Volatile.Write(ref _settledRevision, compactRevision);
 
-    /// <summary>The limits for which history has to go, and can.</summary>
-    public IEnumerable<HistoryLimit> Excesses() =>
+    /// <summary>The compaction that is due, with the limit that demands it.</summary>
+    public (long Revision, HistoryLimit Limit)? Due()
+    {
+        (long Revision, HistoryLimit Limit)? due = null;
+        foreach (HistoryLimit limit in Excesses())
+        {
+            long revision = RevisionFor(limit);
+            if (revision > (due?.Revision ?? store.CompactRevision))
+                due = (revision, limit);
+        }
+
+        return due;
+    }
+
+    private IEnumerable<HistoryLimit> Excesses() =>
         store.CompactRevision < store.CurrentRevision ? Limits().Where(static limit => limit.Excess > 0) : [];
 
     /// <summary>
-    /// The revision at which a compaction frees about this share of the history. A write frees about its own size when its predecessor goes. Where that is
-    /// wrong, as after an import, the compaction frees less, and another follows.
+    /// The revision at which a compaction frees about the excess. A write frees about its own size when its predecessor goes. Where that is wrong, as after
+    /// an import, the compaction frees less, and another follows.
     /// </summary>
-    public long RevisionFreeing(double share)
+    private long RevisionFor(HistoryLimit limit)
     {
-        long current = store.CurrentRevision;
-        Revision first = MvccStore.EndOf(store.CompactRevision);
+        (long compacted, long current) = (store.CompactRevision, store.CurrentRevision);
+        Revision first = MvccStore.EndOf(compacted);
         RecordBlocks blocks = backend.Records.All();
 
         // There is no table while a leader's snapshot is installed.
         if (blocks.Count == 0)
-            return store.CompactRevision;
-        double wanted = share * Math.Max(blocks.LengthFrom(first), HistoryIn(blocks).Length);
-        return Math.Min(current, blocks.RevisionAfter(first, (long)wanted) ?? current);
+            return compacted;
+        long After(double length) => Math.Min(current, blocks.RevisionAfter(first, (long)length) ?? current);
+        (long written, long history) = (blocks.LengthFrom(first), HistoryIn(blocks).Length);
+        long freeing = After(limit.Excess * Math.Max(written, history));
+        double spared = limit.Spared(writeBytesMax) * history;
+        if (spared <= 0)
+            return freeing;
+
+        // A large deletion turns live data into history at once, and takes no space. Only a compaction beyond it would end that excess, and nobody could
+        // undo the deletion then. So a revision stays until enough has been written after it.
+        return HistoryLimit.Kept * written > spared ? Math.Min(freeing, After(written - spared) - 1) : compacted;
     }
 
     private IEnumerable<HistoryLimit> Limits()

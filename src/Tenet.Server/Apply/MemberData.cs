@@ -83,7 +83,7 @@ internal sealed class MemberData
         DefaultShare share = new(member, environment.Files);
         Memory = new StateMemory(member.Log, budget, share.Fit(plan, Store.MemoryBytes + Lessor.MemoryBytes), share, Store, Lessor);
         Memory.Update();
-        HistoryBudget = options is { Upkeep: true, ReadOnly: false } ? new HistoryBudget(backend, Store, Quota, Memory, Alarms) : null;
+        HistoryBudget = options is { Upkeep: true, ReadOnly: false } ? new HistoryBudget(backend, Store, Quota, Memory, Alarms, options.MaxRequestBytes) : null;
         Compactions = new CompactionAuthors(member.Clock);
         IndexSpiller = new IndexSpiller(member, environment, backend, Store);
     }

@@ -38,7 +38,7 @@ internal sealed class MemberTasks
         Versions = new VersionLoop(
             member, state, healing, environment.Files, environment.Questions, data.Members, data.StorageVersion, requests.Proposals, inboxes.Apply, upkeepSignal);
         LeaderWatch = new LeaderWatch(member, state, environment.Completions);
-        Growth = new GrowthLoop(member, environment.Files, data);
+        Growth = new GrowthLoop(member, environment, data);
         UnlinkedFiles = new UnlinkedFiles(PurgeSignal);
         data.Backend.TakesReplaced = UnlinkedFiles.Add;
         Archive = archive is null ? null : new MemberArchive(member, environment, state, healing, plan, archive, data, requests.Commits, UnlinkedFiles.Add);

@@ -16,7 +16,7 @@ internal sealed partial class Installed(string? name) : IAsyncDisposable
 
     private Dictionary<string, string> Variables => new() { ["TENET_DIR"] = _scratch.Path };
 
-    private string[] Place => [.. name is null ? [] : new[] { "--name", name }, "--host", "127.0.0.1", "--port", $"{Port}"];
+    public string[] Place => [.. name is null ? [] : new[] { "--name", name }, "--host", "127.0.0.1", "--port", $"{Port}"];
 
     public static string TokenIn(string printed) => Token().Match(printed).Value;
 

@@ -138,6 +138,26 @@ public sealed class PrefixQuotaTests : IDisposable
         Assert.Empty(cluster.Run(quotas.List(new(), cluster.Call)).Quotas);
     }
 
+    [Fact]
+    [Trait("Run", "Long")]
+    public void A_member_that_has_missed_a_change_refers_to_another_and_agrees_again_after_the_next()
+    {
+        TestCluster cluster = TestCluster.Started();
+        ClusterMemberUnderTest behind = cluster.FollowerOf(cluster.Leader);
+        void SetAt(ClusterMemberUnderTest member, string prefix) => cluster.Run(member.Running.Quotas.Set(new() { Prefix = Bytes(prefix), Keys = 1 }, cluster.Call));
+        SetAt(cluster.Leader, "a");
+        cluster.Settle();
+
+        // So it is after etcd has applied that entry to the member's data.
+        behind.Running.Engine.Data.Members.Record.Replace(_member.Member.Engine.Data.Members.Record);
+        Assert.Matches("has missed changes of the quotas: give the command to the member n.", Assert.Throws<RefusalException>(() => SetAt(behind, "b")).Error.Message);
+
+        SetAt(cluster.Leader, "b");
+        SetAt(behind, "c");
+        cluster.Settle();
+        Assert.All(cluster.Members, member => Assert.Equal(3, cluster.Run(member.Running.Quotas.List(new(), cluster.Call)).Quotas.Count));
+    }
+
     private static ByteString Bytes(string text) => ByteString.CopyFromUtf8(text);
 
     private static RequestOp Put(string key, string value = "") => new() { RequestPut = TestMember.PutRequest(key, value) };

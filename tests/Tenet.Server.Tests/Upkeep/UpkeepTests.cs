@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Tenet.Foundation.Files.Simulation;
 using Tenet.Protocol.Errors;
 using Tenet.Server.Apply;
@@ -62,6 +63,76 @@ public sealed class UpkeepTests
             member.Delete($"k{i}");
         member.RunUntil(() => DataOf(member).Alarms.All.Count == 0);
         member.Put("k", Value);
+    }
+
+    [Theory]
+    [Trait("Run", "Long")]
+    [InlineData(76, 3_000)]
+    [InlineData(84, 3_000)]
+    [InlineData(72, 200)]
+    public void A_large_deletion_can_be_undone_until_writes_need_its_space(int livePercent, int valueBytes)
+    {
+        using TestMember member = TestMember.Started(configure: static options => Kept(TimeSpan.FromDays(1))(options) with { MaxRequestBytes = 100_000 });
+        Import(member, livePercent, valueBytes, static number => $"{number % 10}/{number}");
+        member.Put("0/read", "before");
+        long deletion = DeleteRange(member, "0", "6");
+        member.Put("k", "after");
+        member.RunFor(10 * Second);
+        Assert.Single(member.Range(new() { Key = ByteString.CopyFromUtf8("0/read"), Revision = deletion - 1 }).Kvs);
+        Assert.InRange(member.Log.Entries.Count(static line => line.Message.StartsWith("upkeep compacts", StringComparison.Ordinal)), 0, 10);
+
+        Fill(member, 200);
+        Assert.True(DataOf(member).Store.CompactRevision >= deletion);
+    }
+
+    [Fact]
+    [Trait("Run", "Long")]
+    public void A_deletion_makes_space_for_the_largest_write()
+    {
+        using TestMember member = TestMember.Started(configure: Kept(TimeSpan.FromDays(1)));
+        Import(member, 78, 3_000, static number => $"a{number}");
+        DeleteRange(member, "a", "b");
+        member.Put("large", new string('v', QuotaBytes / 2));
+        Assert.Empty(DataOf(member).Alarms.All);
+    }
+
+    [Fact]
+    [Trait("Run", "Long")]
+    public void Upkeep_compacts_more_slowly_than_a_client_while_space_allows()
+    {
+        static TimeSpan TimeOfCompaction(bool byClient)
+        {
+            using TestMember member = TestMember.Started(configure: static options => Kept(10 * Second)(options) with { CompactionBatchLimit = 32 });
+            for (int i = 0; i < 300; i++)
+                member.Put("k", "");
+            if (byClient)
+                member.Run(member.Member.Kv.Compact(new() { Revision = 301 }, member.Call));
+            member.RunUntil(() => DataOf(member).Store.CompactRevision == 301);
+            long start = member.Clock.GetTimestamp();
+            member.RunUntil(() => !DataOf(member).Store.HasCompactionWork);
+            return member.Clock.GetElapsedTime(start);
+        }
+
+        Assert.InRange(TimeOfCompaction(byClient: false) / TimeOfCompaction(byClient: true), 8, 20);
+    }
+
+    [Fact]
+    [Trait("Run", "Long")]
+    public void Gaps_in_pages_are_closed_once_the_disk_can_hold_a_copy()
+    {
+        using TestMember member = TestMember.Started(configure: Kept(Second));
+        Import(member, 88, 200, static number => $"{number % 5}/{number}");
+        member.Disk.CapacityBytes = member.Disk.OccupiedBytes + (16 << 20);
+        DeleteRange(member, "0", "2");
+        member.RunFor(10 * Second);
+        long keys = DataOf(member).Store.KeyCount;
+        Assert.Single(member.Log.Lines, static line => line.Contains("the disk has no space for a copy", StringComparison.Ordinal));
+        Assert.InRange(DataOf(member).Quota.UsedBytes, QuotaBytes * 0.8, QuotaBytes);
+
+        member.Disk.CapacityBytes += 1 << 30;
+        member.RunUntil(() => DataOf(member).Quota.UsedBytes < QuotaBytes * 0.6);
+        Assert.Contains(member.Log.Entries, static line => line.Message == "upkeep defragments, because gaps in pages take a quarter of the quota");
+        Assert.Equal(keys, DataOf(member).Store.KeyCount);
     }
 
     [Fact]
@@ -149,6 +220,18 @@ public sealed class UpkeepTests
     };
 
     private static MemberData DataOf(TestMember member) => member.Member.Engine.Data;
+
+    private static long DeleteRange(TestMember member, string key, string end) =>
+        member.Run(member.Member.Kv.DeleteRange(new() { Key = ByteString.CopyFromUtf8(key), RangeEnd = ByteString.CopyFromUtf8(end) }, member.Call)).Header.Revision;
+
+    private static void Import(TestMember member, int percentOfQuota, int valueBytes, Func<int, string> key)
+    {
+        for (int number = 0; DataOf(member).Quota.UsedBytes < QuotaBytes / 100 * percentOfQuota; member.RunFor(Second / 5))
+        {
+            for (int bytes = 0; bytes < QuotaBytes / 100; bytes += valueBytes)
+                member.Put(key(number++), new string('v', valueBytes));
+        }
+    }
 
     private static void Fill(TestMember member, int writes)
     {

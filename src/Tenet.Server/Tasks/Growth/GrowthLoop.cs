@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Tenet.Foundation;
-using Tenet.Foundation.Files;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Apply;
 using Tenet.Server.Loops;
@@ -13,7 +12,7 @@ namespace Tenet.Server.Tasks;
 /// Samples the live data every hour, for the warning of docs/operations/space.md. It reads only memory, in short steps. Each step sees the newest revision,
 /// so no compaction waits for a whole sample.
 /// </summary>
-internal sealed class GrowthLoop(LocalMember member, IFileSystem files, MemberData data) : ITurn
+internal sealed class GrowthLoop(LocalMember member, MemberEnvironment environment, MemberData data) : ITurn
 {
     private readonly long _interval = member.Clock.TimestampsOf(TimeSpan.FromHours(1));
     private readonly long _pause = member.Clock.TimestampsOf(TimeSpan.FromMilliseconds(10));
@@ -72,11 +71,6 @@ internal sealed class GrowthLoop(LocalMember member, IFileSystem files, MemberDa
         _sampleAt += _interval;
         _series.Add(_tally.Finish());
         _tally = new();
-        _forecast = _series.Forecast(data.Quota.Bytes < 0 ? null : data.Quota.Bytes, DiskBytes());
+        _forecast = _series.Forecast(data.Quota.Bytes < 0 ? null : data.Quota.Bytes, DatabaseVolume.FileBytesMax(environment, data.Backend));
     }
-
-    /// <summary>Live data can take the pages of the history and the free ones too.</summary>
-    private long? DiskBytes() => files.FreeBytes(member.Options.DataDirectory) is { } free
-        ? data.Backend.Expected.Size + Math.Clamp(free - CopySpace.WriteReserve, 0, long.MaxValue / 2)
-        : null;
 }

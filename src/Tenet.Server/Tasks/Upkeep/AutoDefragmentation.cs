@@ -1,4 +1,3 @@
-using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Randomness;
 using Tenet.Server.Apply;
@@ -77,12 +76,7 @@ internal sealed class AutoDefragmentation(LocalMember member, MemberEnvironment 
         return used - _freshFactor * RecordBytes > QuotaBytes / 4.0 ? "gaps in pages take a quarter of the quota" : null;
     }
 
-    private bool LacksDisk()
-    {
-        var space = CopySpace.Beside(environment.Files, data.Backend.Path);
-        space.Reserve = CopySpace.WriteReserve + 2 * environment.WalSegmentBytes;
-        return space.Shortage(data.Backend.NeededBytes) is not null;
-    }
+    private bool LacksDisk() => DatabaseVolume.SpareBytes(environment, data.Backend) < data.Backend.NeededBytes;
 
     private async Task DefragmentAsync(string reason)
     {

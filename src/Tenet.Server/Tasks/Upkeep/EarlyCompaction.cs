@@ -31,7 +31,7 @@ internal sealed class EarlyCompaction(
 
     public async Task RunAsync()
     {
-        budget.DiskBytes = DiskBytes();
+        budget.DiskBytes = DatabaseVolume.FileBytesMax(environment, data.Backend) ?? 0;
 
         // Read first: a compaction that is applied after the check below then leaves the budget unknown.
         long compacted = data.Store.CompactRevision;
@@ -43,16 +43,9 @@ internal sealed class EarlyCompaction(
             budget.OnSettled(compacted);
         }
 
-        if (!MayPropose || budget.Excesses().MaxBy(static limit => limit.Excess) is not { } limit)
-            return;
-        long revision = budget.RevisionFreeing(limit.Excess);
-        if (budget.IsKnown)
-            await CompactAsync(revision, limit);
+        if (MayPropose && budget.Due() is { } due && budget.IsKnown)
+            await CompactAsync(due.Revision, due.Limit);
     }
-
-    /// <summary>The log needs its next segments on the same volume.</summary>
-    private long DiskBytes() =>
-        environment.Files.FreeBytes(member.Options.MemberDirectory) is { } free ? data.Backend.Size + Math.Clamp(free - 2 * environment.WalSegmentBytes, 0, long.MaxValue / 2) : 0;
 
     private async Task CompactAsync(long revision, HistoryLimit limit)
     {
