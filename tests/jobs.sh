@@ -39,10 +39,11 @@ gate server           65s  project=Server needs=etcd
 gate transport        10s  project=Transport
 gate rpc              40s  project=Rpc
 gate peer             20s  project=Peer
-gate hosting          30s  project=Hosting
+gate hosting          60s  project=Hosting
 gate fuzz             25s  project=Fuzz
 long wal-long         15s  project=Wal needs=etcd
 long bolt-long        45s  project=Bolt needs=etcd
+long state-long       30s  project=State
 long server-long      50s  project=Server
 long transport-long   20s  project=Transport
 long rpc-long         15s  project=Rpc
@@ -53,7 +54,7 @@ long host-resources  180s  project=Hosting alone=yes
 long service-sample   45s  project=Samples tests=.ServiceSampleTests. reads=docs/embedding-sample.md
 
 area simulator
-gate simulation       40s  project=Simulation
+gate simulation       25s  project=Simulation
 long odd-seeds       150s  project=Simulation tests=more_odd_seeds
 long even-seeds      150s  project=Simulation tests=more_even_seeds
 long bad-days        200s  project=Simulation tests=.BadDayTests.
@@ -87,11 +88,11 @@ long archive-stories 300s  project=Simulation tests=.ArchiveStoryTests.
 area client
 packages='src apps README.md packaging/tools packaging/packages.proj'
 gate client          100s  project=Client needs=etcd
-gate orleans          25s  project=Orleans needs=etcd
+gate orleans          15s  project=Orleans needs=etcd
 gate aspire            5s  project=Aspire.Hosting
 gate testing          10s  project=Testing
 gate frozen-leader    55s  project=Failures needs=native
-gate samples          25s  project=Samples
+gate samples          15s  project=Samples
 long client-long      55s  project=Client needs=etcd
 long orleans-long     25s  project=Orleans needs=etcd
 long aspire-long      30s  project=Aspire.Hosting
@@ -122,7 +123,7 @@ images='native etcd field release-tools image-tools'
 release='packaging LICENSE eng/licenses docs/getting-started.md'
 gate shipped-files    30s  project=Interop needs="$images" tests=.Shipped.
 long dotnet-tools     50s  project=Samples needs=native tests=.ToolTests. reads="$packages" alone=yes
-long installations   120s  project=Interop needs="$images" tests='.ReleaseTests. .DockerTests. .LinuxPackageTests. .SystemdTests. .KubernetesTests. .ProfilingTests.' \
+long installations   120s  project=Interop needs="$images" tests='.ReleaseTests. .DockerTests. .LinuxPackageTests. .SystemdTests. .KubernetesTests. .ProfilingTests. .MonitoringTests.' \
   reads="$release docs/migration.md docs/operations/README.md"
 long three-machines  300s  project=Interop needs="$images" tests=.ProductionTests. reads="$release docs/operations/production.md docs/operations/sites.md" alone=yes
 long pages           150s  project=Interop needs="$images" tests=.The_commands_of_a_page reads="$release docs/operations"

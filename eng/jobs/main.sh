@@ -37,6 +37,8 @@ verb_gate() {
   for name in "${!TENET_@}"; do
     has "${name#TENET_}" ETCD_DIR RAFT_TESTDATA OTHER_CLIENTS DEBIAN_MIRROR CLUSTER_LOGS || unset "$name"
   done
+  # Short processes spend much of their time in the JIT compiler, where W^X costs system calls for each method. The long jobs run with it.
+  export DOTNET_EnableWriteXorExecute=0
   sdk=$(dotnet --version)
   begin_run
   # The gate relies on nothing that an earlier run has remembered.

@@ -15,6 +15,7 @@ public sealed class RealEtcdTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [RealEtcdFact]
+    [Trait("Run", "Long")]
     public void A_db_that_etcd_wrote_under_load_is_sound_and_can_be_written_on()
     {
         string data = Path.Combine(_directory.Path, "data");

@@ -109,6 +109,7 @@ public sealed class HistoryTests
     [Theory]
     [OnTenet]
     [OnEtcd]
+    [Trait("Run", "Long")]
     public async Task Restarts_between_changes_of_every_kind_are_no_restore(ServerKind kind)
     {
         await using TestServer server = await TestServer.StartAsync(kind);

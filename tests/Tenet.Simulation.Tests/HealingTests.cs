@@ -14,6 +14,7 @@ public sealed class HealingTests(ITestOutputHelper output)
     private const ulong SeedsMax = 150;
 
     [Fact]
+    [Trait("Run", "Long")]
     public void Healings_begin_and_end_among_the_faults()
     {
         HealingCounts healings = default;

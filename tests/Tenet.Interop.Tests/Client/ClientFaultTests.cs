@@ -14,6 +14,7 @@ public sealed class ClientFaultTests(ITestOutputHelper output)
     [InteropTheory]
     [InlineData(Composition.TTT)]
     [ThoroughData(Composition.NNN)]
+    [Trait("Run", "Long")]
     public Task Watches_and_locks_of_the_client_hold_while_leaders_are_killed_and_cut_off(string composition) =>
         Cluster.RunAsync(Settings, Composition.Programs(composition), async cluster =>
         {

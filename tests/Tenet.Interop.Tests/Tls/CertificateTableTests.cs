@@ -36,6 +36,7 @@ public sealed class CertificateTableTests : IDisposable
     private string TrustedFile => _scratch["trusted.pem"];
 
     [ShownCertificatesFact]
+    [Trait("Run", "Long")]
     public async Task A_member_accepts_the_clients_that_etcd_accepts()
     {
         using TestAuthority authority = new(_scratch.Path);

@@ -18,6 +18,7 @@ public sealed class OperatorStoryTests : IDisposable
     public void Dispose() => _scratch.Dispose();
 
     [TenetOnlyFact(WhatEtcdDoes)]
+    [Trait("Run", "Long")]
     public Task A_flood_is_found_and_removed_and_a_deleted_prefix_comes_back() => TellAsync(TimeSpan.FromSeconds(5), static age => $"{(int)age.TotalSeconds - 1}s");
 
     [TenetOnlyFact(WhatEtcdDoes)]

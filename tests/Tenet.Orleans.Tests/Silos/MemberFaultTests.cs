@@ -6,6 +6,7 @@ namespace Tenet.Orleans.Tests.Silos;
 public sealed class MemberFaultTests
 {
     [Fact]
+    [Trait("Run", "Long")]
     public async Task Grains_go_on_answering_while_members_are_killed()
     {
         await using TenetTestCluster cluster = await TenetTestCluster.StartAsync();

@@ -13,6 +13,7 @@ public sealed class RestoreTests
     [InlineData("does not list")]
     [InlineData("went back from 2 to 1")]
     [InlineData("lists other silos")]
+    [Trait("Run", "Long")]
     public async Task A_silo_ends_at_its_next_heartbeat_if_the_table_has_lost_what_it_knows(string reason)
     {
         await using TenetTestCluster cluster = await TenetTestCluster.StartAsync(1);

@@ -10,6 +10,7 @@ public sealed class VersionTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
+    [Trait("Run", "Long")]
     public async Task A_tag_gives_the_version_and_every_other_commit_has_one_of_its_own_also_in_a_source_archive()
     {
         string first = PackageFeed.FirstVersion;

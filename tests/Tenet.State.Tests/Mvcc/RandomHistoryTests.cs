@@ -96,6 +96,7 @@ public class RandomHistoryTests
     [InlineData(1, 10, 1_100)]
     [InlineData(3, 10, 1_100)]
     [InlineData(3, 4_000, 20)]
+    [Trait("Run", "Long")]
     public void Large_transactions_come_back_whole_in_bounded_parts(int threads, int keyLength, int transactions)
     {
         using StoreFixture store = new();

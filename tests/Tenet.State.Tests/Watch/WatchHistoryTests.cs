@@ -28,12 +28,16 @@ public sealed class WatchHistoryTests
     }
 
     [Theory]
-    [InlineData(1, 1)]
+    [Trait("Run", "Long")]
     [InlineData(2, 1)]
     [InlineData(3, 1)]
-    [InlineData(4, 2)]
     [InlineData(5, 2)]
     [InlineData(6, 3)]
+    public void Held_events_arrive_with_more_seeds(ulong seed, int crowdMin) => Every_watcher_sees_its_part_of_history_when_events_of_crowded_ranges_are_held(seed, crowdMin);
+
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(4, 2)]
     public void Every_watcher_sees_its_part_of_history_when_events_of_crowded_ranges_are_held(ulong seed, int crowdMin)
     {
         SeededRandom random = new(seed);

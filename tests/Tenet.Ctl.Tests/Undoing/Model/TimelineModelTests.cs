@@ -6,6 +6,7 @@ public sealed class TimelineModelTests
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 6)];
 
     [Fact]
+    [Trait("Run", "Long")]
     public Task Every_reader_and_every_rollback_agrees_with_a_model() => RunAsync(0, timelines: 2, rounds: 1);
 
     [Theory]

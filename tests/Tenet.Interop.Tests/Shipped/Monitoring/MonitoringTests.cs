@@ -48,6 +48,7 @@ public sealed partial class MonitoringTests
     }
 
     [PrometheusFact]
+    [Trait("Run", "Long")]
     public async Task Prometheus_answers_the_queries_of_the_dashboard_and_a_healthy_cluster_raises_no_alert()
     {
         using Scratch scratch = new();
