@@ -31,6 +31,12 @@ internal sealed class PlanRunner(Session session, GlobalFlags globals, PlanFlags
         plan.Complete();
         if (!IsJson)
             PlanReports.WritePreview(session.Console.Out, shown, session.Endpoints, flags.ShownMax);
+        if (shown.Warning is { } warning)
+        {
+            session.Console.Error.Line($"Warning: {warning}.");
+            session.Console.Error.Flush();
+        }
+
         if (flags.DryRun.Value || plan.Count == 0)
         {
             ShowUnwritten(shown);

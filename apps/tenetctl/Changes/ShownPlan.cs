@@ -33,6 +33,9 @@ internal sealed record ShownPlan(ChangePlan Plan, string Title)
     /// <summary>How to get the same result again, as the start of a sentence.</summary>
     public string Repetition { get; init; } = "Run the same command again";
 
+    /// <summary>Follows the preview, on standard error.</summary>
+    public string? Warning { get; init; }
+
     /// <summary>True if the user may read only some of the selected keys.</summary>
     public bool IsRestricted { get; init; }
 

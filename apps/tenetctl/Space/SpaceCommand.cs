@@ -17,7 +17,7 @@ namespace Tenet.Ctl.Space;
 /// <summary><c>usage</c></summary>
 internal static class SpaceCommand
 {
-    private static readonly ClientMethod<SpaceRequest, SpaceResponse> Method = ClientMethod.Of<SpaceRequest, SpaceResponse>("/tenetpb.Usage/Space");
+    public static readonly ClientMethod<SpaceRequest, SpaceResponse> Method = ClientMethod.Of<SpaceRequest, SpaceResponse>("/tenetpb.Usage/Space");
 
     /// <summary>A member may have to read gigabytes from its disk.</summary>
     private static readonly TimeSpan CountTimeout = TimeSpan.FromMinutes(5);

@@ -71,6 +71,7 @@ internal sealed class RollbackCommand(GlobalFlags globals, FlagSet flags)
         {
             Point = rollback.From.Point,
             Repetition = Repetition(selection, rollback),
+            Warning = await CompactionRisk.WarningAsync(session, rollback),
             IsRestricted = rollback.Omissions.IsRestricted,
             NeedsStoppedControllers = rollback.NeedsStoppedControllers,
             HasStoppedControllers = _controllersStopped.Value,

@@ -83,8 +83,8 @@ internal sealed class HistoryBudget(Backend backend, MvccStore store, Quota quot
         if (spared <= 0)
             return freeing;
 
-        // A large deletion turns live data into history at once, and takes no space. Only a compaction beyond it would end that excess, and nobody could
-        // undo the deletion then. So a revision stays until enough has been written after it.
+        // A large deletion turns live data into history at once. Only a compaction beyond it would end that excess, and nobody could undo the deletion
+        // then. So a revision stays until enough has been written after it.
         return HistoryLimit.Kept * written > spared ? Math.Min(freeing, After(written - spared) - 1) : compacted;
     }
 

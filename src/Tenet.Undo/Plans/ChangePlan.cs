@@ -28,6 +28,9 @@ internal sealed class ChangePlan(ResponseHeader read, MemoryAllowance? allowance
     /// <summary>The number of keys to write.</summary>
     public long Count => _spools.Sum(static spool => spool.Count);
 
+    /// <summary>The size of the keys and values to write.</summary>
+    public long Bytes { get; private set; }
+
     /// <summary>A few prefixes that cover the keys to write.</summary>
     public IReadOnlyList<ByteString> Prefixes => _written.All;
 
@@ -54,6 +57,7 @@ internal sealed class ChangePlan(ResponseHeader read, MemoryAllowance? allowance
         if (live is { Lease: not 0 } && wanted is not { Lease: not 0 })
             Notes[wanted is null ? 0 : 1].Add(change.Key);
         _written.Add(change.Key);
+        Bytes += wanted?.CalculateSize() ?? change.Key.Length;
         KeyValue? guard = live is null || KeepsLiveValues ? live : new() { Key = live.Key, ModRevision = live.ModRevision };
         _spools[(int)kind].Add(new(guard, wanted));
     }

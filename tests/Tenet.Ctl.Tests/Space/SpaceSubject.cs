@@ -30,7 +30,7 @@ internal sealed class SpaceSubject : IAsyncDisposable
 
     public string Url { get; }
 
-    public static async Task<SpaceSubject> TenetAsync(QuotaMode mode = QuotaMode.File)
+    public static async Task<SpaceSubject> TenetAsync(QuotaMode mode = QuotaMode.File, bool upkeep = false)
     {
         TemporaryDirectory directory = new();
         TenetMember member = await TenetMember.StartAsync(new TenetOptions
@@ -42,6 +42,7 @@ internal sealed class SpaceSubject : IAsyncDisposable
                 InitialCluster = [new("one", ["http://localhost:2380"])],
                 QuotaBackendBytes = QuotaBytes,
                 QuotaMode = mode,
+                Upkeep = upkeep,
                 BackendBatchLimit = 8,
                 UnsafeNoFsync = true,
                 BcryptCost = 4,
