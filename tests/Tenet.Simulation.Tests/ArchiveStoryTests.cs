@@ -7,6 +7,7 @@ namespace Tenet.Simulation.Tests;
 public sealed class ArchiveStoryTests(ITestOutputHelper output)
 {
     [Fact]
+    [Trait("Run", "Long")]
     public void Each_restore_equals_the_model_or_is_refused() => RequireToPass(1, 6);
 
     [Fact]

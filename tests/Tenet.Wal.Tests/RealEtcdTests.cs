@@ -66,6 +66,7 @@ public sealed class RealEtcdTests : IDisposable
     }
 
     [RealEtcdFact]
+    [Trait("Run", "Long")]
     public void Real_etcd_starts_from_a_snapshot_and_the_log_after_it_both_rewritten()
     {
         RunRealMember("--snapshot-count", "20");

@@ -17,6 +17,7 @@ public sealed class ArchivedPastTests : IDisposable
     public void Dispose() => _archive.Dispose();
 
     [Fact]
+    [Trait("Run", "Long")]
     public async Task Diff_rollback_and_undo_of_compacted_history_agree_with_a_model()
     {
         await using Stage stage = await StartAsync();

@@ -59,6 +59,7 @@ public sealed class BackupOperationTests
     }
 
     [InteropFact]
+    [Trait("Run", "Long")]
     public async Task While_etcd_leads_a_follower_archives_and_proves_it()
     {
         using Scratch archive = new();

@@ -106,6 +106,7 @@ public sealed class ReplacementTests
     }
 
     [Fact]
+    [Trait("Run", "Long")]
     public void Power_may_fail_at_any_step_of_the_replacement()
     {
         int cuts = 0;
