@@ -72,7 +72,7 @@ long migration       120s  project=Interop needs='native etcd clients' tests=.Mi
 long healing         190s  project=Interop needs='native etcd' tests='HealingTests. .CorruptionTests. .FullDiskTests. .ProcessFaultTests.'
 long runbooks        240s  project=Interop needs='native etcd' tests=.RunbookTests. reads=eng/get-released.sh alone=yes
 long restarts        120s  project=Interop needs='native etcd' tests='.DataDirectory. .Ends.' reads=eng/get-released.sh
-long overload        240s  project=Interop needs='native etcd' tests=.Limits.
+long overload        240s  project=Interop needs='native etcd' tests=.Limits. alone=yes
 long heavy-reads     130s  project=Interop needs='native etcd' tests=.HeavyReadTests.
 long ca-change       200s  command=tests/change-of-ca.sh needs=native reads='bench tests/change-of-ca.sh :!*.md' alone=yes
 long setup           150s  project=Interop needs='native etcd' tests=.Setup.
