@@ -80,10 +80,14 @@ spec: {accessModes: [ReadWriteMany], resources: {requests: {storage: 1Gi}}}
 END
 }
 
+# Use this after `delete pod --wait=false`. kubectl's own wait hangs if the StatefulSet replaces the pod between two of its reads (kubernetes#135562).
+deleted_pods_are_gone() { eventually is '' k get pods -o jsonpath='{.items[*].metadata.deletionTimestamp}'; }
+
 # lose NUMBER...: these pods and their volumes.
 lose() {
   k delete pvc "${@/#/data-$set-}" --wait=false
-  k delete pod "${@/#/$set-}"
+  k delete pod "${@/#/$set-}" --wait=false
+  deleted_pods_are_gone
 }
 
 has_voters() { ctl member list | awk -v count="$1" '{ print } /, started, .*false$/ { voters++ } END { exit !(NR == count && voters == count) }'; }

@@ -36,7 +36,8 @@ change old old new
 change new old new
 change new new
 is "$started" runs 0 1 2
-k delete pod tenet-2
+k delete pod tenet-2 --wait=false
+deleted_pods_are_gone
 eventually says 'new new' k exec tenet-2 -- tenetctl get /kept
 
 step two volumes are lost, and the mark too

@@ -8,6 +8,7 @@ for round in 1 2; do
   ctl member list >members
   start_writer
   page 'A lost volume'
+  deleted_pods_are_gone
   eventually says /shop/ k exec tenet-1 -- tenetctl get /shop/ --prefix --limit 1 --command-timeout 10s
   voters 3
   stop_writer "lost volume $round"
