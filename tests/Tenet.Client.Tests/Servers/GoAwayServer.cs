@@ -28,8 +28,9 @@ internal sealed class GoAwayServer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
-        _listener.Stop();
+        // The loop may be between two accepts. A stopped listener would throw there before it looks at the token.
         await _serving;
+        _listener.Stop();
         _stop.Dispose();
     }
 

@@ -38,8 +38,9 @@ internal sealed class PeerRelay : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
-        _listener.Stop();
+        // The loop may be between two accepts. A stopped listener would throw there before it looks at the token.
         await _accepting;
+        _listener.Stop();
         _stop.Dispose();
     }
 
