@@ -43,14 +43,15 @@ gate hosting          60s  project=Hosting
 gate fuzz             25s  project=Fuzz
 long wal-long         15s  project=Wal needs=etcd
 long bolt-long        45s  project=Bolt needs=etcd
-long state-long       30s  project=State
-long server-long      50s  project=Server
+long state-long       35s  project=State needs=etcd
+long server-long      70s  project=Server
 long transport-long   20s  project=Transport
-long rpc-long         15s  project=Rpc
+long rpc-long         20s  project=Rpc
 
 area embedding
 long host-code       280s  project=Hosting tests=.MisbehavingHostTests.Nobody_notices
 long host-resources  180s  project=Hosting alone=yes
+long hosting-long     40s  project=Hosting tests='.FairShareTests. .LargeAnswerTests. .RevocationTests. .ServerSectionTests. .SupervisionTests.'
 long service-sample   45s  project=Samples tests=.ServiceSampleTests. reads=docs/embedding-sample.md
 
 area simulator
@@ -77,7 +78,8 @@ long heavy-reads     130s  project=Interop needs='native etcd' tests=.HeavyReadT
 long ca-change       200s  command=tests/change-of-ca.sh needs=native reads='bench tests/change-of-ca.sh :!*.md' alone=yes
 long setup           150s  project=Interop needs='native etcd' tests=.Setup.
 long two-sites       150s  project=Interop needs=native tests=.Sites. reads=docs/operations/sites.md
-long interop-long    240s  project=Interop needs='native etcd clients'
+long other-clients    40s  project=Interop needs='native etcd clients' tests=.OtherClients.ClientTests.
+long interop-long    280s  project=Interop needs='native etcd clients'
 
 area archive
 gate utl              25s  project=Utl needs=etcd
@@ -113,7 +115,7 @@ gate app              10s  project=App
 gate commandline       5s  project=CommandLine
 gate ctl              60s  project=Ctl needs=etcd reads=tests/Tenet.Console.Tests/Kubernetes
 gate proxy            25s  project=Proxy
-long ctl-long         60s  project=Ctl
+long ctl-long         90s  project=Ctl needs=etcd
 long app-long         30s  project=App needs=etcd
 long tool-scenes     180s  project=Interop needs='native etcd' tests=.Tools.
 

@@ -39,6 +39,7 @@ public sealed class KubernetesTests(Browser browser) : MemberTestBase(browser)
     }
 
     [BrowserFact]
+    [Trait("Run", "Long")]
     public async Task History_and_Live_say_that_a_Secret_has_changed_and_not_how()
     {
         string before = Encoding.UTF8.GetString(Sample("Secret-db.json"));
@@ -64,6 +65,7 @@ public sealed class KubernetesTests(Browser browser) : MemberTestBase(browser)
     }
 
     [BrowserFact]
+    [Trait("Run", "Long")]
     public async Task The_page_says_when_a_value_is_encrypted_or_damaged_and_when_the_names_of_fields_are_missing()
     {
         await Store.Kv.PutAsync("encrypted", (byte[])[.. "k8s:enc:aescbc:v1:key1:"u8, 0xff, 0x80, 0x01]);

@@ -71,6 +71,7 @@ public sealed class ServedConsoleTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Run", "Long")]
     public async Task The_rights_of_the_commands_user_are_only_at_the_printed_address(bool byCertificate)
     {
         using TemporaryDirectory directory = new();

@@ -16,6 +16,7 @@ public sealed class CertificateTests : IDisposable
     public void Dispose() => Directory.Delete(_scratch, recursive: true);
 
     [Fact]
+    [Trait("Run", "Long")]
     public async Task The_certificates_behind_the_tools_own_are_shown_too()
     {
         using TestAuthority root = new(_scratch);
@@ -56,6 +57,7 @@ public sealed class CertificateTests : IDisposable
     }
 
     [Fact]
+    [Trait("Run", "Long")]
     public async Task The_console_says_why_it_cannot_connect_and_takes_any_certificate()
     {
         using TestAuthority root = new(_scratch);

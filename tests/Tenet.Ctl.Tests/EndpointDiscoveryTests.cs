@@ -51,6 +51,7 @@ public sealed class EndpointDiscoveryTests : IDisposable
     [InlineData("localhost", false, 1)]
     [InlineData("example.com", true, 1)]
     [InlineData("example.com", false, 0)]
+    [Trait("Run", "Long")]
     public async Task Without_insecure_discovery_members_must_prove_to_be_of_the_domain(string certified, bool insecure, int expected)
     {
         using TestAuthority authority = new(_scratch);

@@ -15,6 +15,7 @@ public sealed class RevocationTests : IDisposable
     public void Dispose() => Directory.Delete(_scratch, recursive: true);
 
     [Fact]
+    [Trait("Run", "Long")]
     public async Task A_revocation_ends_the_connections_of_its_certificate_at_every_port_and_no_other()
     {
         using TestAuthority authority = new(_scratch);

@@ -181,6 +181,7 @@ public sealed class ServerSectionTests
     }
 
     [Fact]
+    [Trait("Run", "Long")]
     public async Task Audit_log_and_archive_are_written_once_the_member_runs()
     {
         using TemporaryDirectory scratch = new();

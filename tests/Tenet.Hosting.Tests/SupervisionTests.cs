@@ -40,6 +40,7 @@ public sealed class SupervisionTests : IDisposable
     }
 
     [Fact]
+    [Trait("Run", "Long")]
     public async Task A_member_that_was_started_with_force_new_cluster_does_not_force_again_when_it_heals()
     {
         TenetOptions alone = Options(_founders[0], members: 1);

@@ -52,6 +52,7 @@ public sealed class CrashTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Run", "Long")]
     public void A_member_with_default_options_starts_again_wherever_its_log_ends(bool changesMembers)
     {
         SimFileSystem disk = new();

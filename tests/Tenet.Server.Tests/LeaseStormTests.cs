@@ -36,6 +36,7 @@ public sealed class LeaseStormTests : IDisposable
     [InlineData(60, 1)]
     [InlineData(2, 0)]
     [InlineData(2, 1)]
+    [Trait("Run", "Long")]
     public void A_lock_that_expires_just_after_a_storm_does_not_wait_for_it(long ttl, int keys)
     {
         GrantMany(1, Storm, ttl, keys);

@@ -60,6 +60,7 @@ public sealed class PasswordsTests : IDisposable
     }
 
     [Fact]
+    [Trait("Run", "Long")]
     public async Task A_flood_is_slowed_and_refused_while_others_log_in_and_its_sender_is_served_again_after_it()
     {
         _ordinaryRuns.Reset();

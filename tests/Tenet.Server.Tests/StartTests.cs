@@ -285,6 +285,7 @@ public sealed class StartTests
     }
 
     [Fact]
+    [Trait("Run", "Long")]
     public void Old_segments_leave_the_disk_in_steps_after_their_names_are_gone_for_good()
     {
         using TestMember member = TestMember.Started(

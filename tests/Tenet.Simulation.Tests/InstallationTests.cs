@@ -16,6 +16,7 @@ public sealed class InstallationTests
     [Theory]
     [InlineData(40UL)]
     [InlineData(5UL)]
+    [Trait("Run", "Long")]
     public void An_installation_reaches_each_plan(ulong seed) => RequireToPass(seed);
 
     [Fact]

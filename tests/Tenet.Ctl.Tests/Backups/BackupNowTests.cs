@@ -21,6 +21,7 @@ public class BackupNowTests
     }
 
     [Fact]
+    [Trait("Run", "Long")]
     public async Task The_copy_outlasts_the_default_timeout_but_not_one_that_is_given()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync(1);
@@ -51,6 +52,7 @@ public class BackupNowTests
     }
 
     [Fact]
+    [Trait("Run", "Long")]
     public async Task A_writer_that_stops_before_the_copy_is_not_waited_for()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync(3);

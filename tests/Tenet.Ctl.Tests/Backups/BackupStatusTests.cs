@@ -50,6 +50,7 @@ public class BackupStatusTests
     }
 
     [Fact]
+    [Trait("Run", "Long")]
     public async Task Members_that_hang_are_down_or_are_etcd_do_not_hide_the_writer()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync(4, 3);
@@ -127,6 +128,7 @@ public class BackupStatusTests
     }
 
     [Fact]
+    [Trait("Run", "Long")]
     public async Task A_member_that_does_not_answer_may_be_the_writer()
     {
         await using FakeCluster cluster = await FakeCluster.StartAsync(2);

@@ -161,6 +161,7 @@ public sealed class SpaceCommandTests
     }
 
     [RealEtcdFact]
+    [Trait("Run", "Long")]
     public async Task Reading_from_etcd_outlasts_large_values_and_a_compaction()
     {
         await using SpaceSubject etcd = SpaceSubject.Etcd(quotaBytes: 1 << 30);

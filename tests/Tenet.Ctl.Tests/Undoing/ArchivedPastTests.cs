@@ -47,6 +47,7 @@ public sealed class ArchivedPastTests : IDisposable
     }
 
     [Fact]
+    [Trait("Run", "Long")]
     public async Task The_time_of_a_change_is_before_it_in_the_archive_too()
     {
         await using Stage stage = await StartAsync();

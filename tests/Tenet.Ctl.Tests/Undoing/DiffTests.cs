@@ -46,6 +46,7 @@ public sealed class DiffTests
     }
 
     [Fact]
+    [Trait("Run", "Long")]
     public async Task A_deleted_prefix_comes_back_by_a_time()
     {
         await using Stage stage = await Stage.StartAsync();

@@ -20,6 +20,7 @@ public sealed class RollbackTests
     }
 
     [RealEtcdFact]
+    [Trait("Run", "Long")]
     public async Task Against_etcd_revisions_work_and_times_and_compacted_revisions_are_refused()
     {
         using TemporaryDirectory scratch = new();

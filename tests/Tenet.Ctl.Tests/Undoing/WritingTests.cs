@@ -71,6 +71,7 @@ public sealed class WritingTests
     [InlineData("--default-signal=INT", "INT", 1)]
     [InlineData("--ignore-signal=INT", "TERM", 1)]
     [InlineData("--ignore-signal=INT", "INT", 0)]
+    [Trait("Run", "Long")]
     public async Task No_signal_ends_the_process_before_it_has_said_what_it_did(string start, string signal, int exitCode)
     {
         (Stage stage, long past) = await EmptiedAsync(2_000);

@@ -14,6 +14,7 @@ public sealed class FairShareTests
     private const string Disconnect = "/tenetpb.Usage/Disconnect";
 
     [Fact]
+    [Trait("Run", "Long")]
     public async Task An_unread_watch_holds_up_no_other_call_of_its_connection_and_shows_its_lag()
     {
         await using LimitedMember member = await StartAsync(Limit);
@@ -66,6 +67,7 @@ public sealed class FairShareTests
     }
 
     [Fact]
+    [Trait("Run", "Long")]
     public async Task Callers_that_read_promptly_all_get_their_answers_however_much_they_ask_at_once()
     {
         await using LimitedMember member = await StartAsync(Limit);

@@ -27,6 +27,7 @@ public sealed class LargeAnswerTests
     [InlineData(Plenty, 1)]
     [InlineData(Little, 2)]
     [InlineData(Little, 3)]
+    [Trait("Run", "Long")]
     public async Task Ranges_and_previous_values_are_those_of_their_place_in_the_transaction(long limit, ulong seed)
     {
         const int Keys = 2_400;
@@ -68,6 +69,7 @@ public sealed class LargeAnswerTests
     [Theory]
     [InlineData(Plenty)]
     [InlineData(Little)]
+    [Trait("Run", "Long")]
     public async Task Watchers_get_every_event_of_large_revisions_once_and_in_order(long limit)
     {
         const int Keys = 9_000;

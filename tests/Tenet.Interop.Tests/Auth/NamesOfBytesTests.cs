@@ -15,9 +15,11 @@ public sealed class NamesOfBytesTests
     private const string Mistyped = "p\uDCF6ss";
 
     [InteropFact]
+    [Trait("Run", "Long")]
     public Task Latin1_names_written_by_etcd_work_in_Tenet() => PassOnAsync(Binaries.NewEtcd, Binaries.Subject);
 
     [InteropFact]
+    [Trait("Run", "Long")]
     public Task Latin1_names_written_by_Tenet_work_in_etcd() => PassOnAsync(Binaries.Subject, Binaries.NewEtcd);
 
     private static async Task PassOnAsync(ServerBinary writer, ServerBinary reader)

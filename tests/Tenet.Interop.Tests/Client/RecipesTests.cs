@@ -7,6 +7,7 @@ namespace Tenet.Interop.Tests.Client;
 public sealed class RecipesTests
 {
     [InteropFact]
+    [Trait("Run", "Long")]
     public Task A_lock_of_the_client_excludes_etcdctl_and_the_other_way_round() => OnBothAsync(async (client, endpoint) =>
     {
         HeldLock held = await client.Locks.AcquireAsync("queue");

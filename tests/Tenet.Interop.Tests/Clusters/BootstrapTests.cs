@@ -9,6 +9,7 @@ namespace Tenet.Interop.Tests.Clusters;
 public sealed class BootstrapTests
 {
     [InteropFact]
+    [Trait("Run", "Long")]
     public Task A_member_that_joins_with_wrong_flags_exits_with_etcds_message_and_code() => Cluster.RunAsync(new(), Composition.Programs(Composition.TTN), async cluster =>
     {
         foreach ((string says, Func<ClusterMember, string> initialCluster, string[] flags) in new (string, Func<ClusterMember, string>, string[])[]

@@ -44,6 +44,7 @@ public sealed class ProcessFaultTests
     });
 
     [InteropFact]
+    [Trait("Run", "Long")]
     public Task Members_stand_still_and_go_on() => Cluster.RunAsync(ClusterSettings.SmallSnapshots, ThreeTenets, async cluster =>
     {
         await using ClusterLoad load = ClusterLoad.Start(cluster, 22);

@@ -53,6 +53,7 @@ public sealed partial class LogComparisonTests(ITestOutputHelper output)
     };
 
     [InteropFact]
+    [Trait("Run", "Long")]
     public async Task The_lines_that_operators_wait_for_are_those_of_etcd()
     {
         Task<Dictionary<string, Line>> etcdLines = LinesAsync(Binaries.NewEtcd);

@@ -27,6 +27,7 @@ public sealed partial class MetricsComparisonTests
     ];
 
     [InteropFact]
+    [Trait("Run", "Long")]
     public Task A_random_history_is_counted_as_in_etcd() => CompareCountsAsync(seed: 5, steps: 200);
 
     [InteropFact]
@@ -38,6 +39,7 @@ public sealed partial class MetricsComparisonTests
     [InlineData(10)]
     [InlineData(10_000)]
     [InlineData(200_000)]
+    [Trait("Run", "Long")]
     public async Task Previous_values_for_a_watcher_are_counted_as_in_etcd(int valueBytes)
     {
         foreach (ServerBinary program in (ServerBinary[])[Binaries.NewEtcd, Binaries.Subject])

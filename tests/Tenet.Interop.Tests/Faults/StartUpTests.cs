@@ -11,6 +11,7 @@ namespace Tenet.Interop.Tests.Faults;
 public sealed class StartUpTests
 {
     [InteropFact]
+    [Trait("Run", "Long")]
     public async Task Wrong_flags_end_with_etcds_words_and_exit_code()
     {
         (string[] Flags, string Says)[] cases =

@@ -14,6 +14,7 @@ public class GatewayComparisonTests(ITestOutputHelper output)
     public Task Everything_that_a_body_can_get_wrong() => CompareAsync(GatewayScript.Bad());
 
     [InteropFact]
+    [Trait("Run", "Long")]
     public Task Edges_of_the_mapping_and_headers() => CompareAsync(GatewayScript.Edges());
 
     [InteropFact]

@@ -18,6 +18,7 @@ public sealed class GrowthTests
 
     /// <summary>With 128 MiB, because 512 MiB take too long for the ordinary run.</summary>
     [Fact]
+    [Trait("Run", "Long")]
     public Task A_full_index_refuses_growth_until_keys_are_deleted_and_compacted() => FillAndFreeAsync(128, shortKeys: 20_000);
 
     [Fact]
@@ -52,6 +53,7 @@ public sealed class GrowthTests
     }
 
     [Fact]
+    [Trait("Run", "Long")]
     public async Task The_values_of_keys_with_a_lease_do_not_stay_in_memory()
     {
         await using LimitedMember limited = await StartAsync(64);
@@ -69,6 +71,7 @@ public sealed class GrowthTests
     }
 
     [Fact]
+    [Trait("Run", "Long")]
     public Task A_lease_takes_no_more_keys_than_its_revocation_can_delete() => FillLeaseAsync(96, expectedKeys: 51_000);
 
     [Fact]

@@ -19,6 +19,7 @@ public sealed class LimitComparisonTests
     private static readonly string[] Flags = ["--max-concurrent-streams", "2", "--max-txn-ops", "3", "--max-request-bytes", "10000", "--grpc-keepalive-min-time", "1h"];
 
     [InteropFact]
+    [Trait("Run", "Long")]
     public async Task Clients_that_exceed_limits_get_the_same_answers_as_from_etcd()
     {
         using Scratch scratch = new();

@@ -42,6 +42,7 @@ public sealed class MemoryTests(SharedMember shared)
     }
 
     [Fact]
+    [Trait("Run", "Long")]
     public async Task A_range_that_is_larger_than_the_heap_arrives_whole_also_as_JSON()
     {
         // With 64 MiB, so that the test can keep what arrives.
@@ -62,6 +63,7 @@ public sealed class MemoryTests(SharedMember shared)
     }
 
     [Fact]
+    [Trait("Run", "Long")]
     public async Task An_answer_of_more_than_2_GiB_is_refused()
     {
         GrpcReply<TxnResponse> reply = await _member.Client.TxnAsync(Repeated(64));
@@ -91,6 +93,7 @@ public sealed class MemoryTests(SharedMember shared)
     [Theory]
     [InlineData(16_000, 9_000)]
     [InlineData(1_000_000, 200)]
+    [Trait("Run", "Long")]
     public async Task Unread_answers_beyond_the_budget_end_and_a_modest_caller_keeps_its_own(int valueBytes, int calls)
     {
         Assert.InRange(await _member.MetricAsync("tenet_memory_budget_bytes"), 127 * Mebibyte, 128 * Mebibyte);

@@ -107,6 +107,7 @@ public sealed class RequestLimitTests(SharedMember shared)
     }
 
     [Fact]
+    [Trait("Run", "Long")]
     public async Task Flags_bound_the_open_calls_and_the_silence_of_a_connection()
     {
         await using LimitedMember member = await StartAsync(512, "--max-concurrent-streams", "2", "--grpc-keepalive-interval", "1s", "--grpc-keepalive-timeout", "2s");

@@ -13,6 +13,7 @@ public sealed class BackupOperationTests
     private static readonly ServerBinary Member = Binaries.Built("tenet");
 
     [InteropFact]
+    [Trait("Run", "Long")]
     public async Task Three_members_are_restored_one_after_the_other_and_go_on_at_the_same_address()
     {
         using Scratch scratch = new();

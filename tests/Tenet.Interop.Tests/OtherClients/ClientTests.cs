@@ -48,12 +48,14 @@ public sealed class ClientTests(ClientTests.Listeners listeners) : IClassFixture
     [InlineData(Listener.Plain)]
     [InlineData(Listener.Tls)]
     [InlineData(Listener.Unix)]
+    [Trait("Run", "Long")]
     public async Task Grpc_core_by_python(Listener listener) => await StepsAsync(listener, "/usr/bin/python3", Script("grpc_core.py"));
 
     [ClientTheory("/usr/bin/node", "@grpc/grpc-js")]
     [InlineData(Listener.Plain)]
     [InlineData(Listener.Tls)]
     [InlineData(Listener.Unix)]
+    [Trait("Run", "Long")]
     public async Task Grpc_js(Listener listener) => await StepsAsync(listener, "/usr/bin/node", Script("grpc_js.js"), GrpcJs);
 
     [ClientTheory("/usr/bin/curl")]

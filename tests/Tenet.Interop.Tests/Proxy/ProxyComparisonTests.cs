@@ -17,6 +17,7 @@ public sealed class ProxyComparisonTests(ITestOutputHelper output)
 
     /// <summary>Etcd's proxy has little to say here: it renews leases as nobody, and waits long for what it is refused.</summary>
     [InteropFact]
+    [Trait("Run", "Long")]
     public Task Every_call_of_every_user_is_answered_as_by_the_server_with_auth_enabled() =>
         CompareAsync([.. RpcScript.WithAuth().Where(static exchange => exchange.User is not ("bob" or "invented.1"))], besideEtcds: false);
 

@@ -8,6 +8,7 @@ namespace Tenet.Interop.Tests.Proxy;
 public sealed partial class ProxyProgramTests
 {
     [InteropFact]
+    [Trait("Run", "Long")]
     public async Task Etcdctl_works_through_the_proxy_before_real_etcd_and_before_tenet()
     {
         using Scratch scratch = new();
@@ -60,6 +61,7 @@ public sealed partial class ProxyProgramTests
     }
 
     [InteropFact]
+    [Trait("Run", "Long")]
     public async Task Tls_is_spoken_with_clients_and_with_servers()
     {
         using Scratch scratch = new();

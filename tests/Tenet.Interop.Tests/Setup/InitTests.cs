@@ -8,6 +8,7 @@ public sealed class InitTests
     private static readonly string Sample = Path.Combine(SourceTree.Root, "tests/Tenet.Interop.Tests/Setup/Version1");
 
     [Fact]
+    [Trait("Run", "Long")]
     public async Task It_founds_nothing_where_it_cannot_tell_and_overwrites_nothing()
     {
         await using Installed machine = new("n1");

@@ -12,6 +12,7 @@ namespace Tenet.Interop.Tests.Setup;
 public sealed class JoinTests
 {
     [Fact]
+    [Trait("Run", "Long")]
     public async Task Only_a_valid_token_admits_a_machine_and_only_a_member_gets_to_see_it()
     {
         await using Installed first = new("n1");

@@ -11,6 +11,7 @@ namespace Tenet.Interop.Tests.Tls;
 public sealed partial class CertificateIdentityTests
 {
     [InteropFact]
+    [Trait("Run", "Long")]
     public async Task The_name_in_a_certificate_is_a_user_for_calls_and_none_for_the_gateway()
     {
         using Scratch scratch = new();

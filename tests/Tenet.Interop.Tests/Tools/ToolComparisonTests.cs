@@ -15,6 +15,7 @@ public sealed class ToolComparisonTests(ITestOutputHelper output)
     private static readonly int PlayersMax = 2 * Math.Max(2, Environment.ProcessorCount);
 
     [InteropFact]
+    [Trait("Run", "Long")]
     public Task The_tools_print_and_end_alike_for_keys_and_transactions() => CompareAsync(static scene => scene.Name is "kv" or "txn");
 
     [InteropFact]

@@ -71,6 +71,7 @@ public sealed class AbuseTests
     }
 
     [Fact]
+    [Trait("Run", "Long")]
     public async Task A_client_that_reads_a_long_answer_may_widen_its_windows_as_often_as_it_likes()
     {
         const int Pieces = 6_000;

@@ -37,6 +37,7 @@ public class ListeningTests
     }
 
     [Fact]
+    [Trait("Run", "Long")]
     public async Task Work_for_a_caller_who_is_gone_ends()
     {
         TaskCompletionSource begun = new(TaskCreationOptions.RunContinuationsAsynchronously);

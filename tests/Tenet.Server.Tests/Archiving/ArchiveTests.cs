@@ -654,6 +654,7 @@ public sealed class ArchiveTests : ArchiveTestBase
     [Theory]
     [InlineData(1)]
     [InlineData(400)]
+    [Trait("Run", "Long")]
     public void A_clock_that_is_wrong_for_a_while_deletes_no_history(int putsPerInterval)
     {
         Func<MemberOptions, MemberOptions> configure = static options => OftenCopied(options) with { ArchiveRetention = TimeSpan.FromMinutes(5), ArchiveCopyEntries = 500 };

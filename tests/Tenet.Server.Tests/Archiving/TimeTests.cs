@@ -48,6 +48,7 @@ public sealed class TimeTests : ArchiveTestBase
     [InlineData(6)]
     [InlineData(7)]
     [InlineData(1_000)]
+    [Trait("Run", "Long")]
     public void A_copy_with_an_earlier_date_takes_nothing_from_the_retention(int daysBehind)
     {
         SteppedClock? clock = null;

@@ -149,6 +149,7 @@ public sealed class WriterTests : ArchiveTestBase
     }
 
     [Fact]
+    [Trait("Run", "Long")]
     public void Changes_of_the_leader_and_stops_raise_no_alarm_and_make_no_stand_in()
     {
         TestCluster cluster = StartedCluster(static _ => true);

@@ -75,6 +75,7 @@ public sealed class EmptyStartTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Run", "Long")]
     public void A_peer_that_does_not_know_that_a_member_ran_does_not_give_it_its_id_back(bool otherAnswers)
     {
         TestCluster cluster = Filled(2);
@@ -165,6 +166,7 @@ public sealed class EmptyStartTests
     [InlineData(3, 2, 80)]
     [InlineData(5, 3, 1)]
     [InlineData(5, 4, 1)]
+    [Trait("Run", "Long")]
     public void A_disk_that_returns_to_a_cluster_which_a_majority_founded_again_stays_out(int count, int founders, int writes)
     {
         TestCluster cluster = FoundedAgain(count, founders);

@@ -44,6 +44,7 @@ public sealed class RevisionTimesTests
     [InlineData(3)]
     [InlineData(4)]
     [InlineData(5)]
+    [Trait("Run", "Long")]
     public void No_fault_makes_a_member_give_a_wrong_revision(ulong seed)
     {
         SeededRandom random = new(seed);

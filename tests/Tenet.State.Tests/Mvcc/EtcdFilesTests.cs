@@ -10,6 +10,7 @@ public sealed class EtcdFilesTests : IDisposable
     private readonly string _directory = System.IO.Directory.CreateTempSubdirectory("tenet-state-").FullName;
 
     [RealEtcdFact]
+    [Trait("Run", "Long")]
     public void The_file_of_an_etcd_after_load_and_compaction_has_the_same_hash()
     {
         uint latest;
