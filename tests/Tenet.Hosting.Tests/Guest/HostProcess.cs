@@ -9,7 +9,7 @@ internal sealed class HostProcess : IDisposable
     private readonly ConcurrentQueue<string?> _log = new();
     private readonly Process _process;
 
-    public HostProcess(IEnumerable<string> settings, long heapMebibytes = 256, bool countsCollections = false)
+    public HostProcess(IEnumerable<string> settings, long heapMebibytes = 256, bool countsCollections = false, bool hasBackgroundGc = true)
     {
         DirectoryInfo own = new(AppContext.BaseDirectory);
         string program = Path.Combine(own.Parent!.Parent!.FullName, "Tenet.HostProgram", own.Name, "Tenet.HostProgram.dll");
@@ -20,6 +20,8 @@ internal sealed class HostProcess : IDisposable
             RedirectStandardError = true,
         };
         start.Environment["DOTNET_GCHeapHardLimit"] = $"{heapMebibytes << 20:x}";
+        if (!hasBackgroundGc)
+            start.Environment["DOTNET_gcConcurrent"] = "0";
         if (countsCollections)
             start.Environment["COUNT_COLLECTIONS"] = "1";
         _process = Process.Start(start)!;

@@ -12,7 +12,7 @@ public sealed class MisbehavingHostTests : IDisposable
 {
     private static readonly TimeSpan Ttl = TimeSpan.FromSeconds(8);
 
-    private readonly ThreeHosts _hosts = new();
+    private ThreeHosts _hosts = null!;
     private int _locks;
 
     [Theory]
@@ -25,7 +25,7 @@ public sealed class MisbehavingHostTests : IDisposable
     [InlineData("heap-used")]
     public async Task Nobody_notices_beside_the_leader_a_follower_or_all(string trouble)
     {
-        await _hosts.ReadyAsync();
+        await StartAsync();
         HostProcess leader = await _hosts.LeaderAsync();
         HostProcess[] followers = [.. _hosts.All.Except([leader])];
         foreach (HostProcess[] troubled in (HostProcess[][])[[leader], [followers[0]], _hosts.All])
@@ -44,7 +44,7 @@ public sealed class MisbehavingHostTests : IDisposable
     [Fact]
     public async Task A_blocked_pool_harms_only_its_own_instance_each_time()
     {
-        await _hosts.ReadyAsync();
+        await StartAsync();
         foreach (bool besideLeader in (bool[])[true, false, true, false])
         {
             HostProcess leader = await _hosts.LeaderAsync();
@@ -65,7 +65,7 @@ public sealed class MisbehavingHostTests : IDisposable
     [Fact]
     public async Task While_all_pools_are_blocked_the_leader_stays_and_no_lease_expires()
     {
-        await _hosts.ReadyAsync();
+        await StartAsync();
         ulong term = (await _hosts.StatusAsync(await _hosts.LeaderAsync())).RaftTerm;
         await PutOnLeaseAsync(_hosts.Client, TimeSpan.FromSeconds(5));
         await BeginAsync("pool-blocks", _hosts.All);
@@ -79,7 +79,8 @@ public sealed class MisbehavingHostTests : IDisposable
     [Fact]
     public async Task A_full_heap_harms_only_its_own_member_which_its_host_can_start_again()
     {
-        await _hosts.ReadyAsync();
+        // With background GC, .NET itself can crash at the heap limit. docs/embedding.md names this setting.
+        await StartAsync(hasBackgroundGc: false);
         foreach (bool besideLeader in (bool[])[true, false])
         {
             HostProcess leader = await _hosts.LeaderAsync();
@@ -118,6 +119,12 @@ public sealed class MisbehavingHostTests : IDisposable
 
     private static async Task PutOnLeaseAsync(TenetClient client, TimeSpan ttl) =>
         await client.Kv.PutAsync("leased", "", new PutOptions { LeaseId = (await client.Leases.GrantAsync(ttl)).Id });
+
+    private Task StartAsync(bool hasBackgroundGc = true)
+    {
+        _hosts = new ThreeHosts(hasBackgroundGc);
+        return _hosts.ReadyAsync();
+    }
 
     /// <summary>Each instance and an outside client take a lock. Then the trouble begins.</summary>
     private async Task<HeldLock> BeginAsync(string trouble, HostProcess[] troubled)

@@ -8,7 +8,7 @@ internal sealed class ThreeHosts : IDisposable
     private readonly TemporaryDirectory _directory = new();
     private readonly string[] _urls = [NewUrl(), NewUrl(), NewUrl()];
 
-    public ThreeHosts()
+    public ThreeHosts(bool hasBackgroundGc)
     {
         using TestAuthority authority = new(_directory.Path);
         TestPair pair = authority.Issue("member", "member", "127.0.0.1");
@@ -19,7 +19,9 @@ internal sealed class ThreeHosts : IDisposable
             $"PeerTls:CertFile={pair.CertFile}", $"PeerTls:KeyFile={pair.KeyFile}", $"PeerTls:TrustedCaFile={authority.File}", "PeerTls:ClientCertAuth=true",
             .. peers.Select(static (url, i) => $"InitialCluster:n{i}={url}"),
         ];
-        All = [.. peers.Select((peer, i) => new HostProcess([.. common, $"Name=n{i}", $"DataDirectory={_directory[$"n{i}"]}", $"ListenClientUrls:0={_urls[i]}", $"ListenPeerUrls:0={peer}"]))];
+        All = [.. peers.Select((peer, i) => new HostProcess(
+            [.. common, $"Name=n{i}", $"DataDirectory={_directory[$"n{i}"]}", $"ListenClientUrls:0={_urls[i]}", $"ListenPeerUrls:0={peer}"],
+            hasBackgroundGc: hasBackgroundGc))];
         Client = new TenetClient($"Endpoints={string.Join(',', _urls)};TrustedCaFile={authority.File}");
         Direct = All.Zip(_urls).ToDictionary(static one => one.First, one => new TenetClient($"Endpoints={one.Second};TrustedCaFile={authority.File}"));
     }
