@@ -63,7 +63,7 @@ public sealed class PeerServer : IAsyncDisposable
         {
             foreach (string url in urls)
             {
-                Port port = await Port.BindAsync(ListenAddress.Parse(url), tls, plainToo: false, sockets, log);
+                Port port = await Port.BindAsync(ListenAddress.ParseAmong(url, urls), tls, plainToo: false, sockets, log);
                 ports.Add(port);
                 options.Listen(Accepted(port, takeHttp2, transport.Options.ReadTimeout), static listen =>
                 {

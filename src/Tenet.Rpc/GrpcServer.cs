@@ -79,7 +79,11 @@ public sealed class GrpcServer : IAsyncDisposable
             Http2Callers callers = new(options, services.Usage);
             Lazy<JsonGateway> gateway = new(() => new(services));
             foreach (RpcListener listener in options.Listeners)
-                ports.Add(await SharedPort.BindAsync(listener, sockets, new PageTable(listener, listener.Gateway ? gateway : null), services, callers));
+            {
+                var address = ListenAddress.ParseAmong(listener.Url, options.Listeners.Select(static other => other.Url));
+                ports.Add(await SharedPort.BindAsync(listener, address, sockets, new PageTable(listener, listener.Gateway ? gateway : null), services, callers));
+            }
+
             KestrelServer kestrel = new(Options.Create(KestrelOptions(options, ports)), new PortTransport(), log);
             await kestrel.StartAsync(new PageApplication(options.Log), cancellation);
             return new GrpcServer(kestrel, ports, sockets, callers, services, stopping);

@@ -20,19 +20,29 @@ internal static class AdvertisedHost
             Replace(flags, "listen-peer-urls", "initial-advertise-peer-urls", findHost);
     }
 
-    /// <summary>Gets the address of the network interface with a gateway; null if there is none.</summary>
-    public static string? Find() => NetworkInterface.GetAllNetworkInterfaces()
+    /// <summary>Gets the address of the network interface with a gateway, IPv4 before IPv6; null if it cannot tell.</summary>
+    public static string? Find()
+    {
+        if (RoutedAddresses(AddressFamily.InterNetwork) is [var first, ..])
+            return first;
+
+        // Of several IPv6 addresses, some may be temporary.
+        return RoutedAddresses(AddressFamily.InterNetworkV6) is [var only] ? only : null;
+    }
+
+    private static string[] RoutedAddresses(AddressFamily family) => [.. NetworkInterface.GetAllNetworkInterfaces()
         .Where(static one => one.OperationalStatus == OperationalStatus.Up)
         .Select(static one => one.GetIPProperties())
-        .Where(static one => one.GatewayAddresses.Any(static gateway => gateway.Address.AddressFamily == AddressFamily.InterNetwork))
+        .Where(one => one.GatewayAddresses.Any(gateway => gateway.Address.AddressFamily == family))
         .SelectMany(static one => one.UnicastAddresses)
-        .FirstOrDefault(static one => one.Address.AddressFamily == AddressFamily.InterNetwork)?.Address.ToString();
+        .Where(one => one.Address.AddressFamily == family && !one.Address.IsIPv6LinkLocal)
+        .Select(static one => one.Address.ToString())];
 
     private static void Replace(FlagValues flags, string listening, string advertised, Func<string?> findHost)
     {
         Flag flag = FlagTable.Find(advertised)!;
         if (flags.Text(advertised) == flag.Default && flags.Urls(listening) is [{ Host: AllAddresses } first, ..] && findHost() is { } host)
-            flags.Set(flag, $"http://{host}:{first.Port}");
+            flags.Set(flag, $"http://{(host.Contains(':') ? $"[{host}]" : host)}:{first.Port}");
     }
 
     /// <summary>True if the initial cluster lists this member as localhost. Another URL would contradict it, which etcd refuses.</summary>

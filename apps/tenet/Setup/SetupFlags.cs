@@ -64,10 +64,8 @@ internal sealed class SetupFlags
         if (Uri.CheckHostName(host) == UriHostNameType.Unknown || host is "0.0.0.0" or "::")
             throw new CommandException(ExitCode.BadArguments, "--host must be a DNS name or an IP address of this machine, without a port");
         bool isLoopback = host == "localhost" || (IPAddress.TryParse(host, out IPAddress? address) && IPAddress.IsLoopback(address));
-        bool isIpv6 = host.Contains(':');
-        string named = isIpv6 ? $"[{host}]" : host;
-        string everywhere = isIpv6 ? "[::]" : "0.0.0.0";
-        string listened = isLoopback ? named : everywhere;
+        string named = host.Contains(':') ? $"[{host}]" : host;
+        string listened = isLoopback ? named : "0.0.0.0";
         return new()
         {
             ["name"] = Dns.GetHostName(),

@@ -83,7 +83,7 @@ internal sealed class UsageLedger
     public ConnectionAccount Connect(EndPoint? remote, string? commonName, bool isTls, Action close, ConnectionSlot? slot = null)
     {
         IPAddress? host = (remote as IPEndPoint)?.Address;
-        string address = CallerAccount.OfAddress((host is { IsIPv4MappedToIPv6: true } ? host.MapToIPv4() : host)?.ToString() ?? "local");
+        string address = CallerAccount.OfAddress(host?.ToString() ?? "local");
         CallerAccount caller = Join(string.IsNullOrEmpty(commonName) ? address : CallerAccount.OfCertificate(commonName));
         ConnectionAccount connection = new(this, caller, address, host is null ? "@" : remote!.ToString()!, close)
         {

@@ -34,9 +34,10 @@ public sealed class TcpGateway : IAsyncDisposable
     private readonly Task _running;
     private int _stopped;
 
-    private TcpGateway(Socket listener, IReadOnlyList<GatewayEndpoint> endpoints, TimeSpan retryDelay, TimeProvider clock, ILog log)
+    private TcpGateway(Socket listener, IPAddress address, IReadOnlyList<GatewayEndpoint> endpoints, TimeSpan retryDelay, TimeProvider clock, ILog log)
     {
         _listener = listener;
+        ListenAddress = new IPEndPoint(address, ((IPEndPoint)listener.LocalEndPoint!).Port);
         _rotation = new EndpointRotation(endpoints, Random.Shared);
         _retryDelay = retryDelay > TimeSpan.Zero ? retryDelay : StandardRetryDelay;
         _clock = clock;
@@ -46,7 +47,7 @@ public sealed class TcpGateway : IAsyncDisposable
     }
 
     /// <summary>The bound address.</summary>
-    public IPEndPoint ListenAddress => (IPEndPoint)_listener.LocalEndPoint!;
+    public IPEndPoint ListenAddress { get; }
 
     /// <summary>The number of open connections.</summary>
     public int ConnectionCount => _open.Count;
@@ -57,12 +58,11 @@ public sealed class TcpGateway : IAsyncDisposable
     public static TcpGateway Start(IPEndPoint address, IReadOnlyList<GatewayEndpoint> endpoints, TimeSpan retryDelay, ILog? log = null, TimeProvider? clock = null)
     {
         DescriptorReserve.CheckLimit();
-        Socket listener = new(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        Socket listener = ListenSocket.Bind(address, SocketReuse.None);
         try
         {
-            listener.Bind(address);
             listener.Listen();
-            return new TcpGateway(listener, endpoints, retryDelay, clock ?? TimeProvider.System, log ?? NoLog.Instance);
+            return new TcpGateway(listener, address.Address, endpoints, retryDelay, clock ?? TimeProvider.System, log ?? NoLog.Instance);
         }
         catch
         {

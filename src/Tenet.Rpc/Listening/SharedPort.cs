@@ -47,9 +47,9 @@ internal sealed class SharedPort
     public string Url => _port.Url;
 
     /// <summary>Binds an address; throws <see cref="IOException"/> naming it if that cannot be done.</summary>
-    public static async Task<SharedPort> BindAsync(RpcListener options, IConnectionListenerFactory sockets, PageTable pages, CallServices services, Http2Callers callers)
+    public static async Task<SharedPort> BindAsync(
+        RpcListener options, ListenAddress address, IConnectionListenerFactory sockets, PageTable pages, CallServices services, Http2Callers callers)
     {
-        var address = ListenAddress.Parse(options.Url);
         if (address.Secure && options.Tls is null)
             throw new ArgumentException($"listen URL {options.Url}: no TLS settings");
         return new SharedPort(options, await Port.BindAsync(address, options.Tls, options.PlainToo, options.Host ?? sockets, services.Log, options.Kind), pages, services, callers);

@@ -33,8 +33,25 @@ public sealed record ListenAddress(EndPoint EndPoint, string Url, bool Secure)
     /// <summary>The address in the format of Go's listeners: <c>tcp 127.0.0.1:2379</c>, <c>unix /run/etcd.sock</c>.</summary>
     public string Named => EndPoint is IPEndPoint ? $"tcp {EndPoint}" : $"unix {EndPoint}";
 
-    /// <summary>Gets the URL with the address that was actually bound.</summary>
-    public string UrlOf(EndPoint bound) => bound is IPEndPoint ip ? $"{(Secure ? "https" : "http")}://{ip}" : Url;
+    /// <summary>Gets the URL with the address that was actually bound. A wildcard keeps the form in which it was given.</summary>
+    public string UrlOf(EndPoint bound)
+    {
+        if (bound is not IPEndPoint shown)
+            return Url;
+        if (ListenSocket.IsWildcard(shown) && EndPoint is IPEndPoint given)
+            shown = new IPEndPoint(given.Address, shown.Port);
+        return $"{(Secure ? "https" : "http")}://{shown}";
+    }
+
+    /// <summary>Parses one of a server's URLs. <c>0.0.0.0</c> leaves IPv6 to another URL with the same port, because both could not be bound.</summary>
+    internal static ListenAddress ParseAmong(string url, IEnumerable<string> all)
+    {
+        ListenAddress address = Parse(url);
+        if (address.EndPoint is not IPEndPoint { Port: > 0 } own || !own.Address.Equals(IPAddress.Any))
+            return address;
+        bool sharesPort = all.Any(other => Parse(other).EndPoint is IPEndPoint { AddressFamily: AddressFamily.InterNetworkV6 } end && end.Port == own.Port);
+        return sharesPort ? address with { EndPoint = new Ipv4Wildcard(own.Port) } : address;
+    }
 
     private static IPEndPoint ParseTcp(string url, string rest)
     {

@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 
 namespace Tenet.Transport.Listening;
 
-/// <summary>Creates listening sockets.</summary>
+/// <summary>Creates all listening sockets.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class ListenSocket
 {
@@ -13,15 +13,17 @@ public static class ListenSocket
     private const int ReuseAddress = 2;
     private const int ReusePort = 15;
 
-    /// <summary>Creates a socket that is bound to an address.</summary>
+    /// <summary>Creates a socket that is bound to an address. As in Go, <c>0.0.0.0</c> and <c>[::]</c> both mean all addresses of both families.</summary>
     /// <exception cref="SocketException">The address cannot be bound.</exception>
     /// <exception cref="PlatformNotSupportedException">The operating system does not have these options.</exception>
     public static Socket Bind(EndPoint endPoint, SocketReuse reuse)
     {
-        if (endPoint is not IPEndPoint address || reuse == SocketReuse.None)
+        if (endPoint is not IPEndPoint address)
             return SocketTransportOptions.CreateDefaultBoundListenSocket(endPoint);
-        if (!OperatingSystem.IsLinux())
+        if (reuse != SocketReuse.None && !OperatingSystem.IsLinux())
             throw new PlatformNotSupportedException("listening addresses can be reused on Linux only");
+        if (IsWildcard(address) && address is not Ipv4Wildcard)
+            address = new IPEndPoint(Socket.OSSupportsIPv6 ? IPAddress.IPv6Any : IPAddress.Any, address.Port);
         Socket socket = new(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
         {
@@ -31,7 +33,9 @@ public static class ListenSocket
                 socket.SetRawSocketOption(SocketLevel, ReuseAddress, BitConverter.GetBytes(1));
             if (reuse.Port)
                 socket.SetRawSocketOption(SocketLevel, ReusePort, BitConverter.GetBytes(1));
+#pragma warning disable RS0030 // The one place.
             socket.Bind(address);
+#pragma warning restore RS0030
             return socket;
         }
         catch
@@ -40,4 +44,12 @@ public static class ListenSocket
             throw;
         }
     }
+
+    internal static bool IsWildcard(IPEndPoint end) => end.Address.Equals(IPAddress.Any) || end.Address.Equals(IPAddress.IPv6Any);
+
+    /// <summary>A socket of both families reports 10.0.0.1 as ::ffff:10.0.0.1. Certificates, limits and people know the first form.</summary>
+    internal static EndPoint? Unmapped(EndPoint? end) => end is IPEndPoint { Address.IsIPv4MappedToIPv6: true } mapped ? new IPEndPoint(mapped.Address.MapToIPv4(), mapped.Port) : end;
 }
+
+/// <summary>All IPv4 addresses, and no others.</summary>
+internal sealed class Ipv4Wildcard(int port) : IPEndPoint(IPAddress.Any, port);

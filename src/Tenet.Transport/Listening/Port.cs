@@ -168,6 +168,8 @@ public sealed class Port
                 ConnectionContext? connection = await _listener.AcceptAsync();
                 if (connection is null)
                     return;
+                connection.LocalEndPoint = ListenSocket.Unmapped(connection.LocalEndPoint);
+                connection.RemoteEndPoint = ListenSocket.Unmapped(connection.RemoteEndPoint);
                 DescriptorReserve.Accepted(connection, _callers);
                 _ = OpenAsync(connection, open);
             }

@@ -14,8 +14,6 @@ internal static class CallerNames
     /// <summary>Gets the reason why it does not belong to the address, in etcd's words; null if it does.</summary>
     public static async Task<string?> ProblemAsync(AlternativeNames names, IPAddress address, ReverseNames reverse, CancellationToken cancellation)
     {
-        if (address.IsIPv4MappedToIPv6)
-            address = address.MapToIPv4();
         if (names is { Addresses.Count: 0, Dns.Count: 0 } || names.Cover(address))
             return null;
         if (names.Dns.Count == 0)
