@@ -18,7 +18,7 @@ internal static class MemberProcess
 
     public static async Task<int> RunAsync(TenetOptions options, TracingSettings? tracing, ILog log, CancellationToken stop)
     {
-        HeapLimit.Enforce(options.Member.MemoryLimit);
+        using ITimer? resizing = HeapLimit.Enforce(options.Member.MemoryLimit, log);
         using TracerProvider? spans = Tracing.Start(tracing, log);
         using StopSignals signals = new();
         using CancellationTokenRegistration stopped = stop.Register(signals.Stop);

@@ -52,7 +52,7 @@ internal sealed class PeerNetwork : IAsyncDisposable
             LocalAddress = localAddress,
             SocketReuse = options.SocketReuse,
             // Reading a message takes up to three times its size. A batch of entries with the largest request must always fit.
-            PostedBytesMax = Math.Max(MemoryPlan.Of(options.Member).HeapBytes / 16, 2L * options.Member.MaxRequestBytes + (2 << 20)),
+            PostedBytesMax = () => Math.Max(MemoryPlan.Of(options.Member).HeapBytes / 16, 2L * options.Member.MaxRequestBytes + (2 << 20)),
             ReadTimeout = options.PeerReadTimeout,
             WriteTimeout = options.PeerWriteTimeout,
         });

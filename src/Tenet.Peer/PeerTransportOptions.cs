@@ -42,5 +42,5 @@ public sealed record PeerTransportOptions
     public TimeSpan WriteTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>The bytes of Raft messages that all requests may hold together. Messages on streams do not count.</summary>
-    internal long PostedBytesMax { get; init; } = long.MaxValue;
+    internal Func<long> PostedBytesMax { get; init; } = static () => long.MaxValue;
 }

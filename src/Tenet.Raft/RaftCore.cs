@@ -61,7 +61,7 @@ internal sealed class RaftCore
 
     public Outbox Outbox { get; } = new();
 
-    public InflightLimits Limits { get; }
+    public InflightLimits Limits { get; private set; }
 
     public MembershipState Membership { get; private set; } = MembershipState.Empty;
 
@@ -86,6 +86,14 @@ internal sealed class RaftCore
 
     /// <summary>True if this member may become leader: it is a voter, and no received snapshot is waiting to be stored.</summary>
     public bool IsPromotable => Members.TryGet(Id, out Progress? self) && !self.IsLearner && !Log.HasUnstableSnapshot;
+
+    /// <summary>Changes <see cref="RaftOptions.InflightBytesMax"/>, for present members and later ones.</summary>
+    public void LimitInflightBytes(ulong bytesMax)
+    {
+        Limits = Limits with { BytesMax = bytesMax };
+        for (int i = 0; i < Members.Count; i++)
+            Members.At(i).Progress.LimitInflightBytes(bytesMax);
+    }
 
     public void Debug(string line) => _lines.Write(RaftLogLevel.Debug, line);
 

@@ -183,7 +183,6 @@ internal sealed class MemberEngine
     {
         if (environment.Plan is { } plan)
             options = await new PlannedStart(options, environment, plan).OptionsAsync();
-        options = options with { SnapshotCatchUpBytes = Math.Min(options.SnapshotCatchUpBytes, MemoryPlan.Of(options).CatchUpBytes) };
         MemberMetrics metrics = new(environment.Metrics);
         TokenIssuer tokens = TokenOptions.Open(options, environment);
         ArchiveObjects? archive = MemberArchive.Open(options, environment);
@@ -384,13 +383,21 @@ internal sealed class MemberEngine
     }
 
     private ConsensusLoop NewConsensusLoop(MemoryStorage storage) =>
-        new(Local, State, Healing, Usage.Budget, Events, LeaderChanges, Environment.Peers, Node, storage, _inboxes, Requests.Reads, Requests.Pending, Data.Members)
+        new(Local, State, Healing, Usage.Budget, Data.Memory.Plan, Events, LeaderChanges, Environment.Peers, Node, storage, _inboxes, Requests.Reads, Requests.Pending, Data.Members)
         {
             Pool = new StalledPool(Local, State, Node, Environment.Pool),
             LeadershipLost = Tasks.Leases.OnLeadershipLost,
             LeaderKnown = Tasks.Versions.Wake,
             OthersJoined = () => OthersJoined?.Invoke(),
+            MemoryResized = OnMemoryResized,
         };
+
+    /// <summary>The next turn of the apply loop gives the clients their new budget.</summary>
+    private void OnMemoryResized()
+    {
+        Data.Backend.BatchBytes = Memory.BatchBytes;
+        _inboxes.ApplySignal.Set();
+    }
 
     /// <summary>A thread of its own, because its loops read the whole database.</summary>
     private LoopShell HealingShell()

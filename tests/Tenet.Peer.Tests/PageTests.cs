@@ -114,7 +114,7 @@ public sealed class PageTests : IAsyncLifetime
     public async Task Posted_messages_share_a_bounded_memory_and_a_declared_excess_is_not_read()
     {
         await _node.DisposeAsync();
-        _node = await PeerNode.StartAsync(Local, options: new PeerTransportOptions { PostedBytesMax = 1 << 20, ReadTimeout = Eventually.Limit });
+        _node = await PeerNode.StartAsync(Local, options: new PeerTransportOptions { PostedBytesMax = static () => 1 << 20, ReadTimeout = Eventually.Limit });
         (int, string) read = (400, "error unmarshalling raft message\n"), refused = (400, "error reading raft message\n");
         Task<(int, string)> PostLargeAsync() => SendAsync(Request("POST", "/raft", body: new byte[700_000]));
 

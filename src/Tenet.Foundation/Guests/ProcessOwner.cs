@@ -5,4 +5,7 @@ internal static class ProcessOwner
 {
     /// <summary>True in Tenet's programs. They plan with the whole heap, force collections, trust their log, and end when memory runs out.</summary>
     public static bool IsTenet { get; set; }
+
+    /// <summary>The heap that the member of the program <c>tenet</c> plans with. It changes with the container's limit, and is 0 in other programs.</summary>
+    public static long HeapBytes { get; set; }
 }

@@ -4,15 +4,15 @@ namespace Tenet.Peer.Serving;
 /// Bounds the Raft messages that all requests of the peer port hold together. A message that does not fit is refused and never waits: Raft sends it
 /// again. Small messages, such as votes and heartbeats, always fit. Any thread.
 /// </summary>
-/// <param name="bytesMax">The bound, in bytes of messages.</param>
-internal sealed class BodyMemory(long bytesMax)
+/// <param name="bytesMax">Gets the bound, in bytes of messages.</param>
+internal sealed class BodyMemory(Func<long> bytesMax)
 {
     private const int FreeBytes = 64 * 1024;
 
     private long _held;
 
     /// <summary>The largest message that can fit.</summary>
-    public long BytesMax => bytesMax;
+    public long BytesMax => bytesMax();
 
     /// <summary>Begins the share of one request.</summary>
     public Share Open() => new(this);

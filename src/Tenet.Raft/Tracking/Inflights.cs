@@ -8,11 +8,14 @@ internal sealed class Inflights(int messagesMax, ulong bytesMax)
     private readonly Queue<(ulong Index, ulong Bytes)> _messages = new();
     private ulong _bytes;
 
+    /// <summary>The limit for payload bytes; 0 for none.</summary>
+    public ulong BytesMax { get; set; } = bytesMax;
+
     /// <summary>The number of messages in flight.</summary>
     public int Count => _messages.Count;
 
     /// <summary>True if nothing more may be sent. The message that reaches the byte limit is still allowed.</summary>
-    public bool IsFull => _messages.Count >= messagesMax || (bytesMax != 0 && _bytes >= bytesMax);
+    public bool IsFull => _messages.Count >= messagesMax || (BytesMax != 0 && _bytes >= BytesMax);
 
     /// <summary>Adds a sent message whose last entry has this index. Indexes must not decrease.</summary>
     public void Add(ulong index, ulong bytes)

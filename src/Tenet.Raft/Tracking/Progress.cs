@@ -65,6 +65,9 @@ internal sealed class Progress
         return copy;
     }
 
+    /// <summary>Changes the size of the window. What is in flight stays.</summary>
+    public void LimitInflightBytes(ulong bytesMax) => _inflights.BytesMax = bytesMax;
+
     /// <summary>Switches to probing, one message at a time. If a snapshot was in flight, probing starts after it.</summary>
     public void BecomeProbe()
     {

@@ -423,7 +423,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
     }
 
     private bool CutIsDue =>
-        _state.AppliedIndex - _cutIndex > _environment.EntriesPerCut || _bytesSinceCut > _options.SnapshotCatchUpBytes / CutsPerCatchUp;
+        _state.AppliedIndex - _cutIndex > _environment.EntriesPerCut || _bytesSinceCut > _memory.Plan.CatchUpBytes / CutsPerCatchUp;
 
     private void CutLog(ulong dropUpTo = 0)
     {
@@ -464,7 +464,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
         ulong count = _options.SnapshotCount == 0 ? MemberOptions.DefaultSnapshotCount : _options.SnapshotCount;
         return applied > _diskSnapshotIndex
             && !_healing.HoldsSnapshots
-            && (_snapshotForced || applied - _diskSnapshotIndex > count || _bytesSinceDiskSnapshot > _options.SnapshotCatchUpBytes);
+            && (_snapshotForced || applied - _diskSnapshotIndex > count || _bytesSinceDiskSnapshot > _memory.Plan.CatchUpBytes);
     }
 
     /// <summary>The batch just sealed ends with the last applied entry, so the snapshot describes the backend after that commit.</summary>

@@ -24,6 +24,7 @@ internal sealed class StateMemory(ILog log, MemoryBudget budget, MemoryPlan plan
     private long _revocationBytes;
     private long _fullLease;
     private long _budgetedBytes;
+    private long _budgetedHeap = plan.FirstHeapBytes;
     private bool _hasWarned;
 
     public MemoryPlan Plan => plan;
@@ -54,12 +55,12 @@ internal sealed class StateMemory(ILog log, MemoryBudget budget, MemoryPlan plan
     {
         long bytes = store.MemoryBytes + lessor.MemoryBytes;
         Volatile.Write(ref _bytes, bytes);
-        bool hasChanged = Math.Abs(bytes - _budgetedBytes) >= StepBytes;
+        bool hasChanged = Math.Abs(bytes - _budgetedBytes) >= StepBytes || plan.HeapBytes != _budgetedHeap;
         if (hasChanged || _fullLease != 0)
             UpdateLargestLease();
         if (!hasChanged)
             return;
-        _budgetedBytes = bytes;
+        (_budgetedBytes, _budgetedHeap) = (bytes, plan.HeapBytes);
         share.OnGrown(plan, bytes);
         budget.Share = plan.BudgetBeside(bytes);
         long most = plan.StateBytesMax;

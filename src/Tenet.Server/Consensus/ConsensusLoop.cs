@@ -53,6 +53,7 @@ internal sealed class ConsensusLoop : ISharedTurn
     private readonly AwaitingDisk _awaitingDisk;
     private readonly LogTail _tail;
     private readonly MemoryBudget _budget;
+    private readonly MemoryPlan _memory;
     private readonly IHealing _healing;
     private readonly LossDetection _lossDetection;
     private readonly FloorKeeper _floor;
@@ -62,6 +63,7 @@ internal sealed class ConsensusLoop : ISharedTurn
     private ConfState _confState;
     private ulong _committedTerm;
     private ulong? _sharedUntil;
+    private long _heapBytes;
     private long _nextTickAt;
     private long _leaveAt = long.MaxValue;
     private bool _withOthers;
@@ -71,6 +73,7 @@ internal sealed class ConsensusLoop : ISharedTurn
         EngineState state,
         IHealing healing,
         MemoryBudget budget,
+        MemoryPlan memory,
         RecentEvents recentEvents,
         LeaderChanges leaderChanges,
         IPeerTransport peers,
@@ -115,8 +118,10 @@ internal sealed class ConsensusLoop : ISharedTurn
         _heals = options.SelfHeal;
         _confState = storage.InitialState.ConfState;
         _budget = budget;
+        _memory = memory;
+        _heapBytes = memory.FirstHeapBytes;
         _electionTimeout = options.ElectionTimeout;
-        _tail = new LogTail(options.SnapshotCatchUpEntries, options.SnapshotCatchUpBytes);
+        _tail = new LogTail(options.SnapshotCatchUpEntries, memory.CatchUpBytes);
         Entry[] recovered = [];
         if (storage.Count > 0 && storage.Entries(storage.FirstIndex, storage.LastIndex + 1, ulong.MaxValue, out recovered) == LogRead.Found)
             _tail.Appended(recovered);
@@ -136,6 +141,9 @@ internal sealed class ConsensusLoop : ISharedTurn
     /// <summary>Called once, when the cluster has more than one member.</summary>
     public required Action OthersJoined { get; init; }
 
+    /// <summary>Called when the memory limit has changed.</summary>
+    public Action? MemoryResized { get; init; }
+
     /// <summary>Watches the thread pool.</summary>
     public required StalledPool Pool { get; init; }
 
@@ -149,6 +157,7 @@ internal sealed class ConsensusLoop : ISharedTurn
 
     public bool RunTurn()
     {
+        FollowMemoryLimit();
         long now = _clock.GetTimestamp();
         if (now >= _leaveAt)
             End();
@@ -416,6 +425,18 @@ internal sealed class ConsensusLoop : ISharedTurn
         }
 
         return reports.Count > 0;
+    }
+
+    /// <summary>This loop notices a new memory limit for the others too, because only it has turns while the member is idle.</summary>
+    private void FollowMemoryLimit()
+    {
+        if (_memory.HeapBytes == _heapBytes)
+            return;
+        _heapBytes = _memory.HeapBytes;
+        _tail.BytesMax = _memory.CatchUpBytes;
+        _inbox.MessageBytesMax = _memory.InboxBytes;
+        _node.Core.LimitInflightBytes((ulong)_memory.InflightBytes);
+        MemoryResized?.Invoke();
     }
 
     private void UpdateCrowding()

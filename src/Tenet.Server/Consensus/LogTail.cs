@@ -14,6 +14,8 @@ internal sealed class LogTail(ulong entriesMax, long bytesMax)
     private long _bytes;
     private ulong _last;
 
+    public long BytesMax { get; set; } = bytesMax;
+
     /// <summary>The size above which the log endangers the member.</summary>
     public long MemoryBytes { get; set; } = long.MaxValue;
 
@@ -36,7 +38,7 @@ internal sealed class LogTail(ulong entriesMax, long bytesMax)
     public ulong CompactionIndex(ulong applied, ulong neededAfter = ulong.MaxValue)
     {
         ulong index = Math.Min(applied > entriesMax ? applied - entriesMax : 0, neededAfter);
-        long most = neededAfter < applied ? Math.Clamp(MemoryBytes, bytesMax, bytesMax * BytesFactor) : bytesMax;
+        long most = neededAfter < applied ? Math.Clamp(MemoryBytes, BytesMax, BytesMax * BytesFactor) : BytesMax;
         long left = _bytes;
         foreach ((ulong last, long bytes) in _batches)
         {

@@ -3,8 +3,8 @@ using Tenet.Foundation.Guests;
 namespace Tenet.Server;
 
 /// <summary>How a member divides its memory (docs/operations/limits.md). The upper limits of its buffers are reached with about 3 GiB.</summary>
-/// <param name="HeapBytes">The member's share of the managed heap. The rest of a limit is for the runtime, stacks and TLS.</param>
-internal readonly record struct MemoryPlan(long HeapBytes)
+/// <param name="FirstHeapBytes"><see cref="HeapBytes"/> at the start.</param>
+internal readonly record struct MemoryPlan(long FirstHeapBytes)
 {
     /// <summary>The smallest memory limit.</summary>
     public const long LimitMin = 64 << 20;
@@ -15,11 +15,14 @@ internal readonly record struct MemoryPlan(long HeapBytes)
     /// <summary>Enough for one request of the largest default size.</summary>
     private const long BudgetBytesMin = 8 << 20;
 
+    /// <summary>The member's share of the managed heap. The rest of a limit is for the runtime, stacks and TLS. It can change, and all parts with it.</summary>
+    public long HeapBytes => FollowsProcess ? ProcessOwner.HeapBytes : FirstHeapBytes;
+
     /// <summary>A budget for clients that does not follow from the heap; null if it does.</summary>
     public long? FixedBudget { get; init; }
 
     /// <summary>The entries that are kept for slow followers.</summary>
-    public long CatchUpBytes => HeapBytes / 12;
+    public long CatchUpBytes => Math.Min(HeapBytes / 12, CatchUpBytesMax);
 
     /// <summary>One batch of the backend. Two can exist, and the pages of one.</summary>
     public long BatchBytes => Math.Clamp(HeapBytes / 32, 1 << 20, 64 << 20);
@@ -45,12 +48,19 @@ internal readonly record struct MemoryPlan(long HeapBytes)
     /// <summary>True for the share of a guest whose host has set no limit.</summary>
     public bool IsDefaultShare { get; private init; }
 
+    private bool FollowsProcess { get; init; }
+
+    private long CatchUpBytesMax { get; init; } = long.MaxValue;
+
     private static long ProcessHeapBytes => GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
 
     public static MemoryPlan Of(MemberOptions options)
     {
         long share = Math.Min(ProcessHeapBytes, ShareOf(options.MemoryLimit));
-        return options.HasFilesInMemory ? new(share / 2) : new(share) { IsDefaultShare = options.MemoryLimit == 0 && share < ProcessHeapBytes };
+        MemoryPlan plan = new(share) { CatchUpBytesMax = options.SnapshotCatchUpBytes };
+        if (options.HasFilesInMemory)
+            return plan with { FirstHeapBytes = share / 2 };
+        return plan with { IsDefaultShare = options.MemoryLimit == 0 && share < ProcessHeapBytes, FollowsProcess = ProcessOwner.HeapBytes > 0 };
     }
 
     public static MemoryPlan Of(MemberOptions options, MemberEnvironment environment) => Of(options) with { FixedBudget = environment.BudgetBytes };
@@ -58,7 +68,7 @@ internal readonly record struct MemoryPlan(long HeapBytes)
     /// <summary>The runtime gives its heap three quarters of a container's limit, and a limit in the options is divided in the same way.</summary>
     public static long HeapOf(long limit) => limit / 4 * 3;
 
-    public MemoryPlan WithWholeHeap() => this with { HeapBytes = ProcessHeapBytes, IsDefaultShare = false };
+    public MemoryPlan WithWholeHeap() => this with { FirstHeapBytes = ProcessHeapBytes, IsDefaultShare = false };
 
     /// <summary>The entries that may wait to be applied, or that are kept while a follower gets a snapshot. They shrink with the budget.</summary>
     public static long LogBytesBeside(long budget) => budget / 2;

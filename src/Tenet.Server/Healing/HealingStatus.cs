@@ -24,6 +24,7 @@ internal sealed class HealingStatus : IHealing
     private const int ExpectingElections = 10;
 
     private readonly MemberOptions _options;
+    private readonly MemoryPlan _memory;
     private readonly MemberEnvironment _environment;
     private readonly Lock _files = new();
     private volatile Lineage _lineage = Lineage.Unknown;
@@ -49,6 +50,7 @@ internal sealed class HealingStatus : IHealing
     public HealingStatus(MemberOptions options, MemberEnvironment environment)
     {
         _options = options;
+        _memory = MemoryPlan.Of(options);
         _environment = environment;
         Offers = new Mailbox<OfferedDatabase>(Signal, OffersMax);
         Leaves = new Leaves(environment.Clock);
@@ -90,7 +92,7 @@ internal sealed class HealingStatus : IHealing
     public bool RefusesEntries => !HasDatabase && !AwaitsDatabase && IsLogFull;
 
     /// <summary>True if the entries that no Raft snapshot covers are more than a member with a damaged database keeps.</summary>
-    public bool IsLogFull => UnsavedBytes > UnsavedFactor * _options.SnapshotCatchUpBytes;
+    public bool IsLogFull => UnsavedBytes > UnsavedFactor * _memory.CatchUpBytes;
 
     public string? Damage => _damage;
 

@@ -44,6 +44,7 @@ public sealed partial class Backend : IDisposable
         _files = files;
         _path = path;
         _options = options;
+        BatchBytes = options.BatchBytes;
         _database = database;
         _committed = new CommittedState(database);
         _lastApplied = ReadLastApplied(_committed);
@@ -69,14 +70,17 @@ public sealed partial class Backend : IDisposable
     public int PendingOperations => _open.Operations;
 
     /// <summary>True if the open batch has reached its limit and should be sealed.</summary>
-    public bool WantsCommit => _open.Operations >= _options.BatchLimit || _open.Bytes >= _options.BatchBytes;
+    public bool WantsCommit => _open.Operations >= _options.BatchLimit || _open.Bytes >= BatchBytes;
 
     /// <summary>
     /// True if the open batch has reached its maximum while another one is still being committed. No more entries may be applied until that
     /// is done.
     /// </summary>
     public bool MustWait => Volatile.Read(ref _sealed) != null
-        && (_open.Operations >= (long)_options.BatchLimit * WaitFactor || _open.Bytes >= _options.BatchBytes);
+        && (_open.Operations >= (long)_options.BatchLimit * WaitFactor || _open.Bytes >= BatchBytes);
+
+    /// <inheritdoc cref="BackendOptions.BatchBytes"/>
+    internal long BatchBytes { get; set; }
 
     /// <summary>The size of the file in bytes.</summary>
     public long Size => Volatile.Read(ref _database).Size;
