@@ -43,7 +43,7 @@ internal static class PastRange
         List<long> found = [.. positions];
         answer.Summary.More = found.Count > limit;
         foreach (KeyValue pair in Sorted(found, PairAt, request).Take(limit).Select(PairAt))
-            answer.Add(request.KeysOnly ? KeyOnly(pair, request) : pair);
+            answer.Add(request.KeysOnly ? KeyOnly(pair) : pair);
     }
 
     private static bool Passes(KeyValue pair, RangeRequest request) =>
@@ -51,7 +51,7 @@ internal static class PastRange
 
     private static bool IsWithin(long revision, long least, long most) => revision >= least && (most == 0 || revision <= most);
 
-    private static KeyValue KeyOnly(KeyValue pair, RangeRequest request) => new(pair) { Value = ByteString.Empty, Lease = request.SortTarget == SortTarget.Value ? pair.Lease : 0 };
+    private static KeyValue KeyOnly(KeyValue pair) => new(pair) { Value = ByteString.Empty };
 
     private static ByteString Beginning(ByteString value) => ByteString.CopyFrom(value.Span[..Math.Min(value.Length, SortedBytes)]);
 

@@ -3,7 +3,7 @@ import { readableRange } from './readable.js';
 /** @typedef {{ key?: string, lease?: string, isLeaseKnown?: boolean }} Row */
 
 /**
- * Fills in the leases of rows. Tenet and etcd 3.7 leave them out of a list without values, unless that is sorted by value.
+ * Fills in the leases of rows. etcd 3.7 and older members of Tenet leave them out of a list without values, unless that is sorted by value.
  * @param {(Row | undefined)[]} rows Neighbours in the list.
  * @param {{ revision: number, text?: string }} tree With a text, other keys may lie between two rows.
  * @returns {Promise<boolean>} Whether a lease was found.

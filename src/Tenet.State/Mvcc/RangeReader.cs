@@ -26,7 +26,7 @@ internal sealed class RangeReader(MvccStore store)
         return request.Limit == long.MaxValue ? request.Limit : request.Limit + 1;
     }
 
-    /// <summary>Adds a stored record as the request wants it. Without values, the lease is there only in the order of values, as in etcd 3.7.</summary>
+    /// <summary>Adds a stored record as the request wants it.</summary>
     public static void AddRecord(RecordSink sink, RangeRequest request, ReadOnlySpan<byte> record)
     {
         if (!request.KeysOnly)
@@ -37,8 +37,6 @@ internal sealed class RangeReader(MvccStore store)
 
         KeyValueRecord.TryRead(record, out KeyValueFields fields);
         fields.Value = [];
-        if (request.SortTarget != SortTarget.Value)
-            fields.Lease = 0;
         sink.Add(fields);
     }
 

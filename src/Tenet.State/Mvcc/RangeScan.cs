@@ -56,9 +56,9 @@ internal sealed class RangeScan(MvccStore store, RangeRequest request, Revision 
 
     private KeyRange From(ReadOnlyMemory<byte> start) => KeyRange.Of(start.Span, _end.Span);
 
-    private RangeFindings FindSlice(PinnedView? view, ReadOnlyMemory<byte> start, long limit, bool withKeys, bool withDetails) => store.FindSlice(
+    private RangeFindings FindSlice(PinnedView? view, ReadOnlyMemory<byte> start, long limit, bool withDetails) => store.FindSlice(
         view,
-        new RangeQuery { Range = From(start), Before = before, Limit = limit, Filter = RevisionFilter.Of(request), WithKeys = withKeys, WithDetails = withDetails });
+        new RangeQuery { Range = From(start), Before = before, Limit = limit, Filter = RevisionFilter.Of(request), WithDetails = withDetails });
 
     private IEnumerable<ReadStep> InKeyOrder(PinnedView? view, RecordSink sink)
     {
@@ -66,9 +66,8 @@ internal sealed class RangeScan(MvccStore store, RangeRequest request, Revision 
         long first = sink.Length;
         while (true)
         {
-            long length = sink.Length;
-            byte[]? next = AddSlice(view, sink, start, first, out int visited);
-            yield return new ReadStep(visited, sink.Length - length);
+            byte[]? next = AddSlice(view, sink, start, first, out int visited, out long bytes);
+            yield return new ReadStep(visited, bytes);
             if (next is null)
                 yield break;
             start = next;
@@ -76,14 +75,13 @@ internal sealed class RangeScan(MvccStore store, RangeRequest request, Revision 
     }
 
     /// <returns>The key to go on at; null at the end.</returns>
-    private byte[]? AddSlice(PinnedView? view, RecordSink sink, ReadOnlyMemory<byte> start, long firstLength, out int visited)
+    private byte[]? AddSlice(PinnedView? view, RecordSink sink, ReadOnlyMemory<byte> start, long firstLength, out int visited, out long bytes)
     {
         // One key beyond the limit is looked for, to tell whether there are more.
         long left = request.Limit > 0 ? Math.Min(request.Limit, int.MaxValue) - Found : int.MaxValue;
-        using RangeFindings findings = FindSlice(view, start, left + 1, request.KeysOnly, withDetails: false);
-        using BackendRead? read = request.KeysOnly ? null : store.OpenRead(view);
-        visited = findings.Visited;
-        long full = sink.Length + sink.StepBytesMax;
+        using RangeFindings findings = FindSlice(view, start, left + 1, withDetails: false);
+        using BackendRead read = store.OpenRead(view);
+        (visited, bytes) = (findings.Visited, 0);
         for (int i = 0; i < findings.Count; i++)
         {
             if (i == left || sink.Length - firstLength >= BytesMax)
@@ -93,14 +91,13 @@ internal sealed class RangeScan(MvccStore store, RangeRequest request, Revision 
             }
 
             Found++;
-            // Without the lease, which is not in the index (docs/spec/api.md, 2.2: as in etcd 3.7, unlike 3.6).
-            ReadOnlySpan<byte> record = read is null ? default : store.LoadNextRecord(read, findings.RevisionAt(i));
-            if (read is null)
-                sink.Add(findings.FieldsAt(i));
-            else
-                sink.Add(record);
-            if (sink.Length >= full && i + 1 < findings.Count)
-                return After(read is null ? findings.KeyAt(i) : store.KeyOf(record, findings.RevisionAt(i)));
+            // A range of keys only needs the record too, because the index has no leases. So a step counts what it reads.
+            ReadOnlySpan<byte> record = store.LoadNextRecord(read, findings.RevisionAt(i));
+            long length = sink.Length;
+            RangeReader.AddRecord(sink, request, record);
+            bytes += Math.Max(record.Length, sink.Length - length);
+            if (bytes >= sink.StepBytesMax && i + 1 < findings.Count)
+                return After(store.KeyOf(record, findings.RevisionAt(i)));
         }
 
         return findings.Next;
@@ -115,7 +112,7 @@ internal sealed class RangeScan(MvccStore store, RangeRequest request, Revision 
         {
             while (sorter.IsFull)
                 yield return sorter.SortSome(view);
-            using RangeFindings findings = FindSlice(view, start, Math.Min(sorter.SliceKeys, searched - sorter.Seen), withKeys: false, withDetails: true);
+            using RangeFindings findings = FindSlice(view, start, Math.Min(sorter.SliceKeys, searched - sorter.Seen), withDetails: true);
             start = findings.Next;
             yield return sorter.Add(view, findings);
         }

@@ -50,7 +50,7 @@ internal sealed class ServerPair(ServerProcess etcd, ServerProcess subject)
         return message.ToString() ?? "";
     }
 
-    /// <summary>Removes what may differ: the term, the order of ties in a sort, and the lease of a key that was asked for without its value.</summary>
+    /// <summary>Removes what may differ: the term, and the order of ties in a sort.</summary>
     private void Neutralise(IMessage? request, IMessage? response)
     {
         switch (request, response)
@@ -58,9 +58,6 @@ internal sealed class ServerPair(ServerProcess etcd, ServerProcess subject)
             case (RangeRequest asked, RangeResponse range):
                 Forget(range.Header);
                 KeyValue[] kvs = [.. range.Kvs];
-                // etcd 3.7 answers keys-only reads from its index, which holds no leases; 3.5 reads the records.
-                if (asked.KeysOnly)
-                    Array.ForEach(kvs, kv => kv.Lease = 0);
                 if (asked.SortTarget != RangeRequest.Types.SortTarget.Key)
                 {
                     Assert.True(IsSorted(asked, kvs), $"{Place}: not sorted as asked: {request} {response}");

@@ -40,14 +40,14 @@ internal static class Answers
         _ => false,
     };
 
-    /// <summary>A copy of the response without what a model cannot know: headers, and leases where only keys were asked for.</summary>
+    /// <summary>A copy of the response without what a model cannot know: its headers.</summary>
     public static IMessage Comparable(IMessage request, IMessage response)
     {
         switch (response)
         {
             case RangeResponse range:
                 RangeResponse rangeCopy = range.Clone();
-                Strip(rangeCopy, ((RangeRequest)request).KeysOnly);
+                rangeCopy.Header = null;
                 return rangeCopy;
             case PutResponse put:
                 return new PutResponse { PrevKv = put.PrevKv };
@@ -72,13 +72,6 @@ internal static class Answers
         _ => false,
     };
 
-    private static void Strip(RangeResponse response, bool keysOnly)
-    {
-        response.Header = null;
-        for (int i = 0; keysOnly && i < response.Kvs.Count; i++)
-            response.Kvs[i].Lease = 0;
-    }
-
     private static void Strip(TxnRequest request, TxnResponse response)
     {
         response.Header = null;
@@ -89,7 +82,7 @@ internal static class Answers
             switch (operation.ResponseCase)
             {
                 case ResponseOp.ResponseOneofCase.ResponseRange:
-                    Strip(operation.ResponseRange, i < path.Count && path[i].RequestRange is { KeysOnly: true });
+                    operation.ResponseRange.Header = null;
                     break;
                 case ResponseOp.ResponseOneofCase.ResponsePut:
                     operation.ResponsePut.Header = null;

@@ -121,7 +121,6 @@ internal sealed class ModelExecution
     {
         KeyValue copy = pair.Clone();
         copy.Value = ByteString.Empty;
-        copy.Lease = 0;
         return copy;
     }
 

@@ -105,11 +105,11 @@ public class RangeTests
     }
 
     [Fact]
-    public void Keys_only_comes_from_the_index_and_so_without_lease()
+    public void Keys_only_leaves_out_the_value_and_nothing_else()
     {
         using StoreFixture store = Example();
         KeyValue first = store.Range(With(r => r.KeysOnly = true)).Kvs[0];
-        Assert.Equal(new KeyValue { Key = StoreFixture.Bytes("b1"), CreateRevision = 7, ModRevision = 7, Version = 1 }, first);
+        Assert.Equal(new KeyValue { Key = StoreFixture.Bytes("b1"), CreateRevision = 7, ModRevision = 7, Version = 1, Lease = 99 }, first);
         RangeRequest byValue = AllB(SortTarget.Value, SortOrder.Ascend);
         byValue.KeysOnly = true;
         Assert.Equal("b1 b4 b3 b2", store.Keys(byValue));
