@@ -37,6 +37,9 @@ internal sealed class CallAccount(ConnectionAccount connection, ICallOwner owner
     /// <summary>True if the call may last for any time, so that it never counts as slow.</summary>
     public bool IsEndless { get; set; }
 
+    /// <summary>True if it does no harm to send the call again after it has run.</summary>
+    public bool IsRepeatable { get; set; }
+
     /// <summary>The first key of the request; null if it has none.</summary>
     public Google.Protobuf.ByteString? Key { get; set; }
 
@@ -47,6 +50,12 @@ internal sealed class CallAccount(ConnectionAccount connection, ICallOwner owner
 
     /// <summary>An auth revision at which the caller's token was valid; null if a certificate names the user.</summary>
     public ulong? TokenRevision { get; private set; }
+
+    /// <summary>True if the member ends the call when its user loses the right to it. Its token is then verified only once.</summary>
+    public bool KeepsUser { get; set; }
+
+    /// <summary>The auth revision in the token of such a call; null until the token was found valid.</summary>
+    public ulong? KeptLogin { get; set; }
 
     /// <summary>The revision that the call has read or written; 0 if it is not known.</summary>
     public long Revision { get; set; }

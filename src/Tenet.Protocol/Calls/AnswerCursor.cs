@@ -34,6 +34,9 @@ internal abstract class AnswerCursor : IDisposable
     /// <exception cref="Errors.RefusalException">The rest is not available. The message must stay incomplete.</exception>
     public abstract ValueTask<bool> WriteNextAsync(IBufferWriter<byte> output, int bytes, CancellationToken cancellation);
 
+    /// <summary>Begins a complete message again. The cursors of streams can do that.</summary>
+    public virtual void Rewind() => throw new NotSupportedException("this message can be read only once");
+
     /// <summary>Reserves the memory of the next piece, writes the piece, and releases the reservation. Whoever keeps the piece charges it.</summary>
     /// <param name="account">The call.</param>
     /// <param name="output">Receives the piece.</param>

@@ -15,4 +15,5 @@ internal enum Http2Error
     Compression,
     Connect,
     EnhanceYourCalm,
+    InadequateSecurity,
 }

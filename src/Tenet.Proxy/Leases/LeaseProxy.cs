@@ -41,8 +41,20 @@ internal sealed class LeaseProxy(Upstream upstream, KeyPrefix prefix, LeaseRenew
         return response;
     }
 
-    /// <summary>Sends one response for each request, in the same order. Renewals of several leases run in parallel.</summary>
-    private async Task KeepAliveAsync(IRequestReader<LeaseKeepAliveRequest> requests, IResponseWriter<LeaseKeepAliveResponse> output, CallContext context)
+    /// <summary>Sends one response for each request, in the same order.</summary>
+    private Task KeepAliveAsync(IRequestReader<LeaseKeepAliveRequest> requests, IResponseWriter<LeaseKeepAliveResponse> output, CallContext context) =>
+        Caller.Of(context).IsAnonymous ? ShareAsync(requests, output, context) : RelayAsync(requests, output, context);
+
+    /// <summary>A caller with a token has one stream to the servers, because only a stream outlasts its token.</summary>
+    private async Task RelayAsync(IRequestReader<LeaseKeepAliveRequest> requests, IResponseWriter<LeaseKeepAliveResponse> output, CallContext context)
+    {
+        await using RenewalStream stream = new(upstream, Caller.Of(context), context.Cancellation);
+        while (await requests.ReadAsync(context.Cancellation) is { } request)
+            await output.WriteAsync(await stream.RenewAsync(request.ID), context.Cancellation);
+    }
+
+    /// <summary>Renewals of several leases run in parallel.</summary>
+    private async Task ShareAsync(IRequestReader<LeaseKeepAliveRequest> requests, IResponseWriter<LeaseKeepAliveResponse> output, CallContext context)
     {
         Caller caller = Caller.Of(context);
         using CancellationTokenSource over = CancellationTokenSource.CreateLinkedTokenSource(context.Cancellation);

@@ -1,13 +1,10 @@
-using Tenet.Client.Calls;
-using Tenet.Client.Calls.Methods;
-using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Proxy.Calls;
 
 namespace Tenet.Proxy.Leases;
 
 /// <summary>
-/// Combines the renewals of a lease by several clients: while a renewal is running, and for a sixth of the time to live after it, no
+/// Combines the renewals of a lease by clients without a token: while a renewal is running, and for a sixth of the time to live after it, no
 /// further one is sent to the servers. A client that is answered with an earlier renewal gets the remaining time, so that it never believes
 /// in a longer lifetime than the servers do. A client that renews after each third of the time to live, as client libraries do, always gets
 /// a new renewal.
@@ -16,12 +13,6 @@ internal sealed class LeaseRenewals(Upstream upstream, TimeProvider clock, Cance
 {
     /// <summary>The maximum number of renewals during the time to live.</summary>
     private const int Parts = 6;
-
-    /// <summary>The time limit for a renewal.</summary>
-    private static readonly TimeSpan AnswerMax = TimeSpan.FromSeconds(10);
-
-    /// <summary>How long a renewal is shared among callers with credentials. The servers check those only when they are asked.</summary>
-    private static readonly TimeSpan CredentialsMax = TimeSpan.FromSeconds(1);
 
     private const int SweepMin = 1024;
 
@@ -36,7 +27,7 @@ internal sealed class LeaseRenewals(Upstream upstream, TimeProvider clock, Cance
         TimeSpan age = TimeSpan.Zero;
         lock (_lock)
         {
-            if (!_renewals.TryGetValue((lease, caller), out Renewal? latest) || !IsFresh(latest, caller))
+            if (!_renewals.TryGetValue((lease, caller), out Renewal? latest) || !IsFresh(latest))
             {
                 if (_renewals.Count >= _sweepAt)
                     Sweep();
@@ -74,12 +65,10 @@ internal sealed class LeaseRenewals(Upstream upstream, TimeProvider clock, Cance
         }
     }
 
-    private bool IsFresh(Renewal renewal, Caller caller)
+    private bool IsFresh(Renewal renewal)
     {
         if (!renewal.Answer.IsCompleted)
             return true;
-        if (!caller.IsAnonymous && clock.GetElapsedTime(renewal.Since) >= CredentialsMax)
-            return false;
         return renewal.Answer.IsCompletedSuccessfully && clock.GetElapsedTime(renewal.Since) < TimeSpan.FromSeconds(renewal.Answer.Result.TTL) / Parts;
     }
 
@@ -87,7 +76,7 @@ internal sealed class LeaseRenewals(Upstream upstream, TimeProvider clock, Cance
     {
         foreach (((long Lease, Caller Caller) key, Renewal renewal) in _renewals.ToList())
         {
-            if (!IsFresh(renewal, key.Caller))
+            if (!IsFresh(renewal))
                 _renewals.Remove(key);
         }
 
@@ -98,26 +87,8 @@ internal sealed class LeaseRenewals(Upstream upstream, TimeProvider clock, Cance
     {
         // Not under the lock of the first caller.
         await Task.Yield();
-        using CancellationTokenSource timeout = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        timeout.CancelAfter(AnswerMax);
-        try
-        {
-            await using IDuplexCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call = upstream.Open(LeaseMethods.LeaseKeepAlive, caller, timeout.Token);
-            await call.WriteAsync(new LeaseKeepAliveRequest { ID = lease }, timeout.Token);
-            await call.CompleteAsync();
-            LeaseKeepAliveResponse? response = await call.ReadAsync(timeout.Token);
-            if (response is not null)
-                return response;
-            throw new CallException(StatusCode.Unavailable, "the server ended the stream without an answer");
-        }
-        catch (Exception failure) when (failure is OperationCanceledException or CallException && timeout.IsCancellationRequested && !stopping.IsCancellationRequested)
-        {
-            throw EtcdErrors.Timeout.ToException();
-        }
-        catch (CallException failure)
-        {
-            throw Upstream.Refusal(failure, stopping);
-        }
+        await using RenewalStream stream = new(upstream, caller, stopping);
+        return await stream.RenewAsync(lease, isLast: true);
     }
 
     private sealed record Renewal(Task<LeaseKeepAliveResponse> Answer, long Since);

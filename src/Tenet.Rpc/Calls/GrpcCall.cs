@@ -20,6 +20,11 @@ internal sealed partial class GrpcCall : CallContext, IThreadPoolWorkItem
     /// <summary>Stands for any path that is not in the method table, where calls are counted.</summary>
     private const string UnknownMethod = "(unknown)";
 
+    private const string RangeMethod = "/etcdserverpb.KV/Range";
+
+    /// <summary>A timer can fire a few milliseconds early. A client takes a reset for its deadline only if that has passed by its own clock.</summary>
+    private static readonly TimeSpan TimerSlack = TimeSpan.FromMilliseconds(20);
+
     private static readonly ResponseField[] s_succeeded = [ResponseField.StatusOk, ResponseField.NoMessage];
 
     private readonly CallServices _services;
@@ -77,6 +82,8 @@ internal sealed partial class GrpcCall : CallContext, IThreadPoolWorkItem
         _begun = Stopwatch.GetTimestamp();
         Account.Method = _head.Handler?.Path ?? UnknownMethod;
         Account.IsEndless = _head.Handler is StreamHandler or { Endless: true };
+        // No stream writes: each reads, or renews leases.
+        Account.IsRepeatable = _head.Handler is StreamHandler or { Path: RangeMethod };
         if (!Account.Budget.Admits(Account))
         {
             Account.Shed(Account.Connection.Ledger.ShedReason);
@@ -158,7 +165,7 @@ internal sealed partial class GrpcCall : CallContext, IThreadPoolWorkItem
 
     private static readonly string[] StatusNumbers = [.. Enumerable.Range(0, 17).Select(number => number.ToString(System.Globalization.CultureInfo.InvariantCulture))];
 
-    // The deadline's timer may fire slightly early, so the clock is not checked: if no other reason applies, it was the deadline.
+    // The clock is not checked: if no other reason applies, it was the deadline.
     private EtcdError WhyCanceled() => CallEnd.Why(
         gone: _stream.IsAbandoned,
         unreadable: ReadRefusal,
@@ -256,8 +263,8 @@ internal sealed partial class GrpcCall : CallContext, IThreadPoolWorkItem
             // A deadline beyond the range of a timer (49 days) is ignored.
             if (left <= TimeSpan.Zero)
                 source.Cancel();
-            else if (left.TotalMilliseconds < uint.MaxValue - 1)
-                source.CancelAfter(left);
+            else if (left.TotalDays < 49)
+                source.CancelAfter(left + TimerSlack);
         }
 
         return _token;

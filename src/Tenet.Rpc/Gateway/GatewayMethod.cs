@@ -12,7 +12,7 @@ internal abstract class GatewayMethod(MethodDescriptor descriptor)
 {
     private const int PieceBytes = 64 * 1024;
 
-    /// <summary>Some clients expect each line of a stream in one chunk, so lines up to this size are sent whole.</summary>
+    /// <summary>A line of a stream up to this size is held whole if the budget allows, so that it is encoded only once.</summary>
     private const int WholeLineBytes = 4 * 1024 * 1024;
 
     /// <summary>The memory of JSON for each byte of its message: the text, and its copy in the connection's buffer.</summary>
@@ -24,6 +24,9 @@ internal abstract class GatewayMethod(MethodDescriptor descriptor)
     public MessageShape RequestShape { get; } = MessageShape.Of(descriptor.InputType);
 
     protected MessageShape ResponseShape { get; } = MessageShape.Of(descriptor.OutputType);
+
+    /// <summary>What follows the message in a line of a stream.</summary>
+    protected static ReadOnlySpan<byte> LineEnd => "}\n"u8;
 
     /// <summary>The method's limits for each caller; null if it has none.</summary>
     public IRoute? Route { get; private set; }
@@ -108,9 +111,12 @@ internal abstract class GatewayMethod(MethodDescriptor descriptor)
         if (cursor.Length > exchange.Services.Limits.SendBytesMax)
             throw new CallRefusedException(Refusals.ResponseTooLarge(cursor.Length, exchange.Services.Limits.SendBytesMax));
         CallAccount account = exchange.Account.Call;
-        bool isWhole = cursor.Length <= (isLine ? WholeLineBytes : PieceBytes);
+        long wholeBytesMax = isLine ? Math.Min(WholeLineBytes, account.Budget.ReservationMax / JsonCopies) : PieceBytes;
+        bool isWhole = cursor.Length <= wholeBytesMax;
         long reserved = JsonCopies * (isWhole ? cursor.Length : PieceBytes + cursor.OvershootMax);
         await account.ReserveAsync(reserved, cancellation);
+        if (isLine && !isWhole && exchange.Reply.NeedsLineLength)
+            exchange.Reply.LineBytes = output.Length + await MeasureAsync(cursor, cancellation) + LineEnd.Length;
         using JsonMessageWriter writer = new(output);
         writer.Begin(ResponseShape, html: isLine);
         while (await cursor.WriteNextAsync(writer, PieceBytes, cancellation))
@@ -122,6 +128,25 @@ internal abstract class GatewayMethod(MethodDescriptor descriptor)
         writer.End();
         CountSent(exchange, cursor.Length);
         account.Charge(-reserved);
+    }
+
+    /// <summary>Encodes a message only to learn the length of its JSON, and rewinds it.</summary>
+    private async ValueTask<long> MeasureAsync(AnswerCursor cursor, CancellationToken cancellation)
+    {
+        using JsonOutput piece = new();
+        using JsonMessageWriter writer = new(piece);
+        writer.Begin(ResponseShape, html: true);
+        long length = 0;
+        while (await cursor.WriteNextAsync(writer, PieceBytes, cancellation))
+        {
+            length += piece.Length;
+            // Empties it for the next piece.
+            piece.Dispose();
+        }
+
+        writer.End();
+        cursor.Rewind();
+        return length + piece.Length;
     }
 
     private static void CountSent(GatewayExchange exchange, long bytes)

@@ -14,6 +14,12 @@ internal abstract class GatewayReply
     /// <summary>True if only a part of a message has been sent. A failure must then abort the request.</summary>
     public bool IsInMessage { get; protected set; }
 
+    /// <summary>True if <see cref="LineBytes"/> must be set before the first part of a line.</summary>
+    public virtual bool NeedsLineLength => false;
+
+    /// <summary>The length of the line that is being sent in parts; null between such lines.</summary>
+    public long? LineBytes { get; set; }
+
     /// <summary>Sends a part of a large message. Its last part goes to <see cref="AnswerAsync"/> or <see cref="SendLineAsync"/>.</summary>
     public abstract ValueTask SendPartAsync(JsonOutput part, CancellationToken cancellation);
 

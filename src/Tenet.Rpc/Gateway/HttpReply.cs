@@ -1,4 +1,6 @@
+using System.Buffers;
 using System.IO.Pipelines;
+using System.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Tenet.Json;
@@ -7,16 +9,27 @@ using Tenet.Protocol.Framing;
 
 namespace Tenet.Rpc.Gateway;
 
-/// <summary>The response to an HTTP request. Small responses have a Content-Length; large ones and streams are chunked.</summary>
+/// <summary>
+/// The response to an HTTP request. Small responses have a Content-Length; large ones and streams are chunked. Each line of a stream is one chunk, as
+/// with etcd, because some clients parse each chunk as a message. Kestrel would end a chunk at each of its buffers, so the chunks are framed here.
+/// </summary>
 internal sealed class HttpReply(IFeatureCollection features) : GatewayReply
 {
     private const string Json = "application/json";
     private const string MetadataContentType = "Grpc-Metadata-Content-Type";
 
+    private static readonly byte[] LastChunk = "0\r\n\r\n"u8.ToArray();
+
     private readonly IHttpRequestFeature _request = features.GetRequiredFeature<IHttpRequestFeature>();
     private readonly IHttpResponseFeature _response = features.GetRequiredFeature<IHttpResponseFeature>();
     private readonly IHttpResponseBodyFeature _body = features.GetRequiredFeature<IHttpResponseBodyFeature>();
     private Task _flushing = Task.CompletedTask;
+    private bool _isChunked;
+    private long _chunkLeft;
+
+    public override bool NeedsLineLength => HasChunks;
+
+    private bool HasChunks => HttpProtocol.IsHttp11(_request.Protocol);
 
     private PipeWriter Writer => _body.Writer;
 
@@ -49,9 +62,11 @@ internal sealed class HttpReply(IFeatureCollection features) : GatewayReply
             await BeginStreamAsync(StatusCode.Ok, hasLines: true);
         }
 
-        // Each line is its own chunk, even if more follows: some clients expect one message per chunk, as etcd always sends them.
-        line.MoveTo(Writer);
-        IsInMessage = false;
+        if (_isChunked)
+            WriteToChunk(line);
+        else
+            line.MoveTo(Writer);
+        IsInMessage = _chunkLeft > 0;
         // The wait may be cancelled, but not the flush: a partly sent line must arrive complete.
         _flushing = Writer.FlushAsync(CancellationToken.None).AsTask();
         await _flushing.WaitAsync(cancellation);
@@ -61,7 +76,16 @@ internal sealed class HttpReply(IFeatureCollection features) : GatewayReply
     /// Must complete before the request ends. The server reuses the body's writer and stream, so a flush that outlived an aborted request would
     /// write into the next response.
     /// </summary>
-    public async Task WaitForLastFlushAsync() => await _flushing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    public async Task CompleteAsync()
+    {
+        await _flushing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!_isChunked)
+            return;
+        if (IsInMessage)
+            features.GetRequiredFeature<IHttpRequestLifetimeFeature>().Abort();
+        else
+            await Writer.WriteAsync(LastChunk);
+    }
 
     protected override ValueTask SendRefusalAsync(EtcdError error, JsonOutput body)
     {
@@ -78,10 +102,32 @@ internal sealed class HttpReply(IFeatureCollection features) : GatewayReply
         _response.StatusCode = StatusOf(code);
         if (hasLines)
             _response.Headers.ContentType = Json;
+
+        // Kestrel leaves the framing to whoever sets this header.
+        _isChunked = HasChunks;
+        if (_isChunked)
+            _response.Headers.TransferEncoding = "chunked";
         await _body.StartAsync();
     }
 
     protected override Task DrainAsync() => _flushing;
+
+    private void WriteToChunk(JsonOutput part)
+    {
+        if (_chunkLeft == 0)
+        {
+            _chunkLeft = LineBytes ?? part.Length;
+            Encoding.ASCII.GetBytes($"{_chunkLeft:x}\r\n", Writer);
+        }
+
+        // A compaction can change a message between its two readings.
+        if (part.Length > _chunkLeft)
+            throw LimitErrors.RevisionLost.ToException();
+        _chunkLeft -= part.Length;
+        part.MoveTo(Writer);
+        if (_chunkLeft == 0)
+            Writer.Write("\r\n"u8);
+    }
 
     private async ValueTask SendAsync(int status, JsonOutput body)
     {

@@ -76,7 +76,7 @@ internal sealed class JsonGateway
         }
         finally
         {
-            await reply.WaitForLastFlushAsync();
+            await reply.CompleteAsync();
         }
     }
 

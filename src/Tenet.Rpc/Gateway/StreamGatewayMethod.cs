@@ -41,7 +41,7 @@ internal abstract class StreamGatewayMethod<TResponse>(MethodDescriptor descript
             using JsonOutput line = new();
             line.Write("{\"result\":"u8);
             method.Write(exchange, line, message, codec, html: true);
-            line.Write("}\n"u8);
+            line.Write(LineEnd);
             await exchange.Account.WhileSendingAsync(line.Length, exchange.Reply.SendLineAsync(line, moreFollows, cancellation));
         }
 
@@ -50,8 +50,17 @@ internal abstract class StreamGatewayMethod<TResponse>(MethodDescriptor descript
             method.Metrics.Sent.Increment();
             using JsonOutput line = new();
             line.Write("{\"result\":"u8);
-            await method.WriteAsync(exchange, line, cursor, isLine: true, cancellation);
-            line.Write("}\n"u8);
+            try
+            {
+                await method.WriteAsync(exchange, line, cursor, isLine: true, cancellation);
+            }
+            finally
+            {
+                // Its chunk has begun by now, or the next line is whole: this one, or an error.
+                exchange.Reply.LineBytes = null;
+            }
+
+            line.Write(LineEnd);
             await exchange.Account.WhileSendingAsync(line.Length, exchange.Reply.SendLineAsync(line, moreFollows: false, cancellation));
         }
     }

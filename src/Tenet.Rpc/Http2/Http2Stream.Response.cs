@@ -8,6 +8,7 @@ internal sealed partial class Http2Stream
 
     private TaskCompletionSource? _writer;
     private long _waitingCharged;
+    private MessageBoundary _sent;
 
     /// <summary>The number of bytes that the caller still accepts on this stream.</summary>
     public long SendWindow { get; set; }
@@ -33,6 +34,9 @@ internal sealed partial class Http2Stream
 
     /// <summary>True from the start of a turn until its piece is queued.</summary>
     public bool IsProducing { get; set; }
+
+    /// <summary>True if the caller has got only a part of a gRPC message.</summary>
+    public bool IsInMessage => _sent.IsInside;
 
     /// <summary>While memory is short, a writer gets no further ahead than one message.</summary>
     private bool IsFull => Waiting is { } waiting && (waiting.Length > WaitingBytesMax || waiting.Length > SendWindow || Account.Budget.IsShort);
@@ -61,6 +65,13 @@ internal sealed partial class Http2Stream
             connection.Responses.Settle(this);
             return producer.Task;
         }
+    }
+
+    /// <summary>Moves waiting data into a frame. Only this can split a message: what does not wait is sent whole. Holds the lock.</summary>
+    public void TakeWaiting(Span<byte> frame)
+    {
+        Waiting!.Take(frame);
+        _sent.Pass(frame);
     }
 
     /// <summary>Charges the waiting data, notes a stall, and wakes a writer that may go on. Holds the lock.</summary>

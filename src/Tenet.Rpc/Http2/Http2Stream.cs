@@ -72,6 +72,7 @@ internal sealed partial class Http2Stream(Http2Connection connection, Lock sync)
         _bodyBytesLeft = bodyBytes;
         _window = WindowBytes;
         _credit = 0;
+        _sent = default;
         (HasBegun, HasHeaders, IsGone, IsAbandoned, _isReleased, _isCanceled, _isPrepaid) = (false, false, false, false, false, false, false);
     }
 
@@ -112,7 +113,7 @@ internal sealed partial class Http2Stream(Http2Connection connection, Lock sync)
         }
     }
 
-    /// <summary>Ends the request at once with a status, even in the middle of a message.</summary>
+    /// <summary>Ends the request at once: with a status if it can have one, and otherwise with a reset.</summary>
     public void Cut(CallAccount call, EtcdError reason)
     {
         lock (sync)
@@ -120,7 +121,8 @@ internal sealed partial class Http2Stream(Http2Connection connection, Lock sync)
             if (call != Account || IsGone)
                 return;
             call.Failure = reason;
-            connection.Responses.Cut(this, connection.Requests.Application.FieldsOf(this, reason));
+            (ResponseField[]? fields, Http2Error reset) = connection.Requests.Application.EndOf(this, reason);
+            connection.Responses.Cut(this, fields, reset);
             Abandon();
         }
     }

@@ -14,6 +14,6 @@ internal interface IHttp2Application
     /// </summary>
     void Begin(Http2Stream stream);
 
-    /// <summary>Gets the last header block for a request that the server cuts off; null if its protocol has none. Holds the connection's lock.</summary>
-    ResponseField[]? FieldsOf(Http2Stream stream, EtcdError reason);
+    /// <summary>Gets the end of a request that the server cuts off: its last header block, or else the code of a reset. Holds the connection's lock.</summary>
+    (ResponseField[]? Fields, Http2Error Reset) EndOf(Http2Stream stream, EtcdError reason);
 }

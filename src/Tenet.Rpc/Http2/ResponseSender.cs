@@ -87,7 +87,8 @@ internal sealed class ResponseSender(Http2Connection connection)
     /// </summary>
     /// <param name="stream">A stream that has not ended.</param>
     /// <param name="fields">The last header block; null to reset the stream instead.</param>
-    public void Cut(Http2Stream stream, ResponseField[]? fields)
+    /// <param name="reset">The code of the reset.</param>
+    public void Cut(Http2Stream stream, ResponseField[]? fields, Http2Error reset)
     {
         connection.Streams.Remove(stream.Id);
         // Clients that measure the connection send a ping for these headers too.
@@ -95,7 +96,7 @@ internal sealed class ResponseSender(Http2Connection connection)
         if (fields is not null)
             _output.PutHeaders(stream.Id, isOk: !stream.HasHeaders, fields, isLast: true);
         if (fields is null || !stream.HasAllData)
-            _output.PutReset(stream.Id, fields is null ? Http2Error.EnhanceYourCalm : Http2Error.None);
+            _output.PutReset(stream.Id, reset);
         connection.Shutdown.FinishIfIdle();
         connection.Writer.Schedule();
     }
@@ -157,7 +158,7 @@ internal sealed class ResponseSender(Http2Connection connection)
             PooledPieces waiting = stream.Waiting!;
             int count = (int)Math.Min(Math.Min(waiting.Length, Frame.LengthMax), Math.Min(_window, stream.SendWindow));
             Invariant.That(count > 0, $"stream {stream.Id} is ready with {waiting.Length} bytes and a window of {stream.SendWindow}");
-            waiting.Take(PutData(stream, count));
+            stream.TakeWaiting(PutData(stream, count));
             connection.Options.Pings?.Answered();
             if (waiting.Length == 0)
                 stream.Waiting = null;

@@ -14,6 +14,20 @@ internal static class MemberErrors
     /// </summary>
     public static EtcdError LoginNeeded { get; } = new(StatusCode.Unavailable, EtcdErrors.UserNameIsEmpty.Message);
 
+    /// <summary>
+    /// The password of a stream's user was set, or the user was deleted. etcd's Go client and Tenet's log in again after this code, and resume if their
+    /// password is still right.
+    /// </summary>
+    public static EtcdError LoginEnded { get; } = new(StatusCode.Unavailable, EtcdErrors.InvalidAuthToken.Message);
+
+    /// <summary>
+    /// The role has several permissions that start at this key, and a grant can replace only the first. etcd reports success here, and takes nothing
+    /// away. The revocation cancels the role's watchers of the range, unless their users may read it through another role.
+    /// </summary>
+    public static EtcdError GrantCannotNarrow { get; } = new(
+        StatusCode.FailedPrecondition,
+        "etcdserver: the role would keep its present permission for this range: run 'role revoke-permission' for the range first, and then grant again");
+
     /// <summary>bcrypt hashes at most 72 bytes. Choose a shorter password.</summary>
     public static EtcdError PasswordTooLong { get; } = new(StatusCode.Unknown, "bcrypt: password length exceeds 72 bytes");
 

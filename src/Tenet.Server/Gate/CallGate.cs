@@ -60,6 +60,8 @@ internal sealed class CallGate(
         {
             Enter(context, "stream", allowedForLearner: request is SnapshotRequest);
             bool needsLeader = RequireLeader(context);
+            if (request is null)
+                requests.Access.IdentifyEarly(context);
             if (isAudited && audit!.IsStrictFor(route, request))
                 await audit.RecordBeforeAsync(route, request, context);
             if (route.IsCheckedAtGate)

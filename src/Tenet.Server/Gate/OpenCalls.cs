@@ -48,6 +48,7 @@ internal sealed class OpenCalls(Authorization access, CallAudit? audit)
         Call call = new(this, route, request, context.Account, access.CertifiedUserOf(context));
         lock (_lock)
             _calls.AddLast(call.Node);
+        context.Account.KeepsUser = true;
         return call;
     }
 
@@ -72,7 +73,7 @@ internal sealed class OpenCalls(Authorization access, CallAudit? audit)
 
     private static EtcdError? RefusalOf(Call call, AuthView before, AuthView users, AuthIdentity who) => call switch
     {
-        { Account.TokenRevision: { } login } when !users.HasPasswordOf(who.User!, login) => EtcdErrors.InvalidAuthToken,
+        { Account.TokenRevision: { } login } when !users.HasPasswordOf(who.User!, login) => MemberErrors.LoginEnded,
         { Route.Right: Right.Root } => users.CheckRoot(who),
         { Request: RangeRequest range } => users.CheckRead(who, range.Key.Span, range.RangeEnd.Span),
         { Request: ArchivedRangeRequest range } => users.CheckRead(who, range.Key.Span, range.RangeEnd.Span),

@@ -94,6 +94,8 @@ internal sealed class UserKeeper(LocalMember member, MemberRequests requests, Au
         // A role has one permission for each range, and the last grant counts.
         foreach (Permission permission in permissions.Reverse().DistinctBy(static each => each.Prefix).Select(Stored))
         {
+            if (View.WouldKeepMore(role, permission))
+                await ProposeAsync(new() { AuthRoleRevokePermission = new() { Role = role, Key = permission.Key, RangeEnd = permission.RangeEnd } });
             if (View.FindRole(role)?.KeyPermission.Contains(permission) != true)
                 await ProposeAsync(new() { AuthRoleGrantPermission = new() { Name = role, Perm = permission } });
         }

@@ -4,6 +4,7 @@ using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server.Auth;
+using Tenet.Server.Errors;
 using Tenet.Server.Messages;
 using Tenet.Server.Telemetry;
 using Tenet.State.Auth;
@@ -44,7 +45,19 @@ internal sealed class Authorization(
     {
         if (!IsOn)
             return default;
-        return TokenOf(context) is { } token ? IdentifyAsync(token, context.Account, context.Cancellation) : new(ByCertificate(context));
+        if (TokenOf(context) is not { } token)
+            return new(ByCertificate(context) with { IsLasting = context.Account.KeepsUser });
+        return context.Account.KeepsUser ? KeptUserAsync(token, context) : IdentifyAsync(token, context.Account, context.Cancellation);
+    }
+
+    /// <summary>Identifies a stream when it opens, because its first request may come after the token has expired. That request gets any refusal.</summary>
+    public void IdentifyEarly(CallContext context)
+    {
+        AuthView users = store.Current;
+        if (!users.Enabled || TokenOf(context) is not { } token || !TryIdentify(context, out AuthIdentity who) || !IsValid(who))
+            return;
+        context.Account.Identify(who.User!, token, users.Revision);
+        context.Account.KeptLogin = who.Revision;
     }
 
     /// <summary>The token of a call; null if it has none.</summary>
@@ -61,8 +74,9 @@ internal sealed class Authorization(
     public bool TryIdentify(CallContext context, out AuthIdentity who)
     {
         AuthView users = store.Current;
-        who = CertifiedUserOf(context) is { } name ? new(name, users.Revision) : default;
-        if (TokenOf(context) is not { } sent)
+        bool isKept = context.Account.KeptLogin is not null;
+        who = (isKept ? context.Account.User : CertifiedUserOf(context)) is { } name ? new(name, users.Revision) : default;
+        if (isKept || TokenOf(context) is not { } sent)
             return true;
         string token = WithoutScheme(sent);
         if (tokens.IndexOf(token) > state.AppliedIndex)
@@ -172,6 +186,35 @@ internal sealed class Authorization(
     private static bool MayBeAhead(AuthIdentity who, AuthView users) => who.IsWithdrawn && who.Revision > users.Revision;
 
     private static string WithoutScheme(string token) => token.StartsWith(Bearer, StringComparison.Ordinal) ? token[Bearer.Length..] : token;
+
+    private static bool IsValid(AuthIdentity who) => who is { User.Length: > 0, Revision: > 0, IsWithdrawn: false };
+
+    /// <summary>The user of a call that lasts. Only a new password or a deletion ends its login.</summary>
+    private async ValueTask<AuthIdentity> KeptUserAsync(string token, CallContext context)
+    {
+        CallAccount account = context.Account;
+        if (account.KeptLogin is null)
+        {
+            AuthIdentity first = await IdentifyAsync(token, account, context.Cancellation);
+            if (!IsValid(first))
+                return first;
+            account.KeptLogin = first.Revision;
+        }
+
+        // A simple token lives while it is used, and the client has it for its other calls too.
+        AuthView users = store.Current;
+        if (tokens.Simple is not null)
+            await tokens.IdentifyAsync(WithoutScheme(token), users);
+        if (!users.HasPasswordOf(account.User!, account.TokenRevision!.Value))
+        {
+            // OpenCalls may be about to do the same. A refusal alone would cancel a watcher for good.
+            account.Withdraw(MemberErrors.LoginEnded);
+            throw MemberErrors.LoginEnded.ToException();
+        }
+
+        // The token is ahead of a member that lags. An entry with that member's revision would be refused.
+        return new AuthIdentity(account.User, Math.Max(account.KeptLogin.Value, users.Revision)) { IsLasting = true };
+    }
 
     private AuthIdentity ByCertificate(CallContext context)
     {

@@ -145,9 +145,9 @@ internal sealed class SteppedReads(
         private readonly PiecewiseMessage _message;
         private readonly CallAccount _account;
         private readonly bool _owns;
-        private readonly RecordSink _sink = new();
-        private readonly IEnumerator<ReadStep> _steps;
         private readonly Func<bool> _turn;
+        private RecordSink _sink = new();
+        private IEnumerator<ReadStep> _steps;
         private long _pieceEnd;
 
         public Cursor(SteppedReads reads, LongReads threads, PiecewiseMessage message, CallAccount account, bool owns)
@@ -190,6 +190,13 @@ internal sealed class SteppedReads(
 
             // A compaction at exactly the pinned revision can remove events of that revision. The last piece is not sent then.
             return _sink.Length == Length ? false : throw LimitErrors.RevisionLost.ToException();
+        }
+
+        public override void Rewind()
+        {
+            _steps.Dispose();
+            _sink = new RecordSink();
+            _steps = _message.Write(_sink).GetEnumerator();
         }
 
         public override void Dispose()

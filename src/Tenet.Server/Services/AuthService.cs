@@ -7,6 +7,7 @@ using Tenet.Protocol.Authpb;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Server.Errors;
 using Tenet.Server.Messages;
 using Tenet.Server.Requests;
 using Tenet.Server.Telemetry;
@@ -117,7 +118,7 @@ public sealed class AuthService
         Admission.Check(request).ThrowIfRefused();
         if (request.Options is not { NoPassword: true })
         {
-            await RequireRootBeforeHashingAsync(context);
+            await RequireRootFirstAsync(context);
             request.HashedPassword = await HashAsync(request.Name, request.Password, context.Cancellation);
             request.Password = "";
         }
@@ -156,7 +157,7 @@ public sealed class AuthService
     {
         if (request.Password.Length > 0)
         {
-            await RequireRootBeforeHashingAsync(context);
+            await RequireRootFirstAsync(context);
             request.HashedPassword = await HashAsync(request.Name, request.Password, context.Cancellation);
             request.Password = "";
         }
@@ -216,9 +217,19 @@ public sealed class AuthService
         return response;
     }
 
-    /// <summary>Gives a role a permission.</summary>
+    /// <summary>Gives a role a permission, in place of the one that it has for the same range.</summary>
     public async ValueTask<AuthRoleGrantPermissionResponse> RoleGrantPermission(AuthRoleGrantPermissionRequest request, CallContext context)
     {
+        if (request.Perm is { PermType: not Permission.Types.Type.Readwrite } narrow)
+        {
+            await RequireRootFirstAsync(context);
+            await _requests.Reads.WaitAsync(context.Cancellation);
+
+            // A revocation in its place would leave the role without the range for a moment, and cancel its watchers unasked.
+            if (_requests.Access.View.WouldKeepMore(request.Name, narrow))
+                throw MemberErrors.GrantCannotNarrow.ToException();
+        }
+
         var response = await ReplicateAsync<AuthRoleGrantPermissionResponse>(
             "AuthRoleGrantPermission", new InternalRaftRequest { AuthRoleGrantPermission = request }, context);
         _requests.Headers.Fill(response.Header);
@@ -268,8 +279,8 @@ public sealed class AuthService
         return port < 0 ? context.Peer : context.Peer[..port];
     }
 
-    /// <summary>Hashing is expensive, so the caller's permission is checked first.</summary>
-    private async ValueTask RequireRootBeforeHashingAsync(CallContext context)
+    /// <summary>Checks the caller's permission before work that is expensive, or that tells about roles.</summary>
+    private async ValueTask RequireRootFirstAsync(CallContext context)
     {
         if (_requests.Access.IsOn)
             await _requests.Access.AdmitAsync(new InternalRaftRequest { AuthUserList = new AuthUserListRequest() }, context);

@@ -42,7 +42,9 @@ public sealed partial class KvService
             await responses.WriteAsync(chunk, context.Cancellation);
         }
 
-        _requests.Access.RequireUnchanged(who);
+        // The gate ends a stream that loses its right. A direct caller of this method has not passed the gate.
+        if (!who.IsLasting)
+            _requests.Access.RequireUnchanged(who);
     }
 
     internal async ValueTask<Answer<RangeResult>> AnswerAsync(RangeRequest request, CallContext context)
@@ -119,6 +121,7 @@ public sealed partial class KvService
 
     private async ValueTask<Answer<TxnResponse>> ReadOnlyTxnAsync(TxnRequest request, CallContext context)
     {
+        context.Account.IsRepeatable = true;
         RequestTrace trace = new(_member.Clock);
         bool success = false;
         try

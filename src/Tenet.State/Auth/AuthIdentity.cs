@@ -14,4 +14,7 @@ public readonly record struct AuthIdentity(string? User, ulong Revision)
     /// entry, so entries apply as in etcd.
     /// </summary>
     internal bool IsWithdrawn { get; init; }
+
+    /// <summary>True for the user of a stream, a lock or a campaign. Its present rights count, whatever has changed since. This is no part of an entry either.</summary>
+    internal bool IsLasting { get; init; }
 }

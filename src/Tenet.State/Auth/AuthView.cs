@@ -76,6 +76,18 @@ public sealed class AuthView
         && ReferenceEquals(found, earlier.FindUser(user))
         && found.Roles.All(role => ReferenceEquals(FindRole(role), earlier.FindRole(role)));
 
+    /// <summary>
+    /// True if the role would keep a right that the grant leaves out. An entry replaces only the first of the permissions that start at one key, as in
+    /// etcd, and adds to the others.
+    /// </summary>
+    internal bool WouldKeepMore(string role, Permission granted)
+    {
+        if (granted.PermType == Permission.Types.Type.Readwrite || FindRole(role) is not { } found)
+            return false;
+        IEnumerable<Permission> kept = found.KeyPermission.Where(held => held.Key == granted.Key).Skip(1);
+        return kept.Any(held => held.RangeEnd == granted.RangeEnd && held.PermType != granted.PermType);
+    }
+
     /// <summary>This check comes last, so that a call which etcd refuses too gets etcd's error.</summary>
     internal static EtcdError? CheckLogin(AuthIdentity who) => who.IsWithdrawn ? EtcdErrors.AuthOldRevision : null;
 
@@ -101,7 +113,7 @@ public sealed class AuthView
             return null;
         if (who.Revision == 0)
             return EtcdErrors.UserNameIsEmpty;
-        if (who.Revision < Revision || who.IsWithdrawn)
+        if ((who.Revision < Revision && !who.IsLasting) || who.IsWithdrawn)
             return EtcdErrors.AuthOldRevision;
         if (FindUser(who.User) is not { } user)
             return EtcdErrors.PermissionDenied;

@@ -25,7 +25,7 @@ internal abstract class PiecewiseMessage : IDisposable
     /// <exception cref="ViewRevokedException">The view is revoked.</exception>
     public abstract IEnumerable<ReadStep> Measure(CallAccount account);
 
-    /// <summary>Encodes the message, once.</summary>
+    /// <summary>Encodes the message. Only a watch response can do that more than once.</summary>
     /// <exception cref="ViewRevokedException">The view is revoked.</exception>
     public abstract IEnumerable<ReadStep> Write(RecordSink sink);
 

@@ -22,6 +22,8 @@ internal sealed class RecipeCall(LocalMember member, Completions completions, Kv
     /// <summary>The time to live of the lease that is granted to a caller without one. Only the caller keeps it alive.</summary>
     private const long SessionSeconds = 60;
 
+    private const int ReadsMax = 5;
+
     /// <summary>The prefix of all contenders' keys for a name.</summary>
     public static ByteString Prefix(ByteString name) => Append(name, "/");
 
@@ -66,8 +68,18 @@ internal sealed class RecipeCall(LocalMember member, Completions completions, Kv
 
     public async ValueTask<RangeResponse> RangeAsync(RangeRequest request)
     {
-        using RangeResult found = await kv.Range(request, call);
-        return found.ToResponse();
+        for (int attempt = 1; ; attempt++)
+        {
+            try
+            {
+                using RangeResult found = await kv.Range(request, call);
+                return found.ToResponse();
+            }
+            catch (RefusalException refusal) when (refusal.Error == EtcdErrors.AuthOldRevision && attempt < ReadsMax)
+            {
+                // Some user has changed during the read. That must not cost this caller its place in the queue.
+            }
+        }
     }
 
     /// <summary>Watches until <paramref name="take"/> returns true or the watcher is cancelled. The callback also gets the cancellation.</summary>
