@@ -3,6 +3,7 @@ using OpenTelemetry.Exporter;
 using OpenTelemetry.Resources;
 using OpenTelemetry.Trace;
 using Tenet.Foundation.Logging;
+using Tenet.Foundation.Net;
 
 namespace Tenet.App;
 
@@ -40,7 +41,31 @@ internal static class Tracing
             {
                 exporter.Endpoint = settings.Address;
                 exporter.Protocol = OtlpExportProtocol.Grpc;
+                exporter.HttpClientFactory = () => new HttpClient(new CollectorCalls(log)) { Timeout = TimeSpan.FromMilliseconds(exporter.TimeoutMilliseconds) };
             })
             .Build();
+    }
+
+    /// <summary>Logs the first failure of a series, because the exporter drops spans silently.</summary>
+    private sealed class CollectorCalls(ILog log) : DelegatingHandler(Outgoing.OfProcess.Handler())
+    {
+        private bool _isFailing;
+
+        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            try
+            {
+                HttpResponseMessage response = await base.SendAsync(request, cancellationToken);
+                _isFailing = false;
+                return response;
+            }
+            catch (Exception failure) when (!_isFailing)
+            {
+                _isFailing = true;
+                string reason = failure is OperationCanceledException ? "no answer in time" : failure.GetBaseException().Message;
+                log.Warn("failed to send traces; check --distributed-tracing-address and the collector", new("address", request.RequestUri!.Authority), new("error", reason));
+                throw;
+            }
+        }
     }
 }

@@ -1,7 +1,9 @@
+using System.Net.Security;
 using System.Net.Sockets;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using Amazon.Runtime;
+using Tenet.Foundation.Certificates;
+using Tenet.Foundation.Guests;
+using Tenet.Foundation.Net;
 
 namespace Tenet.Archive;
 
@@ -20,18 +22,15 @@ internal sealed class S3Connections : HttpClientFactory, IDisposable
     /// <exception cref="IOException"><c>AWS_CA_BUNDLE</c> names no file of certificates.</exception>
     public S3Connections(S3Limits limits)
     {
-        SocketsHttpHandler sockets = new()
-        {
-            SslOptions = { CertificateChainPolicy = Authorities() },
-            AllowAutoRedirect = false,
-            UseCookies = false,
-            ConnectCallback = ConnectAsync,
-            ConnectTimeout = limits.Silence,
+        // The SDK fetches the credentials of a machine or a pod over connections of its own.
+        if (ProcessOwner.IsTenet && !WebProxies.OfProcess.IsEmpty)
+            HttpClient.DefaultProxy = WebProxies.OfProcess;
+        SocketsHttpHandler sockets = new Outgoing(WebProxies.OfProcess, CreateSocket).WebHandler(Authorities());
+        sockets.ConnectTimeout = limits.Silence;
 
-            // A firewall that has forgotten an idle connection would cost a whole time limit, and the addresses of a store change.
-            PooledConnectionIdleTimeout = TimeSpan.FromSeconds(15),
-            PooledConnectionLifetime = TimeSpan.FromMinutes(5),
-        };
+        // A firewall that has forgotten an idle connection would cost a whole time limit, and the addresses of a store change.
+        sockets.PooledConnectionIdleTimeout = TimeSpan.FromSeconds(15);
+        sockets.PooledConnectionLifetime = TimeSpan.FromMinutes(5);
         _http = new HttpClient(new ProgressHandler(sockets, limits)) { Timeout = Timeout.InfiniteTimeSpan };
     }
 
@@ -59,38 +58,24 @@ internal sealed class S3Connections : HttpClientFactory, IDisposable
     public void Dispose() => _http.Dispose();
 
     /// <summary>The SDK applies <c>AWS_CA_BUNDLE</c> only to connections of its own.</summary>
-    private static X509ChainPolicy? Authorities()
+    private static SslClientAuthenticationOptions Authorities()
     {
         string? file = Environment.GetEnvironmentVariable("AWS_CA_BUNDLE");
-        if (string.IsNullOrWhiteSpace(file))
-            return null;
-        X509ChainPolicy policy = new() { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
         try
         {
-            policy.CustomTrustStore.ImportFromPemFile(file);
+            return string.IsNullOrWhiteSpace(file) ? ServerTrust.OfSystem() : ServerTrust.OfFile(file);
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or CryptographicException)
+        catch (TrustException failure)
         {
             throw new IOException($"the file that AWS_CA_BUNDLE names cannot be read: {failure.Message}", failure);
         }
-
-        return policy.CustomTrustStore.Count > 0 ? policy : throw new IOException($"{file}, which AWS_CA_BUNDLE names, has no certificate in PEM format");
     }
 
-    private static async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
+    private static Socket CreateSocket(AddressFamily family)
     {
-        Socket socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        try
-        {
-            await socket.ConnectAsync(context.DnsEndPoint, cancellation).ConfigureAwait(false);
-            LimitUnsent(socket);
-            return new NetworkStream(socket, ownsSocket: true);
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
+        Socket socket = Outgoing.TcpSocket(family);
+        LimitUnsent(socket);
+        return socket;
     }
 
     /// <summary>

@@ -1,8 +1,9 @@
 using System.Net.Security;
 using Microsoft.Extensions.Logging;
 using Tenet.Client.Calls;
-using Tenet.Foundation.Certificates;
 using Tenet.Client.Discovery;
+using Tenet.Foundation.Certificates;
+using Tenet.Foundation.Net;
 
 namespace Tenet.Client;
 
@@ -144,6 +145,9 @@ public sealed class TenetClientOptions
     /// <summary>The files that <see cref="Tls"/> was made from, so that new connections read them again; null if there are none.</summary>
     internal ClientTls? TlsSource { get; set; }
 
+    /// <summary>Says which endpoints are reached through a web proxy.</summary>
+    internal Outgoing Outgoing { get; set; } = Outgoing.Direct;
+
     /// <summary>True if endpoints without TLS must not be used unless they were given.</summary>
     internal bool UsesTls => Tls is not null || HasTlsFiles || Endpoints.Any(static endpoint => endpoint.StartsWith("https:", StringComparison.OrdinalIgnoreCase));
 
@@ -169,6 +173,7 @@ public sealed class TenetClientOptions
             KeepAliveWithoutCalls = KeepAliveWithoutCalls,
             Tls = files?.Options ?? Tls,
             TlsFiles = files,
+            Outgoing = Outgoing,
             SendBytesMax = SendBytesMax,
             ReceiveBytesMax = ReceiveBytesMax,
             Connect = Connect,

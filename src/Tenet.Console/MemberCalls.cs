@@ -8,8 +8,9 @@ using Tenet.Foundation.Net;
 namespace Tenet.WebConsole;
 
 /// <summary>Calls members over HTTP: for the page, which may not call other members directly, and for the charts.</summary>
+/// <param name="outgoing">Opens the connections.</param>
 /// <param name="tls">Gives the options of TLS for a host; null for those of the system.</param>
-internal sealed class MemberCalls(Func<string, SslClientAuthenticationOptions?> tls) : IDisposable
+internal sealed class MemberCalls(Outgoing outgoing, Func<string, SslClientAuthenticationOptions?> tls) : IDisposable
 {
     private static readonly TimeSpan ConnectTime = TimeSpan.FromSeconds(3);
 
@@ -124,9 +125,8 @@ internal sealed class MemberCalls(Func<string, SslClientAuthenticationOptions?> 
 
     private HttpMessageInvoker Connect(string host)
     {
-        SocketsHttpHandler handler = new() { ConnectTimeout = ConnectTime, AllowAutoRedirect = false, UseCookies = false, UseProxy = false, ActivityHeadersPropagator = null };
-        if (!OpenSsl.IsMissing && tls(host) is { } options)
-            handler.SslOptions = options;
+        SocketsHttpHandler handler = outgoing.Handler(OpenSsl.IsMissing ? null : tls(host));
+        handler.ConnectTimeout = ConnectTime;
         return new HttpMessageInvoker(handler);
     }
 }

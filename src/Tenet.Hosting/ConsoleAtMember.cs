@@ -9,6 +9,7 @@ using Microsoft.AspNetCore.Http.Features;
 using Tenet.Foundation.Guests;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
+using Tenet.Foundation.Net;
 using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Errors;
 using Tenet.Rpc.Http;
@@ -149,11 +150,11 @@ internal sealed class ConsoleAtMember : IDisposable
     {
         TlsClient tls = _files is null ? new(_tls, _log) : new(_files);
         if (_tls.TrustedCaFile.Length > 0 || _peerCaFile.Length == 0)
-            return new MemberCalls(host => tls.Options(host, SslApplicationProtocol.Http11));
+            return new MemberCalls(Outgoing.Direct, host => tls.Options(host, SslApplicationProtocol.Http11));
 
         // Clusters with passwords have no CA for clients. Whoever has a certificate of the peers' CA is trusted with all data anyway.
         TlsClient peers = new(_tls with { TrustedCaFile = _peerCaFile }, _log);
-        return new MemberCalls(host => TrustingEither(tls.Options(host, SslApplicationProtocol.Http11), peers.Options(host, SslApplicationProtocol.Http11)));
+        return new MemberCalls(Outgoing.Direct, host => TrustingEither(tls.Options(host, SslApplicationProtocol.Http11), peers.Options(host, SslApplicationProtocol.Http11)));
     }
 
     private static SslClientAuthenticationOptions TrustingEither(SslClientAuthenticationOptions options, SslClientAuthenticationOptions other)

@@ -101,17 +101,10 @@ internal sealed class PeerConnections : HttpMessageHandler
 
     private HttpMessageInvoker Create(bool socketFile, bool secure, bool reuse)
     {
-        SocketsHttpHandler handler = new()
-        {
-            ActivityHeadersPropagator = null,
-            AllowAutoRedirect = false,
-            ConnectCallback = (context, cancellation) => ConnectAsync(context, socketFile, secure, cancellation),
-            ConnectTimeout = secure ? _options.DialTimeout + TlsServer.HandshakeMax : _options.DialTimeout,
-            MeterFactory = NoMeters.Instance,
-            PooledConnectionIdleTimeout = IdleTimeout,
-            UseCookies = false,
-            UseProxy = false,
-        };
+        SocketsHttpHandler handler = Outgoing.HandlerOver((context, cancellation) => ConnectAsync(context, socketFile, secure, cancellation));
+        handler.ConnectTimeout = secure ? _options.DialTimeout + TlsServer.HandshakeMax : _options.DialTimeout;
+        handler.MeterFactory = NoMeters.Instance;
+        handler.PooledConnectionIdleTimeout = IdleTimeout;
         if (!reuse)
             handler.PooledConnectionLifetime = TimeSpan.Zero;
         return new HttpMessageInvoker(handler);
@@ -148,8 +141,10 @@ internal sealed class PeerConnections : HttpMessageHandler
         try
         {
             DeadConnections.EndAfter(socket, _silenceMax);
+#pragma warning disable RS0030 // It chooses the source address, and does not listen.
             if (_options.LocalAddress is { } local)
                 socket.Bind(new IPEndPoint(local, 0));
+#pragma warning restore RS0030
             return socket;
         }
         catch

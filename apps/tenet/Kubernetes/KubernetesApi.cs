@@ -1,10 +1,10 @@
 using System.Net;
 using System.Net.Http.Headers;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Tenet.Foundation.Certificates;
+using Tenet.Foundation.Net;
 
 namespace Tenet.App.Kubernetes;
 
@@ -28,18 +28,22 @@ internal sealed class KubernetesApi(HttpMessageHandler handler, Uri server, stri
         string? host = Environment.GetEnvironmentVariable("KUBERNETES_SERVICE_HOST");
         if (string.IsNullOrEmpty(host) || !ushort.TryParse(Environment.GetEnvironmentVariable("KUBERNETES_SERVICE_PORT"), out ushort port) || !Directory.Exists(AccountOfPod))
             throw new IOException("this command runs in a pod of the Helm chart, and needs the token of its service account");
-        X509ChainPolicy trust = new() { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
+        return Of(new UriBuilder("https", host, port).Uri, AccountOfPod);
+    }
+
+    /// <summary>Trusts the CAs in the account's directory.</summary>
+    public static KubernetesApi Of(Uri server, string account)
+    {
         try
         {
-            trust.CustomTrustStore.ImportFromPemFile(Path.Combine(AccountOfPod, "ca.crt"));
+            SocketsHttpHandler sockets = Outgoing.OfProcess.Handler(ServerTrust.OfFile(Path.Combine(account, "ca.crt")));
+            sockets.ConnectTimeout = CallTimeout;
+            return new KubernetesApi(sockets, server, account);
         }
-        catch (CryptographicException failure)
+        catch (TrustException failure)
         {
             throw new IOException($"cannot read the CA of the API server: {failure.Message}", failure);
         }
-
-        SocketsHttpHandler sockets = new() { UseProxy = false, AllowAutoRedirect = false, ConnectTimeout = CallTimeout, SslOptions = { CertificateChainPolicy = trust } };
-        return new KubernetesApi(sockets, new UriBuilder("https", host, port).Uri, AccountOfPod);
     }
 
     /// <returns>Null only if the API server says that there is no such object.</returns>

@@ -4,6 +4,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Tenet.Foundation.Certificates.Verification;
+using Tenet.Foundation.Net;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Pki;
 
@@ -17,15 +18,13 @@ internal sealed class JoinConnection(SslStream stream, List<byte[]> shown, JoinG
 
     /// <summary>Connects, and lets <paramref name="talk"/> check and ask the server.</summary>
     /// <exception cref="IOException">There is no such server, or no answer in time.</exception>
-    public static async Task<T> CallAsync<T>(Uri address, PkiDirectory? own, TimeSpan timeout, Func<JoinConnection, Task<T>> talk, CancellationToken cancellation)
+    public static async Task<T> CallAsync<T>(Outgoing outgoing, Uri address, PkiDirectory? own, TimeSpan timeout, Func<JoinConnection, Task<T>> talk, CancellationToken cancellation)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         deadline.CancelAfter(timeout);
         try
         {
-            using TcpClient socket = new();
-            await socket.ConnectAsync(address.IdnHost, address.Port, deadline.Token);
-            await using SslStream stream = new(socket.GetStream());
+            await using SslStream stream = new(await outgoing.ConnectAsync(address.IdnHost, address.Port, deadline.Token));
             List<byte[]> shown = [];
             await stream.AuthenticateAsClientAsync(OptionsOf(own, shown), deadline.Token);
             if (stream.NegotiatedApplicationProtocol != new SslApplicationProtocol(JoinProtocol.Name))
@@ -35,7 +34,7 @@ internal sealed class JoinConnection(SslStream stream, List<byte[]> shown, JoinG
         }
         catch (OperationCanceledException late) when (!cancellation.IsCancellationRequested)
         {
-            throw new IOException("no answer in time", late);
+            throw new IOException(outgoing.Tunnels(address.IdnHost, address.Port) ? "no answer in time through HTTPS_PROXY; NO_PROXY names the hosts to reach directly" : "no answer in time", late);
         }
         catch (Exception failure) when (failure is AuthenticationException or CryptographicException)
         {

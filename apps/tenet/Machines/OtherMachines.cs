@@ -1,3 +1,4 @@
+using Tenet.Foundation.Net;
 using Tenet.Protocol.Tenetpb;
 
 namespace Tenet.App.Machines;
@@ -22,7 +23,7 @@ internal sealed class OtherMachines(PkiDirectory files, TimeProvider clock)
         async Task<ClusterRecord?> TalkAsync(JoinConnection server) => server.IsOf(own, clock.GetUtcNow()) ? (await server.AskAsync(new JoinRequest())).Record : null;
         try
         {
-            return await JoinConnection.CallAsync(address, files, Timeout, TalkAsync, cancellation);
+            return await JoinConnection.CallAsync(Outgoing.Direct, address, files, Timeout, TalkAsync, cancellation);
         }
         catch (IOException)
         {

@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using Tenet.Client.Discovery;
 using Tenet.Foundation.Logging;
+using Tenet.Foundation.Net;
 using Tenet.Proxy.Forwarding;
 using Tenet.Transport.Tls;
 
@@ -70,9 +71,8 @@ internal sealed class ServerDiscovery(SrvRecords records, ILog log)
         timeout.CancelAfter(DialMax);
         try
         {
-            using Socket socket = new(SocketType.Stream, ProtocolType.Tcp);
-            await socket.ConnectAsync(server.Host, server.Port, timeout.Token);
-            await using Stream stream = await tls.OpenAsync(new NetworkStream(socket), server.Host, SslApplicationProtocol.Http2, timeout.Token);
+            await using Stream connection = await Outgoing.Direct.ConnectAsync(server.Host, server.Port, timeout.Token);
+            await using Stream stream = await tls.OpenAsync(connection, server.Host, SslApplicationProtocol.Http2, timeout.Token);
             return null;
         }
         catch (Exception failure) when (failure is IOException or SocketException || (failure is OperationCanceledException && !cancellation.IsCancellationRequested))

@@ -20,7 +20,7 @@ internal sealed class ServerLink
 
     private readonly TlsClient? _tls;
 
-    private readonly HostDialer _dialer = new(static family => new Socket(family, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true });
+    private readonly HostDialer _dialer = new(Outgoing.TcpSocket);
 
     private readonly bool _secureIfUnsaid;
 
@@ -91,13 +91,7 @@ internal sealed class ServerLink
         Exception? last = null;
         foreach (Server server in servers)
         {
-            using SocketsHttpHandler handler = new()
-            {
-                UseProxy = false,
-                AllowAutoRedirect = false,
-                ConnectCallback = (_, stop) => ConnectAsync(server, SslApplicationProtocol.Http11, stop),
-            };
-            using HttpClient http = new(handler);
+            using HttpClient http = new(Outgoing.HandlerOver((_, stop) => ConnectAsync(server, SslApplicationProtocol.Http11, stop)));
             try
             {
                 return await http.GetByteArrayAsync(new Uri("http://" + server.Authority + "/metrics"), timeout.Token);

@@ -3,6 +3,7 @@ using Tenet.App.Machines;
 using Tenet.Client.Calls;
 using Tenet.CommandLine;
 using Tenet.Foundation.Certificates;
+using Tenet.Foundation.Net;
 using Tenet.Server;
 
 namespace Tenet.App.Setup;
@@ -91,7 +92,7 @@ internal sealed class FirstStart(Installation installation, SetupFlags flags, In
     {
         PkiDirectory files = installation.Machine.Files;
         ClientTls? tls = url.IsSecure ? new(files[MachineLayout.RootCertificate], files[MachineLayout.RootKey], files[MachineLayout.Ca], "localhost") : null;
-        return new HttpClient(new SocketsHttpHandler { UseProxy = false, SslOptions = tls?.Options }) { Timeout = ReportInterval };
+        return new HttpClient(Outgoing.Direct.Handler(tls?.Options)) { Timeout = ReportInterval };
     }
 
     private async Task<bool> HasItsPlaceAsync()
@@ -110,7 +111,7 @@ internal sealed class FirstStart(Installation installation, SetupFlags flags, In
 
     private async Task<(bool IsSuccess, string Text)> GetAsync(EtcdUrl url, string path)
     {
-        string host = url.Host switch { "0.0.0.0" => "127.0.0.1", "::" => "::1", var other => other };
+        string host = url.Host is "0.0.0.0" or "::" ? "127.0.0.1" : url.Host;
         try
         {
             using HttpClient http = ClientFor(url);

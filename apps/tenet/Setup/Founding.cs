@@ -1,6 +1,7 @@
 using Tenet.App.Machines;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
+using Tenet.Foundation.Net;
 using Tenet.Foundation.Randomness;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server;
@@ -75,7 +76,7 @@ internal sealed class Founding(Installation installation, RestoreRequest? restor
     {
         try
         {
-            if (!await JoinConnection.CallAsync(address, null, AskingTimeout, server => Task.FromResult(server.HasData && server.IsOf(record, DateTimeOffset.UtcNow)), cancellation))
+            if (!await JoinConnection.CallAsync(Outgoing.Direct, address, null, AskingTimeout, server => Task.FromResult(server.HasData && server.IsOf(record, DateTimeOffset.UtcNow)), cancellation))
                 return;
         }
         catch (IOException)

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Tenet.App.Machines;
 using Tenet.CommandLine;
+using Tenet.Foundation.Net;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Pki;
 using Tenet.Server.Plans;
@@ -128,7 +129,7 @@ internal sealed class JoinCommand(FlagSet flags, MemberRunner runMember)
             : (await server.AskAsync(request), true);
         try
         {
-            return await JoinConnection.CallAsync(address, null, AskingTimeout, TalkAsync, cancellation);
+            return await JoinConnection.CallAsync(Outgoing.OfProcess, address, null, AskingTimeout, TalkAsync, cancellation);
         }
         catch (IOException failure)
         {

@@ -32,8 +32,10 @@ internal static class OwnAddress
     {
         try
         {
+#pragma warning disable RS0030 // It only asks for the route.
             using Socket socket = new(SocketType.Dgram, ProtocolType.Udp);
             socket.Connect(other.IdnHost, other.Port);
+#pragma warning restore RS0030
             IPAddress own = ((IPEndPoint)socket.LocalEndPoint!).Address;
             return (own.IsIPv4MappedToIPv6 ? own.MapToIPv4() : own).ToString();
         }

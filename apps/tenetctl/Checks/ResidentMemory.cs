@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using Tenet.Client.Calls;
 using Tenet.CommandLine;
+using Tenet.Ctl.Connection;
 
 namespace Tenet.Ctl.Checks;
 
@@ -14,13 +15,10 @@ internal static class ResidentMemory
     /// <summary>Gets the memory size; null if it is unknown, and the reason has been written.</summary>
     public static async Task<double?> AskAsync(string endpoint, SslClientAuthenticationOptions? tls, OutputWriter output, CancellationToken cancellation)
     {
-        string url = (endpoint.Contains("://", StringComparison.Ordinal) ? endpoint : "http://" + endpoint) + "/metrics";
-        using SocketsHttpHandler handler = new();
-        handler.SslOptions = tls ?? new ClientTls(null, null, null, null).Options;
-        using HttpClient client = new(handler);
+        using HttpClient client = PageClient.For(endpoint, tls, TimeSpan.FromMinutes(1));
         try
         {
-            foreach (string line in (await client.GetStringAsync(new Uri(url), cancellation)).Split('\n'))
+            foreach (string line in (await client.GetStringAsync("/metrics", cancellation)).Split('\n'))
             {
                 if (line.StartsWith(Metric + " ", StringComparison.Ordinal))
                     return double.TryParse(line.AsSpan(Metric.Length), CultureInfo.InvariantCulture, out double bytes) && bytes > 0 ? bytes : null;
@@ -28,7 +26,7 @@ internal static class ResidentMemory
 
             output.Line($"could not find: {Metric}");
         }
-        catch (Exception exception) when (exception is HttpRequestException or SocketException)
+        catch (Exception exception) when (exception is HttpRequestException or SocketException or TaskCanceledException { InnerException: TimeoutException })
         {
             output.Line($"fetch error: {FailureText.Of(exception)}");
         }

@@ -4,6 +4,7 @@ using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
 using Tenet.CommandLine;
 using Tenet.Ctl.Output;
+using Tenet.Foundation.Net;
 using Tenet.Protocol.Errors;
 
 namespace Tenet.Ctl.Connection;
@@ -196,6 +197,7 @@ internal sealed class Session : IAsyncDisposable
                 endpoint => secure && !endpoint.Contains("://", StringComparison.Ordinal) && !endpoint.StartsWith("unix", StringComparison.Ordinal) ? "https://" + endpoint : endpoint)],
             Tls = tls?.Options,
             TlsSource = tls,
+            Outgoing = Outgoing.OfProcess,
             User = user.User,
             Password = user.Password,
             Token = user.Token,

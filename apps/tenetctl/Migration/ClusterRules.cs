@@ -9,7 +9,8 @@ internal static class ClusterRules
 
     private static readonly Version Newest = new(3, 7);
 
-    public static IEnumerable<Finding> Apply(MemberFacts[] members) => [.. members.SelectMany(Health), .. members.SelectMany(Versions), .. Mixture(members), .. V2(members)];
+    public static IEnumerable<Finding> Apply(MemberFacts[] members) =>
+        [.. members.SelectMany(Health), .. members.SelectMany(Versions), .. Mixture(members), .. V2(members), .. Logins(members)];
 
     private static IEnumerable<Finding> Health(MemberFacts member)
     {
@@ -43,6 +44,14 @@ internal static class ClusterRules
             yield return new(Finding.Obstacle, "mixed_versions", $"etcd {Oldest} writes entries that crash etcd {Newest}. Replace the members of etcd {Newest} by Tenet first");
         if (members.Any(static member => member.Pages is { IsTenet: true }) && members.Any(static member => member.Pages is { IsTenet: false }))
             yield return new(Finding.Note, "mixed", "do not leave the cluster mixed for long: older patch versions of etcd apply a few requests differently (docs/migration.md)");
+    }
+
+    private static IEnumerable<Finding> Logins(MemberFacts[] members)
+    {
+        if (!members.Any(static member => member.Pages is { IsTenet: false, HasUsers: true }))
+            yield break;
+        yield return new(Finding.Note, "logins", "with passwords, Tenet needs a valid token for each new keep-alive call, and setting a password ends that user's streams. "
+            + "Patroni 4.0, Node's etcd3 and dotnet-etcd can then lose a lease. Read \"Clients with passwords\" in docs/migration.md");
     }
 
     private static IEnumerable<Finding> V2(MemberFacts[] members)

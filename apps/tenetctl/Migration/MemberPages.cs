@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Security;
 using System.Text.Json;
+using Tenet.Ctl.Connection;
 
 namespace Tenet.Ctl.Migration;
 
@@ -10,43 +11,45 @@ namespace Tenet.Ctl.Migration;
 /// <param name="ClusterVersion">Null while it is not decided.</param>
 /// <param name="ServesV2">True if the v2 API is on.</param>
 /// <param name="HasV2Keys">True if that API shows keys.</param>
-internal sealed record PageFacts(string Id, bool IsTenet, Version? ClusterVersion, bool ServesV2 = false, bool HasV2Keys = false);
+internal sealed record PageFacts(string Id, bool IsTenet, Version? ClusterVersion, bool ServesV2 = false, bool HasV2Keys = false)
+{
+    /// <summary>True if users or roles were ever made. Asking whether authentication is on would add an entry to the log.</summary>
+    public bool HasUsers { get; init; }
+}
 
 /// <summary>Reads <c>/metrics</c>, <c>/version</c> and <c>/v2/keys</c>. It sends no token.</summary>
 internal static class MemberPages
 {
-    private const int PageBytesMax = 32 << 20;
-
     /// <summary>Null if a page cannot be read.</summary>
     public static async Task<PageFacts?> ReadAsync(string url, SslClientAuthenticationOptions? tls, TimeSpan timeout, CancellationToken cancellation)
     {
-        if (!Uri.TryCreate(url.Contains("://", StringComparison.Ordinal) ? url : "http://" + url, UriKind.Absolute, out Uri? address))
-            return null;
-        using SocketsHttpHandler handler = new() { AllowAutoRedirect = false, UseProxy = false, SslOptions = tls };
-        using HttpClient http = new(handler) { MaxResponseContentBufferSize = PageBytesMax, Timeout = timeout };
         try
         {
-            return await ReadAsync(http, address, cancellation);
+            using HttpClient http = PageClient.For(url, tls, timeout);
+            return await ReadAsync(http, cancellation);
         }
-        catch (Exception failure) when (failure is HttpRequestException or JsonException or NotSupportedException or TaskCanceledException { InnerException: TimeoutException })
+        catch (Exception failure) when (failure is HttpRequestException or JsonException or FormatException or TaskCanceledException { InnerException: TimeoutException })
         {
             return null;
         }
     }
 
-    private static async Task<PageFacts?> ReadAsync(HttpClient http, Uri address, CancellationToken cancellation)
+    private static async Task<PageFacts?> ReadAsync(HttpClient http, CancellationToken cancellation)
     {
-        string[] metrics = (await http.GetStringAsync(new Uri(address, "/metrics"), cancellation)).Split('\n');
+        string[] metrics = (await http.GetStringAsync("/metrics", cancellation)).Split('\n');
         if (LabelOf(metrics, "etcd_server_id") is not { } id || LabelOf(metrics, "etcd_server_go_version") is not { } runtime)
             return null;
-        JsonElement versions = JsonElement.Parse(await http.GetStringAsync(new Uri(address, "/version"), cancellation));
+        JsonElement versions = JsonElement.Parse(await http.GetStringAsync("/version", cancellation));
         if (versions.ValueKind != JsonValueKind.Object || !versions.TryGetProperty("etcdcluster", out JsonElement cluster))
             return null;
-        using HttpResponseMessage keys = await http.GetAsync(new Uri(address, "/v2/keys"), cancellation);
+        using HttpResponseMessage keys = await http.GetAsync("/v2/keys", cancellation);
         if (keys.StatusCode is not (HttpStatusCode.OK or HttpStatusCode.Unauthorized or HttpStatusCode.NotFound))
             return null;
         bool hasKeys = (await keys.Content.ReadAsStringAsync(cancellation)).Contains("\"nodes\"", StringComparison.Ordinal);
-        return new(id, runtime.StartsWith(".NET", StringComparison.Ordinal), MemberFacts.ReleaseOf(cluster.ToString()), keys.StatusCode != HttpStatusCode.NotFound, hasKeys);
+        return new(id, runtime.StartsWith(".NET", StringComparison.Ordinal), MemberFacts.ReleaseOf(cluster.ToString()), keys.StatusCode != HttpStatusCode.NotFound, hasKeys)
+        {
+            HasUsers = metrics.Any(static line => line.Split(' ') is ["etcd_debugging_auth_revision", not ("0" or "1")]),
+        };
     }
 
     /// <summary>The label of the series that is 1.</summary>

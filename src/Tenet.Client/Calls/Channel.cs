@@ -5,7 +5,8 @@ using System.Net.Http.Headers;
 using System.Net.Security;
 using System.Runtime.CompilerServices;
 using Tenet.Client.Calls.Http2;
-using Tenet.Foundation.Certificates.Verification;
+using Tenet.Foundation.Certificates;
+using Tenet.Foundation.Net;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Framing;
 
@@ -42,29 +43,19 @@ public sealed partial class Channel : ICallInvoker, IAsyncDisposable, IDisposabl
     {
         _options = options ?? new ChannelOptions();
         _address = EndpointAddress.Parse(endpoint, _options.Tls is not null);
-        // HttpClient takes the name to verify from the request's authority; gRPC takes the authority from that name.
-        _root = _address.Root.Scheme == Uri.UriSchemeHttps && _options.Tls?.TargetHost is { Length: > 0 } name ? new Uri($"https://{name}") : _address.Root;
-        SslClientAuthenticationOptions tls = Completed(_options.Tls ?? ServerCertificate.VerifiedBy(CertificateVerifier.OfSystem, new()));
+        _root = _address.RootFor(_options.Tls);
+        SslClientAuthenticationOptions tls = Completed(_options.Tls ?? ServerTrust.OfSystem());
         _dialer = new Dialer(_address, _options, tls);
         _connections = new ChannelConnections(Time);
-        _handler = new SocketsHttpHandler
-        {
-            ConnectCallback = (_, cancellation) => _dialer.ConnectAsync(cancellation),
-            PlaintextStreamFilter = (context, _) => new(new GreetedConnection(context.PlaintextStream, _connections, _options)),
-            SslOptions = tls,
-            ConnectTimeout = _options.DialTimeout,
-            PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,
-            // A second connection is opened only if the server limits the streams of one.
-            EnableMultipleHttp2Connections = true,
-            KeepAlivePingDelay = _options.KeepAliveTime,
-            KeepAlivePingTimeout = _options.KeepAliveTimeout,
-            KeepAlivePingPolicy = _options.KeepAliveWithoutCalls ? HttpKeepAlivePingPolicy.Always : HttpKeepAlivePingPolicy.WithActiveRequests,
-            UseProxy = false,
-            UseCookies = false,
-            AllowAutoRedirect = false,
-            // The trace context is added to each request below, without a span for the transport.
-            ActivityHeadersPropagator = null,
-        };
+        _handler = Outgoing.HandlerOver((_, cancellation) => _dialer.ConnectAsync(cancellation), tls);
+        _handler.PlaintextStreamFilter = (context, _) => new(new GreetedConnection(context.PlaintextStream, _connections, _options));
+        _handler.ConnectTimeout = _options.DialTimeout;
+        _handler.PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan;
+        // A second connection is opened only if the server limits the streams of one.
+        _handler.EnableMultipleHttp2Connections = true;
+        _handler.KeepAlivePingDelay = _options.KeepAliveTime;
+        _handler.KeepAlivePingTimeout = _options.KeepAliveTimeout;
+        _handler.KeepAlivePingPolicy = _options.KeepAliveWithoutCalls ? HttpKeepAlivePingPolicy.Always : HttpKeepAlivePingPolicy.WithActiveRequests;
         _advice = AdviceFor(_root, _options.Tls);
         _http = new HttpMessageInvoker(_handler);
         _direct = new DirectConnection(_dialer, _options, _connections.Heard);

@@ -1,4 +1,5 @@
 using System.Net.Security;
+using Tenet.Foundation.Net;
 
 namespace Tenet.Client.Calls;
 
@@ -42,4 +43,7 @@ public sealed record ChannelOptions
 
     /// <summary>The files that <see cref="Tls"/> comes from; null if it does not come from files.</summary>
     internal ClientTls? TlsFiles { get; init; }
+
+    /// <inheritdoc cref="TenetClientOptions.Outgoing"/>
+    internal Outgoing Outgoing { get; init; } = Outgoing.Direct;
 }

@@ -68,7 +68,8 @@ internal sealed class ClientTls
 
     private SslClientAuthenticationOptions OptionsOf(TrustState state)
     {
-        SslClientAuthenticationOptions options = ServerCertificate.VerifiedBy(state.Verifier, new() { TargetHost = _serverName, ClientCertificateContext = state.OutgoingPair });
+        SslClientAuthenticationOptions options = ServerTrust.Of(() => state.Verifier);
+        (options.TargetHost, options.ClientCertificateContext) = (_serverName, state.OutgoingPair);
 #pragma warning disable CA5359 // --insecure-skip-tls-verify asks for exactly this.
         if (SkipsVerification)
             options.RemoteCertificateValidationCallback = static (_, _, _, _) => true;

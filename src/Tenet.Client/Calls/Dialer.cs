@@ -16,21 +16,7 @@ internal sealed class Dialer(EndpointAddress address, ChannelOptions options, Ss
     private volatile bool _hasConnected;
     private volatile Task<IPAddress[]>? _lookup;
 
-    private readonly HostDialer _hosts = new(TcpSocket);
-
-    /// <summary>
-    /// Creates a socket with TCP keep-alive, as Go's clients do: load balancers drop idle connections, and clients send no HTTP/2 pings while there
-    /// are no calls.
-    /// </summary>
-    public static Socket TcpSocket(AddressFamily family)
-    {
-        const int Seconds = 15;
-        Socket socket = new(family, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, Seconds);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, Seconds);
-        return socket;
-    }
+    private readonly HostDialer _hosts = new(Outgoing.TcpSocket);
 
     /// <summary>Opens a connection. It has TLS already if the settings come from files, because the handler would keep the first ones.</summary>
     public async ValueTask<Stream> ConnectAsync(CancellationToken cancellation)
@@ -48,7 +34,7 @@ internal sealed class Dialer(EndpointAddress address, ChannelOptions options, Ss
     /// <summary>True after the first connection.</summary>
     public bool HasConnected => _hasConnected;
 
-    /// <summary>True if <see cref="ConnectAgainAsync"/> opens connections that block: always, except with a custom <see cref="ChannelOptions.Connect"/>.</summary>
+    /// <summary>True if <see cref="ConnectAgainAsync"/> opens connections that block: always, except with a <see cref="Custom"/> way.</summary>
     public bool CanBlock => _reached is not null;
 
     /// <summary>Opens another connection to the address of the last one, for a dedicated thread whose reads may block.</summary>
@@ -58,12 +44,12 @@ internal sealed class Dialer(EndpointAddress address, ChannelOptions options, Ss
         return await SecureAlwaysAsync(connection, cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>Opens a connection on this thread alone, unless there is a custom <see cref="ChannelOptions.Connect"/>. Its reads and writes block.</summary>
+    /// <summary>Opens a connection on this thread alone, unless there is a <see cref="Custom"/> way. Its reads and writes block.</summary>
     /// <param name="failures">How many attempts in a row have failed. Each begins with another address of the host, because one may never answer.</param>
     /// <param name="limit">Closes the connection.</param>
     public async Task<Stream> ConnectBlockingAsync(int failures, CancellationToken limit)
     {
-        Stream connection = options.Connect is { } connect ? await CustomAsync(connect, limit).ConfigureAwait(false) : OpenBlocking(failures, limit);
+        Stream connection = Custom is { } connect ? await CustomAsync(connect, limit).ConfigureAwait(false) : OpenBlocking(failures, limit);
         return await SecureAlwaysAsync(connection, limit).ConfigureAwait(false);
     }
 
@@ -73,6 +59,11 @@ internal sealed class Dialer(EndpointAddress address, ChannelOptions options, Ss
     /// Not the name in the request, which may be the certificate's. A dot at the end, as DNS writes it, would prevent a match in /etc/hosts.
     /// </summary>
     private string Host => address.Root.IdnHost.TrimEnd('.');
+
+    private bool Tunnels => options.Connect is null && options.Outgoing.Tunnels(Host, address.Root.Port);
+
+    /// <summary>Opens a connection that is no socket to the endpoint: the program's own, or a tunnel through a web proxy. Null for a socket.</summary>
+    private Func<string, CancellationToken, ValueTask<Stream>>? Custom => Tunnels ? (_, limit) => options.Outgoing.ConnectAsync(Host, address.Root.Port, limit) : options.Connect;
 
     private BlockingConnection OpenBlocking(int failures, CancellationToken limit)
     {
@@ -137,7 +128,7 @@ internal sealed class Dialer(EndpointAddress address, ChannelOptions options, Ss
     {
         using CancellationTokenSource timeout = new(options.DialTimeout, options.Time);
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
-        if (options.Connect is { } connect)
+        if (Custom is { } connect)
             return await CustomAsync(connect, limit.Token).ConfigureAwait(false);
         if (address.SocketPath is { } path)
             return await UnixAsync(path, limit.Token).ConfigureAwait(false);
@@ -199,6 +190,10 @@ internal sealed class Dialer(EndpointAddress address, ChannelOptions options, Ss
         try
         {
             return await connect(address.Text, limit).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException failure) when (Tunnels)
+        {
+            throw new DialException($"dial {address.Text} through HTTPS_PROXY: {TimedOut}; to connect directly, add {Host} to NO_PROXY", failure);
         }
         catch (Exception failure)
         {

@@ -1,3 +1,5 @@
+using System.Net.Security;
+
 namespace Tenet.Client.Calls;
 
 /// <summary>
@@ -39,6 +41,9 @@ internal sealed record EndpointAddress(string Text, Uri Root, string? SocketPath
 
         return problem.Length == 0;
     }
+
+    /// <summary>HttpClient takes the name to verify from the request's authority; gRPC takes the authority from that name.</summary>
+    public Uri RootFor(SslClientAuthenticationOptions? tls) => Root.Scheme == Uri.UriSchemeHttps && tls?.TargetHost is { Length: > 0 } name ? new Uri($"https://{name}") : Root;
 
     private static string? TrySocketPath(string text, string scheme)
     {

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Security.Authentication;
+using Tenet.Foundation.Certificates;
 using Tenet.Foundation.Net;
 
 namespace Tenet.Client.Calls;
@@ -29,7 +30,7 @@ internal static class FailureText
     private static string? Known(Exception cause) => cause switch
     {
         SocketException socket => OfSocket(socket),
-        ServerNotBelievedException or DialException or FormatException => cause.Message,
+        ServerNotBelievedException or DialException or WebProxyException or FormatException => cause.Message,
         // Our own certificate checks use these texts too.
         AuthenticationException when cause.Message.StartsWith("tls: ", StringComparison.Ordinal) => cause.Message,
         _ when cause.Message.Contains("ca md too weak", StringComparison.Ordinal) =>

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Tenet.Foundation;
+using Tenet.Foundation.Net;
 
 namespace Tenet.Client.Calls.Http2;
 
@@ -32,7 +33,7 @@ internal sealed class BlockingConnection : SequentialStream
     /// <exception cref="SocketException">There is no answer.</exception>
     public static BlockingConnection Open(EndPoint endPoint, bool writesBlock, CancellationToken limit)
     {
-        Socket socket = endPoint is IPEndPoint ? Dialer.TcpSocket(endPoint.AddressFamily) : new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Unspecified);
+        Socket socket = endPoint is IPEndPoint ? Outgoing.TcpSocket(endPoint.AddressFamily) : new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Unspecified);
         CancellationTokenRegistration registration = limit.UnsafeRegister(static socket => ((Socket)socket!).Dispose(), socket);
         try
         {
