@@ -80,7 +80,9 @@ internal sealed class Cluster
         while (ports.Count < count)
         {
             int port = Random.Shared.Next(FirstPort, LastPort);
+#pragma warning disable RS0030 // It serves nobody.
             using TcpListener probe = new(IPAddress.Loopback, port);
+#pragma warning restore RS0030
             try
             {
                 probe.Start();

@@ -9,7 +9,9 @@ namespace Tenet.Testing;
 /// </summary>
 internal sealed class MemberPort : IDisposable
 {
+#pragma warning disable RS0030 // This is no wildcard.
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
+#pragma warning restore RS0030
 
     public MemberPort() => _listener.Start();
 

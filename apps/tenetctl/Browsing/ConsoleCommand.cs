@@ -77,8 +77,8 @@ internal static class ConsoleCommand
     {
 #pragma warning disable RS0030 // It serves nobody.
         using TcpListener probe = new(IPAddress.Loopback, 0);
+#pragma warning restore RS0030
         probe.Start();
         return ((IPEndPoint)probe.LocalEndpoint).Port;
-#pragma warning restore RS0030
     }
 }

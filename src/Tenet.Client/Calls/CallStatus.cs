@@ -79,7 +79,11 @@ internal static class CallStatus
         }
 
         if (protocol is not null && FromReset(protocol.ErrorCode) is { } code)
-            return new CallException(code, string.Create(CultureInfo.InvariantCulture, $"stream terminated by RST_STREAM with error code: {ResetName(protocol.ErrorCode)}"), failure);
+        {
+            string hint = code is StatusCode.Unavailable or StatusCode.Internal ? "; if the member has cut off its answer, its log says why" : "";
+            return new CallException(code, $"stream terminated by RST_STREAM with error code: {ResetName(protocol.ErrorCode)}{hint}", failure);
+        }
+
         string why = FailureText.Of(failure);
         if (!why.Contains("tls:", StringComparison.Ordinal) && failure.GetBaseException() is not TimeoutException)
             why += advice;

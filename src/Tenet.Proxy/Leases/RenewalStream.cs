@@ -48,7 +48,8 @@ internal sealed class RenewalStream(Upstream upstream, Caller caller, Cancellati
         _call ??= upstream.Open(LeaseMethods.LeaseKeepAlive, caller, _timeout.Token);
         try
         {
-            await _call.WriteAsync(new LeaseKeepAliveRequest { ID = lease }, _timeout.Token);
+            // If the stream has ended, the read throws the reason.
+            await _call.WriteAsync(new LeaseKeepAliveRequest { ID = lease }, _timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (isLast)
                 await _call.CompleteAsync();
             return await _call.ReadAsync(_timeout.Token) ?? throw new CallException(StatusCode.Unavailable, "the server ended the stream without an answer");
