@@ -70,6 +70,17 @@ public sealed class TracingTests : IDisposable
         Assert.Equal(0, Count(told, Encoding.UTF8.GetBytes("by-the-flag-instead")));
     }
 
+    [Fact]
+    public async Task A_collector_that_cannot_be_reached_is_logged()
+    {
+        RecordingLog log = new();
+        using TracerProvider? provider = Tracing.Start(new TracingSettings(new Uri($"http://127.0.0.1:{Ports.Next()}"), "etcd", "", 1_000_000), log);
+        using System.Diagnostics.ActivitySource source = new("Tenet.Test");
+        source.StartActivity("call")!.Dispose();
+        provider!.ForceFlush();
+        Assert.Contains("Connection refused", await log.LineAsync("failed to send traces"));
+    }
+
     [Theory]
     [InlineData("distributed tracing configurition is not valid: (tracing sampling rate must be positive)", "--distributed-tracing-sampling-rate=-1")]
     [InlineData("distributed tracing configurition is not valid: (tracing sampling rate must be less than 1000000)", "--distributed-tracing-sampling-rate=1000001")]

@@ -12,7 +12,7 @@ using Tenet.Protocol.Framing;
 
 namespace Tenet.Client.Tests;
 
-/// <summary>A member may end a call in the middle of a message, with a status that says why.</summary>
+/// <summary>An older member may end a call in the middle of a message, with a status that says why.</summary>
 public sealed class CutAnswerTests
 {
     private const string Reason = "etcdserver: this member is short of memory";

@@ -64,7 +64,7 @@ public sealed class LargeGetTests
     public async Task An_answer_that_is_cut_off_prints_nothing()
     {
         await using GrpcServer server = await ServeAsync(static () => new(null, new Raw(Response(100).ToByteArray(), Fatal)));
-        Assert.Empty((await GetAsync(server)).Says(1, $"Error: {Fatal.Message}").Out);
+        Assert.Empty((await GetAsync(server)).Says(1, "INTERNAL_ERROR; if the member has cut off its answer, its log says why").Out);
     }
 
     [Fact]

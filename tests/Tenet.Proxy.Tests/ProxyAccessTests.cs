@@ -81,7 +81,7 @@ public sealed class ProxyAccessTests
             await bed.Direct.UnaryAsync(AuthMethods.RoleRevokePermission, new AuthRoleRevokePermissionRequest { Role = "alice", Key = B("a") }, users[0]);
 
         foreach (WatchCaller watcher in new[] { one, other })
-            Assert.Matches("permission denied|invalid auth token", await EndOfAsync(watcher));
+            Assert.Matches(deletesUser ? "^Unavailable .*invalid auth token" : "permission denied", await EndOfAsync(watcher));
         await bed.Direct.UnaryAsync(KvMethods.Put, new PutRequest { Key = B("b"), Value = B("1") }, users[2]);
         Assert.Equal(["1"], await bob.EventsAsync(1));
 
@@ -93,9 +93,33 @@ public sealed class ProxyAccessTests
             }
             catch (CallException ended)
             {
-                return ended.Message;
+                return $"{ended.Code} {ended.Message}";
             }
         }
+    }
+
+    [Fact]
+    public async Task A_keep_alive_stream_outlasts_its_token_but_not_its_user()
+    {
+        using TemporaryDirectory files = new();
+        await File.WriteAllTextAsync(files["key"], "a key for tests");
+        await using ProxyBed bed = await StartAsync(tokens: $"jwt,sign-method=HS256,priv-key={files["key"]},ttl=5s");
+        await bed.Direct.UnaryAsync(LeaseMethods.LeaseGrant, new LeaseGrantRequest { ID = Lease, TTL = 600 }, CallOptions.None);
+        CallOptions alice = (await bed.EnableAuthAsync())[1];
+        await using IDuplexCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> renewals = bed.Client.Duplex(LeaseMethods.LeaseKeepAlive, alice);
+        async Task<long?> RenewAsync()
+        {
+            await renewals.WriteAsync(new LeaseKeepAliveRequest { ID = Lease }, default);
+            return (await renewals.ReadAsync(default))?.TTL;
+        }
+
+        Assert.Equal(600, await RenewAsync());
+        await Eventually.TrueAsync("the token expires", async _ => !await IsAnsweredAsync(bed.Direct, KvMethods.Range.Path, alice));
+        Assert.Equal(600, await RenewAsync());
+
+        await bed.Direct.UnaryAsync(AuthMethods.UserDelete, new AuthUserDeleteRequest { Name = "alice" }, await bed.LoginAsync("root"));
+        CallException end = await Assert.ThrowsAsync<CallException>(RenewAsync);
+        Assert.Equal((Protocol.Errors.StatusCode.Unavailable, "etcdserver: invalid auth token"), (end.Code, end.Message));
     }
 
     [Fact]

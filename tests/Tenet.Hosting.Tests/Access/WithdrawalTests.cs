@@ -62,7 +62,7 @@ public sealed class WithdrawalTests
 
         foreach (GrpcResult ended in await Task.WhenAll(watch.EndAsync(), renewals.EndAsync(), locking))
         {
-            Assert.Equal((StatusCode.Unauthenticated, "etcdserver: invalid auth token"), (ended.Code, ended.Message));
+            Assert.Equal((StatusCode.Unavailable, "etcdserver: invalid auth token"), (ended.Code, ended.Message));
             Assert.Empty(ended.Body);
         }
 
@@ -109,6 +109,73 @@ public sealed class WithdrawalTests
     }
 
     [Fact]
+    public async Task Renewals_new_watchers_and_a_waiting_lock_outlast_their_token_with_the_present_rights_of_their_user()
+    {
+        await using GuardedMember member = await WithUsersAsync(jwt: "1h");
+        string lasting = await member.LogInAsync("app");
+        (await member.CallAsync(Routes.LeaseGrant, new LeaseGrantRequest { ID = 7, TTL = 600 }, lasting)).IsOk();
+        ByteString held = (await member.CallAsync(Routes.Lock, new LockRequest { Name = Bytes("app/lock") }, lasting)).Messages<LockResponse>()[0].Key;
+        ulong revision = (await member.AdminAsync(Routes.AuthStatus, new AuthStatusRequest())).Messages<AuthStatusResponse>()[0].AuthRevision;
+        string app = SignedAsByEtcd($$"""{"username":"app","revision":{{revision}},"exp":{{DateTimeOffset.UtcNow.ToUnixTimeSeconds() + 5}}}""");
+        using GrpcStream renewals = await member.Grpc.OpenAsync(Routes.LeaseKeepAlive.Path, As(app));
+        using GrpcStream watch = await member.WatchAsync(app, "app/lock/7");
+        Task<GrpcResult> locking = member.CallAsync(Routes.Lock, new LockRequest { Name = Bytes("app/lock"), Lease = 7 }, app);
+        await NextKeyAsync(watch);
+
+        await member.AddUserAsync("other", "app");
+        await Eventually.TrueAsync("the token expires", async _ => (await member.CallAsync(Routes.Status, new StatusRequest(), app)).Code == StatusCode.Unauthenticated);
+
+        await renewals.SendAsync(new LeaseKeepAliveRequest { ID = 7 });
+        Assert.Equal(600, (await renewals.ReadAsync<LeaseKeepAliveResponse>())!.TTL);
+        foreach (string key in (string[])["shared/" + new string('k', 20_000), "foreign"])
+        {
+            await watch.SendAsync(new WatchRequest { CreateRequest = new() { Key = Bytes(key) } });
+            Assert.Equal(key == "foreign", (await watch.ReadAsync<WatchResponse>())!.Canceled);
+        }
+
+        (await member.CallAsync(Routes.Unlock, new UnlockRequest { Key = held }, await member.LogInAsync("app"))).IsOk();
+        (await locking).IsOk();
+        (await member.CallAsync(Routes.LeaseKeepAlive, new LeaseKeepAliveRequest { ID = 7 }, app)).IsRefusal(StatusCode.Unauthenticated, "etcdserver: invalid auth token");
+
+        await member.AdminAsync(Routes.UserRevokeRole, new AuthUserRevokeRoleRequest { Name = "app", Role = "app" });
+        await renewals.SendAsync(new LeaseKeepAliveRequest { ID = 7 });
+        Assert.Equal(StatusCode.PermissionDenied, (await renewals.EndAsync()).Code);
+    }
+
+    [Fact]
+    public async Task A_grant_gives_exactly_its_rights_or_is_refused_with_advice_that_works()
+    {
+        await using GuardedMember member = await WithUsersAsync(jwt: null);
+        string app = await member.LogInAsync("app");
+        Protocol.Authpb.Permission.Types.Type[] types = Enum.GetValues<Protocol.Authpb.Permission.Types.Type>();
+        int refusals = 0;
+        foreach (var (isSecond, before, after) in from second in (bool[])[false, true] from before in types from after in types select (second, before, after))
+        {
+            string prefix = $"{isSecond}{before}{after}";
+            AuthRoleGrantPermissionRequest grant = new() { Name = "app", Perm = new() { Key = Bytes(prefix + "/") } };
+            if (isSecond)
+                await member.AdminAsync(Routes.RoleGrantPermission, grant);
+            (grant.Perm.RangeEnd, grant.Perm.PermType) = (Bytes(prefix + "0"), before);
+            await member.AdminAsync(Routes.RoleGrantPermission, grant);
+
+            grant.Perm.PermType = after;
+            Assert.Equal(StatusCode.PermissionDenied, (await member.CallAsync(Routes.RoleGrantPermission, grant, app)).Code);
+            if ((await member.CallAsync(Routes.RoleGrantPermission, grant, member.Root)).Code == StatusCode.FailedPrecondition)
+            {
+                refusals++;
+                await member.AdminAsync(Routes.RoleRevokePermission, new AuthRoleRevokePermissionRequest { Role = "app", Key = grant.Perm.Key, RangeEnd = grant.Perm.RangeEnd });
+                await member.AdminAsync(Routes.RoleGrantPermission, grant);
+            }
+
+            bool reads = (await member.CallAsync(Routes.Range, new RangeRequest { Key = Bytes(prefix + "/k") }, app)).Code == StatusCode.Ok;
+            bool writes = (await member.CallAsync(Routes.Put, new PutRequest { Key = Bytes(prefix + "/k") }, app)).Code == StatusCode.Ok;
+            Assert.Equal($"{after}", (reads ? "read" : "") + (writes ? "write" : ""), ignoreCase: true);
+        }
+
+        Assert.Equal(4, refusals);
+    }
+
+    [Fact]
     public async Task A_signed_token_outlasts_other_changes_and_a_restart_but_not_its_password()
     {
         await using GuardedMember member = await WithUsersAsync(jwt: "1h");
@@ -145,7 +212,7 @@ public sealed class WithdrawalTests
 
         await member.AdminAsync(Routes.UserChangePassword, new AuthUserChangePasswordRequest { Name = "app", Password = "new" });
 
-        Assert.Equal(StatusCode.Unauthenticated, (await watch.EndAsync()).Code);
+        Assert.Equal(StatusCode.Unavailable, (await watch.EndAsync()).Code);
         (await member.CallAsync(Routes.Range, new RangeRequest { Key = Bytes("app/key") }, app)).IsRefusal(StatusCode.InvalidArgument, "etcdserver: revision of auth store is old");
         (await member.CallAsync(Routes.Put, new PutRequest { Key = Bytes("app/key") }, app)).IsRefusal(StatusCode.InvalidArgument, "etcdserver: revision of auth store is old");
     }

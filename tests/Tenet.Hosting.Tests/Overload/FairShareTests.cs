@@ -53,9 +53,8 @@ public sealed class FairShareTests
         using Http2Caller greedy = Unread(member);
         uint[] calls = [.. Enumerable.Range(0, 60).Select(_ => Start(greedy, HeaderBlock.Range, get, tokens[0]))];
         Assert.True(greedy.ReadUntil(() => calls.Count(call => greedy[call].IsOver) >= 20));
-        CallView shed = greedy[calls.First(call => greedy[call].IsOver)];
-        Assert.Equal("status 14", shed.ToString());
-        Assert.Contains("short of memory", Uri.UnescapeDataString(shed["grpc-message"]!));
+        foreach (CallView shed in calls.Select(call => greedy[call]).Where(static call => call.IsOver))
+            Assert.Equal(shed.DataBytes > 0 ? "reset RefusedStream" : "status 14", shed.ToString());
 
         Assert.Equal(500_000, Assert.Single((await member.TryAsync(HeaderBlock.Range, get, tokens[1])).Messages<RangeResponse>()).Kvs[0].Value.Length);
         modest.GrowWindow(slow, 1 << 20);

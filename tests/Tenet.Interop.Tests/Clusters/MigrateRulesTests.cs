@@ -22,4 +22,14 @@ public sealed class MigrateRulesTests
         Assert.Equal(codes.Length > 0 ? null : members[1], assessment.Next);
         Assert.Null(new Assessment(members, DataVerdict.Unknown(""), [], default).Next);
     }
+
+    [Theory]
+    [InlineData(false, true, true)]
+    [InlineData(false, false, false)]
+    [InlineData(true, true, false)]
+    public void A_cluster_of_etcd_with_users_gets_a_note_about_its_clients(bool isTenet, bool hasUsers, bool isWarned)
+    {
+        MemberFacts member = new(new()) { Status = new() { Version = "3.5.16" }, Pages = new("", isTenet, new(3, 5)) { HasUsers = hasUsers } };
+        Assert.Equal(isWarned, ClusterRules.Apply([member]).Any(finding => finding is { Level: Finding.Note, Code: "logins" }));
+    }
 }

@@ -98,7 +98,7 @@ public sealed class GrowthTests
         }
 
         await Eventually.TrueAsync("the snapshot is cut off", () => member.Server.Log.Contains("cut off a snapshot", StringComparison.Ordinal));
-        AssertEnded(caller.ReadToEnd(1), 14, "the snapshot was cut off");
+        AssertCutOff(caller.ReadToEnd(1), "the snapshot was cut off");
         await member.AssertServesAsync();
     }
 

@@ -30,14 +30,16 @@ internal sealed class LimitedMember : IAsyncDisposable
 
     public Uri Uri => new($"http://{Server.Endpoint}");
 
-    public static async Task<LimitedMember> StartAsync(int mebibytes, params string[] flags)
+    public static Task<LimitedMember> StartAsync(int mebibytes, params string[] flags) => StartAsync(Binaries.Subject, [$"--memory-limit={mebibytes}MiB", .. flags]);
+
+    public static async Task<LimitedMember> StartAsync(ServerBinary program, params string[] flags)
     {
         Scratch scratch = new();
         int peerPort = Ports.Next();
-        string[] all = [$"--memory-limit={mebibytes}MiB", "--listen-peer-urls", $"http://127.0.0.1:{peerPort}", .. flags];
+        string[] all = ["--listen-peer-urls", $"http://127.0.0.1:{peerPort}", .. flags];
         try
         {
-            return new(scratch, await ServerProcess.StartAsync(Binaries.Subject, scratch["data"], all), peerPort);
+            return new(scratch, await ServerProcess.StartAsync(program, scratch["data"], all), peerPort);
         }
         catch
         {
@@ -61,6 +63,15 @@ internal sealed class LimitedMember : IAsyncDisposable
     {
         Assert.Equal($"status {status}", call.ToString());
         Assert.Contains(text, Uri.UnescapeDataString(call["grpc-message"] ?? ""), StringComparison.Ordinal);
+    }
+
+    /// <summary>An unread answer ends with UNAVAILABLE: by its trailers, or by a reset if it has begun.</summary>
+    public static void AssertCutOff(CallView call, string text)
+    {
+        if (call.DataBytes > 0)
+            Assert.Equal("reset RefusedStream", call.ToString());
+        else
+            AssertEnded(call, 14, text);
     }
 
     /// <summary>A connection whose streams take this many bytes and no more.</summary>

@@ -105,7 +105,7 @@ public sealed class MemoryTests(SharedMember shared)
         using (Http2Caller greedy = _member.OpenWithWindow(1))
         {
             AskOften(greedy, calls, Serializable("unread"));
-            AssertEnded(FirstToEnd(greedy), 14, IsShort);
+            AssertCutOff(FirstToEnd(greedy), IsShort);
             await _member.AssertServesAsync();
             AssertLarge(SharedMember.LargeKeys, (await _member.Client.RangeAsync(Below("large"))).Value);
         }
@@ -145,7 +145,7 @@ public sealed class MemoryTests(SharedMember shared)
         using (Http2Caller greedy = _member.OpenWithWindow(1))
         {
             AskOften(greedy, 26_000, Serializable("small"));
-            AssertEnded(FirstToEnd(greedy), 14, IsShort);
+            AssertCutOff(FirstToEnd(greedy), IsShort);
             await _member.AssertServesAsync();
         }
 
@@ -160,7 +160,7 @@ public sealed class MemoryTests(SharedMember shared)
         caller.ReadUntil(() => caller[1].DataBytes > 0);
         long revision = (await _member.Client.PutAsync("later", "1")).Value.Header.Revision;
         Assert.Equal(0, (await _member.Client.CompactAsync(revision)).Status);
-        AssertEnded(caller.ReadToEnd(1), 14, "the answer was cut off");
+        AssertCutOff(caller.ReadToEnd(1), "the answer was cut off");
         await _member.AssertServesAsync();
     }
 

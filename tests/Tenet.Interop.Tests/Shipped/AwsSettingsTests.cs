@@ -79,7 +79,8 @@ public sealed class AwsSettingsTests : IDisposable
     [Fact]
     public async Task A_private_authority_is_trusted_when_it_is_named()
     {
-        using TestAuthority authority = new(_scratch.Path);
+        using TestAuthority root = new(_scratch.Path, "company");
+        using TestAuthority authority = new(_scratch.Path, "stores", root);
         using FakeS3 secure = new(authority.Issue("server", "server", "127.0.0.1"));
         (_variables["AWS_ACCESS_KEY_ID"], _variables["AWS_SECRET_ACCESS_KEY"]) = ("KEY", "secret");
         Assert.Contains("TLS failed", (await ListAsync(secure)).Errors);

@@ -35,7 +35,7 @@ internal sealed class ProxyBed : IAsyncDisposable
     /// <summary>Calls the proxy.</summary>
     public Channel Client { get; }
 
-    public static async Task<ProxyBed> StartAsync(Func<GrpcProxyOptions, GrpcProxyOptions>? configure = null, TimeSpan? progressInterval = null)
+    public static async Task<ProxyBed> StartAsync(Func<GrpcProxyOptions, GrpcProxyOptions>? configure = null, TimeSpan? progressInterval = null, string tokens = "simple")
     {
         string directory = Directory.CreateTempSubdirectory("tenet-proxy-").FullName;
         TenetMember member = await TenetMember.StartAsync(new TenetOptions
@@ -46,6 +46,7 @@ internal sealed class ProxyBed : IAsyncDisposable
                 DataDirectory = Path.Combine(directory, "one"),
                 InitialCluster = [new("one", ["http://localhost:2380"])],
                 BcryptCost = 4,
+                AuthToken = tokens,
                 WatchProgressNotifyInterval = progressInterval ?? TimeSpan.FromMinutes(10),
             },
             ListenClientUrls = [EtcdUrl.Parse("http://127.0.0.1:0")],

@@ -124,7 +124,7 @@ public sealed class S3FailureTests : BucketTests
         using TestAuthority authority = new(directory.Path);
         using FakeS3 secure = new(authority.Issue("server", "server", "127.0.0.1"));
         string message = await FailureAsync(() => Store(endpoint: secure.Url).List("", default));
-        Assert.Contains("TLS failed: The remote certificate is invalid", message);
+        Assert.Contains("TLS failed: tls: failed to verify certificate: x509: certificate signed by unknown authority", message);
         Assert.Contains("AWS_CA_BUNDLE", message);
         Assert.Equal(1, secure.Connections);
     }
