@@ -32,10 +32,7 @@ internal sealed class PlanRunner(Session session, GlobalFlags globals, PlanFlags
         if (!IsJson)
             PlanReports.WritePreview(session.Console.Out, shown, session.Endpoints, flags.ShownMax);
         if (shown.Warning is { } warning)
-        {
-            session.Console.Error.Line($"Warning: {warning}.");
-            session.Console.Error.Flush();
-        }
+            Warn(warning);
 
         if (flags.DryRun.Value || plan.Count == 0)
         {
@@ -46,6 +43,8 @@ internal sealed class PlanRunner(Session session, GlobalFlags globals, PlanFlags
         bool controllersMayRun = shown is { NeedsStoppedControllers: true, HasStoppedControllers: false };
         if (!flags.Yes.Value)
             Ask(shown, controllersMayRun);
+        else if (controllersMayRun && shown.OnlyWarnsOfControllers)
+            Warn("Kubernetes' controllers may be running, and may delete objects that come back. Stop the controller managers before such a rollback, and add --controllers-stopped");
         else if (controllersMayRun)
             throw new CommandException(ExitCode.Error, "nothing was written, because Kubernetes' controllers may be running. Stop the controller managers, and add --controllers-stopped");
 
@@ -63,6 +62,12 @@ internal sealed class PlanRunner(Session session, GlobalFlags globals, PlanFlags
     private static string AfterStop(Exception stop, ShownPlan shown) => stop is CallException { Code: StatusCode.PermissionDenied }
         ? $"This user may not write all of them. {shown.Repetition} as a user who may, or select fewer keys"
         : $"{shown.Repetition} for the rest";
+
+    private void Warn(string warning)
+    {
+        session.Console.Error.Line($"Warning: {warning}.");
+        session.Console.Error.Flush();
+    }
 
     private void ShowUnwritten(ShownPlan shown)
     {

@@ -44,6 +44,9 @@ internal sealed record ShownPlan(ChangePlan Plan, string Title)
     /// <summary>True if a flag has confirmed that.</summary>
     public bool HasStoppedControllers { get; init; }
 
+    /// <summary>True if <c>--yes</c> writes without that confirmation, after a warning.</summary>
+    public bool OnlyWarnsOfControllers { get; init; }
+
     /// <summary>Returns null for a rollback of the prefixes that were written to.</summary>
     public Func<PlanOutcome, WayBack?> WayBack { get; init; } = static _ => null;
 }

@@ -75,6 +75,7 @@ internal sealed class RollbackCommand(GlobalFlags globals, FlagSet flags)
             IsRestricted = rollback.Omissions.IsRestricted,
             NeedsStoppedControllers = rollback.NeedsStoppedControllers,
             HasStoppedControllers = _controllersStopped.Value,
+            OnlyWarnsOfControllers = IsPlainForm(selection),
             WayBack = outcome => WayBackOf(outcome, prefix, selection),
         });
         if (rollback.Omissions.HasUnknownAuthors)
@@ -84,6 +85,9 @@ internal sealed class RollbackCommand(GlobalFlags globals, FlagSet flags)
         bool isAimed = !selection.IsAllSince || !_selector.IsPrefix;
         return isAimed && rollback.IsEmpty ? throw new CommandException(ExitCode.Error, "nothing is selected. Check the keys, the revision and the author with `history`") : ExitCode.Success;
     }
+
+    /// <summary>A prefix or <c>--all</c> with a revision or a time in <c>--to</c> was released before <c>--controllers-stopped</c>, so scripts use it without.</summary>
+    private bool IsPlainForm(Selection selection) => _selector is { IsPrefix: true, ChangeFlag: null } && selection.Since is { Point: null };
 
     private string Title(string prefix, Selection selection, Rollback rollback)
     {
