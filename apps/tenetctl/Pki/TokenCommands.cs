@@ -8,7 +8,8 @@ namespace Tenet.Ctl.Pki;
 internal static class TokenCommands
 {
     public static Command Create(GlobalFlags globals) =>
-        new Command("token <subcommand>", "Manages the tokens with which machines join") { Group = CommandGroups.Cluster }.Add(Make(globals), List(globals), Revoke(globals));
+        new Command("token <subcommand>", "Manages the tokens with which machines join") { Group = CommandGroups.Cluster, YieldsAbbreviations = true }
+            .Add(Make(globals), List(globals), Revoke(globals));
 
     private static Command Make(GlobalFlags globals)
     {
