@@ -11,6 +11,12 @@ internal sealed partial class GrpcCall
 {
     private const int CompressedPieceBytes = 64 * 1024;
 
+    /// <summary>
+    /// A message that has begun gets this time beyond the deadline. So it is completed, or the client's own timer ends the call. Older versions of
+    /// grpc-go report any other end inside a message as "unexpected EOF", even a reset.
+    /// </summary>
+    private static readonly TimeSpan MessageGrace = TimeSpan.FromSeconds(2);
+
     /// <summary>Sends a message, and disposes its cursor. Completes when the last piece is queued.</summary>
     public async ValueTask SendAsync(AnswerCursor cursor, CancellationToken cancellation)
     {
@@ -39,11 +45,21 @@ internal sealed partial class GrpcCall
                 throw new OperationCanceledException("the caller is gone");
             PooledPieces piece = new();
             hasMore = await cursor.ProduceAsync(Account, piece, prefix, bytes, cancellation);
+            if (hasMore && !_isInMessage)
+            {
+                CancelAtDeadline(MessageGrace);
+                cancellation.ThrowIfCancellationRequested();
+            }
+
             CountSent(piece.Length - prefix.Length);
             prefix = [];
             _isInMessage = hasMore;
             _stream.Connection.Responses.Send(_stream, TakeAnswer(), piece, last: null);
         }
+
+        // A stream goes on, and ends at its deadline again.
+        if (Account.IsEndless)
+            CancelAtDeadline(TimeSpan.Zero);
     }
 
     private async ValueTask SendCompressedAsync(AnswerCursor cursor, CancellationToken cancellation)

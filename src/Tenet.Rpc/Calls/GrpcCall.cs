@@ -22,9 +22,6 @@ internal sealed partial class GrpcCall : CallContext, IThreadPoolWorkItem
 
     private const string RangeMethod = "/etcdserverpb.KV/Range";
 
-    /// <summary>A timer can fire a few milliseconds early. A client takes a reset for its deadline only if that has passed by its own clock.</summary>
-    private static readonly TimeSpan TimerSlack = TimeSpan.FromMilliseconds(20);
-
     private static readonly ResponseField[] s_succeeded = [ResponseField.StatusOk, ResponseField.NoMessage];
 
     private readonly CallServices _services;
@@ -165,7 +162,7 @@ internal sealed partial class GrpcCall : CallContext, IThreadPoolWorkItem
 
     private static readonly string[] StatusNumbers = [.. Enumerable.Range(0, 17).Select(number => number.ToString(System.Globalization.CultureInfo.InvariantCulture))];
 
-    // The clock is not checked: if no other reason applies, it was the deadline.
+    // The deadline's timer may fire slightly early, so the clock is not checked: if no other reason applies, it was the deadline.
     private EtcdError WhyCanceled() => CallEnd.Why(
         gone: _stream.IsAbandoned,
         unreadable: ReadRefusal,
@@ -257,16 +254,20 @@ internal sealed partial class GrpcCall : CallContext, IThreadPoolWorkItem
         _hasToken = true;
         if (_endless)
             _stopping = _services.Stopping.UnsafeRegister(static source => ((CancellationTokenSource)source!).Cancel(), source);
-        if (_head.Timeout is { } timeout)
-        {
-            TimeSpan left = timeout - Stopwatch.GetElapsedTime(_begun);
-            // A deadline beyond the range of a timer (49 days) is ignored.
-            if (left <= TimeSpan.Zero)
-                source.Cancel();
-            else if (left.TotalDays < 49)
-                source.CancelAfter(left + TimerSlack);
-        }
-
+        CancelAtDeadline(TimeSpan.Zero);
         return _token;
+    }
+
+    /// <summary>Sets the timer of the call's deadline, or moves it.</summary>
+    private void CancelAtDeadline(TimeSpan grace)
+    {
+        // A deadline beyond the range of a timer is ignored.
+        if (_head.Timeout is not { TotalDays: < 49 } timeout)
+            return;
+        TimeSpan left = timeout + grace - Stopwatch.GetElapsedTime(_begun);
+        if (left <= TimeSpan.Zero)
+            _stream.Cancellation.Cancel();
+        else
+            _stream.Cancellation.CancelAfter(left);
     }
 }

@@ -45,7 +45,7 @@ public sealed class WholeMessageTests
     }
 
     [Fact]
-    public async Task A_deadline_inside_an_answer_resets_the_stream()
+    public async Task An_answer_that_stays_unread_after_its_deadline_is_reset()
     {
         await using LimitedMember member = await StartAsync(Limit);
         for (int i = 0; i < 4; i++)
