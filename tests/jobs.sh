@@ -21,6 +21,7 @@ tool compilers     /usr/bin/gcc
 tool linters       /usr/bin/shellcheck /usr/bin/pyflakes3
 tool etcd          "$etcd_dir" "$etcd_dir"/{sid,trixie,bookworm}/etcdctl
 tool clients       /usr/bin/{chromium,curl,nghttp,node,python3} "${TENET_OTHER_CLIENTS:-$HOME/.cache/tenet-clients}/package-lock.json"
+tool client-suites ~/.cache/tenet-client-suites/{go/usr/bin/go,python,package-lock.json} /usr/bin/pytest-3
 tool spin          /usr/bin/{spin,gcc}
 tool s3            ~/.cache/tenet-s3/bin/weed
 tool field         /usr/bin/{patroni,prometheus} /usr/lib/postgresql ~/.cache/tenet-field/kubernetes/bin/kube-apiserver
@@ -103,6 +104,13 @@ long trimmed-client  120s  project=Client needs=compilers tests=.PublishedProgra
 long frameworks      300s  project=Client needs=etcd command=eng/test-frameworks.sh reads='apps/tenet src/*.cs eng/test-frameworks.sh eng/get-runtimes.sh' alone=yes
 long submodule        60s  project=Samples reads='src .editorconfig' alone=yes
 long package-users   180s  project=Samples needs=native tests=.PackageTests. reads="$packages docs/recipes.md docs/embedding-sample.md eng/get-released.sh" alone=yes
+
+area their-clients
+suites='tests/clients eng/get-client-suites.sh :!*.md'
+long etcd3gw          45s  command='tests/clients/suite.sh etcd3gw' needs='native client-suites' reads="$suites"
+long tooz             60s  command='tests/clients/suite.sh tooz' needs='native client-suites' reads="$suites"
+long go-client       240s  command=tests/clients/go.sh needs='native client-suites' reads="$suites" alone=yes
+long token-lifetimes  70s  command=tests/clients/tokens.sh needs='native etcd client-suites' reads="$suites" alone=yes
 
 area console
 gate console          40s  project=Console needs='native etcd clients'
