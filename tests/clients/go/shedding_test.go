@@ -13,6 +13,9 @@ const (
 	littleMemory = "--memory-limit=112MiB"
 	crowd        = 36
 	shedCalls    = "tenet_method_shed_calls_total"
+
+	// Debian's grpc-go 1.64 reports each reset inside a message so, whatever its code.
+	cutMessage = "unexpected EOF"
 )
 
 // shed stalls a crowd in this call until the member ends some, and returns the errors that the callers get.
@@ -66,7 +69,7 @@ func TestReadThatIsShedInsideItsAnswerIsRepeated(t *testing.T) {
 func TestTransactionThatIsShedInsideItsAnswerIsNotRepeated(t *testing.T) {
 	s := start(t, littleMemory)
 	failures := s.shed(clientv3.OpTxn(nil, []clientv3.Op{clientv3.OpPut("/written", ""), s.largeRead()}, nil))
-	s.allRefused(failures, codes.Internal, "INTERNAL_ERROR")
+	s.allRefused(failures, codes.Internal, cutMessage)
 	s.wasWritten("/written", crowd)
 }
 

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
-	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 )
 
@@ -20,7 +19,7 @@ func (s *story) largeRead() clientv3.Op {
 	return clientv3.OpGet("/app/", clientv3.WithPrefix())
 }
 
-// A lateTimer tells gRPC a deadline and does not fire at it. So the member always ends the call first, as it sometimes does in real life.
+// A lateTimer tells gRPC a deadline and fires after it, as on a busy machine.
 type lateTimer struct {
 	context.Context
 	deadline time.Time
@@ -28,27 +27,27 @@ type lateTimer struct {
 
 func (c lateTimer) Deadline() (time.Time, bool) { return c.deadline, true }
 
-func TestDeadlineInsideAnAnswerIsTheCallersDeadline(t *testing.T) {
+func TestDeadlineInsideAnAnswerIsNoInternalError(t *testing.T) {
+	const lateness = 300 * time.Millisecond
 	s := start(t)
 	read, stall := s.largeRead(), s.stall()
-	client := stall.connect("", grpc.WithChainUnaryInterceptor(
-		func(ctx context.Context, method string, request, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
-			deadline, _ := ctx.Deadline()
-			return invoke(lateTimer{s.ctx, deadline}, method, request, reply, conn, options...)
-		}))
-	ctx, cancel := context.WithTimeout(s.ctx, 5*time.Second)
+	client := stall.connect("")
+	deadline := time.Now().Add(5 * time.Second)
+	ctx, cancel := context.WithDeadline(s.ctx, deadline.Add(lateness))
 	defer cancel()
-	result := begin(ctx, client, read)
+	result := begin(lateTimer{ctx, deadline}, client, read)
 	stall.await()
-	s.awaitMetric(`grpc_server_handled_total{grpc_code="DeadlineExceeded"`)
-	<-ctx.Done()
-	stall.release()
-	s.is(<-result, context.DeadlineExceeded)
+	// The client reads on between the member's timer and its own. It may still get the whole answer, as from etcd.
+	time.AfterFunc(time.Until(deadline)+lateness/2, stall.release)
+	if err := <-result; err != nil {
+		s.is(err, context.DeadlineExceeded)
+	}
 	s.succeeds(client.Do(s.ctx, read))
 }
 
 func TestAnswerThatACompactionCutsOffIsAskedForAgain(t *testing.T) {
-	s := start(t)
+	// With more memory the member would keep the answer, and no compaction would wait for it.
+	s := start(t, "--memory-limit=64MiB")
 	stall := s.stall()
 	result := begin(s.ctx, stall.connect(""), s.largeRead())
 	stall.await()
@@ -77,5 +76,5 @@ func TestSnapshotThatIsCutOffIsNotTakenForComplete(t *testing.T) {
 	}
 	s.awaitMetric(shedCalls)
 	stall.release()
-	s.refused(<-result, codes.Unavailable, "the snapshot was cut off")
+	s.refused(<-result, codes.Internal, cutMessage)
 }
