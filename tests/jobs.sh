@@ -74,7 +74,7 @@ long migration       120s  project=Interop needs='native etcd clients' tests=.Mi
 long healing         190s  project=Interop needs='native etcd' tests='HealingTests. .CorruptionTests. .FullDiskTests. .ProcessFaultTests.'
 long runbooks        240s  project=Interop needs='native etcd' tests=.RunbookTests. reads=eng/get-released.sh alone=yes
 long restarts        120s  project=Interop needs='native etcd' tests='.DataDirectory. .Ends.' reads=eng/get-released.sh
-long overload        240s  project=Interop needs='native etcd' tests=.Limits. alone=yes
+long overload        240s  project=Interop needs='native etcd' tests=.Limits. reads=packaging/docker/Dockerfile alone=yes
 long heavy-reads     130s  project=Interop needs='native etcd' tests=.HeavyReadTests.
 long ca-change       200s  command=tests/change-of-ca.sh needs=native reads='bench tests/change-of-ca.sh :!*.md' alone=yes
 long setup           150s  project=Interop needs='native etcd' tests=.Setup.
@@ -110,6 +110,7 @@ suites='tests/clients eng/get-client-suites.sh :!*.md'
 long etcd3gw          45s  command='tests/clients/suite.sh etcd3gw' needs='native client-suites' reads="$suites"
 long tooz             60s  command='tests/clients/suite.sh tooz' needs='native client-suites' reads="$suites"
 long go-client       240s  command=tests/clients/go.sh needs='native client-suites' reads="$suites" alone=yes
+long relogin          60s  command=tests/clients/relogin.sh needs='native etcd client-suites' reads="$suites"
 long token-lifetimes  70s  command=tests/clients/tokens.sh needs='native etcd client-suites' reads="$suites" alone=yes
 
 area console

@@ -8,38 +8,16 @@ source tests/clients/common.sh
 # Only the build needs the machine's network.
 [[ -n ${IN_OWN_NETWORK:-} ]] || dotnet build tests/clients/dotnet -c Release -v q -clp:NoSummary
 isolate tests/clients/tokens.sh
+# shellcheck source=tests/clients/logins.sh
+source tests/clients/logins.sh
 
 clients=(dotnet node etcdctl)
 lease_seconds=10
-etcdctl=("$etcd/etcdctl" --endpoints "$url" --dial-timeout 60s --command-timeout 60s)
 
-as_root() { "${etcdctl[@]}" --user root:secret "$@"; }
 holds_key() { [[ -n $(as_root get "/app/held/$1") ]]; }
-log_in() { curl --silent --fail $url/v3/auth/authenticate --data '{"name":"app","password":"secret"}' | grep -oP '"token":"\K[^"]+'; }
-has_expired() { [[ $(curl --silent --header "Authorization: $1" $url/v3/kv/range --data '{"key":"AA=="}') == *'invalid auth token'* ]]; }
-commands() { tail --pid $$ -n +1 -f "$work/commands"; }
 
-# all_see KEY VALUE: after this put, each client has printed each event once, and nothing else.
-all_see() {
-  local client
-  as_root put "$1" "$2" >/dev/null
-  printf '%s\n' PUT "$1" "$2" >>"$work/events"
-  for client in "${clients[@]}"; do eventually "$client to print '$2', and no error" cmp -s "$work/events" "$work/$client.log"; done
-}
-
-head -c 32 /dev/urandom >"$work/token.key"
-start_member --auth-token "jwt,sign-method=HS256,priv-key=$work/token.key,ttl=5s" --bcrypt-cost 4
-xargs -L 1 "${etcdctl[@]}" <<'END'
-user add root:secret
-user grant-role root root
-user add app:secret
-role add app
-role grant-permission app readwrite /app/ --prefix
-user grant-role app app
-auth enable
-END
-
-echo 'watch /app/first --rev 1' >"$work/commands"
+start_with_tokens
+add_users
 dotnet artifacts/bin/DotnetEtcdHolder/release/DotnetEtcdHolder.dll $url $lease_seconds < <(commands) &>"$work/dotnet.log" &
 NODE_PATH=$tools/node_modules node tests/clients/holder.js $url $lease_seconds < <(commands) &>"$work/node.log" &
 "${etcdctl[@]}" --user app:secret watch --interactive < <(commands) &>"$work/etcdctl.log" &
@@ -52,8 +30,7 @@ all_see /app/first start
 for lifetime in 1 2 3 4 5; do
   # One user comes before the clients' tokens expire, and one after. The remaining time is longer than a lease.
   ((lifetime > 2)) || as_root user add "new-$lifetime:secret"
-  token=$(log_in)
-  eventually "the token to expire" has_expired "$token"
+  outlive_token
   for client in "${clients[@]}"; do holds_key "$client" || fail "$client lost its lease in lifetime $lifetime"; done
   all_see /app/first "lifetime $lifetime"
   echo "Lifetime $lifetime: ${clients[*]} have their leases and watches"

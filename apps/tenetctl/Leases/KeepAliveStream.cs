@@ -1,4 +1,4 @@
-using System.Runtime.CompilerServices;
+using Tenet.Client;
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
 using Tenet.Protocol.Errors;
@@ -6,10 +6,10 @@ using Tenet.Protocol.Etcdserverpb;
 
 namespace Tenet.Ctl.Leases;
 
-/// <summary>Renews a lease after each third of its time to live. Broken streams are reopened.</summary>
+/// <summary>Renews a lease after each third of its time to live. It keeps one stream, which outlasts its token, and reopens it if it breaks.</summary>
 internal static class KeepAliveStream
 {
-    private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The time to wait for a response before the lease's time to live is known.</summary>
     private static readonly TimeSpan FirstTimeout = TimeSpan.FromSeconds(5);
@@ -19,49 +19,62 @@ internal static class KeepAliveStream
     public static async Task<LeaseKeepAliveResponse?> OnceAsync(ICallInvoker calls, long lease, CancellationToken cancellation)
     {
         await using IDuplexCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call = calls.Duplex(LeaseMethods.LeaseKeepAlive, CallOptions.None, cancellation);
-        await call.WriteAsync(new() { ID = lease }, cancellation);
-        return await call.ReadAsync(cancellation);
+        return await RenewAsync(call, lease, cancellation);
     }
 
-    /// <summary>Yields all renewals until the lease does not exist, it has expired without a response, or the server refuses.</summary>
-    public static async IAsyncEnumerable<LeaseKeepAliveResponse> FollowAsync(ICallInvoker calls, long lease, [EnumeratorCancellation] CancellationToken cancellation)
+    /// <summary>Shows all renewals until the lease does not exist, it has expired without a response, or the server refuses.</summary>
+    /// <returns>Why the renewals have failed; null if the lease does not exist.</returns>
+    public static async Task<string?> FollowAsync(ClientInvoker calls, long lease, Action<LeaseKeepAliveResponse> show, CancellationToken cancellation)
     {
-        long expiresAt = Environment.TickCount64 + (long)FirstTimeout.TotalMilliseconds;
-        while (true)
+        using CancellationTokenSource expiry = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        expiry.CancelAfter(FirstTimeout);
+        try
         {
-            LeaseKeepAliveResponse? response = null;
-            using (CancellationTokenSource timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation))
-            {
-                timeout.CancelAfter(TimeSpan.FromMilliseconds(Math.Max(1, expiresAt - Environment.TickCount64)));
-                try
-                {
-                    response = await OnceAsync(calls, lease, timeout.Token);
-                }
-                catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
-                {
-                    yield break;
-                }
-                catch (CallException exception) when (exception.Code is StatusCode.Unavailable or StatusCode.Internal or StatusCode.Unknown)
-                {
-                    // Another attempt follows below, as long as the lease may still exist.
-                }
-                catch (CallException)
-                {
-                    yield break;
-                }
-            }
-
-            if (response is { TTL: <= 0 } || Environment.TickCount64 >= expiresAt)
-                yield break;
-            if (response is null)
-            {
-                await Task.Delay(PauseAfterFailure, cancellation);
-                continue;
-            }
-
-            yield return response;
-            expiresAt = Environment.TickCount64 + (response.TTL * 1000);
-            await Task.Delay(TimeSpan.FromSeconds(response.TTL / 3.0), cancellation);
+            while (await BreaksAsync(calls, lease, show, expiry))
+                await Task.Delay(PauseAfterFailure, expiry.Token);
+            return null;
         }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            return "no member has renewed it in time; 'tenetctl endpoint health' checks the connection";
+        }
+        catch (CallException refusal)
+        {
+            return refusal.Message;
+        }
+    }
+
+    /// <summary>Renews on one stream.</summary>
+    /// <returns>True if another stream may help; false if the lease does not exist.</returns>
+    private static async Task<bool> BreaksAsync(ClientInvoker calls, long lease, Action<LeaseKeepAliveResponse> show, CancellationTokenSource expiry)
+    {
+        await using IDuplexCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call = calls.Duplex(LeaseMethods.LeaseKeepAlive, CallOptions.None, expiry.Token);
+        try
+        {
+            while (await RenewAsync(call, lease, expiry.Token) is { } response)
+            {
+                if (response.TTL <= 0)
+                    return false;
+
+                // A timer cannot wait as long as the longest lease lives.
+                TimeSpan life = TimeSpan.FromSeconds(Math.Min(response.TTL, TimeSpan.SecondsPerDay));
+                expiry.CancelAfter(life);
+                show(response);
+                await Task.Delay(life / 3, expiry.Token);
+            }
+        }
+        catch (CallException end) when (end.Code is StatusCode.Unavailable or StatusCode.Internal or StatusCode.Unknown || calls.Credentials.IsRefusal(end.Message))
+        {
+            // After a refused token, the next stream logs in again.
+        }
+
+        return true;
+    }
+
+    private static async Task<LeaseKeepAliveResponse?> RenewAsync(IDuplexCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call, long lease, CancellationToken cancellation)
+    {
+        // If the stream has ended, the read throws the reason.
+        await call.WriteAsync(new() { ID = lease }, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return await call.ReadAsync(cancellation);
     }
 }

@@ -51,8 +51,9 @@ internal static class LeaseKeepAliveCommand
 
     private static async Task FollowAsync(Session session, long lease)
     {
-        await foreach (LeaseKeepAliveResponse response in KeepAliveStream.FollowAsync(session.Calls, lease, session.Cancellation))
-            session.Display.Show(LeaseReports.KeepAlive(response));
+        void Show(LeaseKeepAliveResponse response) => session.Display.Show(LeaseReports.KeepAlive(response));
+        if (await KeepAliveStream.FollowAsync(session.Calls, lease, Show, session.Cancellation) is { } problem)
+            session.Console.Error.Line($"Warning: the lease is no longer kept alive: {problem}");
         if (session.Display.Format == OutputFormat.Simple)
             session.Console.Out.Line($"lease {lease:x16} expired or revoked.");
     }

@@ -1,3 +1,4 @@
+using Tenet.Client;
 using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
 using Tenet.Ctl.Connection;
@@ -14,10 +15,11 @@ namespace Tenet.Ctl.Watching;
 internal sealed class WatchStream : IAsyncDisposable
 {
     private const long ToAll = -1;
+    private const int RefusedTokensMax = 3;
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(100);
     private static readonly CallOptions WithLeader = new() { Metadata = [new("hasleader", "true")] };
 
-    private readonly ICallInvoker _calls;
+    private readonly ClientInvoker _calls;
     private readonly Func<WatchOrder, WatchNews, Task> _show;
     private readonly CancellationTokenSource _stop;
     private readonly Channels.Channel<WatchRequest> _requests = Channels.Channel.CreateUnbounded<WatchRequest>();
@@ -25,11 +27,12 @@ internal sealed class WatchStream : IAsyncDisposable
     private readonly Lock _lock = new();
     private readonly Task _running;
     private long _lastId;
+    private int _refusedTokens;
 
     // The last watch whose create request has been answered on the current stream.
     private long _answeredId;
 
-    public WatchStream(ICallInvoker calls, Func<WatchOrder, WatchNews, Task> show, CancellationToken cancellation)
+    public WatchStream(ClientInvoker calls, Func<WatchOrder, WatchNews, Task> show, CancellationToken cancellation)
     {
         _calls = calls;
         _show = show;
@@ -117,6 +120,8 @@ internal sealed class WatchStream : IAsyncDisposable
         {
             while (await call.ReadAsync(ended.Token) is { } response)
             {
+                if (response.Created && DropsRefusedToken(response))
+                    break;
                 if (!await TakeAsync(response))
                     return;
             }
@@ -128,6 +133,18 @@ internal sealed class WatchStream : IAsyncDisposable
             await ended.CancelAsync();
             await writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
+    }
+
+    /// <summary>A member refuses a watcher whose stream was opened with an expired token. The next stream then logs in again.</summary>
+    private bool DropsRefusedToken(WatchResponse created)
+    {
+        bool isRefused = _calls.Credentials.CanRefresh && _calls.Credentials.IsRefusal(created.CancelReason.Split("desc = ")[^1]);
+        _refusedTokens = isRefused ? _refusedTokens + 1 : 0;
+        if (!isRefused || _refusedTokens > RefusedTokensMax)
+            return false;
+        _calls.Credentials.TryGet(out string? token);
+        _calls.Credentials.Forget(token);
+        return true;
     }
 
     private async Task WriteAsync(IDuplexCall<WatchRequest, WatchResponse> call, CancellationToken cancellation)

@@ -152,12 +152,6 @@ internal sealed class SharedWatch
                             return true;
                         }
 
-                        if (HasLostLogin(response))
-                        {
-                            FailAll(ProxyErrors.Forwarded(StatusCode.Unavailable, EtcdErrors.InvalidAuthToken.Message).ToException());
-                            return true;
-                        }
-
                         if (!Handle(response))
                             return true;
                         await LetSoleWatcherReadAsync(cancellation);
@@ -193,13 +187,6 @@ internal sealed class SharedWatch
     /// <summary>True if the watch was reopened in another cluster or at a lower revision. Only its callers can tell a restore from a member that lags.</summary>
     private bool MayBeRestored(WatchResponse response) =>
         response is { Created: true, Canceled: false, Header: { } header } && _latest.ClusterId != 0 && (header.ClusterId != _latest.ClusterId || header.Revision < _latest.Revision);
-
-    /// <summary>True if the watch was reopened with a token that is no longer valid. Only its callers can log in again, and they do when their stream ends.</summary>
-    private bool HasLostLogin(WatchResponse response)
-    {
-        bool IsRefusedBy(EtcdError refusal) => response.CancelReason.EndsWith(refusal.Message, StringComparison.Ordinal);
-        return response.Canceled && _latest.ClusterId != 0 && (IsRefusedBy(EtcdErrors.InvalidAuthToken) || IsRefusedBy(EtcdErrors.AuthOldRevision));
-    }
 
     private async Task AskAsync(IDuplexCall<WatchRequest, WatchResponse> call, CancellationToken over)
     {

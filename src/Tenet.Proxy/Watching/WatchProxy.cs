@@ -101,8 +101,8 @@ internal sealed class WatchProxy(Upstream upstream, KeyPrefix prefix, ProxyMetri
         }
         catch (RefusalException refusal)
         {
-            // If the servers cannot answer now, the watcher gets its own watch, which checks the permission.
-            if (refusal.Error.Code is StatusCode.Unavailable or StatusCode.DeadlineExceeded or StatusCode.Cancelled)
+            // If the servers cannot answer now, or take this token only for a stream, the watcher gets its own watch, which checks the permission.
+            if (refusal.Error.Code is StatusCode.Unavailable or StatusCode.DeadlineExceeded or StatusCode.Cancelled || refusal.Error.Message == EtcdErrors.AuthOldRevision.Message)
                 return false;
             watcher.Refuse(new WatchResponse
             {

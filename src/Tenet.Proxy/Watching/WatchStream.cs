@@ -25,6 +25,7 @@ internal sealed class WatchStream(WatchProxy proxy, Caller caller, CancellationT
     private readonly Lock _progress = new();
     private readonly HashSet<Watcher> _awaited = [];
     private volatile ResponseHeader? _latest;
+    private volatile bool _hadWatcher;
     private ResponseHeader? _reached;
     private Exception? _failure;
     private long _nextId;
@@ -67,6 +68,15 @@ internal sealed class WatchStream(WatchProxy proxy, Caller caller, CancellationT
     /// </summary>
     public void Post(WatchResponse response, int bytes, int sharers = 1)
     {
+        // Each shared watch shows the token to a server anew. Only the client can replace an expired one, and it does when its stream ends.
+        if (response.Canceled && _hadWatcher && RefusesToken(response))
+        {
+            Fail(ProxyErrors.Forwarded(StatusCode.Unavailable, EtcdErrors.InvalidAuthToken.Message).ToException());
+            return;
+        }
+
+        if (response is { Created: true, Canceled: false })
+            _hadWatcher = true;
         // Responses of the proxy itself use the header of the server's last response.
         if (response.Header is { MemberId: not 0 } header)
             _latest = header;
@@ -97,6 +107,9 @@ internal sealed class WatchStream(WatchProxy proxy, Caller caller, CancellationT
             TellProgress();
         }
     }
+
+    private static bool RefusesToken(WatchResponse response) =>
+        response.CancelReason.EndsWith(EtcdErrors.InvalidAuthToken.Message, StringComparison.Ordinal) || response.CancelReason.EndsWith(EtcdErrors.AuthOldRevision.Message, StringComparison.Ordinal);
 
     private async Task ReadAsync(IRequestReader<WatchRequest> requests, CancellationToken cancellation)
     {
