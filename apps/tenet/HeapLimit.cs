@@ -15,6 +15,10 @@ internal sealed class HeapLimit(long flagBytes, ContainerMemory container, ILog 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
 
     private readonly Lock _checking = new();
+
+    /// <summary>The runtime reserves the heap's address space once, by default five times its first limit. Half of that is left for fragmentation.</summary>
+    private readonly long _heapBytesMax = Math.Max(RuntimeHeapBytes, (GC.GetConfigurationVariables().GetValueOrDefault("GCRegionRange") as long? ?? 0) / 2);
+
     private long? _containerBytes = container.ReadLimit();
 
     /// <summary>The checks since the limit has changed; null while the runtime has the present one.</summary>
@@ -89,6 +93,12 @@ internal sealed class HeapLimit(long flagBytes, ContainerMemory container, ILog 
         {
             Set(0);
             LowerTo(flagBytes);
+            if (RuntimeHeapBytes > _heapBytesMax)
+            {
+                Set(_heapBytesMax);
+                log.Warn("the member can use only a part of its new memory limit; restart it to use all", new LogField("heap-bytes", _heapBytesMax));
+            }
+
             return true;
         }
         catch (InvalidOperationException)

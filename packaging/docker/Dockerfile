@@ -24,6 +24,8 @@ USER tenet
 WORKDIR /var/lib/tenet
 # Not ETCD_DATA_DIR: a member refuses to start with that variable and --data-dir.
 ENV TENET_DEFAULT_DATA_DIR=/var/lib/tenet
+# Address space for the heap (128 GiB), which costs no memory. The runtime's default is too little for a pod whose limit is raised a lot.
+ENV DOTNET_GCRegionRange=2000000000
 VOLUME /var/lib/tenet
 # Process 1 ends with 0 after SIGTERM; a leader hands over first.
 STOPSIGNAL SIGTERM

@@ -28,7 +28,7 @@ public sealed class WebProxiesTests
     [Fact]
     public void Each_scheme_has_its_variable_and_capitals_win()
     {
-        WebProxies proxies = Of(("HTTP_PROXY", "http://one.test:1"), ("http_proxy", "http://two.test:2"), ("HTTPS_PROXY", ""), ("https_proxy", "https://user:secret@three.test:3"));
+        WebProxies proxies = Of(("HTTP_PROXY", "http://one.test:1"), ("http_proxy", "http://two.test:2"), ("HTTPS_PROXY", ""), ("https_proxy", "https://user:se@cret@three.test:3"));
         Assert.Equal("http://one.test:1/", proxies.GetProxy(new Uri("http://corp.test"))?.ToString());
         Assert.Equal("https://three.test:3/", proxies.GetProxy(new Uri("https://corp.test"))?.ToString());
         Assert.Null(Of(("HTTP_PROXY", "http://one.test:1")).ForTunnel("corp.test", 2379));
@@ -57,7 +57,7 @@ public sealed class WebProxiesTests
         if (status != 200)
         {
             WebProxyException refusal = await Assert.ThrowsAsync<WebProxyException>(() => opening);
-            Assert.Equal($"the web proxy {proxy.LocalEndpoint} of HTTPS_PROXY answers 403 Forbidden; to connect directly, add member.test to NO_PROXY", refusal.Message);
+            Assert.Equal($"the web proxy {proxy.LocalEndpoint} of HTTPS_PROXY answers 403 Forbidden; check its URL and password, or add member.test to NO_PROXY", refusal.Message);
             return;
         }
 

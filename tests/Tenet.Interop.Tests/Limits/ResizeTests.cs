@@ -22,7 +22,7 @@ public sealed class ResizeTests : IDisposable
     [CgroupFact]
     public async Task A_member_uses_a_higher_limit_and_keeps_a_lower_one()
     {
-        await using LimitedMember member = await StartInAsync(64);
+        await using LimitedMember member = await StartInAsync(64, asInImage: true);
         int keys = 0;
         async Task<GrpcReply<PutResponse>> GrowAsync() => await member.Client.PutAsync($"k/{keys++}/{new string('k', 100_000)}", "");
         await Eventually.TrueAsync("the index is full", async _ => (await GrowAsync()).Text.Contains("fill the memory limit", StringComparison.Ordinal));
@@ -42,7 +42,7 @@ public sealed class ResizeTests : IDisposable
     [CgroupFact]
     public async Task Buffers_shrink_with_the_limit_and_the_flag_stays_in_force()
     {
-        await using LimitedMember member = await StartInAsync(4096, "--memory-limit=2GiB");
+        await using LimitedMember member = await StartInAsync(4096, asInImage: false, "--memory-limit=2GiB");
         for (int i = 0; i < 100; i++)
             await member.PutAsync("large", 1_000_000);
         await ResizeAsync(member, 128, stateMebibytes: 33);
@@ -54,12 +54,24 @@ public sealed class ResizeTests : IDisposable
         await Eventually.TrueAsync("an idle member has its new budget", async _ => await member.MetricAsync("tenet_memory_budget_bytes") > 500 * Mebibyte);
     }
 
-    private Task<LimitedMember> StartInAsync(long mebibytes, params string[] flags)
+    [CgroupFact]
+    public async Task Outside_the_image_a_member_grows_within_its_address_space_and_says_so()
+    {
+        await using LimitedMember member = await StartInAsync(256, asInImage: false);
+        await ResizeAsync(member, 2048, stateMebibytes: 302);
+        await Eventually.TrueAsync("a warning", () => member.Server.Log.Contains("restart it to use all", StringComparison.Ordinal));
+    }
+
+    private Task<LimitedMember> StartInAsync(long mebibytes, bool asInImage, params string[] flags)
     {
         const string Mounts = """for file in "$0"/*; do [ ! -e "$1/${file##*/}" ] || mount --bind "$file" "$1/${file##*/}" || exit; done; shift; exec "$@" """;
         Limit(mebibytes);
         ServerBinary tenet = Binaries.Subject;
-        return StartAsync(tenet with { FileName = "unshare", Prefix = ["--mount", "sh", "-c", Mounts, _files.Path, Cgroup!, tenet.FileName, .. tenet.Prefix] }, ["--unsafe-no-fsync", .. flags]);
+        IEnumerable<string> variables = File.ReadLines(Path.Combine(SourceTree.Root, "packaging/docker/Dockerfile"))
+            .Where(line => asInImage && line.StartsWith("ENV DOTNET_", StringComparison.Ordinal))
+            .Select(static line => line["ENV ".Length..]);
+        string[] command = ["--mount", "sh", "-c", Mounts, _files.Path, Cgroup!, "env", .. variables, tenet.FileName, .. tenet.Prefix];
+        return StartAsync(tenet with { FileName = "unshare", Prefix = command }, ["--unsafe-no-fsync", .. flags]);
     }
 
     private async Task ResizeAsync(LimitedMember member, long mebibytes, int stateMebibytes)
