@@ -1,5 +1,6 @@
 using Tenet.Client.Discovery;
 using Tenet.CommandLine;
+using Tenet.Foundation.Net;
 
 namespace Tenet.Ctl;
 
@@ -41,6 +42,9 @@ internal sealed class GlobalFlags
 
     /// <summary>Creates the DNS client for <see cref="DiscoverySrv"/>.</summary>
     public Func<SrvRecords> Records { get; }
+
+    /// <summary>Says whether the endpoints are reached through a web proxy.</summary>
+    public Outgoing Outgoing { get; set; } = Outgoing.OfProcess;
 
     public Flag<IReadOnlyList<string>> Endpoints { get; }
 

@@ -4,6 +4,7 @@ using System.Security.Authentication;
 using System.Xml;
 using Amazon.Runtime;
 using Amazon.S3;
+using Tenet.Foundation.Net;
 
 namespace Tenet.Archive;
 
@@ -30,6 +31,8 @@ internal sealed class SpoiltAnswerException(string message, Exception? cause = n
 internal static class S3Failures
 {
     private const int MessageCharsMax = 600;
+
+    private static string ProxyAdvice => WebProxies.OfProcess.IsEmpty ? "" : ". A web proxy is set: check its URL and password, or add the store to NO_PROXY";
 
     public static FailureKind KindOf(Exception failure)
     {
@@ -83,9 +86,11 @@ internal static class S3Failures
         }
 
         if (Find<TimeoutException>(failure) is { } silent)
-            return $"{Line(silent.Message)}. Check the server and the network";
+            return $"{Line(silent.Message)}. Check the server and the network{ProxyAdvice}";
         if (Find<HttpRequestException>(failure) is { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError } unreachable)
-            return $"no connection: {Line(unreachable.Message)}. Check the endpoint or the region, and that the server runs";
+            return $"no connection: {Line(unreachable.Message)}. Check the endpoint or the region, and that the server runs{ProxyAdvice}";
+        if (Find<HttpRequestException>(failure) is { HttpRequestError: HttpRequestError.ProxyTunnelError } tunnel)
+            return $"the web proxy opens no tunnel ({tunnel.StatusCode?.ToString() ?? Innermost(tunnel)}){ProxyAdvice}";
         return KindOf(failure) == FailureKind.Broken ? $"the connection failed: {Innermost(failure)}" : Innermost(failure);
     }
 

@@ -6,7 +6,6 @@ using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Processes;
 using Tenet.Foundation.Certificates.Verification;
-using Tenet.Foundation.Net;
 using Tenet.WebConsole;
 
 namespace Tenet.Ctl.Browsing;
@@ -37,7 +36,7 @@ internal static class ConsoleCommand
             await using TenetClient own = session.AnotherClient();
             ConsoleCluster cluster = new(own.Invoker, anonymous.Invoker, session.Bounded.Timeout) { Name = name.Value, User = session.UserName ?? CommonName(tls.Cert) };
             string url = $"http://127.0.0.1:{(port.Value == 0 ? FreePort() : port.Value)}/";
-            using MemberCalls calls = new(Outgoing.OfProcess, _ => tls.Load());
+            using MemberCalls calls = new(session.Outgoing, _ => tls.Load());
             string[] metricsUrls = MetricsUrls(session);
             using ConsoleServer server = new(url, secret, cluster, cancellation => calls.ReadMetricsAsync(metricsUrls, cancellation), write.Value ? ConsoleMode.Write : ConsoleMode.Read);
             try

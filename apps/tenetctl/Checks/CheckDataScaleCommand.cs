@@ -69,7 +69,7 @@ internal static class CheckDataScaleCommand
 
     private static async Task<double?> MemoryAsync(Session session, TlsFiles tls, string when)
     {
-        double? bytes = await ResidentMemory.AskAsync(session.Endpoints[0], tls.Load(), session.Console.Out, session.Cancellation);
+        double? bytes = await ResidentMemory.AskAsync(session.Outgoing, session.Endpoints[0], tls.Load(), session.Console.Out, session.Cancellation);
         if (bytes is null)
             session.Console.Out.Line($"FAIL: Could not read process_resident_memory_bytes {when} the put operations.");
         return bytes;

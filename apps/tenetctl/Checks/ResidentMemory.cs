@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using Tenet.Client.Calls;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
+using Tenet.Foundation.Net;
 
 namespace Tenet.Ctl.Checks;
 
@@ -13,9 +14,9 @@ internal static class ResidentMemory
     private const string Metric = "process_resident_memory_bytes";
 
     /// <summary>Gets the memory size; null if it is unknown, and the reason has been written.</summary>
-    public static async Task<double?> AskAsync(string endpoint, SslClientAuthenticationOptions? tls, OutputWriter output, CancellationToken cancellation)
+    public static async Task<double?> AskAsync(Outgoing outgoing, string endpoint, SslClientAuthenticationOptions? tls, OutputWriter output, CancellationToken cancellation)
     {
-        using HttpClient client = PageClient.For(endpoint, tls, TimeSpan.FromMinutes(1));
+        using HttpClient client = PageClient.For(outgoing, endpoint, tls, TimeSpan.FromMinutes(1));
         try
         {
             foreach (string line in (await client.GetStringAsync("/metrics", cancellation)).Split('\n'))

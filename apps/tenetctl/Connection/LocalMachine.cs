@@ -1,4 +1,5 @@
 using Tenet.CommandLine;
+using Tenet.Foundation.Net;
 
 namespace Tenet.Ctl.Connection;
 
@@ -16,6 +17,9 @@ internal static class LocalMachine
             flags.Endpoints.Set(own);
         else if (!flags.Endpoints.Value.All(endpoint => IsAmong(known, endpoint.Trim())))
             return;
+
+        // The machines of a cluster reach each other directly, whatever proxy they have for backups.
+        flags.Outgoing = Outgoing.Direct;
         if (!flags.CaCert.IsGiven)
             flags.CaCert.Set(Path.Combine(pki, MachineLayout.Ca));
         if (flags.Cert.IsGiven || flags.Key.IsGiven)

@@ -12,11 +12,11 @@ internal static class PageClient
 
     /// <summary>Creates a client whose base address is the endpoint.</summary>
     /// <exception cref="FormatException">The endpoint is malformed.</exception>
-    public static HttpClient For(string endpoint, SslClientAuthenticationOptions? tls, TimeSpan timeout)
+    public static HttpClient For(Outgoing outgoing, string endpoint, SslClientAuthenticationOptions? tls, TimeSpan timeout)
     {
         EndpointAddress address = EndpointAddress.Parse(endpoint, hasTls: tls is not null);
         tls ??= ServerTrust.OfSystem();
-        Dialer dialer = new(address, new ChannelOptions { DialTimeout = timeout, Outgoing = Outgoing.OfProcess }, tls);
+        Dialer dialer = new(address, new ChannelOptions { DialTimeout = timeout, Outgoing = outgoing }, tls);
         return new HttpClient(Outgoing.HandlerOver((_, cancellation) => dialer.ConnectAsync(cancellation), tls))
         {
             BaseAddress = address.RootFor(tls),

@@ -40,6 +40,8 @@ internal sealed class Session : IAsyncDisposable
 
     public TenetClient Client { get; }
 
+    public Outgoing Outgoing => _flags.Outgoing;
+
     public ClientInvoker Calls => Client.Invoker;
 
     public Display Display { get; }
@@ -197,7 +199,7 @@ internal sealed class Session : IAsyncDisposable
                 endpoint => secure && !endpoint.Contains("://", StringComparison.Ordinal) && !endpoint.StartsWith("unix", StringComparison.Ordinal) ? "https://" + endpoint : endpoint)],
             Tls = tls?.Options,
             TlsSource = tls,
-            Outgoing = Outgoing.OfProcess,
+            Outgoing = flags.Outgoing,
             User = user.User,
             Password = user.Password,
             Token = user.Token,

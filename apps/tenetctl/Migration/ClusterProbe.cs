@@ -19,7 +19,7 @@ internal sealed class ClusterProbe(Session session, MemberReads reads, TlsFiles 
         ClusterSurvey survey = await ClusterSurvey.TakeAsync(session, session.Client, anonymous, linearizable: false);
         MemberFacts[] members = await Task.WhenAll(survey.Members.Select(member => ExamineAsync(survey, member)));
         IEnumerable<string> urls = members.Select(static member => member.Url).Concat(httpEndpoints).Where(static url => url.Length > 0);
-        PageFacts?[] pages = await Task.WhenAll(urls.Select(url => MemberPages.ReadAsync(url, tls.Load(), timeout, session.Cancellation)));
+        PageFacts?[] pages = await Task.WhenAll(urls.Select(url => MemberPages.ReadAsync(session.Outgoing, url, tls.Load(), timeout, session.Cancellation)));
         return [.. members
             .Select(member => member with { Pages = Array.Find(pages, page => page?.Id == member.Member.ID.ToString("x")) })
             .OrderBy(static member => member.Name, StringComparer.Ordinal)];

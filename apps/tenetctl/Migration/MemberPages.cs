@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Text.Json;
 using Tenet.Ctl.Connection;
+using Tenet.Foundation.Net;
 
 namespace Tenet.Ctl.Migration;
 
@@ -21,11 +22,11 @@ internal sealed record PageFacts(string Id, bool IsTenet, Version? ClusterVersio
 internal static class MemberPages
 {
     /// <summary>Null if a page cannot be read.</summary>
-    public static async Task<PageFacts?> ReadAsync(string url, SslClientAuthenticationOptions? tls, TimeSpan timeout, CancellationToken cancellation)
+    public static async Task<PageFacts?> ReadAsync(Outgoing outgoing, string url, SslClientAuthenticationOptions? tls, TimeSpan timeout, CancellationToken cancellation)
     {
         try
         {
-            using HttpClient http = PageClient.For(url, tls, timeout);
+            using HttpClient http = PageClient.For(outgoing, url, tls, timeout);
             return await ReadAsync(http, cancellation);
         }
         catch (Exception failure) when (failure is HttpRequestException or JsonException or FormatException or TaskCanceledException { InnerException: TimeoutException })

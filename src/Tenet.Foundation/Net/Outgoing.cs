@@ -103,4 +103,4 @@ internal sealed class Outgoing(WebProxies proxies, Func<AddressFamily, Socket>? 
 
 /// <summary>A web proxy has opened no tunnel.</summary>
 internal sealed class WebProxyException(Uri proxy, string host, string problem)
-    : IOException($"the web proxy {proxy.Authority} of HTTPS_PROXY {problem}; to connect directly, add {host} to NO_PROXY");
+    : IOException($"the web proxy {proxy.Authority} of HTTPS_PROXY {problem}; check its URL and password, or add {host} to NO_PROXY");

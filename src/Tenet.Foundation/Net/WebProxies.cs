@@ -45,9 +45,15 @@ internal sealed class WebProxies(Func<string, string?> variables) : IWebProxy, I
 
     private static string Read(Func<string, string?> variables, string name) => variables(name) is { Length: > 0 } text ? text : variables(name.ToLowerInvariant()) ?? "";
 
-    /// <summary>As in Go, the scheme may be missing, and what is no URL is ignored.</summary>
-    private static Uri? ProxyOf(string text) =>
-        text.Length > 0 && Uri.TryCreate(text.Contains("://", StringComparison.Ordinal) ? text : "http://" + text.Trim(), UriKind.Absolute, out Uri? url) ? url : null;
+    /// <summary>As in Go, the scheme may be missing, a password may have an @, and what is no URL is ignored.</summary>
+    private static Uri? ProxyOf(string text)
+    {
+        if (text.Length == 0)
+            return null;
+        int host = Math.Max(0, text.LastIndexOf('@'));
+        string escaped = text[..host].Replace("@", "%40", StringComparison.Ordinal) + text[host..];
+        return Uri.TryCreate(text.Contains("://", StringComparison.Ordinal) ? escaped : "http://" + escaped.Trim(), UriKind.Absolute, out Uri? url) ? url : null;
+    }
 
     private static bool IsThisMachine(IPAddress address) => IPAddress.IsLoopback(address) || address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
 
