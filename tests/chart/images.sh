@@ -3,10 +3,10 @@
 # Puts the charts and the images of the stories there. Today's are those of the release in TENET_RELEASE, if that is set.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-out=$1 released=273d2921
+out=$1
 work=$out/building
 helm=$HOME/.cache/tenet-release/bin/helm
-mkdir -p "$work"/linux-x64 "$out"/{released,images}
+mkdir -p "$work"/linux-x64 "$out/images"
 
 images() {
   buildah --root "$work/images" --runroot "$work/run" --storage-driver overlay --storage-opt overlay.skip_mount_home=true \
@@ -25,17 +25,27 @@ for program in tenet tenetctl tenetutl; do cp "$TENET_PROGRAMS/$program/$program
 touch "$work"/linux-x64/{LICENSE,THIRD-PARTY-NOTICES.txt,sbom.cdx.json}
 build "tenet:$version" packaging/docker/Dockerfile "$work"
 
-# The released member runs on this machine's .NET. The old chart's scripts get today's native tools, because they start one for each step.
-git archive $released packaging/helm | tar -x -C "$work"
-"$helm" package "$work/packaging/helm/tenet" --app-version $released --destination "$out/released" >/dev/null
-dotnet=$(dirname "$(realpath "$(command -v dotnet)")")
-build "tenet:$released" - "$(eng/get-released.sh $released)" --layers=false --build-context "dotnet=$dotnet" <<END
+# build_release COMMIT FOLDER: its chart and its image.
+# The released member runs on this machine's .NET. A chart's scripts get today's native tools, because they start one for each step.
+build_release() {
+  local dotnet built
+  mkdir "$work/$2"
+  git archive "$1" packaging/helm | tar -x -C "$work/$2"
+  "$helm" package "$work/$2/packaging/helm/tenet" --app-version "$1" --destination "$out/$2" >/dev/null
+  dotnet=$(dirname "$(realpath "$(command -v dotnet)")")
+  built=$(eng/get-released.sh "$1")
+  build "tenet:$1" - "$built" --layers=false --build-context "dotnet=$dotnet" <<END
 FROM tenet:$version
 COPY --from=dotnet host /usr/share/dotnet/host
 COPY --from=dotnet shared /usr/share/dotnet/shared
 COPY tenet /usr/local/bin
 ENV DOTNET_TieredPGO=0
 END
+}
+
+build_release "$(grep '^[0-9a-f]' eng/releases.txt | tail -n 1)" released
+# The last release whose chart rendered its Secrets and had the Job tenet-setup. The manual has rules for an upgrade from it.
+build_release 273d2921 earlier
 
 # Its entry point lets it serve as the sandbox of each pod too.
 build etcd:3.5 - "${TENET_ETCD_DIR:-$HOME/.cache/tenet-etcd}/sid" --layers=false <<END

@@ -11,6 +11,9 @@ public sealed class CheckpointTests
     private const string Loaded = "loaded the checkpoint";
     private const string Rebuilt = "reading the whole database";
 
+    /// <summary>The last release that knows no checkpoint, and so leaves an outdated one behind.</summary>
+    private const string OlderRelease = "273d2921";
+
     private readonly SeededRandom _random = new(1);
 
     [InteropFact]
@@ -24,7 +27,7 @@ public sealed class CheckpointTests
         }
 
         await ReturnAsync(scratch, Loaded);
-        foreach (ServerBinary other in new[] { Binaries.NewEtcd, await Host.ReleasedMemberAsync("273d2921") })
+        foreach (ServerBinary other in new[] { Binaries.NewEtcd, await Host.ReleasedMemberAsync(OlderRelease) })
         {
             await using (ServerProcess server = await ServerProcess.StartAsync(other, scratch["data"], "--backend-batch-limit", "50"))
                 await new Workload(server, _random.Fork()).RunAndKillAsync(600);

@@ -22,8 +22,6 @@ internal sealed class FieldMember(Site site, string name, string tokenKeyFile)
 
     public ServerBinary Binary { get; set; } = Binaries.Built("tenet");
 
-    public string TrustedCa { get; set; } = site.IntermediateCa;
-
     public string Address { get; } = $"127.0.0.1:{Ports.Next()}";
 
     public string ClientUrl => $"https://{Address}";
@@ -51,11 +49,11 @@ internal sealed class FieldMember(Site site, string name, string tokenKeyFile)
             "--client-cert-auth",
             $"--cert-file={_server.CertFile}",
             $"--key-file={_server.KeyFile}",
-            $"--trusted-ca-file={TrustedCa}",
+            $"--trusted-ca-file={site.IntermediateCa}",
             "--peer-client-cert-auth",
             $"--peer-cert-file={_peer.CertFile}",
             $"--peer-key-file={_peer.KeyFile}",
-            $"--peer-trusted-ca-file={TrustedCa}",
+            $"--peer-trusted-ca-file={site.IntermediateCa}",
 
             // A member forgets simple tokens when it restarts, as etcd does, and Patroni 3.0 does not log in again for a keep-alive.
             $"--auth-token=jwt,priv-key={tokenKeyFile},sign-method=RS256,ttl=1h",

@@ -24,11 +24,9 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         await using Site site = new();
         try
         {
-            // That release needs a chain to end at a root.
-            await File.WriteAllTextAsync(site["chain.pem"], $"{await File.ReadAllTextAsync(site.IntermediateCa)}\n{await File.ReadAllTextAsync(site.RootCa)}");
             FieldCluster cluster = new(site);
             foreach (FieldMember member in cluster.Members)
-                (member.Binary, member.TrustedCa) = (released, site["chain.pem"]);
+                member.Binary = released;
             await cluster.FoundAsync(new Dictionary<string, string[]> { [Etcdctl.User] = [Etcdctl.Prefix], [PythonGrpc.User] = [PythonGrpc.Prefix] });
             IFieldProgram[] programs = [new Etcdctl(site, cluster), new PythonGrpc(site, cluster)];
             await Task.WhenAll(programs.Select(static program => program.StartAsync()));

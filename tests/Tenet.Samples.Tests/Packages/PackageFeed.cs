@@ -32,6 +32,9 @@ public sealed class PackageFeed : IAsyncLifetime
     /// <summary>The addresses of two clusters.</summary>
     public IReadOnlyList<string> Clusters { get; private set; } = [];
 
+    /// <summary>The version of the packages of one release.</summary>
+    public static string VersionIn(string directory) => Path.GetFileNameWithoutExtension(Directory.GetFiles(directory, "Tenet.Client.*.nupkg").Single())["Tenet.Client.".Length..];
+
     public async Task InitializeAsync()
     {
         if (Environment.GetEnvironmentVariable("TENET_RELEASE") is { Length: > 0 } release)
@@ -136,7 +139,7 @@ public sealed class PackageFeed : IAsyncLifetime
     private async Task CopyAsync(string release)
     {
         await RunAsync("cp", "-r", release, "release");
-        Version = Path.GetFileNameWithoutExtension(Directory.GetFiles(Packages, "Tenet.Client.*.nupkg").Single())["Tenet.Client.".Length..];
+        Version = VersionIn(Packages);
     }
 
     /// <summary>Starts a member as the documents say, and waits until it serves.</summary>

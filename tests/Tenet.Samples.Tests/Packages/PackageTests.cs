@@ -30,13 +30,14 @@ public sealed class PackageTests(PackageFeed feed) : IClassFixture<PackageFeed>
     public async Task A_program_of_the_last_release_works_with_these_packages_compiled_again_and_as_it_was_compiled(string name)
     {
         string released = await Command.RunAsync(SourceTree.Root, Path.Combine(SourceTree.Root, "eng/get-released.sh"), SourceTree.LastRelease);
-        await feed.RunAsync("cp", "-rT", $"{released}/packages", feed.Packages);
         string[] parts = File.ReadAllText($"{released}/programs/{name}.cs").Split(Printed);
         string expected = parts[1].Replace("// ", "", StringComparison.Ordinal).Trim();
         string program = $"Released{name}";
 
-        await feed.BuildAsync(program, parts[0], "-o", $"old/{name}");
-        await feed.BuildAsync(program, Regex.Replace(parts[0], @"(?<=#:package Tenet\S+@)\S+", feed.Version), "-o", $"new/{name}");
+        // The released packages stay out of the feed, where other programs ask for the newest version.
+        string oldSource = $"#:property RestoreAdditionalProjectSources={released}/packages\n{AtVersion(parts[0], PackageFeed.VersionIn($"{released}/packages"))}";
+        await feed.BuildAsync(program, oldSource, "-o", $"old/{name}");
+        await feed.BuildAsync(program, AtVersion(parts[0], feed.Version), "-o", $"new/{name}");
         Assert.DoesNotContain(feed.Version, await feed.RunAsync("cat", $"old/{name}/{program}.deps.json"));
         Assert.Contains(feed.Version, await feed.RunAsync("cat", $"new/{name}/{program}.deps.json"));
         Assert.EndsWith(expected, await feed.RunAsync("dotnet", [$"new/{name}/{program}.dll", .. feed.Clusters]), StringComparison.Ordinal);
@@ -90,6 +91,8 @@ public sealed class PackageTests(PackageFeed feed) : IClassFixture<PackageFeed>
         string tests = Document.Below("docs/recipes.md", "A test that kills the leader").Single().Text;
         Assert.Contains("Passed: 1", await feed.RunTestsAsync("Tenet.Testing", tests), StringComparison.Ordinal);
     }
+
+    private static string AtVersion(string source, string version) => Regex.Replace(source, @"(?<=#:package Tenet\S+@)\S+", version);
 
     private static string With(string package, string source) => $"#:package {package}@{PackageFeed.Wanted}\n{source}";
 }
