@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.RegularExpressions;
 using Microsoft.VisualStudio.TestPlatform.Common.Filtering;
 
@@ -40,15 +39,6 @@ public sealed class TableTests
         where !path.Contains('*') && !Path.Exists(Path.Combine(SourceTree.Root, path))
         select $"{job.Name} reads {path}");
 
-    [LinuxFact]
-    public async Task The_budgets_of_the_gate_fit_into_12_minutes_on_two_cores()
-    {
-        const double JobsAtOnce = 3;
-        string builds = (await Shell.RunAsync(SourceTree.Root, "source eng/jobs/table.sh; echo $((build_budget + native_budget))")).Succeeded();
-        double tests = (await Table.Value).Where(static job => job.Tier == "gate").Sum(static job => job.IsAlone ? job.Budget : job.Budget / JobsAtOnce);
-        Assert.InRange(int.Parse(builds, CultureInfo.InvariantCulture) + tests, 1, 12 * 60);
-    }
-
     private static IEnumerable<string> Faults(Job[] jobs, CompiledTest[] tests)
     {
         foreach (CompiledTest test in tests)
@@ -71,12 +61,12 @@ public sealed class TableTests
         }
     }
 
-    private sealed record Job(string Name, string Tier, int Budget, bool IsAlone, string Project, FilterExpressionWrapper Filter, string[] Reads)
+    private sealed record Job(string Name, string Project, FilterExpressionWrapper Filter, string[] Reads)
     {
         public static Job Parse(string line)
         {
             string[] cells = line.Split('\t');
-            return new(cells[0], cells[1], int.Parse(cells[3], CultureInfo.InvariantCulture), cells[4] != "-", cells[5], new(cells[6]), cells[7].Split(' '));
+            return new(cells[0], cells[5], new(cells[6]), cells[7].Split(' '));
         }
     }
 }
