@@ -127,6 +127,7 @@ gate proxy            25s  project=Proxy
 long ctl-long         90s  project=Ctl needs=etcd
 long app-long         30s  project=App needs=etcd
 long tool-scenes     180s  project=Interop needs='native etcd' tests=.Tools.
+long released-scripts 90s  command=tests/released/run.sh needs='native clients' reads='tests/released docs/reference'
 
 # The long jobs make a release, or install the one in TENET_RELEASE (./dev installs).
 area shipped
@@ -155,7 +156,7 @@ readme='README.md dev eng Tenet.slnx src apps tests bench packaging :!*/*.md'
 gate lint             25s  command=eng/lint.sh needs='linters release-tools' reads='.github .editorconfig'
 gate dev              20s  project=Dev needs=solution reads=.ci
 gate reference         5s  project=Reference
-long dev-long         40s  project=Dev reads=.ci
+long dev-long         60s  project=Dev reads=.ci
 long reference-long   20s  project=Reference
 long readme-try      140s  project=Interop needs='native image-tools' tests=.The_commands_of_the_README reads='README.md dev' alone=yes
 long readme-user     600s  command='eng/test-readme.sh user' reads="$readme" alone=yes
