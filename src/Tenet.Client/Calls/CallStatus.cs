@@ -62,7 +62,7 @@ internal static class CallStatus
     /// <param name="advice">What the user should check if the server closes connections without a reason.</param>
     public static CallException FromFailure(Exception failure, bool wasSent, string advice)
     {
-        if ((failure as DialException ?? failure.InnerException as DialException) is { } dial)
+        if (DialFailureOf(failure) is { } dial)
             return NotConnected($"transport: Error while dialing: {dial.Message}", failure);
         if (failure is HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError or HttpRequestError.VersionNegotiationError }
             or HttpRequestException { InnerException: AuthenticationException } or AuthenticationException)
@@ -111,6 +111,9 @@ internal static class CallStatus
     /// True if the whole connection ended, which says nothing about the call. Only the text distinguishes that from the end of a stream.
     /// </summary>
     private static bool EndsConnection(HttpProtocolException failure) => failure.Message.Contains("connection", StringComparison.Ordinal);
+
+    /// <summary>HttpClient wraps it twice if its own timeout has fired too.</summary>
+    private static DialException? DialFailureOf(Exception? failure) => failure is null ? null : failure as DialException ?? DialFailureOf(failure.InnerException);
 
     private static HttpProtocolException? ProtocolErrorOf(Exception failure) => failure as HttpProtocolException ?? failure.InnerException as HttpProtocolException;
 

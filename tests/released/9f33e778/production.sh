@@ -21,6 +21,8 @@ tokens=$(tenetctl token list | wc -l)
 tenetctl token revoke "$token"
 is $((tokens - 1)) eval 'tenetctl token list | wc -l'
 
+# A standby takes over only after it has noted that it was up to date.
+eventually test -s standby/data/member/standby
 stop n1
 stop n2
 export TENET_DIR=$PWD/standby
