@@ -96,6 +96,7 @@ upkeep: ""
 
 # More flags of the members, such as --quota-backend-bytes=8589934592.
 extraArgs: []
+# More variables of the members, such as HTTPS_PROXY. The chart then adds the API server and the members to NO_PROXY.
 extraEnv: []
 
 serviceAccount:

@@ -116,3 +116,24 @@ securityContext:
   readOnlyRootFilesystem: true
   capabilities: {drop: [ALL]}
 {{- end }}
+
+{{- /*
+The user's variables. If they or the archive's Secret may name a web proxy, NO_PROXY also gets the API server and the members.
+Kubernetes joins the lists, because the user's may come from a Secret. A reference to a variable that is not set stays as it is, and matches no host.
+*/}}
+{{- define "tenet.extraEnv" -}}
+{{- $mayHaveProxy := .Values.archive.credentialsSecret }}
+{{- $given := "NO_PROXY" }}
+{{- range $variable := .Values.extraEnv }}
+{{- $mayHaveProxy = or $mayHaveProxy (has (upper .name) (list "HTTPS_PROXY" "NO_PROXY")) }}
+{{- if eq .name "NO_PROXY" }}
+{{- /* A server-side apply refuses two variables of one name. */}}
+{{- $given = "GIVEN_NO_PROXY" }}
+{{- $variable = set (deepCopy .) "name" $given }}
+{{- end }}
+- {{ toJson $variable }}
+{{- end }}
+{{- if $mayHaveProxy }}
+- {name: NO_PROXY, value: "$(KUBERNETES_SERVICE_HOST),.$(DOMAIN),$({{ $given }}),$(no_proxy)"}
+{{- end }}
+{{- end }}

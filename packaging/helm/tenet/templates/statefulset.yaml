@@ -137,8 +137,8 @@ spec:
             - {name: ETCD_BACKUP_KEY_FILE, value: /etc/tenet/archive-key/backup.keys}
             - {name: ETCD_BACKUP_RETENTION, value: {{ quote $archive.retention }}}
             {{- end }}
-            {{- range .Values.extraEnv }}
-            - {{ toJson . }}
+            {{- with include "tenet.extraEnv" . | trim }}
+            {{- nindent 12 . }}
             {{- end }}
           {{- with $archive.credentialsSecret }}
           envFrom:

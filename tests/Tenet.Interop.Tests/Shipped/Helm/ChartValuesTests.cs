@@ -7,6 +7,7 @@ namespace Tenet.Interop.Tests.Shipped.Helm;
 public sealed class ChartValuesTests
 {
     private const string TakeOver = "archive.claim=a,takeOver.peerUrl=http://db-etcd-0.db-etcd-headless.shop.svc.cluster.local:2380";
+    private const string Direct = "NO_PROXY=$(KUBERNETES_SERVICE_HOST),.$(DOMAIN),";
 
     private static readonly string Program = Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".cache/tenet-release/bin/helm");
 
@@ -66,6 +67,17 @@ public sealed class ChartValuesTests
     [HelmTheory]
     [InlineData("archive.claim=a,userId=auto")]
     public async Task The_platform_can_choose_the_user(string values) => Assert.DoesNotMatch("runAsUser:|fsGroup:", Host.Succeeded(await RenderAsync(values), [values]));
+
+    [HelmTheory]
+    [InlineData("extraEnv[0].name=TZ,extraEnv[0].value=UTC", "TZ=UTC")]
+    [InlineData("archive.credentialsSecret=aws", Direct + "$(NO_PROXY),$(no_proxy)")]
+    [InlineData("extraEnv[0].name=https_proxy,extraEnv[0].value=proxy", "https_proxy=proxy " + Direct + "$(NO_PROXY),$(no_proxy)")]
+    [InlineData("extraEnv[0].name=NO_PROXY,extraEnv[0].value=store", "GIVEN_NO_PROXY=store " + Direct + "$(GIVEN_NO_PROXY),$(no_proxy)")]
+    public async Task The_API_server_and_the_members_are_kept_out_of_a_web_proxy(string values, string last)
+    {
+        JsonNode member = PodOf(Host.Succeeded(await RenderAsync($"archive.url=s3://b/c,{values}"), [values]))["spec"]!["containers"]![0]!;
+        Assert.EndsWith($" {last}", string.Join(' ', member["env"].Items().Select(static variable => $"{variable["name"].Text()}={variable["value"].Text()}")));
+    }
 
     private static JsonNode PodOf(string rendered) => ShippedFiles.Yaml(rendered).Single(static one => one["kind"].Text() == "StatefulSet")["spec"]!["template"]!;
 
