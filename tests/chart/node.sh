@@ -2,13 +2,19 @@
 # usage: node.sh DIRECTORY COMMAND...
 # Runs a command on a real Kubernetes node, which ends with it. The node has its own network, mounts, process IDs and cgroups.
 # It has no route to the outside, and changes no setting of the machine. Its state and logs go into the empty DIRECTORY.
+# With NODE_IPV6=yes, the node, its pods and its Services have only IPv6. With NODE_INTERMEDIATE_CA=yes, a root that no pod knows has signed its CA.
 set -euo pipefail
 tools=$HOME/.cache/tenet-node
 export NODE=$1
 shift
 
 # The node's address is also the first of the Services' range, and pods have that range on their link. So they reach the API server without kube-proxy.
-address=10.77.0.1
+if [[ -n ${NODE_IPV6:-} ]]; then
+  address=fd77::1 link=fd77::/64 services=fd77::/116 first_pod=fd77::1:1 API_SERVER="https://[$address]"
+else
+  address=10.77.0.1 link=10.77.0.0/16 services=10.77.0.0/20 first_pod=10.77.16.1 API_SERVER=https://$address
+fi
+export API_SERVER
 
 fail() { echo "node: $*" >&2; exit 1; }
 
@@ -50,7 +56,7 @@ isolate() {
   done
   (
     for group in "${groups[@]}"; do echo 0 >"$group/cgroup.procs"; done
-    exec env --ignore-environment HOME="$HOME" TENET_PROGRAMS="$TENET_PROGRAMS" \
+    exec env --ignore-environment HOME="$HOME" TENET_PROGRAMS="$TENET_PROGRAMS" NODE_IPV6="${NODE_IPV6:-}" NODE_INTERMEDIATE_CA="${NODE_INTERMEDIATE_CA:-}" \
       PATH="$HOME/.cache/tenet-release/bin:$tools/kube/bin:$tools/debian/usr/bin:$tools/debian/usr/sbin:/usr/sbin:/usr/bin" \
       unshare --cgroup --ipc --mount --net --uts --pid --mount-proc --kill-child "$0" "$NODE" "$@"
   )
@@ -98,26 +104,38 @@ prepare_machine() {
   hostname node
   ip link set lo up
   ip link add pods address 02:77:00:00:00:01 up type bridge
-  ip address add $address/16 dev pods
+  ip address add "$address/${link#*/}" dev pods ${NODE_IPV6:+nodad}
 }
 
 start() { "$@" &>"log/${1##*/}.log" & }
 
+# certify NAME SUBJECT [FLAGS]
+certify() { openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -out "$1.crt" -keyout "$1.key" -subj "${@:2}" 2>/dev/null; }
+
+make_certificates() {
+  local issuer=()
+  if [[ -n $NODE_INTERMEDIATE_CA ]]; then
+    certify root /CN=company
+    issuer=(-CA root.crt -CAkey root.key)
+  fi
+  certify ca /CN=kubernetes -addext keyUsage=keyCertSign "${issuer[@]}"
+  certify admin /O=system:masters/CN=admin -CA ca.crt -CAkey ca.key -addext basicConstraints=CA:FALSE -addext subjectAltName=IP:$address
+}
+
 start_control_plane() {
-  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -subj /O=system:masters/CN=admin -addext subjectAltName=IP:$address -out admin.crt -keyout admin.key 2>/dev/null
   {
-    kubectl config set-cluster node --server https://$address --certificate-authority admin.crt
+    kubectl config set-cluster node --server "$API_SERVER" --certificate-authority ca.crt
     kubectl config set-credentials admin --client-certificate admin.crt --client-key admin.key
     kubectl config set-context node --cluster node --user admin
     kubectl config use-context node
   } >/dev/null
   start "$TENET_PROGRAMS/tenet/tenet" --data-dir /run/store
-  start kube-apiserver --advertise-address $address --secure-port 443 --service-cluster-ip-range 10.77.0.0/20 --etcd-servers http://127.0.0.1:2379 \
-    --tls-cert-file admin.crt --tls-private-key-file admin.key --client-ca-file admin.crt --authorization-mode RBAC \
+  start kube-apiserver --advertise-address $address --secure-port 443 --service-cluster-ip-range $services --etcd-servers http://127.0.0.1:2379 \
+    --tls-cert-file admin.crt --tls-private-key-file admin.key --client-ca-file ca.crt --authorization-mode RBAC \
     --service-account-issuer node --service-account-key-file admin.crt --service-account-signing-key-file admin.key \
     --enable-admission-plugins OwnerReferencesPermissionEnforcement --kubelet-preferred-address-types InternalIP
   retry kubectl get --raw /readyz
-  start kube-controller-manager --kubeconfig "$KUBECONFIG" --secure-port 0 --leader-elect=false --root-ca-file admin.crt --flex-volume-plugin-dir /run/plugins
+  start kube-controller-manager --kubeconfig "$KUBECONFIG" --secure-port 0 --leader-elect=false --root-ca-file ca.crt --flex-volume-plugin-dir /run/plugins
   start kube-scheduler --kubeconfig "$KUBECONFIG" --secure-port 0 --leader-elect=false
 }
 
@@ -126,7 +144,7 @@ start_dns() {
   cat >Corefile <<END
 . {
   cache 30
-  kubernetes cluster.local in-addr.arpa {
+  kubernetes cluster.local in-addr.arpa ip6.arpa {
     kubeconfig $KUBECONFIG
     ttl 30
   }
@@ -139,7 +157,7 @@ start_kubelet() {
   mkdir cni
   cat >cni/pods.conflist <<END
 {"cniVersion": "1.0.0", "name": "pods", "plugins": [
-  {"type": "bridge", "bridge": "pods", "ipam": {"type": "host-local", "subnet": "10.77.0.0/16", "rangeStart": "10.77.16.1"}}]}
+  {"type": "bridge", "bridge": "pods", "ipam": {"type": "host-local", "subnet": "$link", "rangeStart": "$first_pod"}}]}
 END
   cat >containerd.toml <<END
 version = 2
@@ -154,7 +172,7 @@ END
 kind: KubeletConfiguration
 apiVersion: kubelet.config.k8s.io/v1beta1
 clusterDomain: cluster.local
-clusterDNS: [$address]
+clusterDNS: ["$address"]
 resolvConf: ""
 authentication: {webhook: {enabled: false}, anonymous: {enabled: true}}
 authorization: {mode: AlwaysAllow}
@@ -205,6 +223,7 @@ export HOME=$NODE KUBECONFIG=$NODE/kubeconfig GOGC=400
 # Pods have cgroups of their own, so this lets them go before the control plane and the command.
 renice 5 $$ >/dev/null
 prepare_machine
+make_certificates
 start_control_plane
 start_dns
 start_kubelet

@@ -94,7 +94,7 @@ has_voters() { ctl member list | awk -v count="$1" '{ print } /, started, .*fals
 voters() { eventually has_voters "$1" && eventually is "$1 $1" k get statefulset "$set" -o jsonpath='{.status.replicas} {.status.readyReplicas}'; }
 value() { ctl get --print-value-only "$1"; }
 cluster_id() { k get configmap "$set-founded" -o jsonpath='{.data.cluster}'; }
-address() { k get pod "$set-${1:-0}" -o jsonpath='{.status.podIP}'; }
+address() { k get pod "$set-${1:-0}" -o jsonpath='{.status.podIP}' | sed 's/.*:.*/[&]/'; }
 secrets() { k get secrets --selector app.kubernetes.io/name=tenet -o jsonpath='{.items[*].metadata.uid} {.items[*].data}' | sha256sum; }
 secret() { k get secret "$1" -o "jsonpath={.data.${2//./\\.}}" | base64 -d; }
 

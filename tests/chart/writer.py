@@ -16,14 +16,16 @@ from pathlib import Path
 import grpc
 
 namespace, service = sys.argv[1:]
+api_server = os.environ["API_SERVER"]
 node = Path(os.environ["NODE"])
-admin = ssl.create_default_context(cafile=node / "admin.crt")
+admin = ssl.create_default_context(cafile=node / "ca.crt")
+admin.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
 admin.load_cert_chain(node / "admin.crt", node / "admin.key")
 login = grpc.ssl_channel_credentials(*(Path(name).read_bytes() for name in ("ca.crt", "tls.key", "tls.crt")))
 
 
 def ready_addresses():
-    url = f"https://10.77.0.1/apis/discovery.k8s.io/v1/namespaces/{namespace}/endpointslices?labelSelector=kubernetes.io/service-name={service}"
+    url = f"{api_server}/apis/discovery.k8s.io/v1/namespaces/{namespace}/endpointslices?labelSelector=kubernetes.io/service-name={service}"
     with urllib.request.urlopen(url, context=admin, timeout=30) as answer:
         slices = json.load(answer)["items"]
     return sorted(endpoint["addresses"][0] for one in slices for endpoint in one["endpoints"] or [] if endpoint["conditions"]["ready"])
@@ -31,7 +33,8 @@ def ready_addresses():
 
 def write_to(address):
     """Yields the acknowledged keys until a write fails."""
-    with grpc.secure_channel(f"{address}:2379", login, [("grpc.ssl_target_name_override", f"{service}.{namespace}.svc")]) as channel:
+    host = f"[{address}]" if ":" in address else address
+    with grpc.secure_channel(f"{host}:2379", login, [("grpc.ssl_target_name_override", f"{service}.{namespace}.svc")]) as channel:
         put = channel.unary_unary("/etcdserverpb.KV/Put")
         while True:
             key = f"/shop/{time.time_ns()}"
