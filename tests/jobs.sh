@@ -25,6 +25,7 @@ tool client-suites ~/.cache/tenet-client-suites/{go/usr/bin/go,python,package-lo
 tool spin          /usr/bin/{spin,gcc}
 tool s3            ~/.cache/tenet-s3/bin/weed
 tool field         /usr/bin/{patroni,prometheus} /usr/lib/postgresql ~/.cache/tenet-field/kubernetes/bin/kube-apiserver
+tool dns           /usr/sbin/dnsmasq
 tool release-tools /usr/bin/rpmbuild ~/.cache/tenet-release/bin/{helm,actionlint}
 tool image-tools   /usr/bin/{buildah,bwrap} ~/.cache/tenet-images/{complete,kubeadm/bin/kubeadm}
 tool node          ~/.cache/tenet-node/{kube/bin/kubelet,debian/usr/bin/containerd}
@@ -138,16 +139,21 @@ long dotnet-tools     50s  project=Samples needs=native tests=.ToolTests. reads=
 long installations   120s  project=Interop needs="$images" tests='.ReleaseTests. .DockerTests. .LinuxPackageTests. .SystemdTests. .KubernetesTests. .ProfilingTests. .MonitoringTests.' \
   reads="$release docs/migration.md docs/operations/README.md"
 long three-machines  300s  project=Interop needs="$images" tests=.ProductionTests. reads="$release docs/operations/production.md docs/operations/sites.md" alone=yes
+long ipv6-machines   120s  project=Interop needs="$images dns" tests=.Ipv6MachineTests. reads="$release README.md docs/operations/production.md" alone=yes
 long pages           150s  project=Interop needs="$images" tests=.The_commands_of_a_page reads="$release docs/operations"
 # Its stories mostly wait, so they share one node and one job.
 long chart           900s  command=tests/chart/run.sh needs='native etcd release-tools image-tools node' alone=yes \
   reads='tests/chart packaging/helm packaging/docker eng/get-released.sh docs/operations/kubernetes.md docs/bitnami.md'
+long chart-ipv6      450s  command='env NODE_IPV6=yes NODE_INTERMEDIATE_CA=yes tests/chart/run.sh update-helm five' needs='native etcd release-tools image-tools node' alone=yes \
+  reads='tests/chart packaging/helm packaging/docker docs/operations/kubernetes.md'
 
 area field
 gate production       65s  project=Interop needs='native etcd field' tests=.Field. jit=slow
 long busy-host       190s  project=Interop needs='native etcd field' tests=.FieldTests. alone=yes
 long upgrades        150s  project=Interop needs='native etcd field' tests=.UpgradeTests. reads=eng/get-released.sh
 long kubernetes       60s  project=Interop needs='native etcd field clients' tests='.KubernetesObjectTests. .EventFloodTests. .CertificateUserTests.' reads=tests/Tenet.Console.Tests/Modules
+long field-ipv6       80s  project=Interop needs='native etcd field dns' tests=.OtherNetworkTests.Real_programs
+long field-proxy     120s  project=Interop needs='native etcd field dns' tests=.OtherNetworkTests.They alone=yes
 long namespace       100s  project=Interop needs='native etcd field' tests=.DeletedNamespaceTests. reads=docs/operations/undo-kubernetes.md
 
 area checkout

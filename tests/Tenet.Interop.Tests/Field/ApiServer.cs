@@ -67,7 +67,7 @@ internal sealed class ApiServer(Site site)
     /// <summary>Runs kubectl until it succeeds.</summary>
     public Task<string> KubectlAsync(params string[] words) => Eventually.GetAsync($"kubectl {string.Join(' ', words)} succeeds", async complaint =>
     {
-        ToolResult result = await Tool.RunAsync(Kubectl, [.. KubectlFlags, "--request-timeout=20s", .. words]);
+        ToolResult result = await site.Clients.RunAsync(Kubectl, [.. KubectlFlags, "--request-timeout=20s", .. words]);
         complaint.Text = result.Errors;
         return result.ExitCode == 0 ? result.Output : null;
     }, Site.WaitMax);

@@ -12,6 +12,8 @@ internal sealed class Etcdctl(Site site, FieldCluster cluster) : IFieldProgram
     /// <summary>The longest TTL that its holder gives up while a keep-alive waits out the request timeout. It leaves an election 6 s.</summary>
     private const string LeaseSeconds = "10";
 
+    private const string Login = $"--user={User}:{FieldCluster.Password}";
+
     private readonly string[] _tls = cluster.TlsFlags(site.Issue(User, User));
     private ToolWriter? _writer;
     private ToolWatch? _watch;
@@ -32,7 +34,7 @@ internal sealed class Etcdctl(Site site, FieldCluster cluster) : IFieldProgram
     /// <summary>Holds a lease through one member while something happens, and demands that it is renewed afterwards.</summary>
     public async Task HoldLeaseAsync(FieldMember through, Func<Task> meanwhile)
     {
-        string[] flags = [$"--endpoints={through.ClientUrl}", "--dial-timeout=20s", .. _tls];
+        string[] flags = [$"--endpoints={through.ClientUrl}", "--dial-timeout=20s", .. _tls, .. site.HasShortTokens ? (string[])[Login] : []];
         string lease = (await cluster.EtcdctlAsync("lease", "grant", LeaseSeconds)).Split(' ')[1];
         RunningProgram holder = site.Start("etcdctl-keep-alive", Binaries.Etcdctl, [.. flags, "lease", "keep-alive", lease]);
         await RenewsAsync();
@@ -53,8 +55,8 @@ internal sealed class Etcdctl(Site site, FieldCluster cluster) : IFieldProgram
     private async Task<Write?> PutAsync(int number)
     {
         string key = $"{Prefix}{number}";
-        ToolResult put = await Tool.RunAsync(
-            Binaries.Etcdctl, [$"--endpoints={cluster.Endpoints}", .. _tls, $"--user={User}:{FieldCluster.Password}", "--dial-timeout=5s", "put", key, "value", "--write-out=json"]);
+        ToolResult put = await site.Clients.RunAsync(
+            Binaries.Etcdctl, [$"--endpoints={cluster.Endpoints}", .. _tls, Login, "--dial-timeout=5s", "put", key, site.LargeValue ?? "value", "--write-out=json"]);
         if (put.ExitCode == 0)
             return new Write(key, (long)JsonNode.Parse(put.Output)!["header"]!["revision"]!);
         site.Note($"etcdctl put: {put.Errors}");

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Tenet.Interop.Tests.Offline;
 using Tenet.Interop.Tests.Processes;
+using Tenet.Interop.Tests.Shipped.Runtime;
 
 namespace Tenet.Interop.Tests.Field;
 
@@ -15,11 +16,13 @@ internal sealed class FieldCluster
     public FieldCluster(Site site)
     {
         _site = site;
-        _archiveUrl = $"file://{Directory.CreateDirectory(site["archive"]).FullName}";
+        _archiveUrl = site.ArchiveUrl ?? $"file://{Directory.CreateDirectory(site["archive"]).FullName}";
         TokenKeyFile = site.Issue("tokens", "tokens").KeyFile;
-        Members = [new(site, "m1", TokenKeyFile), new(site, "m2", TokenKeyFile), new(site, "m3", TokenKeyFile)];
+        Members = [.. Names.Select(name => new FieldMember(site, name, TokenKeyFile))];
         AsRoot = TlsFlags(site.Issue("root", "root"));
     }
+
+    public static IReadOnlyList<string> Names { get; } = ["m1", "m2", "m3"];
 
     public IReadOnlyList<FieldMember> Members { get; }
 
@@ -80,10 +83,11 @@ internal sealed class FieldCluster
 
         await Eventually.TrueAsync(
             $"revision {revision} is archived", async _ => await (await LeaderAsync()).MetricAsync("tenet_archive_revision") >= revision, Site.WaitMax);
-        await Tenetutl.OutputAsync("backup", "restore", $"--backup-url={_archiveUrl}", $"--to-revision={revision}", $"--data-dir={_site["restored"]}");
+        string[] restore = ["backup", "restore", $"--backup-url={_archiveUrl}", $"--to-revision={revision}", $"--data-dir={_site["restored"]}"];
+        Host.Succeeded(await _site.Clients.RunAsync(Tenetutl.Program, restore), restore);
         await using ServerProcess member = await ServerProcess.StartAsync(Binaries.Built("tenet"), _site["restored"]);
         string restored = await UntilSuccessAsync(
-            ServerBinary.Native("etcdctl", Binaries.Etcdctl), [$"--endpoints={member.Endpoint}", $"--user=root:{Password}", .. everything, $"--rev={revision}"]);
+            ServerBinary.Native("etcdctl", Binaries.Etcdctl), [$"--endpoints={member.Endpoint}", $"--user=root:{Password}", .. everything, $"--rev={revision}"], new SiteHost(null));
         Assert.Equal(KeyValues(stored), KeyValues(JsonNode.Parse(restored)!));
         _site.Note($"{KeyValues(stored).Length} keys at revision {revision} are the same after a restore");
 
@@ -101,9 +105,9 @@ internal sealed class FieldCluster
             await EtcdctlAsync("role", "grant-permission", name, "--prefix", "readwrite", prefix);
     }
 
-    private Task<string> UntilSuccessAsync(ServerBinary tool, string[] words) => Eventually.GetAsync($"{tool} {string.Join(' ', words)} succeeds", async complaint =>
+    private Task<string> UntilSuccessAsync(ServerBinary tool, string[] words, SiteHost? host = null) => Eventually.GetAsync($"{tool} {string.Join(' ', words)} succeeds", async complaint =>
     {
-        ToolResult result = await Tool.RunAsync(tool.FileName, [.. tool.Prefix, "--dial-timeout=20s", "--command-timeout=20s", .. words]);
+        ToolResult result = await (host ?? _site.Clients).RunAsync(tool, ["--dial-timeout=20s", "--command-timeout=20s", .. words]);
         complaint.Text = result.Errors;
 
         // A try that timed out may have added the user or role.

@@ -1,4 +1,5 @@
 using Tenet.Interop.Tests.Processes;
+using Tenet.Interop.Tests.Shipped.Runtime;
 
 namespace Tenet.Interop.Tests.Field;
 
@@ -11,6 +12,13 @@ internal sealed class FieldFactAttribute : FactAttribute
         string[] needed = [.. Kubernetes.Needs, .. Patroni.Needs, .. Prometheus.Needs, .. PythonGrpc.Needs];
         Skip = Binaries.Missing() ?? (Array.Find(needed, static path => !Path.Exists(path)) is { } missing ? $"needs {missing}: run eng/get-field.sh" : null);
     }
+}
+
+/// <summary>The same for a test whose hosts have a network with a name server.</summary>
+[AttributeUsage(AttributeTargets.Method)]
+internal sealed class NetworkFieldFactAttribute : FactAttribute
+{
+    public NetworkFieldFactAttribute() => Skip = new FieldFactAttribute().Skip ?? NameServer.Missing;
 }
 
 /// <summary>A test that needs kube-apiserver, kubectl, etcdctl and the given programs.</summary>

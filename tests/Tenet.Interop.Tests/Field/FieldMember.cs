@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using Tenet.Interop.Tests.Processes;
 
 namespace Tenet.Interop.Tests.Field;
@@ -9,24 +10,23 @@ internal sealed class FieldMember(Site site, string name, string tokenKeyFile)
     /// <summary>The limit of a container. In one, the runtime allows its heap three quarters of it.</summary>
     private const long MemoryLimit = 512 << 20;
 
-    private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(10) };
-
     private static readonly Dictionary<string, string> Variables = new() { ["DOTNET_GCHeapHardLimit"] = $"{MemoryLimit / 4 * 3:x}" };
 
-    private readonly TestPair _server = site.Issue($"{name}-server", name);
-    private readonly TestPair _peer = site.Issue($"{name}-peer", name);
-    private readonly string _metricsUrl = $"http://127.0.0.1:{Ports.Next()}";
+    private readonly TestPair _server = site.Issue($"{name}-server", name, site.HostOf(name).Name);
+    private readonly TestPair _peer = site.Issue($"{name}-peer", name, site.HostOf(name).Name);
+    private readonly SiteHost _host = site.HostOf(name);
+    private readonly (int Client, int Peer, int Metrics) _ports = (Ports.Next(), Ports.Next(), Ports.Next());
     private RunningProgram? _program;
 
     public string Name => name;
 
     public ServerBinary Binary { get; set; } = Binaries.Built("tenet");
 
-    public string Address { get; } = $"127.0.0.1:{Ports.Next()}";
+    public string Address => $"{_host.Name}:{_ports.Client}";
 
     public string ClientUrl => $"https://{Address}";
 
-    public string PeerUrl { get; } = $"https://127.0.0.1:{Ports.Next()}";
+    public string PeerUrl => $"https://{_host.Name}:{_ports.Peer}";
 
     public RunningProgram Program => _program ?? throw new InvalidOperationException($"{name} was never started");
 
@@ -38,11 +38,11 @@ internal sealed class FieldMember(Site site, string name, string tokenKeyFile)
         [
             $"--name={name}",
             $"--data-dir={site[name]}",
-            $"--listen-client-urls={ClientUrl}",
+            $"--listen-client-urls=https://{_host.ListenAddress}:{_ports.Client}",
             $"--advertise-client-urls={ClientUrl}",
-            $"--listen-peer-urls={PeerUrl}",
+            $"--listen-peer-urls=https://{_host.ListenAddress}:{_ports.Peer}",
             $"--initial-advertise-peer-urls={PeerUrl}",
-            $"--listen-metrics-urls={_metricsUrl}",
+            $"--listen-metrics-urls=http://{_host.ListenAddress}:{_ports.Metrics}",
             $"--initial-cluster={initialCluster}",
             $"--initial-cluster-state={state}",
             "--initial-cluster-token=field",
@@ -56,17 +56,18 @@ internal sealed class FieldMember(Site site, string name, string tokenKeyFile)
             $"--peer-trusted-ca-file={site.IntermediateCa}",
 
             // A member forgets simple tokens when it restarts, as etcd does, and Patroni 3.0 does not log in again for a keep-alive.
-            $"--auth-token=jwt,priv-key={tokenKeyFile},sign-method=RS256,ttl=1h",
+            $"--auth-token=jwt,priv-key={tokenKeyFile},sign-method=RS256,ttl={(site.HasShortTokens ? "5s" : "1h")}",
+            .. site.HasShortTokens ? (string[])["--client-cert-gateway-identity"] : [],
             $"--backup-url={archiveUrl}",
             "--backup-interval=1s",
-        ]);
+        ], _host);
         return _program.ServesAsync(Site.WaitMax);
     }
 
     /// <summary>A metric without labels; 0 if the member does not have it.</summary>
     public async Task<double> MetricAsync(string metric)
     {
-        string page = await Http.GetStringAsync(new Uri($"{_metricsUrl}/metrics"));
+        string page = await site.Clients.GetAsync(new IPEndPoint(IPAddress.Parse(_host.Address), _ports.Metrics), "/metrics");
         string? line = Array.Find(page.Split('\n'), line => line.StartsWith($"{metric} ", StringComparison.Ordinal));
         return line is null ? 0 : double.Parse(line[metric.Length..], CultureInfo.InvariantCulture);
     }

@@ -27,17 +27,7 @@ public sealed class FieldTests(ITestOutputHelper output)
             Scenario scenario = new(site, databaseNodes);
             await scenario.StartAsync();
             site.KeepBusy(busyPerCore);
-            await scenario.KeepsPrimaryAsync(async () =>
-            {
-                for (int round = 0; round < rounds; round++)
-                    await scenario.RestartInTurnAsync();
-            });
-            for (int round = 0; round < rounds; round++)
-            {
-                await scenario.KillLeaderAsync();
-                await scenario.FreezeLeaderAsync();
-            }
-
+            await scenario.DisturbAsync(rounds);
             await scenario.CheckAsync();
             output.WriteLine(site.Journal);
         }

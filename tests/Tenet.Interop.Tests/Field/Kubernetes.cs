@@ -55,8 +55,8 @@ internal sealed class Kubernetes(Site site, FieldCluster cluster) : IFieldProgra
 
     private async Task<Write?> CreateAsync(int number)
     {
-        ToolResult created = await Tool.RunAsync(
-            ApiServer.Kubectl, [.. _server.KubectlFlags, "--request-timeout=4s", "create", "configmap", $"map-{number}", "--from-literal=a=b", "--output=json"]);
+        ToolResult created = await site.Clients.RunAsync(
+            ApiServer.Kubectl, [.. _server.KubectlFlags, "--request-timeout=4s", "create", "configmap", $"map-{number}", $"--from-literal=a={site.LargeValue ?? "b"}", "--output=json"]);
         if (created.ExitCode == 0)
             return WriteOf(JsonNode.Parse(created.Output)!);
         site.Note($"kubectl create: {created.Errors}");

@@ -19,8 +19,9 @@ internal sealed class Patroni(Site site, FieldCluster cluster, int nodeCount) : 
     /// <summary>PostgreSQL refuses to run as root.</summary>
     private static readonly string[] AsDatabaseUser = Environment.IsPrivilegedProcess ? ["setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups"] : [];
 
-    // The gateway refuses certificates with a common name while authentication is on.
-    private readonly TestPair _pair = site.Issue(User, commonName: "");
+    // The gateway refuses certificates with a common name while authentication is on, unless it takes the user from them.
+    // Short tokens need that, because Patroni 3.0 does not log in again for a keep-alive.
+    private readonly TestPair _pair = site.Issue(User, commonName: site.HasShortTokens ? User : "");
     private readonly List<(RunningProgram Program, int Port)> _nodes = [];
 
     public static string[] Needs => [Program, Versions, "/usr/lib/python3/dist-packages/etcd"];
@@ -51,7 +52,7 @@ internal sealed class Patroni(Site site, FieldCluster cluster, int nodeCount) : 
     /// <summary>One node is the primary, and all others follow it.</summary>
     public Task CheckAsync() => Eventually.TrueAsync("PostgreSQL has one primary", async complaint =>
     {
-        string[] recovering = await Task.WhenAll(_nodes.Select(static node => QueryAsync(node.Port, "select pg_is_in_recovery()")));
+        string[] recovering = await Task.WhenAll(_nodes.Select(node => QueryAsync(node.Port, "select pg_is_in_recovery()")));
         return recovering.Order().SequenceEqual(["f", .. Enumerable.Repeat("t", nodeCount - 1)]) || complaint.Note(string.Join(", ", recovering));
     }, Site.WaitMax);
 
@@ -64,9 +65,9 @@ internal sealed class Patroni(Site site, FieldCluster cluster, int nodeCount) : 
         Assert.Equal(before, await PrimaryAsync());
     }
 
-    private static async Task<string> QueryAsync(int port, string query)
+    private async Task<string> QueryAsync(int port, string query)
     {
-        ToolResult result = await Tool.RunAsync($"{Tools}/psql", ["--no-psqlrc", "-At", "--host=127.0.0.1", $"--port={port}", "--username=postgres", $"--command={query}"]);
+        ToolResult result = await site.Clients.RunAsync($"{Tools}/psql", ["--no-psqlrc", "-At", "--host=127.0.0.1", $"--port={port}", "--username=postgres", $"--command={query}"]);
         return (result.Output + result.Errors).Trim();
     }
 
@@ -112,6 +113,9 @@ internal sealed class Patroni(Site site, FieldCluster cluster, int nodeCount) : 
             name,
             restapi = new { listen = api, connect_address = api },
             watchdog = new { mode = "off" },
+
+            // Patroni stores its tags, and gets them back through its watch.
+            tags = new { note = site.LargeValue ?? "small" },
             etcd3 = new
             {
                 hosts = cluster.Members.Select(static member => member.Address),
@@ -119,8 +123,8 @@ internal sealed class Patroni(Site site, FieldCluster cluster, int nodeCount) : 
                 cacert = site.RootCa,
                 cert = _pair.CertFile,
                 key = _pair.KeyFile,
-                username = User,
-                password = FieldCluster.Password,
+                username = site.HasShortTokens ? null : User,
+                password = site.HasShortTokens ? null : FieldCluster.Password,
 
                 // Otherwise Patroni asks for the list of members before it logs in, which is refused.
                 use_proxies = true,

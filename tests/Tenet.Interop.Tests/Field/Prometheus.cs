@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
@@ -8,11 +9,10 @@ internal sealed class Prometheus(Site site, FieldCluster cluster) : IFieldProgra
 {
     private const string Program = "/usr/bin/prometheus";
 
-    private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(10) };
     private static readonly string[] Jobs = ["http1", "http2"];
 
     private readonly TestPair _pair = site.Issue("prometheus", "prometheus");
-    private readonly string _address = $"127.0.0.1:{Ports.Next()}";
+    private readonly IPEndPoint _address = new(IPAddress.Loopback, Ports.Next());
 
     public static string[] Needs => [Program];
 
@@ -51,7 +51,7 @@ internal sealed class Prometheus(Site site, FieldCluster cluster) : IFieldProgra
 
     private Task HoldsAsync(string query) => Eventually.TrueAsync($"Prometheus finds that {query}", async _ =>
     {
-        string answer = await Http.GetStringAsync(new Uri($"http://{_address}/api/v1/query?query={Uri.EscapeDataString(query)}"));
+        string answer = await site.Clients.GetAsync(_address, $"/api/v1/query?query={Uri.EscapeDataString(query)}");
         return JsonNode.Parse(answer)!["data"]!["result"]!.AsArray().Count > 0;
     }, Site.WaitMax);
 }

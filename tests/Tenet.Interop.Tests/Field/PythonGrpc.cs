@@ -20,8 +20,8 @@ internal sealed class PythonGrpc(Site site, FieldCluster cluster) : IFieldProgra
     public Task StartAsync()
     {
         string script = Path.Combine(AppContext.BaseDirectory, "Field", "python_grpc.py");
-        _program = site.Start(
-            "python", Python, [script, site.RootCa, _pair.CertFile, _pair.KeyFile, User, FieldCluster.Password, Prefix, .. cluster.Members.Select(static member => member.Address)]);
+        string[] settings = [site.RootCa, _pair.CertFile, _pair.KeyFile, User, FieldCluster.Password, Prefix, $"{site.LargeValue?.Length ?? 1000}"];
+        _program = site.Start("python", Python, [script, .. settings, .. cluster.Members.Select(static member => member.Address)]);
         return WorksAsync();
     }
 
@@ -45,6 +45,22 @@ internal sealed class PythonGrpc(Site site, FieldCluster cluster) : IFieldProgra
         Prefix,
         [.. cluster.Members.SelectMany(member => Lines("put", member))],
         cluster.Members.Select(member => (Func<IReadOnlyList<Write>>)(() => Lines("event", member))));
+
+    /// <summary>Waits until each member has refused two more of its writer's tokens. No watch may end meanwhile.</summary>
+    public async Task OutlastTokensAsync()
+    {
+        int watches = Count("watching ");
+        await Task.WhenAll(cluster.Members.Select(member =>
+        {
+            string refused = $"failed {member.Address} StatusCode.UNAUTHENTICATED";
+            int wanted = Count(refused) + 2;
+            return Eventually.TrueAsync($"tokens expire at {member.Name}", _ => Task.FromResult(Count(refused) >= wanted), Site.WaitMax);
+        }));
+        await WorksAsync();
+        Assert.Equal(watches, Count("watching "));
+
+        int Count(string text) => _program!.Log.Split(text).Length - 1;
+    }
 
     private List<Write> Lines(string kind, FieldMember member)
     {

@@ -9,6 +9,7 @@ internal sealed class Scenario
     private readonly FieldCluster _cluster;
     private readonly Patroni _patroni;
     private readonly Etcdctl _etcdctl;
+    private readonly PythonGrpc _python;
     private readonly IFieldProgram[] _programs;
 
     public Scenario(Site site, int databaseNodes)
@@ -17,8 +18,11 @@ internal sealed class Scenario
         _cluster = new FieldCluster(site);
         _patroni = new Patroni(site, _cluster, databaseNodes);
         _etcdctl = new Etcdctl(site, _cluster);
-        _programs = [new Kubernetes(site, _cluster), _patroni, new Prometheus(site, _cluster), new PythonGrpc(site, _cluster), _etcdctl];
+        _python = new PythonGrpc(site, _cluster);
+        _programs = [new Kubernetes(site, _cluster), _patroni, new Prometheus(site, _cluster), _python, _etcdctl];
     }
+
+    public FieldCluster Cluster => _cluster;
 
     public async Task StartAsync()
     {
@@ -34,9 +38,37 @@ internal sealed class Scenario
         _site.Note("all programs run");
     }
 
-    public Task KeepsPrimaryAsync(Func<Task> meanwhile) => _patroni.KeepsPrimaryAsync(meanwhile);
+    /// <summary>The members restart in turn. Then leaders are killed and freeze.</summary>
+    public async Task DisturbAsync(int rounds)
+    {
+        await _patroni.KeepsPrimaryAsync(async () =>
+        {
+            for (int round = 0; round < rounds; round++)
+                await RestartInTurnAsync();
+        });
+        for (int round = 0; round < rounds; round++)
+        {
+            await KillLeaderAsync();
+            await FreezeLeaderAsync();
+        }
+    }
 
-    public async Task RestartInTurnAsync()
+    /// <summary>Watches, a lease and PostgreSQL's primary stay while tokens expire.</summary>
+    public Task OutlastTokensAsync()
+    {
+        _site.Note("tokens expire");
+        return _patroni.KeepsPrimaryAsync(() => _etcdctl.HoldLeaseAsync(through: _cluster.Members[0], _python.OutlastTokensAsync));
+    }
+
+    public async Task CheckAsync()
+    {
+        await Task.WhenAll(_programs.Select(static program => program.CheckAsync()));
+        await _cluster.CheckCopiesAsync();
+        foreach (FieldMember member in _cluster.Members)
+            member.AssertAliveWithinMemoryLimit();
+    }
+
+    private async Task RestartInTurnAsync()
     {
         foreach (FieldMember member in _cluster.Members)
         {
@@ -48,7 +80,7 @@ internal sealed class Scenario
         }
     }
 
-    public async Task KillLeaderAsync()
+    private async Task KillLeaderAsync()
     {
         FieldMember leader = await _cluster.LeaderAsync();
         leader.AssertAliveWithinMemoryLimit();
@@ -58,7 +90,7 @@ internal sealed class Scenario
         await _cluster.StartAsync(leader);
     }
 
-    public async Task FreezeLeaderAsync()
+    private async Task FreezeLeaderAsync()
     {
         FieldMember leader = await _cluster.LeaderAsync();
         RunningProgram frozen = leader.Program;
@@ -70,14 +102,6 @@ internal sealed class Scenario
         });
         await frozen.ResumeAsync();
         await AllWorkAsync();
-    }
-
-    public async Task CheckAsync()
-    {
-        await Task.WhenAll(_programs.Select(static program => program.CheckAsync()));
-        await _cluster.CheckCopiesAsync();
-        foreach (FieldMember member in _cluster.Members)
-            member.AssertAliveWithinMemoryLimit();
     }
 
     private async Task AllWorkAsync()

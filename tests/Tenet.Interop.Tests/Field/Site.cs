@@ -2,12 +2,15 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text;
 using Tenet.Interop.Tests.Processes;
+using Tenet.Interop.Tests.Shipped.Runtime;
 
 namespace Tenet.Interop.Tests.Field;
 
-/// <summary>The host of a field test: a directory, the CAs, and everything that runs there. Disposing it ends all of that.</summary>
+/// <summary>The place of a field test: a directory, the CAs, the hosts, and everything that runs there. Disposing it ends all of that.</summary>
 internal sealed class Site : IAsyncDisposable
 {
+    private const string ClientsName = "clients";
+
     private readonly Scratch _scratch = new();
     private readonly TestAuthority _root;
     private readonly TestAuthority _intermediate;
@@ -15,6 +18,7 @@ internal sealed class Site : IAsyncDisposable
     private readonly ConcurrentQueue<(string Name, Func<string> Read)> _logs = new();
     private readonly ConcurrentQueue<string> _journal = new();
     private readonly ConcurrentQueue<Func<Task>> _cleanUps = new();
+    private readonly Dictionary<string, SiteHost> _hosts = [];
     private readonly Stopwatch _time = Stopwatch.StartNew();
 
     public Site()
@@ -38,22 +42,46 @@ internal sealed class Site : IAsyncDisposable
     /// <summary>The steps of the test and the calls that failed, with their times.</summary>
     public string Journal => string.Join('\n', _journal);
 
+    /// <summary>What the programs write; null for small values.</summary>
+    public string? LargeValue { get; init; }
+
+    /// <summary>Tokens last five seconds, and not an hour.</summary>
+    public bool HasShortTokens { get; init; }
+
+    /// <summary>Null for a directory.</summary>
+    public string? ArchiveUrl { get; init; }
+
+    /// <summary>The host of all programs but the members.</summary>
+    public SiteHost Clients => HostOf(ClientsName);
+
     public string this[string name] => _scratch[name];
 
-    /// <summary>Issues a certificate for 127.0.0.1. Its file also has the intermediate CA.</summary>
-    public TestPair Issue(string file, string commonName)
+    public SiteHost HostOf(string name) => _hosts.Count == 0 ? new SiteHost(null) : _hosts[name];
+
+    /// <summary>Gives each member a host, and the clients one. Otherwise all share the loopback of the tests.</summary>
+    public async Task AddHostsAsync(Network network, IEnumerable<string> members)
+    {
+        foreach (string name in members.Append(ClientsName))
+        {
+            _hosts[name] = new SiteHost(await network.AddAsync(name));
+            _hosts[name].SetProxy("");
+        }
+    }
+
+    /// <summary>Issues a certificate for one host. Its file also has the intermediate CA.</summary>
+    public TestPair Issue(string file, string commonName, string host = "127.0.0.1")
     {
         lock (_intermediate)
         {
-            TestPair pair = _intermediate.Issue(file, commonName, "127.0.0.1");
+            TestPair pair = _intermediate.Issue(file, commonName, host);
             File.AppendAllText(pair.CertFile, $"\n{_intermediate.Pem}\n");
             return pair;
         }
     }
 
-    public RunningProgram Start(string name, ServerBinary binary, IEnumerable<string> arguments)
+    public RunningProgram Start(string name, ServerBinary binary, IEnumerable<string> arguments, SiteHost? host = null)
     {
-        RunningProgram program = RunningProgram.Start(binary, arguments);
+        RunningProgram program = RunningProgram.Start((host ?? Clients).Place(binary), arguments);
         _programs.Enqueue(program);
         AddLog(name, () => program.Log);
         return program;

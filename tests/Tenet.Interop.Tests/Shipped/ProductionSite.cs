@@ -8,6 +8,7 @@ namespace Tenet.Interop.Tests.Shipped;
 internal sealed partial class ProductionSite(Images images, Network network) : IAsyncDisposable
 {
     private const string Page = "docs/operations/production.md";
+    private const string IsRenewed = "for each in peer server root; do openssl x509 -checkend $((80 * 86400)) -in /etc/tenet/pki/$each.crt; done";
 
     /// <summary>Gives a shell, and through a drop-in the service, the clock of the file /shared/clock.</summary>
     private const string FakeClock = """
@@ -24,7 +25,9 @@ internal sealed partial class ProductionSite(Images images, Network network) : I
     public static string Step(string heading, int number = 0) => ShippedFiles.Blocks(Page, heading, "sh")[number];
 
     /// <summary>The page's command, with the token that another command has printed.</summary>
-    public static string Join(string printed) => Step("Install", 1).Replace("TOKEN", Token().Match(printed).Value, StringComparison.Ordinal);
+    public static string Join(string printed) => WithToken(Step("Install", 1), printed);
+
+    public static string WithToken(string command, string printed) => command.Replace("TOKEN", Token().Match(printed).Value, StringComparison.Ordinal);
 
     public async Task BootAsync(params string[] names)
     {
@@ -43,6 +46,14 @@ internal sealed partial class ProductionSite(Images images, Network network) : I
         _days += days;
         File.WriteAllText(_scratch["clock"], $"+{_days}d\n");
         File.Move(_scratch["clock"], _scratch["shared/clock"], overwrite: true);
+    }
+
+    /// <summary>Moves the clock, and waits until these machines have renewed their certificates.</summary>
+    public async Task PassAsync(int days, params string[] running)
+    {
+        Pass(days);
+        foreach (string machine in running)
+            await EventuallyAsync(machine, IsRenewed);
     }
 
     /// <summary>Types commands in /shared, which stands for the operator's own machine.</summary>
@@ -73,6 +84,7 @@ internal sealed partial class ProductionSite(Images images, Network network) : I
 
     private static string InShell(string commands) => $"cd /shared; set -a; . /etc/clock; set +a\n{commands}";
 
-    [GeneratedRegex(@"tenet1\.\S+")]
+    /// <summary>A token with an IPv6 address is printed in quotes.</summary>
+    [GeneratedRegex(@"'?tenet1\.\S+")]
     private static partial Regex Token();
 }

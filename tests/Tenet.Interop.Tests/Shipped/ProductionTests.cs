@@ -12,7 +12,6 @@ public sealed class ProductionTests(Images images, ITestOutputHelper output)
 {
     private const string AsApp = "tenetctl --cacert app/ca.crt --cert app/tls.crt --key app/tls.key";
     private const string ThreeAreHealthy = "tenetctl endpoint health --cluster; test $(tenetctl member list | grep -c 'started.*false$') = 3";
-    private const string IsRenewed = "for each in peer server root; do openssl x509 -checkend $((80 * 86400)) -in /etc/tenet/pki/$each.crt; done";
 
     /// <summary>Each write has a new connection to the machine's own member. The watch keeps one.</summary>
     private const string Load = $"""
@@ -34,7 +33,7 @@ public sealed class ProductionTests(Images images, ITestOutputHelper output)
         await site.TypeAsync("n3", "systemctl stop tenet");
         for (int change = 0; change < 2; change++)
         {
-            await PassAsync(site, days: 70, "n1", "n2");
+            await site.PassAsync(days: 70, "n1", "n2");
             await site.TypeAsync("n1", "tenetctl ca rotate; tenetctl user issue app");
             Assert.Contains("member n3", (await site.TryAsync("n1", "tenetctl ca retire")).Errors);
             await site.TypeAsync("n1", "tenetctl ca retire --force");
@@ -49,8 +48,8 @@ public sealed class ProductionTests(Images images, ITestOutputHelper output)
 
         await site.TypeAsync("n3", "systemctl stop tenet");
         await site.EventuallyAsync("n1", Step("A lost machine"));
-        await PassAsync(site, days: 50, "n1", "n2");
-        await PassAsync(site, days: 50, "n1", "n2");
+        await site.PassAsync(days: 50, "n1", "n2");
+        await site.PassAsync(days: 50, "n1", "n2");
         await site.TypeAsync("n3", "systemctl start --no-block tenet");
         await site.EventuallyAsync("n3", "journalctl -u tenet | grep 'was removed from its cluster'; test $(systemctl is-active tenet) = inactive");
         Assert.NotEqual(0, (await site.TryAsync("n3", "openssl x509 -checkend 0 -in /etc/tenet/pki/peer.crt")).ExitCode);
@@ -116,13 +115,6 @@ public sealed class ProductionTests(Images images, ITestOutputHelper output)
 
     private static async Task OnAllAsync(ProductionSite site, IEnumerable<string> machines, string commands) => await Task.WhenAll(machines.Select(machine => site.TypeAsync(machine, commands)));
 
-    private static async Task PassAsync(ProductionSite site, int days, params string[] running)
-    {
-        site.Pass(days);
-        foreach (string machine in running)
-            await site.EventuallyAsync(machine, IsRenewed);
-    }
-
     private async Task InstallAsync(ProductionSite site)
     {
         await site.BootAsync(Three);
@@ -146,7 +138,7 @@ public sealed class ProductionTests(Images images, ITestOutputHelper output)
         await OnAllAsync(site, Three, Load);
         for (int days = 35; days <= 735; days += 35)
         {
-            await PassAsync(site, days: 35, Three);
+            await site.PassAsync(days: 35, Three);
             if (days % 350 != 0)
                 continue;
             await site.TypeAsync("n2", $"rm -rf old; cp -r app old\n{Step("Certificates")}{Step("Certificates", 1)}");

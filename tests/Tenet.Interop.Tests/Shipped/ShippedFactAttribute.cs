@@ -21,3 +21,10 @@ internal sealed class ShippedTheoryAttribute : TheoryAttribute
 {
     public ShippedTheoryAttribute() => Skip = new ShippedFactAttribute().Skip;
 }
+
+/// <summary>The same for a test whose network has a name server.</summary>
+[AttributeUsage(AttributeTargets.Method)]
+internal sealed class NetworkShippedTheoryAttribute : TheoryAttribute
+{
+    public NetworkShippedTheoryAttribute() => Skip = new ShippedFactAttribute().Skip ?? NameServer.Missing;
+}

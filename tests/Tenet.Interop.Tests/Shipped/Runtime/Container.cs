@@ -106,7 +106,7 @@ internal sealed class Container : IAsyncDisposable
         command.AddRange(["bwrap", "--unshare-pid", "--as-pid-1", "--unshare-uts", "--unshare-ipc", "--unshare-cgroup"]);
         command.AddRange(["--overlay-src", image.Root, "--tmp-overlay", "/", "--proc", "/proc", "--dev", "/dev", .. _settings.Options]);
         if (node is not null)
-            command.AddRange(["--hostname", node.Name, "--ro-bind", node.Network.HostsFile, "/etc/hosts", "--ro-bind", "/dev/null", "/etc/resolv.conf"]);
+            command.AddRange(["--hostname", node.Name, "--ro-bind", node.Network.HostsFile, "/etc/hosts", "--ro-bind", node.Network.ResolverFile, "/etc/resolv.conf"]);
         // Parents that --bind makes are closed to other users.
         command.AddRange(_settings.Volumes.SelectMany(static volume => (string[])["--dir", Path.GetDirectoryName(volume.Target)!, "--bind", volume.Source, volume.Target]));
         if (_settings.ReadOnlyRoot)

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Text;
 using Tenet.Interop.Tests.Processes;
 
@@ -6,19 +7,39 @@ namespace Tenet.Interop.Tests.Shipped.Runtime;
 /// <summary>Network namespaces on a bridge of their own, without a route to anywhere else. So the shipped ports and names can be used as they are.</summary>
 internal sealed class Network : IAsyncDisposable
 {
+    /// <summary>Where a name server has the nodes' names.</summary>
+    public const string Domain = "corp.test";
+
     private readonly string _bridge = $"tenet-{Guid.NewGuid():n}";
     private readonly Scratch _scratch = new();
     private readonly List<string> _namespaces = [];
+    private readonly bool _isIpv6;
+    private NameServer? _nameServer;
     private long? _aliasesAt;
 
-    /// <summary>What containers get as /etc/hosts, in the place of a name server.</summary>
+    private Network(AddressFamily family) => _isIpv6 = family == AddressFamily.InterNetworkV6;
+
+    /// <summary>What containers get as /etc/hosts. It has the nodes, unless there is a name server.</summary>
     public string HostsFile => _scratch["hosts"];
 
-    public static async Task<Network> CreateAsync()
+    /// <summary>What they get as /etc/resolv.conf.</summary>
+    public string ResolverFile => _nameServer?.ResolverFile ?? "/dev/null";
+
+    /// <summary>The nodes have addresses of one family. Their loopback has both, as on any Linux.</summary>
+    public static async Task<Network> CreateAsync(AddressFamily family = AddressFamily.InterNetwork)
     {
-        Network network = new();
+        Network network = new(family);
         await File.WriteAllTextAsync(network.HostsFile, "127.0.0.1 localhost\n");
-        await network.AddNamespaceAsync(network._bridge, "link add name hub up type bridge", "address add 192.0.2.1/24 dev hub");
+
+        // A bridge without a hardware address takes that of a port, and changes it when a node is added.
+        await network.AddNamespaceAsync(network._bridge, "link add name hub address 02:00:00:00:00:01 up type bridge", network.AddAddress(1, "hub"));
+        return network;
+    }
+
+    public static async Task<Network> CreateWithDnsAsync(AddressFamily family)
+    {
+        Network network = await CreateAsync(family);
+        network._nameServer = new NameServer(network._bridge, network.AddressOf(1));
         return network;
     }
 
@@ -26,11 +47,11 @@ internal sealed class Network : IAsyncDisposable
     public async Task<Node> AddAsync(params string[] names)
     {
         int number = _namespaces.Count + 1;
-        Node node = new(this, $"{_bridge}-{number}", names[0], $"192.0.2.{number}");
+        Node node = new(this, $"{_bridge}-{number}", names[0], AddressOf(number));
         await AddNamespaceAsync(
-            node.Namespace, $"link add eth0 type veth peer name port{number} netns {_bridge}", $"address add {node.Address}/24 dev eth0", "link set eth0 up");
+            node.Namespace, $"link add eth0 type veth peer name port{number} netns {_bridge}", AddAddress(number, "eth0"), "link set eth0 up");
         await Host.RunAsync("ip", "-n", _bridge, "link", "set", $"port{number}", "master", "hub", "up");
-        await File.AppendAllTextAsync(HostsFile, $"{node.Address} {string.Join(' ', names)}\n");
+        await (_nameServer?.AddAsync(node.Address, names) ?? File.AppendAllTextAsync(HostsFile, $"{node.Address} {string.Join(' ', names)}\n"));
         return node;
     }
 
@@ -60,10 +81,17 @@ internal sealed class Network : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        if (_nameServer is not null)
+            await _nameServer.DisposeAsync();
         foreach (string name in _namespaces)
             await Host.RunAsync("ip", "netns", "delete", name);
         _scratch.Dispose();
     }
+
+    private string AddressOf(int number) => _isIpv6 ? $"2001:db8::{number}" : $"192.0.2.{number}";
+
+    /// <summary>Without the search for duplicates, an IPv6 address can be used at once.</summary>
+    private string AddAddress(int number, string link) => $"address add dev {link} {AddressOf(number)}{(_isIpv6 ? "/64 nodad" : "/24")}";
 
     private async Task AddNamespaceAsync(string name, params string[] commands)
     {
@@ -72,5 +100,3 @@ internal sealed class Network : IAsyncDisposable
         Host.Succeeded(await Tool.RunAsync("ip", ["-n", name, "-batch", "-"], string.Join('\n', ["link set lo up", .. commands, ""])), commands);
     }
 }
-
-internal sealed record Node(Network Network, string Namespace, string Name, string Address);
