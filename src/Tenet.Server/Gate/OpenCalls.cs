@@ -114,6 +114,8 @@ internal sealed class OpenCalls(Authorization access, CallAudit? audit)
 
     private void Remove(Call call)
     {
+        // A program that calls the method table itself may use one context for several calls.
+        (call.Account.KeepsUser, call.Account.KeptLogin) = (false, null);
         lock (_lock)
             _calls.Remove(call.Node);
     }
