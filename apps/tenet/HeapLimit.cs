@@ -60,8 +60,10 @@ internal sealed class HeapLimit(long flagBytes, ContainerMemory container, ILog 
                 return;
             if (bytes != _containerBytes)
                 (_containerBytes, _checks) = (bytes, 0);
+
+            // The first collection waits for the second check, so that the member has dropped its buffers by then.
             if (_checks is { } checks)
-                _checks = TryFollow(bytes, mayCollect: checks % ChecksPerCollection == 0) ? null : checks + 1;
+                _checks = TryFollow(bytes, mayCollect: checks % ChecksPerCollection == 1) ? null : checks + 1;
         }
     }
 

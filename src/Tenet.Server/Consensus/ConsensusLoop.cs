@@ -385,12 +385,15 @@ internal sealed class ConsensusLoop : ISharedTurn
     /// <summary>Removes entries from the log in memory that the applied state contains. Some are kept for slow followers.</summary>
     private void Compact(ApplyReport.Snapshot report, long now)
     {
-        if (_storage.CreateSnapshot(report.Index, report.ConfState, default) is null && report.DropUpTo == 0)
-            return;
+        if (_storage.CreateSnapshot(report.Index, report.ConfState, default) is not null || report.DropUpTo != 0)
+            DropEntries(report.Index, report.DropUpTo, now);
+    }
 
+    private void DropEntries(ulong snapshotIndex, ulong dropUpTo, long now)
+    {
         // Raft reads its unapplied entries again before it campaigns, so they stay until Raft knows that they are applied. After a start the state
         // machine is ahead of Raft: the database already contains entries that Raft delivers again.
-        ulong unneeded = Math.Max(_tail.CompactionIndex(report.Index, _snapshots.NeededAfter(now)), report.DropUpTo);
+        ulong unneeded = Math.Max(_tail.CompactionIndex(snapshotIndex, _snapshots.NeededAfter(now)), dropUpTo);
         ulong compacted = Math.Min(unneeded, _node.Applied);
         if (compacted > 0 && compacted >= _storage.FirstIndex && _storage.Compact(compacted))
         {
@@ -434,6 +437,7 @@ internal sealed class ConsensusLoop : ISharedTurn
             return;
         _heapBytes = _memory.HeapBytes;
         _tail.BytesMax = _memory.CatchUpBytes;
+        DropEntries(_storage.Snapshot()?.Index ?? 0, dropUpTo: 0, _clock.GetTimestamp());
         _inbox.MessageBytesMax = _memory.InboxBytes;
         _node.Core.LimitInflightBytes((ulong)_memory.InflightBytes);
         MemoryResized?.Invoke();
