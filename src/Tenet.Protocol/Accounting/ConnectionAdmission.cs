@@ -108,9 +108,13 @@ internal sealed class ConnectionAdmission(UsageLedger ledger)
         lock (_lock)
         {
             _addresses.OnLastingCall(slot.Address);
+
+            // The connection has closed before its call began. That is no lack of memory.
+            if (slot.Place.List is null)
+                return false;
             if (slot.Place.List == _slots)
                 slot.IsResident |= !IsStrained;
-            else if (slot.Place.List is not null)
+            else
                 slot.IsResident = TryPlaceNeedsLock(slot);
         }
 

@@ -60,6 +60,16 @@ public sealed class AdmissionRuleTests : ICallOwner
     }
 
     [Fact]
+    public void A_call_whose_connection_has_closed_is_not_reported_as_a_lack_of_memory()
+    {
+        ConnectionSlot slot = Dial(1)!;
+        slot.Dispose();
+        Assert.False(slot.Allows(Watch));
+        Assert.Equal(0, _ledger.Admission.Refused);
+        Assert.Empty(_log.Lines);
+    }
+
+    [Fact]
     public void A_full_member_sheds_a_large_call_and_no_watch_of_the_same_certificate()
     {
         CallAccount large = Crowd(Fit)[0].Connection.Open(this, token: null, now: 0);
