@@ -9,7 +9,8 @@ internal sealed class OtherMachines(PkiDirectory files, TimeProvider clock)
     /// <summary>A restore raises the record's revision by this, far more than a machine ever misses. So its record wins, and shows as a restore.</summary>
     public const ulong RevisionsOfRestore = 1_000_000;
 
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
+    /// <summary>Short by default, because the start of a member waits for machines that are down.</summary>
+    public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>True if the answer is of a cluster that was restored in place of this machine's.</summary>
     public static bool Supersedes(ClusterRecord answer, ClusterRecord own) => answer.Ca is null && own.Revision > 0 && answer.Revision > own.Revision + RevisionsOfRestore / 2;

@@ -48,7 +48,7 @@ internal sealed class JoinCommand(FlagSet flags, MemberRunner runMember)
         if (!installation.HasLog)
             await installation.WriteAsync(() => JoinAsync(installation, token, invocation.Cancellation));
         else if (!installation.IsConfigured || !await BelongsAsync(installation.Machine.Files, token, invocation.Cancellation))
-            throw new IOException($"this machine has data, and the token's cluster does not confirm it as a member. To join, stop it and move {installation.Member.MemberDirectory} away");
+            throw new IOException($"this machine has data, and the token's cluster does not confirm it as a member. If that cluster is down, try again later. Otherwise stop this member, and move {installation.Member.MemberDirectory} away");
         return await new FirstStart(installation, _setup, invocation, runMember).RunAsync("");
     }
 
@@ -60,7 +60,7 @@ internal sealed class JoinCommand(FlagSet flags, MemberRunner runMember)
     {
         { Ca.Key: null } => false,
         _ when files.Text(MachineLayout.TokenId) == token.Id => true,
-        var own => own is not null && await new OtherMachines(files, TimeProvider.System).AskAsync(token.Addresses, own, cancellation) is { Ca: not null },
+        var own => own is not null && await new OtherMachines(files, TimeProvider.System) { Timeout = AskingTimeout }.AskAsync(token.Addresses, own, cancellation) is { Ca: not null },
     };
 
     private JoinToken ReadToken(Invocation invocation)

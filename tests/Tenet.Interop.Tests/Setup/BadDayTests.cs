@@ -99,7 +99,8 @@ public sealed class BadDayTests
         await second.RefusesAsync("does not confirm it as a member", "join", token);
         Directory.Delete(second["data/member"], recursive: true);
         await second.ServeAsync("join", token);
-        Assert.Equal(0, (await second.SetUpAsync("join", await first.ControlAsync("token", "create"))).ExitCode);
+        ToolResult repeated = await second.SetUpAsync("join", await first.ControlAsync("token", "create"));
+        Assert.True(repeated.ExitCode == 0, $"{repeated}");
     }
 
     [Fact]
