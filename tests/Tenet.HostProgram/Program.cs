@@ -28,6 +28,7 @@ object Obey(string[] words) => words switch
     ["begin", string trouble] => troubles.Begin(trouble),
     ["end"] => troubles.End(),
     ["exhaust-heap"] => Troubles.ExhaustHeap(until: server.Failure),
+    ["large-garbage"] => LargeGarbage.CountRefusals(),
     ["lock", string name] => (held = client.Locks.AcquireAsync(name, new LockOptions { TimeToLive = TimeSpan.FromSeconds(8) }).Result).IsHeld,
     ["holds"] => held!.IsHeld,
     ["check", string name] => Check(name),

@@ -13,12 +13,28 @@ internal static class LargeArrays
     /// <summary>Other threads can take the memory that a collection has released, so one more attempt is not always enough.</summary>
     private const int AttemptsMax = 8;
 
+    /// <summary>From this size, the runtime puts an array on the large object heap.</summary>
+    private const int LargeBytes = 85_000;
+
+    /// <summary>Small enough that the runtime would soon stop all threads for a collection anyway.</summary>
+    private const long ReserveBytesMax = 16 << 20;
+
+    private static readonly Lock s_checking = new();
+
+    /// <summary>The heap is measured again when the process has allocated so many bytes.</summary>
+    private static long s_nextCheck;
+
     /// <summary>Allocates an array of zeros.</summary>
-    public static byte[] Allocate(int length) => Create(length, static length => new byte[length]);
+    public static byte[] Allocate(int length)
+    {
+        KeepReserveBeside(length);
+        return Create(length, static length => new byte[length]);
+    }
 
     /// <summary>Copies bytes into an array of their own.</summary>
     public static byte[] Copy(ReadOnlySpan<byte> bytes)
     {
+        KeepReserveBeside(bytes.Length);
         byte[] copy = Create(bytes.Length, static length => GC.AllocateUninitializedArray<byte>(length));
         bytes.CopyTo(copy);
         return copy;
@@ -45,8 +61,33 @@ internal static class LargeArrays
             catch (OutOfMemoryException) when (attempt < AttemptsMax)
             {
                 if (ProcessOwner.IsTenet)
-                    GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+                    Collect();
             }
         }
     }
+
+    /// <summary>
+    /// Collects before large garbage takes the end of the heap. The runtime can then refuse a small object too, which nobody asks for a second time.
+    /// </summary>
+    private static void KeepReserveBeside(int length)
+    {
+        if (length < LargeBytes || !ProcessOwner.IsTenet)
+            return;
+        lock (s_checking)
+        {
+            long allocated = GC.GetTotalAllocatedBytes() + length;
+            if (allocated < s_nextCheck)
+                return;
+            long limit = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+            long reserve = Math.Min(limit / 8, ReserveBytesMax);
+            long spare = limit - reserve - GC.GetTotalMemory(forceFullCollection: false) - length;
+            if (spare < 0)
+                Collect();
+
+            // A heap that stays full must not be collected for each array.
+            s_nextCheck = allocated + (spare < 0 ? reserve : Math.Min(spare, reserve));
+        }
+    }
+
+    private static void Collect() => GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
 }

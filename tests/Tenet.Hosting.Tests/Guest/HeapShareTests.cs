@@ -31,6 +31,16 @@ public sealed class HeapShareTests(ITestOutputHelper output) : IDisposable
         }
     }
 
+    [Fact]
+    public async Task In_the_smallest_heap_of_a_program_large_garbage_leaves_space_for_small_objects()
+    {
+        using HostProcess host = new(OnDisk, heapMebibytes: 48, hasLargeRegions: true);
+        await host.ReadyAsync();
+        for (int round = 0; round < 4; round++)
+            Assert.Equal("0", await host.AskAsync("large-garbage"));
+        Assert.Equal("none", await host.AskAsync("failure"));
+    }
+
     [Theory]
     [InlineData(9_500)]
     [InlineData(13_000)]

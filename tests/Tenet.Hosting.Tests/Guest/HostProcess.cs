@@ -9,7 +9,7 @@ internal sealed class HostProcess : IDisposable
     private readonly ConcurrentQueue<string?> _log = new();
     private readonly Process _process;
 
-    public HostProcess(IEnumerable<string> settings, long heapMebibytes = 256, bool countsCollections = false, bool hasBackgroundGc = true)
+    public HostProcess(IEnumerable<string> settings, long heapMebibytes = 256, bool countsCollections = false, bool hasBackgroundGc = true, bool hasLargeRegions = false)
     {
         DirectoryInfo own = new(AppContext.BaseDirectory);
         string program = Path.Combine(own.Parent!.Parent!.FullName, "Tenet.HostProgram", own.Name, "Tenet.HostProgram.dll");
@@ -22,6 +22,9 @@ internal sealed class HostProcess : IDisposable
         start.Environment["DOTNET_GCHeapHardLimit"] = $"{heapMebibytes << 20:x}";
         if (!hasBackgroundGc)
             start.Environment["DOTNET_gcConcurrent"] = "0";
+        // As in the image, and under --memory-limit. A heap whose limit is small from the start gets smaller regions.
+        if (hasLargeRegions)
+            start.Environment["DOTNET_GCRegionRange"] = "2000000000";
         if (countsCollections)
             start.Environment["COUNT_COLLECTIONS"] = "1";
         _process = Process.Start(start)!;
