@@ -42,6 +42,7 @@ internal sealed class PeerNetwork : IAsyncDisposable
         TrustWatch files = ListenerTls.Start(() => new TrustWatch(tls, log));
         trust.Add("peer", files);
         IPAddress? localAddress = Hosting.LocalAddress.Infer(options, log);
+        var memory = MemoryPlan.Of(options.Member);
         PeerTransport transport = new(new PeerTransportOptions
         {
             Log = log,
@@ -52,7 +53,7 @@ internal sealed class PeerNetwork : IAsyncDisposable
             LocalAddress = localAddress,
             SocketReuse = options.SocketReuse,
             // Reading a message takes up to three times its size. A batch of entries with the largest request must always fit.
-            PostedBytesMax = () => Math.Max(MemoryPlan.Of(options.Member).HeapBytes / 16, 2L * options.Member.MaxRequestBytes + (2 << 20)),
+            PostedBytesMax = () => Math.Max(memory.HeapBytes / 16, 2L * options.Member.MaxRequestBytes + (2 << 20)),
             ReadTimeout = options.PeerReadTimeout,
             WriteTimeout = options.PeerWriteTimeout,
         });
