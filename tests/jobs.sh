@@ -75,7 +75,7 @@ long migration       120s  project=Interop needs='native etcd clients' tests=.Mi
 long healing         190s  project=Interop needs='native etcd' tests='HealingTests. .CorruptionTests. .FullDiskTests. .ProcessFaultTests.'
 long runbooks        240s  project=Interop needs='native etcd' tests=.RunbookTests. reads=eng/get-released.sh alone=yes
 long restarts        120s  project=Interop needs='native etcd' tests='.DataDirectory. .Ends.' reads=eng/get-released.sh
-long overload        240s  project=Interop needs='native etcd' tests=.Limits. reads=packaging/docker/Dockerfile alone=yes
+long overload        300s  project=Interop needs='native etcd' tests=.Limits. reads=packaging/docker/Dockerfile alone=yes
 long heavy-reads     130s  project=Interop needs='native etcd' tests=.HeavyReadTests.
 long ca-change       200s  command=tests/change-of-ca.sh needs=native reads='bench tests/change-of-ca.sh :!*.md' alone=yes
 long setup           150s  project=Interop needs='native etcd' tests=.Setup.
@@ -110,7 +110,7 @@ area their-clients
 suites='tests/clients eng/get-client-suites.sh :!*.md'
 long etcd3gw          45s  command='tests/clients/suite.sh etcd3gw' needs='native client-suites' reads="$suites"
 long tooz             60s  command='tests/clients/suite.sh tooz' needs='native client-suites' reads="$suites"
-long go-client       240s  command=tests/clients/go.sh needs='native client-suites' reads="$suites" alone=yes
+long go-client       120s  command=tests/clients/go.sh needs='native client-suites' reads="$suites" alone=yes
 long relogin          60s  command=tests/clients/relogin.sh needs='native etcd client-suites' reads="$suites"
 long token-lifetimes  70s  command=tests/clients/tokens.sh needs='native etcd client-suites' reads="$suites" alone=yes
 
@@ -139,7 +139,7 @@ long dotnet-tools     50s  project=Samples needs=native tests=.ToolTests. reads=
 long installations   120s  project=Interop needs="$images" tests='.ReleaseTests. .DockerTests. .LinuxPackageTests. .SystemdTests. .KubernetesTests. .ProfilingTests. .MonitoringTests.' \
   reads="$release docs/migration.md docs/operations/README.md"
 long three-machines  300s  project=Interop needs="$images" tests=.ProductionTests. reads="$release docs/operations/production.md docs/operations/sites.md" alone=yes
-long ipv6-machines   120s  project=Interop needs="$images dns" tests=.Ipv6MachineTests. reads="$release README.md docs/operations/production.md" alone=yes
+long ipv6-machines   160s  project=Interop needs="$images dns" tests=.Ipv6MachineTests. reads="$release README.md docs/operations/production.md" alone=yes
 long pages           150s  project=Interop needs="$images" tests=.The_commands_of_a_page reads="$release docs/operations"
 # Its stories mostly wait, so they share one node and one job.
 long chart           900s  command=tests/chart/run.sh needs='native etcd release-tools image-tools node' alone=yes \
@@ -153,7 +153,7 @@ long busy-host       190s  project=Interop needs='native etcd field' tests=.Fiel
 long upgrades        150s  project=Interop needs='native etcd field' tests=.UpgradeTests. reads=eng/get-released.sh
 long kubernetes       60s  project=Interop needs='native etcd field clients' tests='.KubernetesObjectTests. .EventFloodTests. .CertificateUserTests.' reads=tests/Tenet.Console.Tests/Modules
 long field-ipv6       80s  project=Interop needs='native etcd field dns' tests=.OtherNetworkTests.Real_programs
-long field-proxy     120s  project=Interop needs='native etcd field dns' tests=.OtherNetworkTests.They alone=yes
+long field-proxy     130s  project=Interop needs='native etcd field dns' tests=.OtherNetworkTests.They alone=yes
 long namespace       100s  project=Interop needs='native etcd field' tests=.DeletedNamespaceTests. reads=docs/operations/undo-kubernetes.md
 
 area checkout

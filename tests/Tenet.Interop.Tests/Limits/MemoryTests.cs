@@ -96,7 +96,8 @@ public sealed class MemoryTests(SharedMember shared)
     [Trait("Run", "Long")]
     public async Task Unread_answers_beyond_the_budget_end_and_a_modest_caller_keeps_its_own(int valueBytes, int calls)
     {
-        Assert.InRange(await _member.MetricAsync("tenet_memory_budget_bytes"), 127 * Mebibyte, 128 * Mebibyte);
+        // The metric adds what calls hold within their connections' slots, and the last calls of the previous test may still be ending.
+        await Eventually.TrueAsync("the budget of an idle member", async _ => await _member.MetricAsync("tenet_memory_budget_bytes") is >= 127 * Mebibyte and <= 128 * Mebibyte);
         await _member.PutAsync("unread", valueBytes);
         using Http2Caller modest = OpenFromAnotherAddress();
         Ask(modest, 1, Serializable("unread"));

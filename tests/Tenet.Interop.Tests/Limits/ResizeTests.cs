@@ -40,6 +40,26 @@ public sealed class ResizeTests : IDisposable
     }
 
     [CgroupFact]
+    public async Task A_member_takes_a_limit_that_was_too_low_after_keys_are_deleted_and_compacted()
+    {
+        await using LimitedMember member = await StartInAsync(1024, asInImage: true);
+        for (int i = 0; i < 1_000; i++)
+            await member.PutAsync($"k/{i % 100}/{i}/{new string('k', 100_000)}", 0);
+        await ResizeAsync(member, 128, stateMebibytes: 33);
+        await Eventually.TrueAsync("a warning", () => member.Server.Log.Contains("delete keys and compact", StringComparison.Ordinal));
+
+        long revision = 0;
+        for (int part = 0; part < 100; part++)
+            revision = (await member.Client.DeleteAsync(new() { Key = Key($"k/{part}/"), RangeEnd = Key($"k/{part}0") })).Value.Header.Revision;
+        Assert.Equal("", (await member.Client.CompactAsync(revision)).Text);
+
+        // Such a member collects its garbage once a minute.
+        bool HasLimit() => member.Server.Log.Contains($"\"heap-bytes\":{96 * Mebibyte}", StringComparison.Ordinal);
+        await Eventually.TrueAsync("the runtime has the limit", _ => Task.FromResult(HasLimit()), TimeSpan.FromMinutes(3));
+        await member.AssertServesAsync();
+    }
+
+    [CgroupFact]
     public async Task Buffers_shrink_with_the_limit_and_the_flag_stays_in_force()
     {
         await using LimitedMember member = await StartInAsync(4096, asInImage: false, "--memory-limit=2GiB");

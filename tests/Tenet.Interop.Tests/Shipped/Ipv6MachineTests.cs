@@ -31,6 +31,9 @@ public sealed class Ipv6MachineTests(Images images)
         await site.EventuallyAsync("n3", Step("Install", 2));
         await site.TypeAsync("n2", Step("Users"));
 
+        // On a member's machine, the tools leave out a web proxy. Nothing listens at this one.
+        await site.TypeAsync("n3", "HTTPS_PROXY=http://[::1]:1 NO_PROXY=none tenetctl endpoint health --cluster");
+
         // Its certificates expire meanwhile, so it must ask the others for new ones.
         await site.TypeAsync("n1", "systemctl stop tenet");
         await site.PassAsync(days: 50, "n2", "n3");

@@ -1,3 +1,5 @@
+using Google.Protobuf;
+using Tenet.Protocol.Authpb;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Server.Planning;
@@ -32,6 +34,26 @@ public sealed class UserKeeperTests
         Keep(member, App with { Permissions = [new("/new/", Reads: false, Writes: true)] }, Two);
         Assert.Equal(["", "w"], [Rights(member, App, "/app/k"), Rights(member, App, "/new/k")]);
         Assert.Equal(3, View(member).RoleNames.Count());
+    }
+
+    /// <summary>A grant replaces only the first of the permissions that start at one key.</summary>
+    [Fact]
+    public void A_permission_that_was_widened_by_hand_is_narrowed_also_behind_another_with_the_same_start()
+    {
+        using TestMember member = AuthTests.Started();
+        PlannedUser reader = App with { Permissions = [new("/app/", Reads: true, Writes: false)] };
+        PlannedUser root = new("root", "rootpw", []);
+        Keep(member, reader, root);
+        string role = View(member).RoleNames.Single(static name => name.StartsWith("helm:app:", StringComparison.Ordinal));
+        (ByteString start, ByteString end) = (ByteString.CopyFromUtf8("/app/"), ByteString.CopyFromUtf8("/app0"));
+        using TestCall byHand = AuthTests.LogIn(member, root.Name, root.Password!);
+        member.Run(member.Member.Auth.RoleRevokePermission(new() { Role = role, Key = start, RangeEnd = end }, byHand));
+        member.Run(member.Member.Auth.RoleGrantPermission(new() { Name = role, Perm = new() { Key = start } }, byHand));
+        member.Run(member.Member.Auth.RoleGrantPermission(new() { Name = role, Perm = new() { Key = start, RangeEnd = end, PermType = Permission.Types.Type.Readwrite } }, byHand));
+        Assert.Equal("rw", Rights(member, reader, "/app/k"));
+
+        Keep(member, reader, root);
+        Assert.Equal("r", Rights(member, reader, "/app/k"));
     }
 
     [Fact]
