@@ -93,8 +93,12 @@ public sealed class AccessibilityTests(Browser browser) : IAsyncLifetime
                 """
                 () => {
                   document.activeElement.blur();
-                  window.reached = new Set();
-                  window.nameOf = e => `${e.tagName} ${e.getAttribute('aria-label') ?? e.textContent.trim()}`;
+                  // A control keeps its first name, because its text can change: the link to the health begins as "Checking…".
+                  const names = new Map();
+                  window.nameOf = e => {
+                    if (!names.has(e)) names.set(e, `${e.tagName} ${e.getAttribute('aria-label') ?? e.textContent.trim()}`);
+                    return names.get(e);
+                  };
                   return [...document.querySelectorAll('button, a[href], input, select, textarea, summary, [tabindex="0"]')].filter(e => e.checkVisibility() && !e.disabled).map(nameOf);
                 }
                 """);
