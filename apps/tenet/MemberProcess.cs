@@ -16,6 +16,9 @@ internal static class MemberProcess
     private const int Done = 0;
     private const int Failed = 1;
 
+    /// <summary>The time in which a member that has failed may close its listeners, and flush its audit log and traces.</summary>
+    private const uint CleanUpSecondsMax = 30;
+
     public static async Task<int> RunAsync(TenetOptions options, TracingSettings? tracing, ILog log, CancellationToken stop)
     {
         using ITimer? resizing = HeapLimit.Enforce(options.Member.MemoryLimit, log);
@@ -61,11 +64,13 @@ internal static class MemberProcess
         await using (member)
         {
             ReadyNotification.Send(log);
+            using Watchdog? watchdog = Watchdog.Start(Environment.GetEnvironmentVariable, () => member.IsAlive, log);
             if (await Task.WhenAny(signals.Received, member.Failure) == member.Failure)
             {
                 string failure = await member.Failure;
                 if (failure == MemberRemovedException.Line)
                     return Done;
+                FatalExit.SetDeadline(CleanUpSecondsMax);
                 log.Fatal("member stopped", new LogField("error", failure));
                 return Failed;
             }

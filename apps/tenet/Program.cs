@@ -2,4 +2,13 @@ using Tenet.App;
 using Tenet.Foundation.Guests;
 
 ProcessOwner.IsTenet = true;
-return StopSignals.End(await Launcher.RunAsync(args));
+FatalExit.Prepare();
+try
+{
+    return StopSignals.End(await Launcher.RunAsync(args));
+}
+catch (Exception failure)
+{
+    FatalExit.End(failure);
+    throw;
+}

@@ -8,7 +8,7 @@ namespace Tenet.App;
 /// </summary>
 internal static class ReadyNotification
 {
-    private const string SocketVariable = "NOTIFY_SOCKET";
+    public const string SocketVariable = "NOTIFY_SOCKET";
 
     public static void Send(ILog log) => Send(Environment.GetEnvironmentVariable(SocketVariable), log);
 
@@ -17,20 +17,24 @@ internal static class ReadyNotification
     public static void Send(string? socket, ILog log)
     {
         log.Info("notifying init daemon");
-        if (!string.IsNullOrEmpty(socket))
-        {
-            try
-            {
-                using Socket notify = new(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
-                notify.SendTo("READY=1"u8, new UnixDomainSocketEndPoint(socket[0] == '@' ? '\0' + socket[1..] : socket));
-            }
-            catch (SocketException problem)
-            {
-                log.Error("failed to notify systemd for readiness", new LogField("error", problem.Message));
-                return;
-            }
-        }
+        if (!string.IsNullOrEmpty(socket) && TrySend(socket, "READY=1"u8) is { } problem)
+            log.Error("failed to notify systemd for readiness", new LogField("error", problem));
+        else
+            log.Info("successfully notified init daemon");
+    }
 
-        log.Info("successfully notified init daemon");
+    /// <returns>The problem; null if the message was sent.</returns>
+    public static string? TrySend(string socket, ReadOnlySpan<byte> message)
+    {
+        try
+        {
+            using Socket notify = new(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
+            notify.SendTo(message, new UnixDomainSocketEndPoint(socket[0] == '@' ? '\0' + socket[1..] : socket));
+            return null;
+        }
+        catch (SocketException problem)
+        {
+            return problem.Message;
+        }
     }
 }

@@ -24,7 +24,7 @@ internal sealed class StopSignals : IDisposable
     {
         _registrations.Add(PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnStop));
         _registrations.Add(PosixSignalRegistration.Create(PosixSignal.SIGINT, OnStop));
-        _registrations.Add(PosixSignalRegistration.Create(PosixSignal.SIGQUIT, static _ => EndAtOnce()));
+        _registrations.Add(PosixSignalRegistration.Create(PosixSignal.SIGQUIT, static _ => FatalExit.End("SIGQUIT: quit\n"u8, exitCode: 2)));
         foreach (PosixSignal signal in Harmless)
             _registrations.Add(PosixSignalRegistration.Create(signal, static context => context.Cancel = true));
     }
@@ -70,10 +70,4 @@ internal sealed class StopSignals : IDisposable
     public void Dispose() => _registrations.ForEach(static registration => registration.Dispose());
 
     private void OnStop(PosixSignalContext context) => context.Cancel = _received.TrySetResult(context.Signal);
-
-    private static void EndAtOnce()
-    {
-        Console.Error.WriteLine("SIGQUIT: quit");
-        Environment.Exit(2);
-    }
 }

@@ -176,7 +176,7 @@ internal sealed class MemberRun : IAsyncDisposable
     private static async Task<Member> StartMemberAsync(TenetOptions options, ClientListeners listeners, MemberEnvironment environment)
     {
         WaitingPages pages = new();
-        await using GrpcServer? waiting = options.Plan is null ? null : await listeners.ServeMetricsAsync(_ => pages.All, NoLog.Instance, environment.StartCancellation);
+        await using GrpcServer? waiting = await listeners.ServeMetricsAsync(_ => pages.All, NoLog.Instance, environment.StartCancellation);
         return await Member.StartAsync(options.Member, environment with { Waits = pages.Say });
     }
 

@@ -95,6 +95,9 @@ public sealed class TenetMember : IAsyncDisposable
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => new(StopAsync());
 
+    /// <summary>What <c>/livez</c> says, without the thread pool.</summary>
+    internal bool IsAlive => _supervisor.Current.Member.ReasonToRestart is null;
+
     /// <summary>Releases the resources of a member that was killed.</summary>
     internal Task DisposeKilledAsync() => _supervisor.StopAsync(cutOff: true);
 }

@@ -174,7 +174,9 @@ public sealed class PeerTransport : IPeerTransport
     /// <inheritdoc/>
     public long? ConnectedSince(ulong memberId) => Find(memberId)?.Activity.Since;
 
-    bool IPeerTransport.IsOneWay(ulong memberId) => Find(memberId) is { } link && link.HasStreams != link.MayReceive;
+    bool IPeerTransport.IsOneWay(ulong memberId) => Find(memberId) is { } link && link.HasDialled != link.MayReceive;
+
+    bool IPeerTransport.IsDialledBy(ulong memberId) => Find(memberId) is { HasDialled: true };
 
     Version? IPeerTransport.VersionOf(ulong memberId) => Find(memberId)?.ServerVersion;
 

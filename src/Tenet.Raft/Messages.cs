@@ -146,6 +146,12 @@ public sealed record HeartbeatResponse(ulong To, ulong From, ulong Term, ReadOnl
 
     /// <summary>The follower's priority, if it would lead well now; otherwise 0. Raft ignores it too.</summary>
     internal ulong Priority { get; init; }
+
+    /// <summary>How unfit it is (docs/spec/fitness.md).</summary>
+    internal ulong Delay { get; init; }
+
+    /// <summary>The members to which it is not connected both ways.</summary>
+    internal IReadOnlyList<ulong> Unconnected { get; init; } = [];
 }
 
 /// <summary>A request to make <paramref name="From"/> the leader; any member may send it on that member's behalf.</summary>

@@ -166,6 +166,12 @@ public sealed class RaftNode
 
     internal RaftCore Core => _core;
 
+    /// <summary>True while this leader hands over.</summary>
+    internal bool IsTransferring => _core.Role is Leader { Transferee: not 0 };
+
+    /// <summary>A part of <see cref="Status"/> that is cheap enough for each tick.</summary>
+    internal (ulong Match, ProgressState State) ReplicationOf(ulong id) => _core.Members.TryGet(id, out Progress? progress) ? (progress.Match, progress.State) : default;
+
     /// <summary>True while the member is known to lack entries that it may have confirmed.</summary>
     internal bool HasForgotten => _core.UnreachedFloor is { Term: > 0 };
 

@@ -2,7 +2,6 @@ using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Raft;
 using Tenet.Server.Apply;
-using Tenet.Server.Errors;
 using Tenet.Server.Gate;
 using Tenet.Server.Healing;
 using Tenet.Server.Loops;
@@ -72,6 +71,7 @@ public sealed class Member : IAsyncDisposable
         Machines = new MachineRoll(local, engine.State, engine.Environment.Peers, data, records);
         Pki = new PkiService(local.Clock, data.Auth, records, Machines);
         Quotas = new QuotaService(local, data.Store, requests, records);
+        Probes = new Probes(local, engine.State, engine.Healing, data.Members, requests.Reads);
         Planner = engine.Environment.Plan is null ? null : NewPlanner();
         _threads = withThreads ? new MemberThreads(engine) : null;
     }
@@ -180,6 +180,11 @@ public sealed class Member : IAsyncDisposable
 
     internal MemberEngine Engine => _engine;
 
+    internal Probes Probes { get; }
+
+    /// <summary>Null while the member is alive. One that stops to heal is started again by its host.</summary>
+    internal string? ReasonToRestart => _threads?.Pulse.Problem ?? (_engine.State.Stopping && !HealsOnNextStart ? EtcdErrors.Stopped.Message : null);
+
     /// <summary>
     /// Recovers the member from its disk, or asks the cluster that it is to join, without starting a thread: the caller runs
     /// <see cref="Turns"/>, one at a time. Completes at once unless other members have to be asked.
@@ -221,38 +226,10 @@ public sealed class Member : IAsyncDisposable
     public static Task<Member> StartAsync(MemberOptions options, MemberSeams seams) => StartAsync(options, (MemberEnvironment)seams);
 
     /// <summary>
-    /// Tests whether a read would be answered now, and returns null or the text of the refusal. A serializable probe checks only this member; a
-    /// linearizable one also needs a quorum. Bounded by the request timeout.
+    /// Returns null if the member is well, and otherwise the reason. A serializable probe is for liveness: it fails only if a restart would help. A
+    /// linearizable one is for readiness: it needs a quorum, and work that moves. Bounded by the request timeout.
     /// </summary>
-    public async ValueTask<string?> ProbeReadAsync(bool serializable, CancellationToken cancellation)
-    {
-        if (_engine.State.Stopping)
-            return EtcdErrors.Stopped.Message;
-        if (_engine.State.Forks.IsOutnumbered)
-            return MemberErrors.Forked.Message;
-        if (serializable)
-            return null;
-        if (!_engine.Healing.Serves)
-            return _engine.Healing.Refusal.Message;
-        if (_engine.State.IsPoolStalled)
-            return Consensus.StalledPool.Problem;
-
-        // A read by itself waits without a limit until its index is applied, as in etcd.
-        using Deadline deadline = new(_engine.Local.Clock, _engine.Local.Options.RequestTimeout, cancellation, _engine.Local.StoppingToken);
-        try
-        {
-            await _engine.Requests.Reads.WaitAsync(deadline.Token);
-            return null;
-        }
-        catch (RefusalException refusal)
-        {
-            return refusal.Message;
-        }
-        catch (OperationCanceledException)
-        {
-            return (cancellation.IsCancellationRequested ? EtcdErrors.ContextDeadlineExceeded : deadline.Refusal).Message;
-        }
-    }
+    public ValueTask<string?> ProbeReadAsync(bool serializable, CancellationToken cancellation) => serializable ? new(ReasonToRestart) : Probes.ServesAsync(cancellation);
 
     /// <summary>
     /// Transfers leadership if this member is the leader and another one can take over. Completes when the transfer has succeeded or failed, within the
@@ -290,7 +267,7 @@ public sealed class Member : IAsyncDisposable
     {
         (LocalMember local, MemberEnvironment environment, MemberRequests requests) = (_engine.Local, _engine.Environment, _engine.Requests);
         MembershipKeeper membership = new(local, _engine.State, environment.Questions, _engine.Data.Members, requests.Leadership, Cluster);
-        return new PlanKeeper(local, environment, _engine.State, _engine.Healing, _engine.Data, membership, new UserKeeper(local, requests, Auth, environment.Secrets));
+        return new PlanKeeper(local, environment, _engine.State, _engine.Healing, _engine.Data, membership, new UserKeeper(local, requests, Auth, environment.Secrets), Probes);
     }
 
     private RecipeCall BeginRecipe(CallContext call) => new(_engine.Local, _engine.Environment.Completions, Kv, Lease, Watch, call);

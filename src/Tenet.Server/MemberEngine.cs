@@ -252,6 +252,7 @@ internal sealed class MemberEngine
     /// <summary>Called when a turn has failed. All requests are refused from now on.</summary>
     public void BeginFail(Exception failure)
     {
+        HealsOnNextStart = Heals(failure);
         Refuse();
         Environment.Peers.Stop();
         if (failure is MemberRemovedException)
@@ -263,7 +264,7 @@ internal sealed class MemberEngine
 
         if (failure is HealingRestartException)
             Local.Log.Warn(Line(failure));
-        else if (Heals(failure) || failure is MemberStartException)
+        else if (HealsOnNextStart || failure is MemberStartException)
             Local.Log.Error(Line(failure));
         else
             Local.Log.Panic(Line(failure), new LogField("error", failure));
@@ -286,7 +287,6 @@ internal sealed class MemberEngine
         if (Interlocked.Exchange(ref _stopped, 1) == 0)
             Close();
 
-        HealsOnNextStart = Heals(failure);
         if (failure is CorruptionException && !HealsOnNextStart && Data.Members.Current.Members.Count == 1)
             Local.Log.Error($"the data of this member cannot be used, and no other member has a copy; {DamageReport.AdviceFor(Environment)}");
         _failure.TrySetResult(Line(failure));
@@ -296,6 +296,7 @@ internal sealed class MemberEngine
     public void GiveUp(Exception failure)
     {
         State.Stopping = true;
+        HealsOnNextStart = false;
         _failed = true;
         _failure.TrySetResult(failure is OutOfMemoryException ? OutOfMemoryLine : "the member stops: it has failed, and could not shut down in order");
     }
@@ -383,9 +384,8 @@ internal sealed class MemberEngine
     }
 
     private ConsensusLoop NewConsensusLoop(MemoryStorage storage) =>
-        new(Local, State, Healing, Usage.Budget, Data.Memory.Plan, Events, LeaderChanges, Environment.Peers, Node, storage, _inboxes, Requests.Reads, Requests.Pending, Data.Members)
+        new(Local, State, Healing, Usage.Budget, Data.Memory.Plan, Events, LeaderChanges, Environment.Peers, Node, storage, _inboxes, Requests.Reads, Requests.Pending, Data.Members, Environment.Pool)
         {
-            Pool = new StalledPool(Local, State, Node, Environment.Pool),
             LeadershipLost = Tasks.Leases.OnLeadershipLost,
             LeaderKnown = Tasks.Versions.Wake,
             OthersJoined = () => OthersJoined?.Invoke(),
@@ -403,7 +403,7 @@ internal sealed class MemberEngine
     private LoopShell HealingShell()
     {
         LogFeed feed = new(Local, new Archiving.OwnLog(Local.Options, State, Environment.Files), Requests, _inboxes.Consensus);
-        List<ITurn> turns = [_healingLoop, .. Tasks.Checks, new HandOverLoop(Local, State, Healing, Environment.Peers, Data.Members, Requests.Leadership, feed)];
+        List<ITurn> turns = [_healingLoop, .. Tasks.Checks, new HandOverLoop(Local, State, Healing, Data.Members, Requests.Leadership, feed)];
         if (Healing.HasDatabase)
         {
             string restoreAdvice = DamageReport.AdviceFor(Environment);

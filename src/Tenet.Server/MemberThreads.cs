@@ -18,12 +18,14 @@ internal sealed class MemberThreads
     private readonly Lock _lock = new();
     private readonly List<LoopThread> _threads = [];
     private readonly LoopThread _engineThread;
+    private ITimer? _pulseTimer;
     private bool _stopping;
     private int _failing;
 
     public MemberThreads(MemberEngine engine)
     {
         _engine = engine;
+        Pulse = new Pulse(() => Threads().FindAll(static thread => thread.HasPulse), engine.Local.Log);
         _engineThread = New(engine.EngineShell);
         foreach (LoopShell shell in engine.OtherShells)
             New(shell);
@@ -34,8 +36,11 @@ internal sealed class MemberThreads
         engine.OthersJoined = Split;
     }
 
+    public Pulse Pulse { get; }
+
     public void Start()
     {
+        _pulseTimer = Guard.Timer(_engine.Local.Clock, Pulse.Check, Pulse.Interval, Pulse.Interval, _engine.Local.Log);
         foreach (LoopThread thread in Threads())
             thread.Start();
     }
@@ -44,6 +49,7 @@ internal sealed class MemberThreads
     {
         foreach (LoopThread thread in Threads(stopping: true))
             thread.Stop();
+        _pulseTimer?.Dispose();
     }
 
     /// <summary>Moves the log and apply loops to their own threads; the consensus loop stays. Called on the engine's thread.</summary>
@@ -92,6 +98,7 @@ internal sealed class MemberThreads
         {
             if (!_engine.Failure.IsCompleted)
                 _engine.GiveUp(failure);
+            _pulseTimer?.Dispose();
         }
     }
 

@@ -33,6 +33,24 @@ public sealed class ReadyNotificationTests
         Assert.Equal("READY=1", Received(systemd));
     }
 
+    [Fact]
+    public void The_watchdog_is_fed_only_while_the_member_is_alive()
+    {
+        string name = $"tenet-notify-{Guid.NewGuid():N}";
+        using Socket systemd = new(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
+        systemd.Bind(new UnixDomainSocketEndPoint('\0' + name));
+        Dictionary<string, string> variables = new() { ["NOTIFY_SOCKET"] = '@' + name, ["WATCHDOG_USEC"] = "4000", ["WATCHDOG_PID"] = $"{Environment.ProcessId}" };
+        int asked = 0;
+        using (Watchdog.Start(variables.GetValueOrDefault, () => Interlocked.Increment(ref asked) is 1 or 4, NoLog.Instance))
+        {
+            Assert.True(SpinWait.SpinUntil(() => Volatile.Read(ref asked) > 6, TimeSpan.FromSeconds(30)));
+            Assert.Equal(("WATCHDOG=1", "WATCHDOG=1", 0), (Received(systemd), Received(systemd), systemd.Available));
+        }
+
+        variables["WATCHDOG_PID"] += "0";
+        Assert.Null(Watchdog.Start(variables.GetValueOrDefault, static () => true, NoLog.Instance));
+    }
+
     private static string Received(Socket socket)
     {
         byte[] buffer = new byte[64];

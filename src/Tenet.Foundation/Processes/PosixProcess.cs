@@ -8,6 +8,7 @@ namespace Tenet.Foundation.Processes;
 public static partial class PosixProcess
 {
     private const string Status = "/proc/self/status";
+    private const string Threads = "/proc/self/task";
     private const int GetDescriptorFlags = 1;
     private const int CloseOnExecution = 1;
     private const int InterruptedError = 4;
@@ -76,6 +77,23 @@ public static partial class PosixProcess
         }
 
         return (request.Happened & (PollError | PollHangUp)) != 0;
+    }
+
+    /// <summary>True if a thread of this process is in an uninterruptible wait, which is how Linux waits for a disk. False on other systems.</summary>
+    internal static bool AnyThreadWaitsForDisk() => OperatingSystem.IsLinux() && Directory.Exists(Threads) && Directory.EnumerateDirectories(Threads).Any(WaitsForDisk);
+
+    private static bool WaitsForDisk(string thread)
+    {
+        try
+        {
+            string stat = File.ReadAllText(Path.Combine(thread, "stat"));
+            return stat.AsSpan(stat.LastIndexOf(')') + 1).StartsWith(" D");
+        }
+        catch (IOException)
+        {
+            // The thread has ended.
+            return false;
+        }
     }
 
     /// <summary>Sets a variable for native libraries, which do not see those that .NET sets. Null removes it. No other thread may read one meanwhile.</summary>

@@ -55,6 +55,9 @@ internal sealed class PeerLink : IAsyncDisposable
     /// <summary>True if the peer has opened both streams.</summary>
     public bool HasStreams => Volatile.Read(ref _appends) is not null && Volatile.Read(ref _messages) is not null;
 
+    /// <summary>True if the peer has opened the stream for heartbeats. The other one also ends when the peer's disk stalls.</summary>
+    public bool HasDialled => Volatile.Read(ref _messages) is not null;
+
     /// <summary>True if a stream from the peer is open, so that messages may still arrive.</summary>
     public bool MayReceive => Volatile.Read(ref _openIncoming) > 0;
 

@@ -64,6 +64,8 @@ internal ref struct MessageFields
                 fields.Context = response.Context;
                 fields.Reject = response.IsUnfit ? true : null;
                 fields.RejectHint = response.Priority > 0 ? response.Priority : null;
+                fields.Index = response.Delay > 0 ? response.Delay : null;
+                fields.Entries = response.Unconnected.Count == 0 ? [] : response.Unconnected.Select(static id => new Entry { Index = id }).ToArray();
                 break;
             case TimeoutNow { IsChoice: true }:
                 fields.Reject = true;
@@ -104,7 +106,13 @@ internal ref struct MessageFields
                 To, From, term, (MessageType)Type == MessageType.MsgPreVoteResp, Reject ?? false),
             MessageType.MsgSnap => new InstallSnapshot(To, From, term, Snapshot ?? Raft.Snapshot.Empty),
             MessageType.MsgHeartbeat => new Heartbeat(To, From, term, Commit ?? 0, Context),
-            MessageType.MsgHeartbeatResp => new HeartbeatResponse(To, From, term, Context) { IsUnfit = Reject ?? false, Priority = RejectHint ?? 0 },
+            MessageType.MsgHeartbeatResp => new HeartbeatResponse(To, From, term, Context)
+            {
+                IsUnfit = Reject ?? false,
+                Priority = RejectHint ?? 0,
+                Delay = index,
+                Unconnected = Entries.Count == 0 ? [] : Entries.Select(static entry => entry.Index).ToArray(),
+            },
             MessageType.MsgTransferLeader => new TransferLeader(To, From, term),
             MessageType.MsgTimeoutNow => new TimeoutNow(To, From, term) { IsChoice = Reject ?? false },
             MessageType.MsgReadIndex => new ReadIndexRequest(To, From, Entries),

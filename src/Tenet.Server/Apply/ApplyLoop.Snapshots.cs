@@ -21,7 +21,7 @@ internal sealed partial class ApplyLoop
     /// <returns>False if it has to wait for the running commit, because both write to the same file.</returns>
     private bool TryInstall(Snapshot snapshot)
     {
-        if (_commitUnderWay)
+        if (IsCommitUnderWay)
             return false;
         _environment.Log.Info(
             "applying snapshot",

@@ -74,7 +74,6 @@ internal sealed partial class ApplyLoop : ISharedTurn
 
     /// <summary>The last entry in memory that would crash some etcd that may join; 0 if there is none.</summary>
     private ulong _lastUnreadable;
-    private bool _commitUnderWay;
 
     public ApplyLoop(
         LocalMember member,
@@ -128,7 +127,9 @@ internal sealed partial class ApplyLoop : ISharedTurn
 
     public long WakeAt => Math.Min(SealAt, _heldEvents.WakeAt);
 
-    private long SealAt => _commitUnderWay ? long.MaxValue : _schedule.DueAt;
+    private bool IsCommitUnderWay => _state.SealedBatches != _state.CommittedBatches;
+
+    private long SealAt => IsCommitUnderWay ? long.MaxValue : _schedule.DueAt;
 
     public ErrandKinds Kind => ErrandKinds.Apply;
 
@@ -172,7 +173,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
         bool worked = false;
         if (_inbox.TakeCommitDone())
         {
-            _commitUnderWay = false;
+            _state.CommittedBatches++;
             worked = true;
         }
 
@@ -435,7 +436,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
     /// <summary>Hands the batch to the commit loop when it is old or large enough, or somebody asked for it.</summary>
     private bool Seal()
     {
-        if (_commitUnderWay)
+        if (IsCommitUnderWay)
             return false;
         bool snapshotDue = SnapshotDue();
         bool forFollowers = CanSendSnapshots;
@@ -450,7 +451,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
         Snapshot? snapshot = snapshotDue ? TakeSnapshot() : null;
         _commits.TryPost(new CommitJob(batch, [.. _commitWaiters], snapshot, forFollowers ? TakeMessages() : []));
         _commitWaiters.Clear();
-        _commitUnderWay = true;
+        _state.SealedBatches++;
         return true;
     }
 

@@ -43,10 +43,12 @@ internal sealed class ConsensusLoop : ISharedTurn
     private readonly RecentEvents _recentEvents;
     private readonly PeerOutbox _outbox;
     private readonly SnapshotsUnderWay _snapshots;
-    private readonly StalledDisk _disk;
+    private readonly PostedAppends _appends;
+    private readonly FitnessMeter _meter;
+    private readonly Followers _followers;
     private readonly LeaderTransfers _transfers;
     private readonly LeaderPriority _priority;
-    private readonly LeaderBid _bid;
+    private readonly LeaderHandOver _handOver;
     private readonly LeaderLoss _loss;
     private readonly FormerLeaders _formerLeaders;
     private readonly FirstElection _firstElection;
@@ -82,7 +84,8 @@ internal sealed class ConsensusLoop : ISharedTurn
         Inboxes inboxes,
         LinearizableReads reads,
         PendingRequests pending,
-        MemberStore members)
+        MemberStore members,
+        Action<IThreadPoolWorkItem>? pool)
     {
         MemberOptions options = member.Options;
         _clock = member.Clock;
@@ -104,10 +107,12 @@ internal sealed class ConsensusLoop : ISharedTurn
         _snapshots = new SnapshotsUnderWay(member.Clock);
         _outbox = new PeerOutbox(member, peers, node, members, _apply, _snapshots);
         _awaitingDisk = new AwaitingDisk(node, _apply, _outbox);
-        _disk = new StalledDisk(member, node);
+        _appends = new PostedAppends(member, node);
+        _meter = new FitnessMeter(member, state, healing, peers, node, pool);
+        _followers = new Followers(options.ElectionTicks, peers, node);
         _transfers = new LeaderTransfers(member.Options, member.Clock, peers, node);
         _priority = new LeaderPriority(member, state, node);
-        _bid = new LeaderBid(member, state, healing, peers, _disk);
+        _handOver = new LeaderHandOver(member, node, _meter, _priority);
         _tickInterval = member.Clock.TimestampsOf(options.HeartbeatInterval);
         _loss = new LeaderLoss(node, options.PreVote && options.FastFailover, _tickInterval);
         _formerLeaders = new FormerLeaders(state, peers, node);
@@ -143,9 +148,6 @@ internal sealed class ConsensusLoop : ISharedTurn
 
     /// <summary>Called when the memory limit has changed.</summary>
     public Action? MemoryResized { get; init; }
-
-    /// <summary>Watches the thread pool.</summary>
-    public required StalledPool Pool { get; init; }
 
     public string Name => "consensus";
 
@@ -215,12 +217,7 @@ internal sealed class ConsensusLoop : ISharedTurn
         _nextTickAt = Math.Max(_nextTickAt + _tickInterval, now);
         _log.OnTick(_state.LeadsAlone);
         _floor.OnTick();
-        _disk.OnTick(now);
-        Pool.OnTick(now);
-        _priority.OnTick(now);
-        _outbox.Priority = _bid.OnTick(_confState.Voters, now);
-        _outbox.IsMute = _disk.IsMute;
-        _outbox.IsUnfit = Pool.IsSlow || _disk.IsStalled || !_healing.Serves;
+        TickFitness(now);
         if (!_floor.TakesPart())
             _firstElection.OnMuteTick();
         else
@@ -237,9 +234,30 @@ internal sealed class ConsensusLoop : ISharedTurn
         return true;
     }
 
+    private void TickFitness(long now)
+    {
+        Fitness measured = _meter.Measure(_appends, _storage.LastIndex, _confState, now);
+        _followers.OnTick(isOwnLogSlow: Successor.Notable(_meter.LogDelay) > 0);
+        _priority.OnTick(now);
+        Publish(measured, now);
+        _handOver.OnTick(_state.Fitness.Successors, now);
+        _outbox.Report = _meter.Report;
+        _outbox.IsMute = _handOver.IsMute;
+    }
+
+    /// <summary>A leader that stops before its next tick must know its voters.</summary>
+    private void UpdateFollowers(long now)
+    {
+        _followers.Update(_confState);
+        Publish(_state.Fitness, now);
+    }
+
+    private void Publish(Fitness fitness, long now) =>
+        _state.Fitness = fitness with { Successors = Successor.BestFirst(_followers.Voters(_confState, fitness.Connections).Select(voter => _priority.Review(voter, now))) };
+
     private void TickRaft(long now)
     {
-        if (!_disk.HoldsElectionTimer(now))
+        if (!_appends.HoldElectionTimer(now))
             _node.Tick();
         _firstElection.OnTick(now, _confState, IsOnlyVoter);
         CampaignIfAlone();
@@ -250,7 +268,7 @@ internal sealed class ConsensusLoop : ISharedTurn
         List<StorageAppend> appends = _inbox.Persisted.TakeAll();
         foreach (StorageAppend append in appends)
         {
-            _disk.Stored(now);
+            _appends.Stored(now);
             if (append.Snapshot is { } snapshot)
                 Install(snapshot);
             if (append.HardState is { } hardState)
@@ -338,6 +356,7 @@ internal sealed class ConsensusLoop : ISharedTurn
         if (report.RemovesSelf)
             Leave(now + _clock.TimestampsOf(TimeToLeave));
         ForgetRemovedLeader(report.Change, now);
+        UpdateFollowers(now);
         UpdateLeadsAlone();
         TellOthersJoined();
         if (report.Waiter is { } waiter)
@@ -477,11 +496,10 @@ internal sealed class ConsensusLoop : ISharedTurn
                     _node.Step(vote);
                     break;
                 case HeartbeatResponse response:
-                    Pool.OnHeartbeatResponse(response, now);
-                    _priority.OnHeartbeatResponse(response, now);
+                    _followers.OnHeartbeatResponse(response);
                     _node.Step(response);
                     break;
-                case TimeoutNow when _disk.IsStalled:
+                case TimeoutNow when _meter.IsLogStalled:
                     // The leader has to choose another member.
                     break;
                 case TimeoutNow order:
@@ -531,7 +549,7 @@ internal sealed class ConsensusLoop : ISharedTurn
 
         if (ready.Append is { } append)
         {
-            _disk.Posted(append, now);
+            _appends.Posted(now);
             _log.Post(append);
         }
 
@@ -559,6 +577,7 @@ internal sealed class ConsensusLoop : ISharedTurn
 
         if (isLeader && !_state.IsLeader)
             _state.LeaderSince = now;
+        UpdateFollowers(now);
 
         // The term is set first: when the apply loop sees IsLeader, it assumes that Term is the term of this leadership.
         _state.Term = _node.Term;

@@ -19,14 +19,11 @@ internal sealed class PeerOutbox(LocalMember member, IPeerTransport peers, RaftN
     private ClusterView? _view;
     private HashSet<ulong>? _removed;
 
-    /// <summary>True if nothing is sent, so that another member becomes the leader (see <see cref="StalledDisk"/>).</summary>
+    /// <summary>True if nothing is sent, so that another member becomes the leader (see <see cref="LeaderHandOver"/>).</summary>
     public bool IsMute { get; set; }
 
-    /// <summary>True to tell the leader that it should not hand over to this member (see <see cref="StalledPool"/>).</summary>
-    public bool IsUnfit { get; set; }
-
-    /// <summary>See <see cref="LeaderBid"/>.</summary>
-    public ulong Priority { get; set; }
+    /// <summary>Goes with each heartbeat response.</summary>
+    public FollowerReport Report { get; set; } = FollowerReport.None;
 
     /// <summary>The follower that is to hear that an operator has chosen it; otherwise 0.</summary>
     public ulong Chosen { get; set; }
@@ -56,7 +53,7 @@ internal sealed class PeerOutbox(LocalMember member, IPeerTransport peers, RaftN
         }
 
         messages = kept ?? messages;
-        if (IsUnfit || Priority > 0 || Chosen != 0)
+        if ((!Report.IsEmpty && messages.Any(static message => message is HeartbeatResponse)) || Chosen != 0)
             messages = [.. messages.Select(Marked)];
         if (messages.Count > 0)
             peers.Send(messages);
@@ -101,7 +98,7 @@ internal sealed class PeerOutbox(LocalMember member, IPeerTransport peers, RaftN
 
     private Message Marked(Message message) => message switch
     {
-        HeartbeatResponse response => response with { IsUnfit = IsUnfit, Priority = IsUnfit ? 0 : Priority },
+        HeartbeatResponse response => Report.AddTo(response),
         TimeoutNow order when order.To == Chosen => order with { IsChoice = true },
         _ => message,
     };

@@ -66,7 +66,7 @@ internal sealed class CallGate(
                 await audit.RecordBeforeAsync(route, request, context);
             if (route.IsCheckedAtGate)
                 await requests.Access.RequireAsync(route.Right, context);
-            await (needsLeader ? WithLeaderAsync(context, handler) : StreamAsync(handler(context)));
+            await (needsLeader ? WithLeaderAsync(route, context, handler) : StreamAsync(handler(context)));
         }
         catch (Exception failure) when (Record(route, request, context, isAudited, failure))
         {
@@ -103,9 +103,13 @@ internal sealed class CallGate(
         return null;
     }
 
-    private async Task WithLeaderAsync(CallContext context, Func<CallContext, Task> handler)
+    private async Task WithLeaderAsync(Route route, CallContext context, Func<CallContext, Task> handler)
     {
-        using LeaderWatch.Condition condition = leaderWatch.Open(context.Cancellation);
+        // Renewals need no disk. If all members are stalled, clients would lose leases that they could have kept.
+        bool outlastsStall = route == Routes.LeaseKeepAlive;
+        if (leaderWatch.IsStalled && !outlastsStall)
+            throw EtcdErrors.NoLeader.ToException();
+        using LeaderWatch.Condition condition = leaderWatch.Open(outlastsStall, context.Cancellation);
         try
         {
             await StreamAsync(handler(new ConditionalCallContext(context, condition.Token)));

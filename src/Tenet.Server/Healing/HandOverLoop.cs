@@ -1,8 +1,6 @@
 using Tenet.Foundation;
-using Tenet.Raft;
 using Tenet.Server.Loops;
 using Tenet.Server.Messages;
-using Tenet.Server.Peers;
 using Tenet.Server.Requests;
 using Tenet.State.Members;
 
@@ -13,13 +11,13 @@ namespace Tenet.Server.Healing;
 /// win an election, because it has the longest log. Without a sound successor, it first brings a follower up to date from its log files.
 /// </summary>
 internal sealed class HandOverLoop(
-    LocalMember member, EngineState state, HealingStatus healing, IPeerTransport peers, MemberStore members, Leadership leadership, LogFeed feed) : ITurn
+    LocalMember member, EngineState state, HealingStatus healing, MemberStore members, Leadership leadership, LogFeed feed) : ITurn
 {
     /// <summary>Two damaged members may pass the leadership back and forth in vain, and every change of the leader fails some writes.</summary>
     private readonly Backoff _toDamaged = new(member.Clock, 4 * member.Options.ElectionTimeout, TimeSpan.FromMinutes(5));
     private long _nextAt = member.Clock.GetTimestamp();
     private Task _moving = Task.CompletedTask;
-    private int _turn;
+    private int _attempts;
 
     public string Name => "hand-over";
 
@@ -40,14 +38,13 @@ internal sealed class HandOverLoop(
 
     private async Task MoveAsync()
     {
-        RaftStatus raft = await leadership.RaftStatusAsync(member.StoppingToken);
-        ClusterMember[] successors = Successors(raft);
+        Successor[] successors = [.. state.Fitness.Successors.Where(static voter => voter.CanTakeOver)];
         bool isOwed = healing.OwesDatabase;
         if (successors.Any(IsSound))
         {
             successors = [.. successors.Where(IsSound)];
         }
-        else if (isOwed && await feed.TryFeedAsync(raft))
+        else if (isOwed && await feed.TryFeedAsync(await leadership.RaftStatusAsync(member.StoppingToken)))
         {
             healing.OwesDatabase = false;
             return;
@@ -63,18 +60,10 @@ internal sealed class HandOverLoop(
         }
 
         healing.OwesDatabase = false;
-        await leadership.MoveAsync(new MemberId(successors[_turn++ % successors.Length].Id), member.StoppingToken);
+        Successor next = successors[_attempts++ % successors.Length];
+        if (await leadership.MoveAsync(new MemberId(next.Id), member.StoppingToken) is null && IsSound(next))
+            _attempts = 0;
     }
 
-    /// <summary>
-    /// The connected voters that take this leader's log. A transfer to one that needs the database would never end, and Raft drops all proposals while a
-    /// transfer lasts.
-    /// </summary>
-    private ClusterMember[] Successors(RaftStatus raft) =>
-    [
-        .. members.Current.Members.Where(other => other.Id != member.MemberId && !other.IsLearner && peers.ConnectedSince(other.Id) is not null
-            && raft.Progress.Any(peer => peer.Id == other.Id && peer.State == ProgressState.Replicate)),
-    ];
-
-    private bool IsSound(ClusterMember other) => healing.Peers.All.All(peer => peer.Name != other.Name);
+    private bool IsSound(Successor voter) => members.Current.Find(voter.Id) is { } listed && healing.Peers.All.All(peer => peer.Name != listed.Name);
 }

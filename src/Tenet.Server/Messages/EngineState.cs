@@ -10,7 +10,8 @@ internal sealed class EngineState
     private readonly Lock _positionLock = new();
     private LogPosition _position;
     private long _lead;
-    private long _preferredFollower;
+    private ulong _sealedBatches;
+    private ulong _committedBatches;
     private long _term;
     private long _committedIndex;
     private long _appliedIndex;
@@ -23,12 +24,11 @@ internal sealed class EngineState
     private volatile bool _isLeader;
     private volatile bool _leadsAlone;
     private volatile bool _isLogCrowded;
-    private volatile bool _isPoolStalled;
     private volatile bool _claimsDefragmentation;
     private volatile bool _stopping;
     private volatile bool _isLeaving;
     private volatile string[] _formerMembers = [];
-    private volatile ulong[] _unfitFollowers = [];
+    private volatile Fitness _fitness = Fitness.Unmeasured;
     private volatile Exception? _backgroundFailure;
     private volatile History _history = History.Unknown;
     private volatile Forks _forks = Forks.None;
@@ -147,25 +147,24 @@ internal sealed class EngineState
         set => _isLogCrowded = value;
     }
 
-    /// <summary>True while calls and renewals do not get a thread of the pool in time.</summary>
-    public bool IsPoolStalled
+    public Fitness Fitness
     {
-        get => _isPoolStalled;
-        set => _isPoolStalled = value;
+        get => _fitness;
+        set => _fitness = value;
     }
 
-    /// <summary>The followers that have lately told this leader that they should not lead.</summary>
-    public ulong[] UnfitFollowers
+    /// <summary>How many batches the apply loop has given to the commit loop.</summary>
+    public ulong SealedBatches
     {
-        get => _unfitFollowers;
-        set => _unfitFollowers = value;
+        get => Volatile.Read(ref _sealedBatches);
+        set => Volatile.Write(ref _sealedBatches, value);
     }
 
-    /// <summary>The follower with the highest priority among those that could lead now; 0 if none has one.</summary>
-    public MemberId PreferredFollower
+    /// <summary>How many of those are done. Written by the apply loop too.</summary>
+    public ulong CommittedBatches
     {
-        get => new((ulong)Volatile.Read(ref _preferredFollower));
-        set => Volatile.Write(ref _preferredFollower, (long)value.Value);
+        get => Volatile.Read(ref _committedBatches);
+        set => Volatile.Write(ref _committedBatches, value);
     }
 
     /// <summary>A line for each running member of the cluster from which this one has taken over. Written by the standby's loop.</summary>

@@ -102,10 +102,18 @@ internal sealed class MembershipKeeper(LocalMember member, EngineState state, Pe
         if (!next.IsLearner && sound.Length <= staying.Length / 2)
             return "no member is removed while those that stay have no quorum among themselves";
         if (!next.IsLearner && staying.All(listed => listed.Id != member.MemberId))
-            return (await leadership.MoveAsync(new MemberId(sound[0].Id), member.StoppingToken))?.Message;
+            return await HandOverAsync(sound);
 
         member.Log.Warn("removing a member that the cluster should not have", new("name", next.Name), new LogField("member-id", next.HexId));
         await cluster.ChangeAsync(ConfChangeType.RemoveNode, new MemberId(next.Id), default, null);
         return null;
+    }
+
+    private async Task<string?> HandOverAsync(ClusterMember[] staying)
+    {
+        Successor? best = state.Fitness.Successors.FirstOrDefault(voter => staying.Any(listed => listed.Id == voter.Id));
+        if (best is not { CanTakeOver: true, Delay: < Successor.StalledDelay })
+            return "none of the members that stay can take over the leadership now";
+        return (await leadership.MoveAsync(new MemberId(best.Id), member.StoppingToken))?.Message;
     }
 }

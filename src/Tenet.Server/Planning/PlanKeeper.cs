@@ -2,6 +2,7 @@ using Tenet.Foundation.Logging;
 using Tenet.Server.Apply;
 using Tenet.Server.Messages;
 using Tenet.Server.Plans;
+using Tenet.Server.Requests;
 using Tenet.Server.Startup;
 using Tenet.State.Members;
 
@@ -9,7 +10,7 @@ namespace Tenet.Server.Planning;
 
 /// <summary>What a running member does for its plan (docs/spec/founding.md). While the plan cannot be read, it changes nothing.</summary>
 internal sealed class PlanKeeper(
-    LocalMember member, MemberEnvironment environment, EngineState state, IHealing healing, MemberData data, MembershipKeeper membership, UserKeeper users)
+    LocalMember member, MemberEnvironment environment, EngineState state, IHealing healing, MemberData data, MembershipKeeper membership, UserKeeper users, Probes probes)
 {
     /// <summary>How long a stop waits for a shrinking cluster. It is less than the minute that a pod gets to end.</summary>
     private static readonly TimeSpan ShrinkingMax = TimeSpan.FromSeconds(40);
@@ -18,7 +19,6 @@ internal sealed class PlanKeeper(
 
     private readonly IPlanSource _source = environment.Plan!;
     private readonly TaskCompletionSource _ready = new(environment.Completions.Options);
-    private readonly Reachability _reachability = new(member, environment.Peers, data.Members);
     private readonly Dictionary<string, string?> _problems = [];
     private volatile string _unready = "this member does not serve yet";
     private bool _isMarked;
@@ -27,7 +27,7 @@ internal sealed class PlanKeeper(
     public Task Ready => _ready.Task;
 
     /// <summary>The check of <c>/readyz</c>: null if the next member may be restarted.</summary>
-    public string? ReadinessProblem() => Ready.IsCompleted ? _reachability.Problem() : _unready;
+    public string? ReadinessProblem() => Ready.IsCompleted ? probes.Reachable() : _unready;
 
     /// <summary>Runs from the member's publication until it stops.</summary>
     public async Task RunAsync(Task published)

@@ -50,8 +50,8 @@ internal sealed class Leadership(LocalMember member, EngineState state, IPeerTra
     }
 
     /// <summary>
-    /// Before the member stops, transfers leadership to the voter with the highest priority. Without one, it takes the voter that has been connected longest,
-    /// if possible among those that are fit to lead. If that fails, the member stops anyway. If the target disconnects, the transfer fails at once.
+    /// Before the member stops, transfers leadership to the best successor. If that fails, the member stops anyway. If the target disconnects, the
+    /// transfer fails at once.
     /// </summary>
     public async Task LeaveAsync()
     {
@@ -74,9 +74,8 @@ internal sealed class Leadership(LocalMember member, EngineState state, IPeerTra
             return;
         }
 
-        MemberId? chosen = LongestConnected(view.Voters.Where(id => id == state.PreferredFollower))
-            ?? LongestConnected(view.Voters.Except(state.UnfitFollowers)) ?? LongestConnected(view.Voters);
-        EtcdError? refusal = chosen is { } successor ? await MoveAsync(successor, needsConnection: true, isChoice: false, CancellationToken.None) : EtcdErrors.UnhealthyCluster;
+        Successor? best = state.Fitness.Successors.FirstOrDefault(voter => peers.ConnectedSince(voter.Id) is not null);
+        EtcdError? refusal = best is null ? EtcdErrors.UnhealthyCluster : await MoveAsync(new MemberId(best.Id), needsConnection: true, isChoice: false, CancellationToken.None);
         if (refusal is not null)
             member.Log.Warn("leadership transfer failed", member.IdField, new LogField("error", refusal.Message));
     }
@@ -106,20 +105,5 @@ internal sealed class Leadership(LocalMember member, EngineState state, IPeerTra
         TaskCompletionSource<RaftStatus> demand = completions.New<RaftStatus>();
         consensus.StatusDemands.TryPost(demand);
         return demand.Task.WaitAsync(cancellation);
-    }
-
-    private MemberId? LongestConnected(IEnumerable<ulong> voters)
-    {
-        MemberId? longest = null;
-        long best = long.MaxValue;
-        foreach (ulong voter in voters)
-        {
-            if (voter == member.MemberId || peers.ConnectedSince(voter) is not { } since || since >= best)
-                continue;
-            best = since;
-            longest = new(voter);
-        }
-
-        return longest;
     }
 }

@@ -7,7 +7,7 @@ namespace Tenet.Server.Tasks;
 
 /// <summary>
 /// Cancels streams that require a leader when there is none: it checks once per election timeout, and cancels them after three checks
-/// without a leader (docs/spec/api.md, 2.1).
+/// without a leader (docs/spec/api.md, 2.1). A member whose work stands still does the same, because its watchers would miss what the others commit.
 /// </summary>
 internal sealed class LeaderWatch(LocalMember member, EngineState state, Completions completions) : ITurn
 {
@@ -18,6 +18,7 @@ internal sealed class LeaderWatch(LocalMember member, EngineState state, Complet
     private readonly long _interval = member.Clock.TimestampsOf(member.Options.ElectionTimeout);
     private long _nextAt = member.Clock.GetTimestamp();
     private volatile int _checksWithoutLeader;
+    private volatile int _stalledChecks;
 
     public string Name => "leader watch";
 
@@ -29,10 +30,16 @@ internal sealed class LeaderWatch(LocalMember member, EngineState state, Complet
     /// </summary>
     public bool IsLeaderless => state.Lead == 0 && _checksWithoutLeader > 1;
 
+    /// <summary>True while streams are ended for a stall.</summary>
+    public bool IsStalled => _stalledChecks >= ChecksMax && StandsStill;
+
+    /// <summary>A starved pool could send the end of a stream no sooner than its events.</summary>
+    private bool StandsStill => state.Fitness.Stall is { BlocksCalls: true, Work: not Work.Pool };
+
     /// <summary>Watches on behalf of one stream until disposed.</summary>
-    public Condition Open(CancellationToken call)
+    public Condition Open(bool outlastsStall, CancellationToken call)
     {
-        Condition condition = new(this, call);
+        Condition condition = new(this, call) { OutlastsStall = outlastsStall };
         lock (_lock)
             _conditions.Add(condition);
         return condition;
@@ -45,14 +52,17 @@ internal sealed class LeaderWatch(LocalMember member, EngineState state, Complet
             return false;
         _nextAt = now + _interval;
         _checksWithoutLeader = state.Lead == 0 ? _checksWithoutLeader + 1 : 0;
-        if (_checksWithoutLeader < ChecksMax)
+        _stalledChecks = StandsStill ? _stalledChecks + 1 : 0;
+        bool endsAll = _checksWithoutLeader >= ChecksMax;
+        if (!endsAll && !IsStalled)
             return true;
 
-        Condition[] lost;
+        List<Condition> lost;
         lock (_lock)
         {
-            lost = [.. _conditions];
-            _conditions.Clear();
+            Predicate<Condition> ends = condition => endsAll || !condition.OutlastsStall;
+            lost = _conditions.FindAll(ends);
+            _conditions.RemoveAll(ends);
         }
 
         foreach (Condition condition in lost)
@@ -79,6 +89,8 @@ internal sealed class LeaderWatch(LocalMember member, EngineState state, Complet
             _owner = owner;
             _ended = CancellationTokenSource.CreateLinkedTokenSource(call);
         }
+
+        public bool OutlastsStall { get; init; }
 
         /// <summary>True if the stream was cancelled because there is no leader.</summary>
         public bool IsLost { get; private set; }

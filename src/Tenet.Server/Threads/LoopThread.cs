@@ -24,7 +24,10 @@ internal sealed class LoopThread(LoopShell shell, TimeProvider clock, Action<Loo
 
     private IReadOnlyList<ITurn> _turns = shell.Turns;
     private volatile bool _stopping;
-    private volatile ExceptionDispatchInfo? _guestFailure;
+    private volatile Exception? _guestFailure;
+    private volatile Thread? _own;
+    private volatile Thread? _guest;
+    private volatile int _rounds;
 
     /// <summary>1 if a guest has brought work that no turn has seen yet.</summary>
     private int _isWanted;
@@ -32,10 +35,21 @@ internal sealed class LoopThread(LoopShell shell, TimeProvider clock, Action<Loo
     /// <summary>When this thread looks at the turns again by itself.</summary>
     private long _wakeAt = long.MinValue;
 
+    public string Name => shell.Name;
+
+    /// <summary>Changes with each round, on whichever thread.</summary>
+    public int Rounds => _rounds;
+
+    /// <summary>True if the <see cref="Pulse"/> should watch this loop.</summary>
+    public bool HasPulse => !shell.MaySleepInTurn && _own is { IsAlive: true };
+
+    /// <summary>True if the thread that has the turn waits for a lock or a signal. To the runtime, one that waits for the disk or for a CPU is running.</summary>
+    public bool IsAsleep => (_guest ?? _own) is { } thread && thread.ThreadState.HasFlag(ThreadState.WaitSleepJoin);
+
     public void Start()
     {
         InviteGuests();
-        Guard.Start(shell.Name, Run, Fail);
+        _own = Guard.Start(shell.Name, Run, Fail);
     }
 
     /// <summary>Lets the current turn finish, also a guest's, and waits for the thread's end. Not to be called from a turn.</summary>
@@ -74,7 +88,10 @@ internal sealed class LoopThread(LoopShell shell, TimeProvider clock, Action<Loo
         {
             if (!_turning.TryEnter())
                 return;
+            _guest = Thread.CurrentThread;
+            _rounds++;
             GuestOutcome outcome = RunAsGuestNeedsLock();
+            _guest = null;
             _turning.Exit();
             if (outcome == GuestOutcome.NeedsOwner)
                 break;
@@ -108,7 +125,8 @@ internal sealed class LoopThread(LoopShell shell, TimeProvider clock, Action<Loo
         }
         catch (Exception failure)
         {
-            _guestFailure = ExceptionDispatchInfo.Capture(failure);
+            // Nothing is allocated here: without memory, the lock would stay held.
+            _guestFailure = failure;
             _stopping = true;
             return GuestOutcome.NeedsOwner;
         }
@@ -140,7 +158,9 @@ internal sealed class LoopThread(LoopShell shell, TimeProvider clock, Action<Loo
             bool worked;
             lock (_turning)
             {
-                _guestFailure?.Throw();
+                _rounds++;
+                if (_guestFailure is { } failure)
+                    ExceptionDispatchInfo.Throw(failure);
                 if (_stopping)
                     return;
                 worked = RunRoundNeedsLock();
@@ -205,6 +225,9 @@ internal sealed record LoopShell(string Name, WakeSignal Signal, IReadOnlyList<I
 {
     /// <summary>How long a stop waits for the present turn. Only a turn that cannot change the member's state may be left behind.</summary>
     public TimeSpan StopTimeout { get; init; } = Timeout.InfiniteTimeSpan;
+
+    /// <summary>True if a turn may wait for something outside the member, for any time. Such a turn is also one that a stop leaves behind.</summary>
+    public bool MaySleepInTurn => StopTimeout != Timeout.InfiniteTimeSpan;
 
     /// <summary>The errands that the thread runs between two rounds, for as long as it has all of <see cref="Turns"/>.</summary>
     public ErrandKinds Errands { get; init; }

@@ -87,6 +87,31 @@ public sealed class LeaderPriorityTests
         Assert.Equal(term, _cluster.Leader.State.Term);
     }
 
+    [Theory]
+    [InlineData("firewall")]
+    [InlineData("one direction")]
+    [InlineData("link")]
+    public void A_member_that_another_cannot_reach_gets_it_only_when_the_network_is_mended(string defect)
+    {
+        ulong term = _cluster.Leader.State.Term;
+        (ulong, ulong) broken = (_cluster.Members.Except([_cluster.Leader, _preferred]).Single().Id, _preferred.Id);
+        if (defect == "link")
+            _cluster.Network.Connects = (from, to) => (from, to) != broken && (to, from) != broken;
+        else
+            _cluster.Network.Dials = (from, to) => defect == "firewall" ? to != _preferred.Id : (from, to) != broken;
+        Run(15);
+        Assert.Equal(term, _cluster.Leader.State.Term);
+        _cluster.Network.Connects = _cluster.Network.Dials = static (_, _) => true;
+        LeadsAfter(10);
+    }
+
+    [Fact]
+    public void A_member_that_is_down_need_not_be_reached()
+    {
+        _cluster.Members.Except([_cluster.Leader, _preferred]).Single().Stop();
+        LeadsAfter(13);
+    }
+
     [Fact]
     [Trait("Run", "Long")]
     public void An_attempt_that_fails_doubles_the_wait()

@@ -1,4 +1,4 @@
-using Tenet.Protocol.Errors;
+using Tenet.Server.Messages;
 
 namespace Tenet.Server.Tests.Cluster;
 
@@ -22,7 +22,7 @@ public sealed class StalledFollowerTests
         Task<string?> probe = _follower.Running.ProbeReadAsync(serializable: false, default).AsTask();
         _cluster.RunFor(_follower.Options.RequestTimeout + TimeSpan.FromSeconds(1));
         Assert.True(probe.IsCompleted);
-        Assert.Equal(EtcdErrors.Timeout.Message, _cluster.Run(probe));
+        Assert.Equal(Stall.Apply.Reason, _cluster.Run(probe));
     }
 
     [Fact]

@@ -20,6 +20,9 @@ internal sealed class TestNetwork(TimeProvider clock)
     /// <summary>Whether what goes from one member to another arrives.</summary>
     public Func<ulong, ulong, bool> Connects { get; set; } = static (_, _) => true;
 
+    /// <summary>Whether one member can open a connection to another. Messages use those of either.</summary>
+    public Func<ulong, ulong, bool> Dials { get; set; } = static (_, _) => true;
+
     /// <summary>What a test wants to lose.</summary>
     public Predicate<Message> Loses { get; set; } = static _ => false;
 
@@ -235,6 +238,10 @@ internal sealed class TestNetwork(TimeProvider clock)
                 && network.Connects(Local.MemberId, memberId) && network.Connects(memberId, Local.MemberId)
                 ? since
                 : null;
+
+        bool IPeerTransport.IsOneWay(ulong memberId) => ConnectedSince(memberId) is not null && network.Dials(memberId, Local.MemberId) != network.Dials(Local.MemberId, memberId);
+
+        bool IPeerTransport.IsDialledBy(ulong memberId) => network.Dials(memberId, Local.MemberId);
 
         bool IPeerTransport.ConfirmsRenewals(ulong memberId) => network.Kind == PeerKind.Tenet;
 

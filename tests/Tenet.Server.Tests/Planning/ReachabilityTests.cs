@@ -1,39 +1,33 @@
-using Tenet.Server.Planning;
-using Tenet.Server.Tests.Support;
-using Tenet.State.Members;
+using Tenet.Raft;
+using Tenet.Server.Tests.Cluster;
 
 namespace Tenet.Server.Tests.Planning;
 
-public sealed class ReachabilityTests : IDisposable
+public sealed class ReachabilityTests
 {
-    private const ulong Voter = 2;
-    private const ulong Learner = 3;
-    private const string Waits = "not connected in both directions yet with voter";
-
-    private readonly TestMember _member = TestMember.Started();
-    private readonly FakePeers _peers = new();
-    private readonly Reachability _reachability;
+    private readonly TestCluster _cluster = TestCluster.Started();
+    private readonly ClusterMemberUnderTest _member;
+    private readonly ClusterMemberUnderTest _voter;
 
     public ReachabilityTests()
     {
-        MemberStore members = _member.Member.Engine.Data.Members;
-        members.Correct(members.Current with { Members = [new(Voter, ["http://v"], false, "voter", []), new(Learner, ["http://l"], true, "learner", []), .. members.Current.Members] });
-        _peers.OneWay.Add(Learner);
-        _reachability = new Reachability(_member.Member.Engine.Local, _peers, members);
+        (_member, _voter) = (_cluster.FollowerOf(_cluster.Leader), _cluster.FollowerOf(_cluster.Leader, 1));
+        _cluster.Change(_member, ConfChangeType.AddLearnerNode, _cluster.Newcomer(isLearner: true).Description);
+        _member.Stop();
+        _member.Start();
     }
 
-    public void Dispose() => _member.Dispose();
+    private string Waits => $"not connected in both directions yet with {_voter.Name}";
 
     [Fact]
     public void A_member_is_ready_once_every_voter_has_dialled_it_and_stays_so()
     {
-        _peers.Connected[Voter] = 0;
-        _peers.OneWay.Add(Voter);
-        Assert.Equal(Waits, _reachability.Problem());
-        _peers.OneWay.Remove(Voter);
-        Assert.Null(_reachability.Problem());
-        _peers.OneWay.Add(Voter);
-        Assert.Null(_reachability.Problem());
+        _cluster.Network.Dials = (from, to) => from != _voter.Id || to != _member.Id;
+        Assert.Equal(Waits, ProblemAfter(0.2));
+        _cluster.Network.Dials = static (_, _) => true;
+        Assert.Null(ProblemAfter(0.2));
+        _cluster.Network.Dials = (from, to) => from != _voter.Id || to != _member.Id;
+        Assert.Null(ProblemAfter(0.2));
     }
 
     [Theory]
@@ -42,10 +36,17 @@ public sealed class ReachabilityTests : IDisposable
     public void A_peer_is_awaited_only_for_a_time(bool isOneWay, int seconds)
     {
         if (isOneWay)
-            _peers.OneWay.Add(Voter);
-        _member.Clock.Advance(TimeSpan.FromSeconds(seconds - 1));
-        Assert.Equal(Waits, _reachability.Problem());
-        _member.Clock.Advance(TimeSpan.FromSeconds(2));
-        Assert.Null(_reachability.Problem());
+            _cluster.Network.Dials = (from, to) => from != _voter.Id || to != _member.Id;
+        else
+            _voter.Stop();
+        _cluster.Clock.Advance(TimeSpan.FromSeconds(seconds - 2));
+        Assert.Equal(Waits, ProblemAfter(1));
+        Assert.Null(ProblemAfter(2));
+    }
+
+    private string? ProblemAfter(double seconds)
+    {
+        _cluster.RunFor(TimeSpan.FromSeconds(seconds));
+        return _member.Running.Probes.Reachable();
     }
 }

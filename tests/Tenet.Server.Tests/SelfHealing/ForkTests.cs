@@ -76,7 +76,7 @@ public sealed class ForkTests
         cluster[1].Start();
         RequireRefuses(cluster, cluster[2]);
         Assert.Equal("restored", cluster.Get(cluster[0], "k"));
-        Assert.Null(cluster.Run(cluster[0].Running.ProbeReadAsync(serializable: true, default)));
+        Assert.Null(cluster.Run(cluster[0].Running.ProbeReadAsync(serializable: false, default)));
     }
 
     [Theory]
@@ -268,7 +268,8 @@ public sealed class ForkTests
         cluster.RunFor(TimeSpan.FromSeconds(5));
         var range = odd.Running.Gate.Unary<RangeRequest, Tenet.State.Mvcc.RangeResult>(Requests.Routes.Range, odd.Running.Kv.Range);
         Assert.Equal(MemberErrors.Forked, Assert.Throws<RefusalException>(() => cluster.Run(range(new RangeRequest { Serializable = true }, cluster.Call))).Error);
-        Assert.Equal(MemberErrors.Forked.Message, cluster.Run(odd.Running.ProbeReadAsync(serializable: true, default)));
+        Assert.Equal(MemberErrors.Forked.Message, cluster.Run(odd.Running.ProbeReadAsync(serializable: false, default)));
+        Assert.Null(cluster.Run(odd.Running.ProbeReadAsync(serializable: true, default)));
         Assert.Contains(odd.Log.Lines, static line => line.Contains("another history with the same cluster ID", StringComparison.Ordinal));
         Assert.Equal(last, odd.Running.Engine.Node.LastIndex);
         Assert.Empty(odd.Copies);

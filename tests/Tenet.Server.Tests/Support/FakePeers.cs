@@ -23,8 +23,6 @@ internal sealed class FakePeers : IPeerTransport, IPeerClient
 
     public Dictionary<ulong, long> Connected { get; } = [];
 
-    public HashSet<ulong> OneWay { get; } = [];
-
     public Dictionary<ulong, Version> SeenVersions { get; } = [];
 
     public IReadOnlyList<ClusterMember> Remotes { get; private set; } = [];
@@ -67,8 +65,6 @@ internal sealed class FakePeers : IPeerTransport, IPeerClient
     public void Send(OutgoingSnapshot snapshot) => snapshot.Dispose();
 
     public long? ConnectedSince(ulong memberId) => Connected.TryGetValue(memberId, out long since) ? since : null;
-
-    bool IPeerTransport.IsOneWay(ulong memberId) => OneWay.Contains(memberId);
 
     Version? IPeerTransport.VersionOf(ulong memberId) => SeenVersions.GetValueOrDefault(memberId);
 

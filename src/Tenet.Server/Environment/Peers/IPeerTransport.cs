@@ -42,6 +42,9 @@ public interface IPeerTransport
     /// <summary>True if only one of the two members has dialled the other. A stale DNS answer does that.</summary>
     internal bool IsOneWay(ulong memberId) => false;
 
+    /// <summary>True if the other member has dialled this one.</summary>
+    internal bool IsDialledBy(ulong memberId) => true;
+
     /// <summary>The server version that a member had when it was last connected; null if it has not been since this member started.</summary>
     internal Version? VersionOf(ulong memberId) => null;
 

@@ -1,0 +1,176 @@
+using Tenet.Protocol.Errors;
+using Tenet.Server.Messages;
+using Tenet.Server.Requests;
+using Tenet.Server.Tests.Support;
+
+namespace Tenet.Server.Tests.Cluster;
+
+/// <summary>Members that answer heartbeats, but cannot do their work.</summary>
+public sealed class FitnessTests
+{
+    private readonly TestCluster _cluster = TestCluster.Started();
+    private readonly ClusterMemberUnderTest _leader;
+    private readonly ClusterMemberUnderTest _first;
+    private readonly ClusterMemberUnderTest _second;
+    private readonly ulong _term;
+
+    public FitnessTests()
+    {
+        _leader = _cluster.Leader;
+        (_first, _second, _term) = (_cluster.FollowerOf(_leader), _cluster.FollowerOf(_leader, 1), _leader.State.Term);
+        Run(0.5);
+    }
+
+    [Theory]
+    [InlineData(true, true, true)]
+    [InlineData(false, true, true)]
+    [InlineData(true, true, false)]
+    public void Without_a_majority_of_disks_all_are_alive_and_none_is_ready_each_time(bool leader, bool first, bool second)
+    {
+        (ClusterMemberUnderTest Member, bool IsFrozen)[] members = [(_leader, leader), (_first, first), (_second, second)];
+        for (int round = 0; round < 2; round++)
+        {
+            Array.ForEach(members, static each => each.Member.Stalled = each.IsFrozen ? ["log"] : []);
+            Write(_first);
+            Run(4);
+            Assert.All(members, each => Assert.Equal((each.IsFrozen ? Stall.Append : Stall.Commit).Reason, Unready(each.Member)));
+            Assert.All(members, each => Assert.Null(_cluster.Run(each.Member.Running.ProbeReadAsync(serializable: true, default))));
+            Array.ForEach(members, static each => each.Member.Stalled = []);
+            Run(0.2);
+            Assert.All(members, each => Assert.Null(Unready(each.Member)));
+        }
+
+        Assert.Equal(_term, _cluster.Leader.State.Term);
+    }
+
+    [Fact]
+    public void A_member_that_is_alone_is_not_ready_while_its_one_thread_waits_for_the_disk()
+    {
+        TestCluster single = TestCluster.Started(1);
+        single[0].Stalled = ["consensus", "log", "apply"];
+        single.RunFor(TimeSpan.FromSeconds(4));
+        Assert.Equal(Stall.Consensus.Reason, single.Run(single[0].Running.ProbeReadAsync(serializable: false, default)));
+        single[0].Stalled = [];
+        single.Put(single[0], "a", "1");
+        Assert.Null(single.Run(single[0].Running.ProbeReadAsync(serializable: false, default)));
+    }
+
+    [Theory]
+    [InlineData("log")]
+    [InlineData("apply")]
+    public void A_stalled_member_ends_and_refuses_watches_that_require_a_leader_but_no_renewals(string loop)
+    {
+        Task watch = Stream(Routes.Watch, needsLeader: true);
+        Task[] others = [Stream(Routes.LeaseKeepAlive, needsLeader: true), Stream(Routes.Watch, needsLeader: false)];
+        _first.Stalled = [loop];
+        Write(_leader);
+        Run(4.5);
+        Assert.False(watch.IsCompleted);
+        Run(2);
+        Assert.Equal(EtcdErrors.NoLeader.Message, watch.Exception?.InnerException?.Message);
+        Assert.Equal(EtcdErrors.NoLeader.Message, Stream(Routes.Watch, needsLeader: true).Exception?.InnerException?.Message);
+        Assert.DoesNotContain([.. others, Stream(Routes.LeaseKeepAlive, needsLeader: true)], static stream => stream.IsCompleted);
+        _first.Stalled = [];
+        Run(0.2);
+        Assert.False(Stream(Routes.Watch, needsLeader: true).IsCompleted);
+    }
+
+    [Fact]
+    public void A_leader_that_cannot_apply_hands_over_to_the_follower_that_can()
+    {
+        _leader.Stalled = _first.Stalled = ["apply"];
+        Write(_second);
+        Run(4);
+        Assert.Equal((_second, _term + 1), (_cluster.Leader, _second.State.Term));
+        Assert.Equal(Stall.Apply.Reason, Unready(_leader));
+    }
+
+    [Fact]
+    public void An_entry_that_takes_long_on_all_members_and_longest_on_the_leader_moves_nothing()
+    {
+        _leader.Stalled = _first.Stalled = _second.Stalled = ["apply"];
+        Write(_leader);
+        Run(3);
+        _first.Stalled = _second.Stalled = [];
+        Run(6);
+        Assert.Equal(_term, _cluster.Leader.State.Term);
+    }
+
+    [Fact]
+    public void A_leader_whose_database_is_never_committed_serves_on_and_hands_over()
+    {
+        _leader.Stalled = ["commit"];
+        Write(_leader);
+        Run(31);
+        Assert.NotSame(_leader, _cluster.Leader);
+        Assert.True(_leader.Log.Has(Stall.Database.Reason));
+        Assert.Null(Unready(_leader));
+    }
+
+    [Fact]
+    public void A_pause_of_the_whole_process_is_no_stall()
+    {
+        _first.Stalled = ["log"];
+        Write(_leader);
+        Run(0.2);
+        _first.Freeze();
+        Run(6);
+        _first.Thaw();
+        Run(0.2);
+        Assert.False(_first.Log.Has(Stall.Append.Reason));
+        Assert.Null(Unready(_first));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_leader_that_followers_cannot_dial_hands_over_once(bool isClosedForAll)
+    {
+        _cluster.Network.Dials = (from, to) => to != _leader.Id || (!isClosedForAll && from != _first.Id);
+        Run(4);
+        Assert.NotSame(_leader, _cluster.Leader);
+        Assert.True(isClosedForAll || _second.State.IsLeader);
+        Run(15);
+        Assert.Equal(_term + 1, _cluster.Leader.State.Term);
+    }
+
+    [Theory]
+    [InlineData("the leader")]
+    [InlineData("a follower")]
+    public void A_leader_stays_if_no_follower_is_connected_better(string whoCannotDial)
+    {
+        _cluster.Network.Dials = (from, _) => from != (whoCannotDial == "the leader" ? _leader : _first).Id;
+        Run(15);
+        Assert.Equal(_term, _cluster.Leader.State.Term);
+    }
+
+    [Theory]
+    [InlineData("firewall", 0)]
+    [InlineData("firewall", 1)]
+    [InlineData("log", 0)]
+    [InlineData("log", 1)]
+    [InlineData("apply", 0)]
+    [InlineData("apply", 1)]
+    public void A_leader_that_stops_passes_over_an_unfit_follower(string trouble, int follower)
+    {
+        (ClusterMemberUnderTest unfit, ClusterMemberUnderTest fit) = follower == 0 ? (_first, _second) : (_second, _first);
+        _cluster.Network.Dials = (_, to) => trouble != "firewall" || to != unfit.Id;
+        unfit.Stalled = [trouble];
+        Write(_leader);
+        Run(1.5);
+        _leader.Stop();
+        Assert.True(fit.State.IsLeader);
+    }
+
+    private Task Stream(Route route, bool needsLeader)
+    {
+        TestCall call = new() { Headers = { ["hasleader"] = needsLeader ? "true" : "" } };
+        return _first.Running.Gate.Stream(route, null, call, static context => new TaskCompletionSource().Task.WaitAsync(context.Cancellation));
+    }
+
+    private string? Unready(ClusterMemberUnderTest member) => _cluster.Run(member.Running.ProbeReadAsync(serializable: false, default));
+
+    private void Write(ClusterMemberUnderTest member) => _ = member.Running.Kv.Put(TestMember.PutRequest("a", "1"), _cluster.Call).AsTask();
+
+    private void Run(double seconds) => _cluster.RunFor(TimeSpan.FromSeconds(seconds));
+}
