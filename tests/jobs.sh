@@ -26,6 +26,7 @@ tool spin          /usr/bin/{spin,gcc}
 tool s3            ~/.cache/tenet-s3/bin/weed
 tool field         /usr/bin/{patroni,prometheus} /usr/lib/postgresql ~/.cache/tenet-field/kubernetes/bin/kube-apiserver
 tool dns           /usr/sbin/dnsmasq
+tool firewall      /usr/sbin/{nft,mkfs.ext4}
 tool release-tools /usr/bin/rpmbuild ~/.cache/tenet-release/bin/{helm,actionlint}
 tool image-tools   /usr/bin/{buildah,bwrap} ~/.cache/tenet-images/{complete,kubeadm/bin/kubeadm}
 tool node          ~/.cache/tenet-node/{kube/bin/kubelet,debian/usr/bin/containerd}
@@ -77,6 +78,7 @@ long runbooks        240s  project=Interop needs='native etcd' tests=.RunbookTes
 long restarts        120s  project=Interop needs='native etcd' tests='.DataDirectory. .Ends.' reads=eng/get-released.sh
 long overload        300s  project=Interop needs='native etcd' tests=.Limits. reads=packaging/docker/Dockerfile alone=yes
 long heavy-reads     130s  project=Interop needs='native etcd' tests=.HeavyReadTests.
+long gray-failures   200s  command=tests/gray/run.sh needs='native firewall' reads=tests/gray alone=yes
 long ca-change       200s  command=tests/change-of-ca.sh needs=native reads='bench tests/change-of-ca.sh :!*.md' alone=yes
 long setup           150s  project=Interop needs='native etcd' tests=.Setup.
 long two-sites       150s  project=Interop needs=native tests=.Sites. reads=docs/operations/sites.md

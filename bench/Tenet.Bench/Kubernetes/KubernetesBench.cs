@@ -11,6 +11,7 @@ internal sealed class KubernetesBench(BenchOptions options, IReadOnlyList<Server
     private const string Written = "written for an update";
     private const string Memory = "memory of the largest member";
     private const string Throughput = "updates";
+    private const string LeaderChanges = "etcd_server_leader_changes_seen_total ";
     private const string NoLists = "no lists";
 
     public async Task<Report> RunAsync()
@@ -68,6 +69,9 @@ internal sealed class KubernetesBench(BenchOptions options, IReadOnlyList<Server
     {
         using TlsCluster cluster = await TlsCluster.StartAsync(program, members, DataDirectory.Fresh(options.Directory, "kubernetes"));
         using ApiServer load = new(cluster, shape);
+        using CancellationTokenSource stopProbes = new();
+        Task<int> probing = LivenessProbes.CountFailuresAsync(cluster.MetricsUrls, TimeSpan.FromSeconds(5), stopProbes.Token);
+        double leadersBefore = await cluster.SumAsync(LeaderChanges);
         await load.StartAsync();
 
         // The first compaction removes nothing. The measured time begins just before the second, so it has its share of them.
@@ -86,6 +90,9 @@ internal sealed class KubernetesBench(BenchOptions options, IReadOnlyList<Server
         TimeSpan took = Stopwatch.GetElapsedTime(began);
         Usage after = await Usage.ReadAsync(cluster);
         await load.StopAsync();
+        await stopProbes.CancelAsync();
+        double elections = (await cluster.SumAsync(LeaderChanges) - leadersBefore) / members;
+        Console.Error.WriteLine(string.Create(CultureInfo.InvariantCulture, $"  {program.Name}, cluster of {members}, {shape.Name}: {await probing} failures of /livez, {elections:0} elections"));
         return new Result(before, after, took, memory, updates, events, lists);
     }
 

@@ -30,6 +30,8 @@ internal sealed class TlsCluster : IDisposable
 
     public IReadOnlyList<string> ClientUrls => _endpoints;
 
+    public IReadOnlyList<string> MetricsUrls => _metricsUrls;
+
     public IReadOnlyList<string> PeerUrls { get; private set; } = [];
 
     public IEnumerable<int> ProcessIds => _processes.Select(static process => process.Id);

@@ -34,7 +34,7 @@ internal sealed class OverloadBench(BenchOptions options, IReadOnlyList<ServerPr
     private static bool IsTenet(ServerProgram program) => program.Name == ServerProgram.TenetName;
 
     private static string Line(string[] row) =>
-        $"{row[0],-38}{row[1],-9}{row[2],9}{row[3],14}{row[4],8}{row[5],7}{row[6],11}{row[7],19}{row[8],9}  {row[9]}".TrimEnd();
+        $"{row[0],-38}{row[1],-9}{row[2],9}{row[3],14}{row[4],8}{row[5],7}{row[6],11}{row[7],15}{row[8],19}{row[9],9}  {row[10]}".TrimEnd();
 
     private static string Show(double? number, string format, string unit = "") => number is { } known ? known.ToString(format, CultureInfo.InvariantCulture) + unit : "–";
 
@@ -48,7 +48,7 @@ internal sealed class OverloadBench(BenchOptions options, IReadOnlyList<ServerPr
 
         string limit = IsTenet(program) && _scale.LimitMebibytes > 0 ? "a limit of " + Show(_scale.LimitMebibytes, "#,0", " MiB") : "no limit";
         string title = $"{program.Name}, {(size == 1 ? "one member" : "three members")}, {Show(_scale.Keys, "#,0")} keys of {Show(_scale.ValueBytes, "#,0")} bytes, {limit}";
-        List<string[]> rows = [["load", "members", "peak MiB", "slowest call", "failed", "lease", "elections", "whole answers", "took", ""]];
+        List<string[]> rows = [["load", "members", "peak MiB", "slowest call", "failed", "lease", "elections", "/livez failed", "whole answers", "took", ""]];
         Print("");
         Print(title);
         Print(Line(rows[0]));
@@ -102,6 +102,7 @@ internal sealed class OverloadBench(BenchOptions options, IReadOnlyList<ServerPr
         using CancellationTokenSource stopLoad = new(_scale.Timeout);
         Task guarding = guard.RunAsync(stopGuard.Token);
         Task calling = second.RunAsync(stopSecond.Token);
+        Task<int> probing = LivenessProbes.CountFailuresAsync(cluster.Members.Select(static member => BenchServer.Url(member.Port)), TimeSpan.FromSeconds(1), stopSecond.Token);
         long began = Stopwatch.GetTimestamp();
         Task<Answers> loading = load.RunAsync(port, stopLoad.Token);
 
@@ -122,7 +123,7 @@ internal sealed class OverloadBench(BenchOptions options, IReadOnlyList<ServerPr
         return
         [
             load.Title, guard.Fate, Show(guard.PeakMebibytes, "#,0"), Show(second.Slowest.TotalMilliseconds, "#,0", " ms"), Show(second.Failures, "#,0"), lease,
-            Show(termAfter - termBefore, "0"), whole, Show(took.TotalSeconds, "0.0", " s"), answers.Remark,
+            Show(termAfter - termBefore, "0"), Show(await probing, "0"), whole, Show(took.TotalSeconds, "0.0", " s"), answers.Remark,
         ];
     }
 }

@@ -24,8 +24,8 @@ internal sealed record Successor(ulong Id)
     /// <summary>The worst recent delay of any of its work; 0 if that is much better than a stall.</summary>
     public int Delay { get; init; }
 
-    /// <summary>How many other members the leader hears, to which this one is not connected both ways.</summary>
-    public int CutOff { get; init; }
+    /// <summary>The other members that the leader hears, and to which this one is not connected both ways.</summary>
+    public IReadOnlyList<ulong> CutOff { get; init; } = [];
 
     /// <summary>Its connection with the leader.</summary>
     public PeerConnection Connection { get; init; }
@@ -39,7 +39,7 @@ internal sealed record Successor(ulong Id)
     public bool CanTakeOver => Answers && TakesEntries;
 
     /// <summary>True if every member that serves now would serve under this one too.</summary>
-    public bool ReachesAll => CutOff == 0 && Connection.Ways == Dialled.BothWays;
+    public bool ReachesAll => CutOff.Count == 0 && Connection.Ways == Dialled.BothWays;
 
     /// <returns>The delay, or 0 if it is too short to matter.</returns>
     public static int Notable(int delay) => BetterFactor * delay > StalledDelay ? delay : 0;
@@ -53,5 +53,5 @@ internal sealed record Successor(ulong Id)
     private static int Compare(Successor one, Successor other) => one.Rank.CompareTo(other.Rank);
 
     private (bool, bool, int, bool, int, ulong, long) Rank =>
-        (!CanTakeOver, Delay >= StalledDelay, CutOff, Connection.Ways != Dialled.BothWays, Delay, ulong.MaxValue - Priority, ConnectedSince ?? long.MaxValue);
+        (!CanTakeOver, Delay >= StalledDelay, CutOff.Count, Connection.Ways != Dialled.BothWays, Delay, ulong.MaxValue - Priority, ConnectedSince ?? long.MaxValue);
 }

@@ -58,6 +58,11 @@ internal sealed class MembershipKeeper(LocalMember member, EngineState state, Pe
     private bool IsSound(ClusterMember listed, PeerSurvey peers) =>
         listed.Id == member.MemberId || (listed.Name.Length > 0 && peers.Of(listed) is { Remembers: true, IsDamaged: false } peer && peer.ClusterId == member.ClusterId);
 
+    /// <summary>A voter whose disk hangs answers questions, but adds nothing to a quorum.</summary>
+    private bool StoresEntries(ClusterMember voter) => voter.Id == member.MemberId
+        ? state.Fitness.Stall is not { Work: Work.Append }
+        : state.Fitness.Successors.Any(follower => follower.Id == voter.Id && follower is { CanTakeOver: true, LogDelay: < Successor.StalledDelay });
+
     /// <summary>
     /// Members apply their limit of learners alike, so a standby cannot be exempt from it. The new member gets its vote at once instead, if the others have
     /// a quorum of the larger cluster without it.
@@ -65,7 +70,7 @@ internal sealed class MembershipKeeper(LocalMember member, EngineState state, Pe
     private async Task<string?> GrowBesideStandbyAsync(PlannedMember[] missing, ClusterView view, PeerSurvey peers)
     {
         PlannedMember[] voters = [.. missing.Where(planned => !planned.IsStandby && !peers.Answers.Any(answer => answer.Url == planned.PeerUrl && answer.Standing.IsStandby))];
-        int sound = view.Members.Count(listed => !listed.IsLearner && IsSound(listed, peers));
+        int sound = view.Members.Count(listed => !listed.IsLearner && IsSound(listed, peers) && StoresEntries(listed));
         if (voters.Length == 0 || sound <= (view.Voters.Count + 1) / 2)
             return $"{missing[0].Name} has to join as a learner, and a standby has that place. Start or remove the voters that are down, or raise max-learners on all members";
         return await GrowAsync(voters, peers, isLearner: false);
@@ -96,24 +101,24 @@ internal sealed class MembershipKeeper(LocalMember member, EngineState state, Pe
     /// <summary>Those that are down go first. If the members that stay have a quorum among themselves, every size on the way then has one.</summary>
     private async Task<string?> ShrinkAsync(ClusterPlan plan, ClusterView view, PeerSurvey peers)
     {
-        ClusterMember next = view.Members.Where(plan.IsSurplus).MinBy(listed => (!listed.IsLearner, IsSound(listed, peers)))!;
+        ClusterMember next = view.Members.Where(plan.IsSurplus).MinBy(listed => (!listed.IsLearner, IsSound(listed, peers) && StoresEntries(listed)))!;
         ClusterMember[] staying = [.. view.Members.Where(listed => !listed.IsLearner && !plan.IsSurplus(listed))];
-        ClusterMember[] sound = [.. staying.Where(listed => IsSound(listed, peers))];
+        ClusterMember[] sound = [.. staying.Where(listed => IsSound(listed, peers) && StoresEntries(listed))];
         if (!next.IsLearner && sound.Length <= staying.Length / 2)
             return "no member is removed while those that stay have no quorum among themselves";
         if (!next.IsLearner && staying.All(listed => listed.Id != member.MemberId))
-            return await HandOverAsync(sound);
+            return await HandOverAsync(sound, [.. view.Members.Where(listed => !plan.IsSurplus(listed)).Select(static listed => listed.Id)]);
 
         member.Log.Warn("removing a member that the cluster should not have", new("name", next.Name), new LogField("member-id", next.HexId));
         await cluster.ChangeAsync(ConfChangeType.RemoveNode, new MemberId(next.Id), default, null);
         return null;
     }
 
-    private async Task<string?> HandOverAsync(ClusterMember[] staying)
+    private async Task<string?> HandOverAsync(ClusterMember[] sound, ulong[] staying)
     {
-        Successor? best = state.Fitness.Successors.FirstOrDefault(voter => staying.Any(listed => listed.Id == voter.Id));
-        if (best is not { CanTakeOver: true, Delay: < Successor.StalledDelay })
-            return "none of the members that stay can take over the leadership now";
+        Successor? best = state.Fitness.Successors.FirstOrDefault(voter => sound.Any(listed => listed.Id == voter.Id) && !voter.CutOff.Any(staying.Contains));
+        if (best is null)
+            return "no voter that stays is connected both ways to all others that stay. Check the network between them";
         return (await leadership.MoveAsync(new MemberId(best.Id), member.StoppingToken))?.Message;
     }
 }

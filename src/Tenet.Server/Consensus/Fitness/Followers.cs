@@ -55,7 +55,7 @@ internal sealed class Followers(int electionTicks, IPeerTransport peers, RaftNod
         AwaitsSnapshot = node.ReplicationOf(id).State == ProgressState.Snapshot,
         LogDelay = follower.LogDelay,
         Delay = Successor.Notable(Math.Max(follower.LogDelay, follower.Report.Delay)),
-        CutOff = follower.Report.Unconnected.Count(IsHeard),
+        CutOff = [.. follower.Report.Unconnected.Where(IsHeard)],
         Connection = connection,
         ConnectedSince = peers.ConnectedSince(id),
         Priority = follower.Report.Priority,

@@ -56,7 +56,7 @@ internal sealed class LeaderHandOver(LocalMember member, RaftNode node, FitnessM
         if (successors.Any(static voter => IsFit(voter) && voter.Connection.IsLockedOut))
         {
             // A follower that is locked out can lead: all members can dial it.
-            IEnumerable<Successor> reachable = successors.Where(static voter => IsFit(voter) && (voter.ReachesAll || voter is { CutOff: 0, Connection.IsLockedOut: true }));
+            IEnumerable<Successor> reachable = successors.Where(static voter => IsFit(voter) && (voter.ReachesAll || voter is { CutOff: [], Connection.IsLockedOut: true }));
             TryFirst(reachable, "a follower cannot connect to this member, so its clients cannot renew leases", LogLevel.Warn, now);
         }
         else if (IsFit(successors[0]) && priority.Prefers(successors[0], now) && TryFirst([successors[0]], "a follower has a higher priority", LogLevel.Info, now))

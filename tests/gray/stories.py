@@ -1,0 +1,237 @@
+"""Gray failures: a member answers heartbeats, but cannot do its work. Each story runs in namespaces of its own (run.sh)."""
+import os
+import signal
+import socket
+import sys
+import time
+
+from lab import ROOT, Lab, attempt, b64, now, sh, spawn, throughout, until
+
+STORIES = {}
+
+# Longer than a member takes to find a thread that hangs.
+PULSE_SECONDS = 50
+
+
+def story(members):
+    return lambda run: STORIES.setdefault(run.__name__, (members, run))
+
+
+class Systemd:
+    """Receives a member's messages for a watchdog of 8 s."""
+
+    def __init__(self, member):
+        self.socket, self.fed_at = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM), None
+        self.socket.bind(f"{ROOT}/{member}.notify")
+        member.variables = {"NOTIFY_SOCKET": self.socket.getsockname(), "WATCHDOG_USEC": "8000000"}
+        spawn(self._listen)
+
+    def _listen(self):
+        while self.socket.recv(64) in (b"READY=1", b"WATCHDOG=1"):
+            self.fed_at = now()
+
+    def is_fed(self):
+        return now() - self.fed_at < 8
+
+
+def storage_outage(lab, reason):
+    units = [Systemd(member) for member in lab.members]
+    for member in lab.members:
+        member.mount_disk()
+    leader = lab.start()[0]
+    lab.members[0].hold_lock()
+    with lab.frozen(*lab.members):
+        assert not attempt(leader.put)
+        for member in lab.members:
+            until(f"{member} says why it is not ready", lambda: member.fails("/readyz", reason) and member.fails("/health", reason), 10)
+        throughout("all are alive", lambda: all(member.passes("/livez") for member in lab.members) and all(unit.is_fed() for unit in units), PULSE_SECONDS)
+        assert leader.leads()
+    lab.require_writes()
+    until("all are ready", lambda: all(member.passes("/readyz") for member in lab.members))
+    assert leader.count("lock/") == 1
+
+
+@story(3)
+def all_disks_hang(lab):
+    storage_outage(lab, "write-ahead log does not answer")
+
+
+@story(1)
+def the_only_disk_hangs(lab):
+    storage_outage(lab, "consensus loop stands still")
+
+
+@story(3)
+def followers_disks_hang(lab):
+    for member in lab.members:
+        member.mount_disk()
+    leader, first, second = lab.start()
+    watch = first.stream("watch", {"create_request": {"key": b64("other")}}, 20, {"Grpc-Metadata-hasleader": "true"})
+    assert next(watch)["result"]["created"]
+    with lab.frozen(first):
+        leader.put()
+        assert "no leader" in str(next(watch))
+        assert leader.passes("/readyz") and second.passes("/readyz")
+        with lab.frozen(second):
+            assert not attempt(leader.put)
+            until("the leader is not ready", lambda: leader.fails("/readyz", "no majority"), 10)
+    lab.require_writes()
+    assert leader.leads()
+
+
+@story(3)
+def the_leader_cannot_apply(lab):
+    for member in lab.members:
+        member.mount_disk()
+        member.flags.append(f"--wal-dir={member.volume}/wal")
+    leader, follower, _ = lab.start("--memory-limit=256MiB")
+    with lab.frozen(leader):
+        for _ in range(160):
+            until("a healthy member takes a write", lambda: follower.put(value="v" * 400_000), 15)
+        until("it is not ready", lambda: leader.fails("/readyz", "not being applied"))
+        until("it hands over", lambda: not leader.leads())
+    lab.require_writes()
+
+
+def preferred_returns(lab, closed):
+    leader, preferred, bystander = lab.start()
+    preferred.end()
+    preferred.flags.append("--leader-priority=10")
+    with lab.firewall(closed(leader, preferred, bystander)):
+        preferred.start()
+        lab.require_writes()
+        throughout("the leader stays", leader.leads, 20)
+    until("the preferred member leads", preferred.leads, 60)
+
+
+@story(3)
+def priority_behind_a_firewall(lab):
+    preferred_returns(lab, lambda leader, preferred, bystander: [(leader, preferred), (bystander, preferred)])
+
+
+@story(3)
+def priority_beside_a_broken_link(lab):
+    preferred_returns(lab, lambda _, preferred, bystander: [(preferred, bystander), (bystander, preferred)])
+
+
+@story(3)
+def leader_behind_a_firewall(lab):
+    leader, closed, bystander = lab.start()
+    closed.end()
+    with lab.firewall([(leader, closed), (bystander, closed)]):
+        closed.start()
+        for member in lab.members:
+            member.hold_lock()
+        attempt(lambda: leader.call("maintenance/transfer-leadership", {"targetID": closed.put()["header"]["member_id"]}))
+        until("it passes the leadership on", lambda: "cannot connect to this member" in closed.log.read_text() and not closed.leads())
+        successor = lab.leader()
+        throughout("all keep their locks", lambda: successor.leads() and successor.count("lock/") == 3, 15)
+
+
+@story(3)
+def rollback_beside_a_distant_member(lab):
+    keeper = lab.members[0]
+    lab.move_away(keeper, 0.7)
+    lab.start("--heartbeat-interval=500", "--election-timeout=5000")
+    for number in range(2):
+        for member in keeper.others:
+            with member.paused():
+                sh(f"cp -a --sparse=always {member.directory} {member.volume}/old")
+        until("the write is acknowledged", lambda: keeper.put(f"round/{number}"))
+        for member in keeper.others:
+            member.end(signal.SIGKILL)
+            sh(f"rm -r {member.directory}; mv {member.volume}/old {member.directory}")
+        until("no leader is left", lambda: not keeper.leads())
+        for member in keeper.others:
+            member.start()
+        assert until("the cluster is back", lambda: [keeper.others[0].count("round/")], 60) == [number + 1]
+        lab.require_writes()
+
+
+@story(3)
+def restarts_and_a_lost_quorum(lab):
+    lab.start()
+    answers = set()
+
+    def probe():
+        while True:
+            answers.update(attempt(lambda: member.page("/livez")) for member in lab.members)
+            time.sleep(0.02)
+    spawn(probe)
+    for member in 2 * lab.members:
+        member.end()
+        member.start()
+        lab.require_writes()
+    for member in lab.members:
+        member.end()
+    alone = lab.members[0]
+    alone.start()
+    until("it is alive", lambda: alone.passes("/livez"))
+    until("it is not ready", lambda: not alone.passes("/readyz"))
+    assert answers == {None, (200, "ok\n")}, answers
+
+
+@story(1)
+def a_start_waits_for_its_disk(lab):
+    member, = lab.members
+    member.mount_disk()
+    lab.start()
+    member.end()
+    with lab.frozen(member):
+        member.start()
+        until("it is alive", lambda: member.passes("/livez") and member.passes("/health?serializable=true"))
+        assert member.fails("/readyz", "starts") and member.fails("/health", "starts")
+    lab.require_writes()
+
+
+@story(1)
+def a_thread_hangs(lab):
+    unit = Systemd(lab.members[0])
+    member, = lab.start()
+    throughout("the watchdog is fed", unit.is_fed, 12)
+    member.hold_thread("tenet commit")
+    until("it is not alive", lambda: member.fails("/livez", "'tenet commit' hangs"), 90)
+    assert not member.passes("/readyz")
+    until("the watchdog is not fed", lambda: not unit.is_fed())
+
+
+@story(1)
+def memory_runs_out(lab):
+    member, = lab.start("--max-txn-ops=5000", "--unsafe-no-fsync")
+    for batch in range(60):
+        member.call("kv/txn", {"success": [{"request_put": {"key": b64(f"{batch}/{number}/" + os.urandom(60).hex())}} for number in range(5000)]}, 30)
+    member.end()
+    member.variables = {"DOTNET_GCHeapHardLimit": f"{24 << 20:x}"}
+    for _ in range(5):
+        member.start()
+        assert member.process.wait(60) == 1
+        assert member.log.read_text().splitlines()[-1].startswith("fatal error: out of memory. Raise --memory-limit")
+
+    # Nobody reads its standard error, so not even that line can be written.
+    _, full = os.pipe2(os.O_NONBLOCK)
+    os.write(full, bytes(1 << 20))
+    os.set_blocking(full, True)
+    member.flags.append("--log-outputs=stdout")
+    member.start(errors=full)
+    assert member.process.wait(60) == 14
+    member.variables = {}
+    member.start()
+    assert until("it has its keys", lambda: member.count("59/")) == 5000
+
+
+def main(name):
+    size, run = STORIES[name]
+    lab = Lab(size)
+    try:
+        run(lab)
+    except BaseException:
+        for member in lab.members:
+            print(f"{member}:", *(line[:300] for line in member.log.read_text().splitlines()[-15:]), sep="\n  ")
+        raise
+
+
+if sys.argv[1:]:
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit("out of time"))
+    main(sys.argv[1])
+else:
+    print(*STORIES, sep="\n")
