@@ -91,8 +91,9 @@ internal sealed class KubernetesBench(BenchOptions options, IReadOnlyList<Server
         Usage after = await Usage.ReadAsync(cluster);
         await load.StopAsync();
         await stopProbes.CancelAsync();
+        int failures = await probing;
         double elections = (await cluster.SumAsync(LeaderChanges) - leadersBefore) / members;
-        Console.Error.WriteLine(string.Create(CultureInfo.InvariantCulture, $"  {program.Name}, cluster of {members}, {shape.Name}: {await probing} failures of /livez, {elections:0} elections"));
+        Console.Error.WriteLine(string.Create(CultureInfo.InvariantCulture, $"  {program.Name}, cluster of {members}, {shape.Name}: {failures} failures of /livez, {elections:0} elections"));
         return new Result(before, after, took, memory, updates, events, lists);
     }
 
