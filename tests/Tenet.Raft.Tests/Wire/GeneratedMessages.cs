@@ -130,11 +130,14 @@ internal static class GeneratedMessages
                 AddContext(sparse, full);
                 break;
             case Pb.MessageType.MsgHeartbeatResp:
-                // Only Tenet assigns reject and its hint here, and reject in the next kind (docs/adr/0020, docs/spec/sites.md).
+                // Only Tenet assigns more than the context here, and reject in the next kind (docs/spec/fitness.md, docs/spec/sites.md).
                 if (full.Reject)
                     sparse.Reject = true;
                 if (full.RejectHint > 0)
                     sparse.RejectHint = full.RejectHint;
+                if (full.Index > 0)
+                    sparse.Index = full.Index;
+                sparse.Entries.AddRange(full.Entries.Select(static entry => Assigned(new Pb.Entry { Index = entry.Index })));
                 AddContext(sparse, full);
                 break;
             case Pb.MessageType.MsgTimeoutNow when full.Reject:
