@@ -1,5 +1,5 @@
-/* Raft with members that lose data and come back under their old IDs by taking a floor. README.md explains the abstractions.
-   check.sh sets the parameters from cases.txt. */
+/* Raft with members that lose data and come back under their old IDs by taking a floor, or without noticing the loss.
+   README.md explains the abstractions. check.sh sets the parameters from cases.txt. */
 
 /* Sets of members are bit masks. A leads term 1 at the start. */
 #define BIT(n)      (1 << (n))
@@ -13,8 +13,8 @@
 #define D 8
 #define E 16
 
-#define OLD_VOTERS  (ALL & ~ADD)
-#define NEW_VOTERS  (ALL & ~REMOVE)
+#define OLD_VOTERS  (ALL & ~ADD & ~LEARNER)
+#define NEW_VOTERS  (ALL & ~REMOVE & ~LEARNER)
 #define VOTERS(m)   (HAS(applied, m) -> NEW_VOTERS : OLD_VOTERS)
 #define MAJORITY(s, voters) (2 * COUNT((s) & (voters)) > COUNT(voters))
 #define MEETS_EVERY_MAJORITY(s, voters) (2 * COUNT((s) & (voters)) >= COUNT(voters))    /* n - q + 1 */
@@ -32,6 +32,13 @@
 #error "The bit masks have room for five members and four terms."
 #endif
 
+/* The other cases keep their states small. */
+#if UNNOTICED
+#define PEERS MEMBERS
+#else
+#define PEERS 1
+#endif
+
 mtype = { Follower, Candidate, Leader, Mute };
 
 typedef Member {
@@ -41,6 +48,9 @@ typedef Member {
     byte votes, acks[2];    /* Who has SENT a vote, or acknowledged an entry of this term. A loss does not take that back. */
     byte floorLog;          /* 0 once the log has reached it */
     bit trustsOldWitness;
+    byte known;             /* the last entry that it knows to be committed */
+    byte unheard;           /* the peers that have not connected since its start */
+    byte told[PEERS];       /* what each peer knew to be committed when it connected */
     byte overwritten        /* an earlier log, which a rollback can bring back */
 };
 
@@ -68,6 +78,7 @@ byte committed;             /* entries that were committed in their own term; ea
 byte skipped;               /* entries that a leader of a later term lacked */
 byte leaderAtLoss;          /* the newest leader at the last loss, if it still led */
 byte writtenOff;            /* a removed member whose elections and commits no longer count */
+byte promised;              /* the last entry that the keeper knew to be committed at the first unnoticed loss */
 
 /* Scratch values within one step. */
 hidden byte k, held, sought;
@@ -85,8 +96,11 @@ hidden byte k, held, sought;
 #define LOST_ENTRY  2
 #define BAD_COMMIT  3
 #define RECOVERS    4
+#define LOST_KEPT   5
+#define BLOCKED     6
 
-#define SOUGHT(finding) (EXPECT == finding || EXPECT == SAFE && finding != RECOVERS)
+#define PROMISED(finding) (finding == LOST_KEPT || finding == BLOCKED || finding != RECOVERS && !UNNOTICED)
+#define SOUGHT(finding) (EXPECT == finding || EXPECT == SAFE && PROMISED(finding))
 #define report(finding, found) sought = SOUGHT(finding) && (found); assert(!sought)
 
 inline recordLog(itsLog) {
@@ -107,6 +121,51 @@ inline writeOffHistory() {
     committed = committed & held
 }
 
+/* ---- The rule for votes: a member that has started hears every voter that is up, and elects no log that lacks what one of them has committed. ---- */
+
+#define TOLD(m, peer)    member[m].told[peer % PEERS]
+#define REACHES(m, log)  (log >= TOLD(m, 0) && log >= TOLD(m, 1) && log >= TOLD(m, 2) && log >= TOLD(m, 3) && log >= TOLD(m, 4))
+#define MAY_ELECT(log)   (!UNNOTICED || REACHES(self, log) && (!me.unheard || VOTE_AT_ONCE))
+#define HAS_MAJORITY     MAJORITY(ALL & ~me.unheard, VOTERS(self))
+
+/* The peer says it only once, so the evidence goes stale. */
+inline connect(peer) {
+    d_step {
+        HAS(me.unheard, peer) ->
+        printf("> %c hears that %c has committed entry %d\n", NAME(self), NAME(peer), member[peer].known);
+        me.unheard = me.unheard & ~BIT(peer);
+        me.told[peer] = (HAS(LEARNER, peer) && !HEED_LEARNERS -> 0 : member[peer].known)
+    }
+}
+
+/* The peer is down or cut off. With ONE_QUESTION, the keeper only has to be slower than a majority. */
+inline disconnect(peer) {
+    d_step {
+        (HAS(me.unheard, peer) || me.told[peer]) && (!HAS(KEEPER, peer) || KEEPER_LEAVES || ONE_QUESTION && HAS(me.unheard, peer) && HAS_MAJORITY) ->
+        printf("> %c goes on without %c\n", NAME(self), NAME(peer));
+        me.unheard = me.unheard & ~BIT(peer); me.told[peer] = 0
+    }
+}
+
+/* A start ends the member's connections, and what they have told. */
+inline startUnaware() {
+    me.role = Follower; me.known = me.known & me.entries; me.unheard = HEARD & ~BIT(self);
+    for (k : 0 .. MEMBERS - 1) {
+        me.told[k] = 0;
+        member[k].told[self] = (KEEP_EVIDENCE -> member[k].told[self] : 0);
+        promised = (HAS(KEEPER, k) && losses == 1 -> member[k].known : promised)
+    }
+}
+
+/* No member may object to the voter with the best log. */
+inline watchBlocking() {
+    d_step {
+        held = 0;
+        for (k : 0 .. MEMBERS - 1) { held = (HAS(LEARNER, k) -> held : MAX(held, member[k].entries)) }
+        report(BLOCKED, !REACHES(self, held))
+    }
+}
+
 /* ---- Raft ---- */
 
 inline become(newRole, itsTerm) {
@@ -115,17 +174,18 @@ inline become(newRole, itsTerm) {
 
 inline campaign(itsTerm) {
     d_step {
-        itsTerm <= TERMS && itsTerm > me.term && campaigns < CAMPAIGNS && HAS(VOTERS(self) & CANDIDATES, self) && REMEMBERS(self) ->
+        itsTerm <= TERMS && itsTerm > me.term && campaigns < CAMPAIGNS && HAS(VOTERS(self) & CANDIDATES, self) && REMEMBERS(self) &&
+        (MAY_ELECT(me.entries) || VOTE_FOR_ITSELF) ->
         printf("> %c campaigns in term %d\n", NAME(self), itsTerm);
         campaigns++; become(Candidate, itsTerm); me.votes = BIT(self)
     }
 }
 
-#define HEARS(sender) (sender != self && me.role != Mute && ACCEPTS(self, sender) && HAS(VOTERS(sender) | OLD_VOTERS, self))
+#define HEARS(sender) (sender != self && me.role != Mute && ACCEPTS(self, sender) && HAS(VOTERS(sender) | OLD_VOTERS | LEARNER, self))
 
 inline vote(sender, itsRole, itsTerm, itsLog, ballot) {
     d_step {
-        itsRole == Candidate && itsTerm > me.term && HEARS(sender) && itsLog >= me.entries &&
+        itsRole == Candidate && itsTerm > me.term && HEARS(sender) && itsLog >= me.entries && MAY_ELECT(itsLog) &&
         (itsLog >= me.floorLog || me.trustsOldWitness && HAS(OLD_WITNESS, sender)) ->
         printf("> %c votes for %c in term %d\n", NAME(self), NAME(sender), itsTerm);
         become(Follower, itsTerm); ballot = ballot | BIT(self)
@@ -139,6 +199,7 @@ inline win() {
     d_step {
         me.role == Candidate && MAJORITY(MY_VOTES, VOTERS(self)) ->
         printf("> %c wins term %d\n", NAME(self), me.term);
+        report(LOST_KEPT, promised & ~me.entries && me.term >= LAST_TERM(promised));
         become(Leader, me.term); me.entries = me.entries | ENTRY(me.term, 0); me.acks[0] = BIT(self);
         if
         :: HAS(writtenOff, self)
@@ -188,6 +249,7 @@ inline commit(peer) {
         :: MAJORITY(member[peer].acks[k], VOTERS(peer)) && !(committed & held) && !HAS(writtenOff, peer) ->
             printf("> %c commits entry %d\n", NAME(peer), held);
             committed = committed | held;
+            member[peer].known = (UNNOTICED -> held : 0);
             changeCommitted = changeCommitted || member[peer].entries & change && change <= held
         :: else
         fi
@@ -198,16 +260,20 @@ inline commit(peer) {
 /* A heartbeat's commit index relies on acknowledgements from before the loss too. */
 #define ACKED(peer, n) (HAS(member[peer].acks[n], self) -> ENTRY(member[peer].term, n) : 0)
 
+/* A member never replaces what it knows to be committed. */
+#define IS_FORK(peer) (me.known && (me.entries ^ member[peer].entries) & UP_TO_FIRST(me.known))
+
 inline follow(peer) {
     d_step {
         member[peer].role == Leader && member[peer].term >= me.term && HEARS(peer) &&
-        (member[peer].entries != me.entries || me.floorLog || LATE || me.term < member[peer].term) ->
+        (member[peer].entries != me.entries || me.floorLog || LATE || me.term < member[peer].term || me.known < member[peer].known) && !IS_FORK(peer) ->
         report(BAD_COMMIT, (!me.floorLog || TRUST_HEARTBEATS) && (ACKED(peer, 0) | ACKED(peer, 1)) & committed & ~me.entries);
 #if EXCUSE_REMOVED
         /* A removed member may share its term with another leader only while nobody follows it. */
         for (k : 0 .. MEMBERS - 1) { report(TWO_LEADERS, k != peer && member[k].role == Leader && member[k].term == member[peer].term && HAS(writtenOff, peer)) }
 #endif
         store(member[peer].term, member[peer].entries);
+        me.known = (HAS(HEARD, self) -> MAX(me.known, (member[peer].known & me.entries)) : 0);
         member[peer].acks[0] = member[peer].acks[0] | (me.entries & ENTRY(me.term, 0) -> BIT(self) : 0);
         member[peer].acks[1] = member[peer].acks[1] | (me.entries & ENTRY(me.term, 1) -> BIT(self) : 0);
         commit(peer)
@@ -267,6 +333,7 @@ inline lose() {
             fi;
             if
             :: ONLY_WITHHOLD_VOTE -> me.role = Follower; me.floorLog = 255
+            :: UNNOTICED -> startUnaware()
             :: else
             fi
         }
@@ -353,7 +420,7 @@ inline takeFloor() {
     }
 }
 
-/* ---- Recovery: all the losers are mute at once and lack a committed entry. Later all members have it, and a new one. ---- */
+/* ---- Recovery: all the losers have just started, and lack a committed entry. Later all members have it, and a new one. ---- */
 
 byte missed;
 
@@ -361,7 +428,7 @@ inline watchRecovery() {
     d_step {
         held = 255;
         for (k : 0 .. MEMBERS - 1) {
-            held = held & (HAS(FIRST | SECOND, k) -> (member[k].role == Mute && !answers[k].from -> ~member[k].entries : 0) : 255)
+            held = held & (HAS(FIRST | SECOND, k) -> (member[k].role == Mute && !answers[k].from || member[k].unheard -> ~member[k].entries : 0) : 255)
         }
         missed = (ledTerms == BIT(1) && !missed -> held & committed : missed);
         held = committed;
@@ -370,7 +437,12 @@ inline watchRecovery() {
     }
 }
 
-#define WITH_PEER(peer) :: vote(peer, member[peer].role, member[peer].term, member[peer].entries, member[peer].votes) :: follow(peer) :: ask(peer)
+#if UNNOTICED
+#define CONNECTION(peer) :: connect(peer) :: disconnect(peer)
+#else
+#define CONNECTION(peer)
+#endif
+#define WITH_PEER(peer) CONNECTION(peer) :: vote(peer, member[peer].role, member[peer].term, member[peer].entries, member[peer].votes) :: follow(peer) :: ask(peer)
 
 active [MEMBERS] proctype server() provided (started) {
 end:
@@ -399,6 +471,9 @@ end:
 #endif
 #if OLD_WITNESS
     :: hearOldWitness()
+#endif
+#if UNNOTICED
+    :: watchBlocking()
 #endif
 #if EXPECT == RECOVERS
     :: watchRecovery()
