@@ -148,6 +148,17 @@ public sealed class AdmissionRuleTests : ICallOwner
         Assert.Equal(Enumerable.Range(Kept, Fit - Kept).Reverse(), _closed);
     }
 
+    [Fact]
+    public void A_client_that_hangs_up_before_its_call_begins_is_no_lack_of_memory()
+    {
+        ConnectionSlot slot = Dial(1)!;
+        slot.Dispose();
+        slot.Allows(Watch);
+
+        Assert.Equal((0, 0), (_ledger.Admission.Refused, _ledger.Admission.Bytes));
+        Assert.Empty(_log.Lines);
+    }
+
     private ConnectionSlot? Dial(int number) =>
         _ledger.Admission.TryAdmit(ClientClass.Grpc, new IPAddress([10, 0, (byte)(number >> 8), (byte)number]), ConnectionAdmission.TlsSlotBytes, () => _closed.Add(number));
 
