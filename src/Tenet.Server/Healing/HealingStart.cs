@@ -118,7 +118,9 @@ internal sealed class HealingStart(MemberOptions options, MemberEnvironment envi
             case StartStep.Ask ask:
                 Announce();
                 SurveyQuestion question = new(_facts.Own.PeerUrls.Union(PeerSurvey.ConfiguredUrls(options)), _facts.Own.ClusterId, ask.State, AskingTime);
-                _facts = await _facts.WithPeersAsync(() => PeerSurvey.TakeAsync(options, environment.Questions, question, environment.StartCancellation));
+                _facts = await _facts.WithPeersAsync(
+                    () => PeerSurvey.TakeAsync(options, environment.Questions, question, environment.StartCancellation),
+                    peers => peers.HasQuorumAsync(environment.Questions, options.ElectionTimeout, environment.StartCancellation));
                 return null;
             case StartStep.Replace or StartStep.Begin:
                 StartStep outcome = Obstacle() ?? await AskForIdAsync(step);

@@ -88,6 +88,6 @@ internal sealed class LogRepair(LocalMember member, EngineState state, HealingSt
             IsAlone = data.Members.Current.Voters.Count == 1,
             LeaderTerm = healing.Loss?.Leader.Term ?? 0,
         };
-        return StartDecision.Of(await facts.WithPeersAsync(() => witnesses.SearchAsync(2 * member.Options.ElectionTimeout)));
+        return StartDecision.Of(await facts.WithPeersAsync(() => witnesses.SearchAsync(2 * member.Options.ElectionTimeout), witnesses.HasQuorumAsync));
     }
 }

@@ -32,7 +32,7 @@ internal static class StartDecision
 
     private static StartStep Forgetful(StartFacts facts, PeerSurvey all)
     {
-        PeerSurvey peers = new([.. all.Answers.Where(answer => !facts.History.IsForkOf(answer.Standing.Markers))]);
+        PeerSurvey peers = all.WithoutForksOf(facts.History);
         PeerStanding? newest = peers.Standings.Where(static peer => peer.Members.Count > 0).MaxBy(static peer => peer.AppliedIndex ?? 0);
         if (newest is null && peers.Answers.Count < all.Answers.Count)
             return new StartStep.Halt(HealingState.NeedsOperator, History.ForkAdvice(facts.Options));
@@ -49,7 +49,7 @@ internal static class StartDecision
             return new StartStep.CatchUp(floor);
         ClusterMember[] others = [.. newest.Voters.Where(listed => listed != place)];
         ClusterMember[] missing = [.. others.Where(other => peers.Of(other) is not { Remembers: true })];
-        bool hasQuorum = others.Length - missing.Length > newest.Voters.Count() / 2;
+        bool hasQuorum = facts.PeerHasQuorum || others.Length - missing.Length > newest.Voters.Count() / 2;
         if (hasQuorum && peers.Standings.Any(static peer => peer is { Remembers: true, Kind: not PeerKind.Etcd }))
             return new StartStep.Replace(peers, place);
         if (isExpected && place != newest.Awaited && CannotHaveRunAs(place!, facts))
@@ -61,7 +61,8 @@ internal static class StartDecision
         if (floor is not null && !newest.IsDamaged)
             return new StartStep.Begin(ClusterStart.Joining(place!.Id, newest.ClusterId, newest.Members) with { IsConfirmed = true }, floor);
         ClusterMember? best = newest.Members.FirstOrDefault(listed => peers.Of(listed) == newest);
-        return hasQuorum ? BesideEtcd(facts, missing) : WithoutQuorum(facts, missing, best, [.. others.Where(other => peers.Of(other) is { Remembers: true, Position: null })]);
+        ClusterMember[] older = [.. others.Where(other => peers.Of(other) is { Remembers: true, Position: null })];
+        return hasQuorum ? BesideEtcd(facts, missing) : WithoutQuorum(facts, missing, best, older) with { MissesAnswers = missing.Any(other => all.Of(other) is null) };
     }
 
     private static bool IsThis(ClusterMember listed, StartFacts facts) =>

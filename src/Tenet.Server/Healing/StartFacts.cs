@@ -52,6 +52,9 @@ internal sealed record StartFacts(MemberOptions Options, LogState Log, LossNote 
     /// <summary>The answers of the round before <see cref="Peers"/>, which show who had forgotten something by then.</summary>
     public PeerSurvey? EarlierPeers { get; init; }
 
+    /// <summary>True if a peer has just served a linearizable read. So the others have a quorum, although this member cannot reach one.</summary>
+    public bool PeerHasQuorum { get; init; }
+
     /// <summary>The term of the heartbeat that has shown the loss since this member's start; otherwise 0.</summary>
     public ulong LeaderTerm { get; init; }
 
@@ -59,10 +62,14 @@ internal sealed record StartFacts(MemberOptions Options, LogState Log, LossNote 
     public StartStep.Halt? Refusal { get; init; }
 
     /// <summary>Adds what the peers say. An entry may pass from one that forgets to one that has answered already, so after such news all are asked again.</summary>
-    public async Task<StartFacts> WithPeersAsync(Func<Task<PeerSurvey>> ask)
+    public async Task<StartFacts> WithPeersAsync(Func<Task<PeerSurvey>> ask, Func<PeerSurvey, Task<bool>> askForQuorum)
     {
         PeerSurvey first = await ask();
-        return this with { EarlierPeers = first, Peers = first.Standings.Any(static peer => peer.HasForgotten) ? await ask() : first };
+        PeerSurvey peers = first.Standings.Any(static peer => peer.HasForgotten) ? await ask() : first;
+        StartFacts facts = this with { EarlierPeers = first, Peers = peers, PeerHasQuorum = false };
+        if (StartDecision.Of(facts) is not StartStep.Halt { MissesAnswers: true })
+            return facts;
+        return facts with { PeerHasQuorum = await askForQuorum(peers.WithoutForksOf(History)) };
     }
 }
 
@@ -100,5 +107,8 @@ internal abstract record StartStep
     public sealed record Halt(HealingState State, string Next, bool IsFinal = false) : StartStep
     {
         public static Halt Removed { get; } = new(HealingState.NeedsOperator, MemberRemovedException.Line, IsFinal: true);
+
+        /// <summary>True if it sees no quorum, and a voter has not answered. The others may still reach that one.</summary>
+        public bool MissesAnswers { get; init; }
     }
 }

@@ -62,6 +62,8 @@ internal sealed class Witnesses(
     public Task<PeerSurvey> SearchAsync(TimeSpan timeout) =>
         PeerSurvey.TakeAsync(member.Options, questions, new SurveyQuestion(NewNote().PeerUrls, member.ClusterId, healing.Step.State, timeout), member.StoppingToken);
 
+    public Task<bool> HasQuorumAsync(PeerSurvey survey) => survey.HasQuorumAsync(questions, member.Options.ElectionTimeout, member.StoppingToken);
+
     /// <summary>This member's IDs, and the URLs at which its next start can ask.</summary>
     public LossNote NewNote() => new(
         member.MemberId,

@@ -41,6 +41,9 @@ internal sealed class TestNetwork(TimeProvider clock)
     /// <summary>Peer URLs at which questions for standings and hashes are never answered.</summary>
     public HashSet<string> Hanging { get; } = [];
 
+    /// <summary>Whether questions from one peer URL find the member at another.</summary>
+    public Func<string, string, bool> Asks { get; set; } = static (_, _) => true;
+
     /// <summary>Whether a start that waits answers at its URL.</summary>
     public Predicate<string> Answers { get; set; } = static _ => true;
 
@@ -186,7 +189,7 @@ internal sealed class TestNetwork(TimeProvider clock)
 
         public IPeerService Local => _local!;
 
-        public IPeerClient Client => new Questions(network);
+        public IPeerClient Client => new Questions(network, url);
 
         public IReadOnlyList<string> RemoteUrls => [.. _since.Keys.SelectMany(id => network._ports.GetValueOrDefault(id)?.Local.AdvertisedUrls ?? [])];
 
@@ -248,7 +251,7 @@ internal sealed class TestNetwork(TimeProvider clock)
         public void Stop() => network._ports.Remove(Local.MemberId);
     }
 
-    private sealed class Questions(TestNetwork network) : IPeerClient
+    private sealed class Questions(TestNetwork network, string from) : IPeerClient
     {
         public Task<PeerMembership> GetMembersAsync(string url, CancellationToken cancellation) =>
             CallAsync(url, static member => ValueTask.FromResult(new PeerMembership(member.ClusterId, member.Members.Members)), cancellation);
@@ -256,7 +259,8 @@ internal sealed class TestNetwork(TimeProvider clock)
         public Task<PeerVersions> GetVersionsAsync(string url, CancellationToken cancellation) =>
             CallAsync(url, static member => ValueTask.FromResult(new PeerVersions(Version.Parse(member.AnnouncedVersion), member.Members.ClusterVersion)), cancellation);
 
-        public Task<bool> IsDowngradeEnabledAsync(string url, CancellationToken cancellation) => Task.FromResult(At(url).Members.Downgrade.Enabled);
+        public Task<bool> IsDowngradeEnabledAsync(string url, CancellationToken cancellation) =>
+            CallAsync(url, member => member.IsDowngradeEnabledAsync(cancellation), cancellation);
 
         public async Task<PeerHash> GetHashKvAsync(string url, ulong clusterId, long revision, CancellationToken cancellation)
         {
@@ -311,7 +315,7 @@ internal sealed class TestNetwork(TimeProvider clock)
         }
 
         private IPeerService At(string url) =>
-            network._ports.Values.FirstOrDefault(port => port.Url == url && !network.Silent.Contains(url))?.Local
+            network._ports.Values.FirstOrDefault(port => port.Url == url && !network.Silent.Contains(url) && network.Asks(from, url))?.Local
             ?? throw new PeerRequestException($"{url}: nobody is there") { IsUnsent = true };
     }
 }

@@ -108,6 +108,25 @@ public sealed class ForgettingTests
         Assert.Equal("yes", cluster.Get(back, "acknowledged"));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_member_that_reaches_only_the_leader_is_replaced_and_does_not_deny_the_quorum(bool losesDisk)
+    {
+        TestCluster cluster = Filled();
+        ClusterMemberUnderTest other = cluster.FollowerOf(cluster.Leader, 1);
+        ClusterMemberUnderTest back = RollBack(cluster, 1)[0];
+        if (losesDisk)
+            LoseDisk(back);
+        ulong leader = cluster.Leader.Id;
+        cluster.Network.Connects = (from, to) => from == leader || to == leader;
+        cluster.Network.Asks = (from, to) => from != back.ListensAt || to != other.ListensAt;
+        back.Supervise();
+        Assert.DoesNotContain(back.Log.Lines, static line => line.Contains("no quorum", StringComparison.Ordinal));
+        RequireHeals(cluster, back, keepsId: false);
+        Assert.Equal("yes", cluster.Get(back, "acknowledged"));
+    }
+
     [Fact]
     public void One_follower_is_rolled_back_while_the_other_has_lost_its_disk()
     {
@@ -252,20 +271,6 @@ public sealed class ForgettingTests
             """)));
         cluster.Members.ForEach(static member => member.Start());
         RequireAllWrites(cluster);
-    }
-
-    /// <summary>The first followers confirm some writes. Then they are down, with their disks from before.</summary>
-    private static List<ClusterMemberUnderTest> RollBack(TestCluster cluster, int count, int writes = 20)
-    {
-        List<ClusterMemberUnderTest> followers = [.. Enumerable.Range(0, count).Select(i => cluster.FollowerOf(cluster.Leader, i))];
-        cluster.Put(cluster.Leader, "acknowledged", "no");
-        SimFileSystem[] disks = [.. followers.Select(static member => member.Disk.Clone())];
-        cluster.PutMany(cluster.Leader, writes);
-        cluster.Put(cluster.Leader, "acknowledged", "yes");
-        cluster.RunFor(TimeSpan.FromMilliseconds(200));
-        for (int i = 0; i < count; i++)
-            followers[i].CutPower(disks[i]);
-        return followers;
     }
 
     /// <summary>The members hear the leader, but get no answer to their questions.</summary>

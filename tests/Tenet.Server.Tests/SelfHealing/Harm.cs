@@ -91,6 +91,20 @@ internal static class Harm
         member.Options = member.Options with { InitialClusterState = state };
     }
 
+    /// <summary>The first followers confirm some writes. Then they are down, with their disks from before.</summary>
+    public static List<ClusterMemberUnderTest> RollBack(TestCluster cluster, int count, int writes = 20)
+    {
+        List<ClusterMemberUnderTest> followers = [.. Enumerable.Range(0, count).Select(i => cluster.FollowerOf(cluster.Leader, i))];
+        cluster.Put(cluster.Leader, "acknowledged", "no");
+        SimFileSystem[] disks = [.. followers.Select(static member => member.Disk.Clone())];
+        cluster.PutMany(cluster.Leader, writes);
+        cluster.Put(cluster.Leader, "acknowledged", "yes");
+        cluster.RunFor(TimeSpan.FromMilliseconds(200));
+        for (int i = 0; i < count; i++)
+            followers[i].CutPower(disks[i]);
+        return followers;
+    }
+
     public static byte[] Read(SimFileSystem disk, string path)
     {
         using IFile file = disk.Open(path, FileOpenMode.Existing, FileAccess.Read);

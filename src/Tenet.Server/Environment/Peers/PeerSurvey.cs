@@ -59,6 +59,22 @@ internal sealed class PeerSurvey(IReadOnlyList<(string Url, PeerStanding Standin
     public static string Names(IEnumerable<ClusterMember> members) =>
         string.Join(", ", members.Select(static member => member.Name.Length > 0 ? member.Name : $"{member.HexId} (added, but not started)"));
 
+    public PeerSurvey WithoutForksOf(History own) => new([.. answers.Where(answer => !own.IsForkOf(answer.Standing.Markers))]);
+
+    /// <summary>True if one of these peers serves a linearizable read. etcd and every Tenet make one before they say whether a downgrade is enabled.</summary>
+    public async Task<bool> HasQuorumAsync(PeerQuestions questions, TimeSpan timeout, CancellationToken cancellation)
+    {
+        (string? Url, Exception? _)[] reads = await Task.WhenAll(
+            answers.Where(static answer => answer.Standing.Remembers).Select(answer => questions.FirstAsync([answer.Url], timeout, ReadAsync, null, cancellation)));
+        return reads.Any(static read => read.Url is not null);
+
+        static async Task<string> ReadAsync(IPeerClient client, string url, CancellationToken token)
+        {
+            await client.IsDowngradeEnabledAsync(url, token);
+            return url;
+        }
+    }
+
     /// <summary>The answer at one of a member's URLs; null if there was none.</summary>
     public PeerStanding? Of(ClusterMember member) => answers.Where(answer => member.PeerUrls.Contains(answer.Url)).Select(static answer => answer.Standing).FirstOrDefault();
 }
