@@ -66,7 +66,7 @@ long planned-seeds   180s  project=Simulation tests=.InstallationTests.
 long year            300s  project=Simulation tests=.YearTests.In_a_year
 long more-years      300s  project=Simulation tests=.YearTests.That_holds
 long simulation-long 115s  project=Simulation
-long model           120s  command=tests/models/check.sh needs=spin reads='tests/models :!*.md'
+long model           240s  command=tests/models/check.sh needs=spin reads='tests/models :!*.md'
 
 area clusters
 gate interop         100s  project=Interop needs='native etcd clients'

@@ -80,6 +80,9 @@ internal sealed class RaftCore
     /// <summary>The floor, while this member's log is below it.</summary>
     public Floor? UnreachedFloor => Floor is { } floor && !floor.IsReachedBy(Log.Last) ? floor : null;
 
+    /// <summary>Asked with the last entry of a log before that log gets this member's vote, also if it is this member's own.</summary>
+    public Predicate<EntryId> MayElect { get; set; } = static _ => true;
+
     public HardState HardState => new(Term, Vote, Log.Committed);
 
     public SoftState SoftState => new(Lead, Role.Kind);
@@ -157,6 +160,12 @@ internal sealed class RaftCore
         {
             Warn($"{Id:x} cannot campaign at term {Term} since there are still pending configuration changes to apply");
         }
+        else if (!MayElect(Log.Last))
+        {
+            // The next tick asks again, so that the end of the objection does not cost another timeout.
+            ElectionElapsed = RandomizedElectionTimeout;
+            Lead = 0;
+        }
         else
         {
             Info($"{Id:x} is starting a new election at term {Term}");
@@ -191,7 +200,7 @@ internal sealed class RaftCore
     public void TakeFloor(Floor? floor)
     {
         Floor = floor;
-        if (floor is not { Term: > 0 })
+        if (floor is null)
             return;
         BecomeFollower(Math.Max(Term, floor.Term), 0);
 
@@ -312,7 +321,8 @@ internal sealed class RaftCore
                 SendAfterAppend(new AppendResponse(message.From, Id, Term, 0) { OnlyTerm = true });
                 break;
             // The refusal tells a candidate with a shorter log, from before pre-votes were in use, about the higher term.
-            case VoteRequest { PreVote: true } request:
+            // Without pre-votes, it is also the only news of that term from a member that may not campaign.
+            case VoteRequest request when request.PreVote || UnreachedFloor is not null || !MayElect(Log.Last):
                 Reject(request);
                 break;
             case StorageAppendResponse response:
@@ -337,7 +347,7 @@ internal sealed class RaftCore
     {
         bool canVote = Vote == request.From || (Vote == 0 && Lead == 0) || (request.PreVote && request.Term > Term);
         bool isBelowFloor = UnreachedFloor is { } floor && !floor.IsReachedBy(request.Last) && request.From != floor.Trusted;
-        if (!canVote || isBelowFloor || !Log.IsUpToDate(request.Last))
+        if (!canVote || isBelowFloor || !Log.IsUpToDate(request.Last) || !MayElect(request.Last))
         {
             Reject(request);
             return;

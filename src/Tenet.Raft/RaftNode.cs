@@ -173,10 +173,13 @@ public sealed class RaftNode
     internal (ulong Match, ProgressState State) ReplicationOf(ulong id) => _core.Members.TryGet(id, out Progress? progress) ? (progress.Match, progress.State) : default;
 
     /// <summary>True while the member is known to lack entries that it may have confirmed.</summary>
-    internal bool HasForgotten => _core.UnreachedFloor is { Term: > 0 };
+    internal bool HasForgotten => _core.UnreachedFloor is not null;
 
     /// <summary>Replaces the floor; null ends it.</summary>
     internal void TakeFloor(Floor? floor) => _core.TakeFloor(floor);
+
+    /// <summary>The entry at an index up to the last one; null if it was compacted.</summary>
+    internal Entry? EntryAt(ulong index) => _core.Log.Entries(index, 0, out Entry[] entries) == LogRead.Found && entries is [var first, ..] ? first : null;
 
     internal EntryId IdOf(ulong index) => new(_core.Log.TermOrZero(index), index);
 

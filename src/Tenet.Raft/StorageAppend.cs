@@ -24,4 +24,7 @@ public sealed class StorageAppend
     /// message to this member is stepped, any other is sent. None may be delivered earlier, because they acknowledge what was stored.
     /// </summary>
     public IReadOnlyList<Message> Responses { get; init; } = [];
+
+    /// <summary>Set by the driver if even a new commit index alone must be synced.</summary>
+    internal bool SyncsCommit { get; set; }
 }

@@ -302,7 +302,11 @@ public sealed class Member : IAsyncDisposable
         {
             await new OnlyVoterCheck(_engine.Local, _engine.Environment, _engine.State, _engine.Healing, _engine.Witnesses, _engine.Data).ListenAsync();
             if (_engine.IsRestart)
-                await new StartComparison(_engine.Local, _engine.State, _engine.Healing, _engine.Environment.Questions, _engine.Witnesses, _engine.Histories, _engine.Data).RunAsync();
+            {
+                await new StartComparison(_engine.Local, _engine.State, _engine.Healing, _engine.Environment.Questions, _engine.Witnesses, _engine.Votes, _engine.Data).RunAsync();
+                _engine.Votes.MeetVoters();
+            }
+
             _engine.Healing.IsStarting = false;
         }
         catch

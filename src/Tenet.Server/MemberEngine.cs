@@ -83,6 +83,9 @@ internal sealed class MemberEngine
         GrowthMetrics.Register(member.Metrics.Registry, Tasks.Growth, Requests.Access);
         AbsentParts.Register(member.Metrics.Registry);
         Witnesses = new Witnesses(member, State, Healing, Environment.Peers, Environment.Questions, Environment.Completions, Data, Requests);
+        Votes = new VoteRule(member, State, Healing, Witnesses, Histories, Data.Members);
+        Node.Core.MayElect = Votes.Allows;
+        Healing.WithheldVote = Votes.StatusLine;
         _healingLoop = new HealingLoop(member, Environment, State, Healing, Events, Copies, Witnesses, Data, Requests, PeerInbox);
 
         LoopShell log = new("tenet log", _inboxes.LogSignal, [_logLoop]) { Errands = ErrandKinds.Consensus };
@@ -138,6 +141,8 @@ internal sealed class MemberEngine
     public Witnesses Witnesses { get; }
 
     public PeerHistories Histories { get; }
+
+    public VoteRule Votes { get; }
 
     /// <summary>The members of a cluster that is being joined for the first time.</summary>
     public IReadOnlyList<ClusterMember> Remotes { get; }

@@ -39,10 +39,11 @@ internal abstract class Campaigner(RaftCore core) : Role(core)
         Core.Info($"{Core.Id:x} has received {granted} {response.Type} votes and {rejected} vote rejections");
         switch (Core.Config.Voters.Vote(_ballots))
         {
-            case VoteResult.Won:
+            // This member may have learned since its own vote that its log lacks something.
+            case VoteResult.Won when Core.MayElect(Core.Log.Last):
                 OnWon();
                 break;
-            case VoteResult.Lost:
+            case VoteResult.Won or VoteResult.Lost:
                 Core.BecomeFollower(Core.Term, 0);
                 break;
         }

@@ -100,7 +100,7 @@ internal sealed class Follower(RaftCore core) : Role(core)
     public void Handle(Heartbeat heartbeat)
     {
         // The heartbeat's commit index rests on what this member has confirmed, which it may have forgotten.
-        if (Core.UnreachedFloor is { Term: > 0 })
+        if (Core.UnreachedFloor is not null)
             Retract(heartbeat.From);
         else
             Core.Log.CommitTo(heartbeat.Commit);

@@ -7,9 +7,10 @@ namespace Tenet.Server.Consensus;
 /// Holds back work until the data that it depends on is durable: responses, vote requests, and committed entries that are still being written.
 /// </summary>
 /// <remarks>Belongs to the consensus loop.</remarks>
-internal sealed class AwaitingDisk(RaftNode node, ApplyInbox apply, PeerOutbox outbox)
+internal sealed class AwaitingDisk(EngineState state, RaftNode node, ApplyInbox apply, PeerOutbox outbox)
 {
     private readonly List<Message> _leaving = [];
+    private readonly RemovalCommits _removals = new(state, node, apply, outbox);
 
     // Only the bootstrap of a cluster has such entries.
     private readonly Queue<(ulong LastAppended, StorageApply Apply)> _applies = new();
@@ -21,27 +22,28 @@ internal sealed class AwaitingDisk(RaftNode node, ApplyInbox apply, PeerOutbox o
     private ulong _persistedIndex;
     private StorageAppendResponse? _lastStored;
 
-    /// <summary>Holds back the requests for votes of a Ready.</summary>
+    /// <summary>Holds back the requests for votes of a Ready, and its news of a removal.</summary>
     /// <returns>The messages that may go out at once.</returns>
-    public IReadOnlyList<Message> HoldVoteRequests(Ready ready)
+    public IReadOnlyList<Message> HoldMessages(Ready ready)
     {
+        IReadOnlyList<Message> messages = _removals.Review(ready);
         if (ready.HardState is null)
-            return ready.Messages;
+            return messages;
         List<Message>? others = null;
-        for (int i = 0; i < ready.Messages.Count; i++)
+        for (int i = 0; i < messages.Count; i++)
         {
-            if (ready.Messages[i] is VoteRequest { PreVote: false } request)
+            if (messages[i] is VoteRequest { PreVote: false } request)
             {
-                others ??= [.. ready.Messages.Take(i)];
+                others ??= [.. messages.Take(i)];
                 _voteRequests.Enqueue((ready.Append!, request));
             }
             else
             {
-                others?.Add(ready.Messages[i]);
+                others?.Add(messages[i]);
             }
         }
 
-        return others ?? ready.Messages;
+        return others ?? messages;
     }
 
     /// <summary>Passes a Ready's committed entries on to the apply loop, now or when the disk holds them.</summary>
@@ -52,11 +54,11 @@ internal sealed class AwaitingDisk(RaftNode node, ApplyInbox apply, PeerOutbox o
         if (ready.Append is { Entries: { Count: > 0 } appended } && entries.Entries[^1].Index >= appended[0].Index)
             _applies.Enqueue((appended[^1].Index, entries));
         else
-            apply.Work.TryPost(new ApplyWork.Entries(entries));
+            _removals.Apply(entries);
     }
 
     /// <summary>An append is durable: tells Raft, and releases what waited for it. <see cref="Send"/> sends the messages.</summary>
-    public void OnStored(StorageAppend append)
+    public void OnStored(StorageAppend append, long now)
     {
         if (append.Snapshot is { } snapshot)
             _persistedIndex = snapshot.Index;
@@ -66,7 +68,8 @@ internal sealed class AwaitingDisk(RaftNode node, ApplyInbox apply, PeerOutbox o
         while (_voteRequests.TryPeek(out (StorageAppend Append, Message Request) request) && request.Append == append)
             _leaving.Add(_voteRequests.Dequeue().Request);
         while (_applies.TryPeek(out (ulong LastAppended, StorageApply Apply) held) && held.LastAppended <= _persistedIndex)
-            apply.Work.TryPost(new ApplyWork.Entries(_applies.Dequeue().Apply));
+            _removals.Apply(_applies.Dequeue().Apply);
+        _removals.OnStored(append, now);
     }
 
     /// <summary>Sends the released messages.</summary>

@@ -106,7 +106,7 @@ internal sealed class ConsensusLoop : ISharedTurn
         _recentEvents = recentEvents;
         _snapshots = new SnapshotsUnderWay(member.Clock);
         _outbox = new PeerOutbox(member, peers, node, members, _apply, _snapshots);
-        _awaitingDisk = new AwaitingDisk(node, _apply, _outbox);
+        _awaitingDisk = new AwaitingDisk(state, node, _apply, _outbox);
         _appends = new PostedAppends(member, node);
         _meter = new FitnessMeter(member, state, healing, peers, node, pool);
         _followers = new Followers(options.ElectionTicks, peers, node);
@@ -279,7 +279,7 @@ internal sealed class ConsensusLoop : ISharedTurn
                 _tail.Appended(append.Entries);
             }
 
-            _awaitingDisk.OnStored(append);
+            _awaitingDisk.OnStored(append, now);
         }
 
         _awaitingDisk.Send(now);
@@ -441,7 +441,8 @@ internal sealed class ConsensusLoop : ISharedTurn
                     _outbox.Send([read.Append], now);
                     break;
                 case PeerReport.SelfRemoved:
-                    Leave(now);
+                    // The caller of the removal may be waiting here for it to be applied.
+                    Leave(_node.Applied < _node.Commit ? now + _tickInterval : now);
                     break;
             }
         }
@@ -545,7 +546,7 @@ internal sealed class ConsensusLoop : ISharedTurn
         // Before a follower learns of the commit. Its client may renew a new lease at once, and this index makes the renewal wait for the grant.
         _state.CommittedIndex = _node.Commit;
         _outbox.Chosen = _priority.IsInUse ? _transfers.Chosen : 0;
-        _outbox.Send(_awaitingDisk.HoldVoteRequests(ready), now);
+        _outbox.Send(_awaitingDisk.HoldMessages(ready), now);
 
         if (ready.Append is { } append)
         {

@@ -30,7 +30,7 @@ internal sealed class FloorKeeper(EngineState state, IHealing healing, RaftNode 
     /// <summary>The floor ends when term, vote and applied entries on disk make it needless.</summary>
     public void OnTick()
     {
-        if (_floor is not { Term: > 0 } floor)
+        if (_floor is not { } floor)
             return;
         HardState stored = storage.InitialState.HardState;
         bool hasVoted = stored.Term > floor.Term || (stored.Term == floor.Term && stored.Vote != 0);

@@ -51,6 +51,8 @@ internal sealed class LogLoop(WriteAheadLog log, SnapshotFiles snapshotFiles, Lo
         }
 
         Save(appends, from, appends.Count);
+        if (appends.Exists(static append => append.SyncsCommit))
+            log.Sync();
         bool worked = appends.Count > 0;
         foreach (StorageAppend append in appends)
             consensus.Persisted.TryPost(append);

@@ -27,7 +27,7 @@ internal sealed class LogOutbox(LogInbox log)
         else if (append.HardState is not null)
             _unsyncedTicks = 0;
 
-        if (append is { Entries.Count: 0, Snapshot: null, MustSync: false, HardState: not null } && OnlyRepeats(append.Responses))
+        if (append is { Entries.Count: 0, Snapshot: null, MustSync: false, SyncsCommit: false, HardState: not null } && OnlyRepeats(append.Responses))
         {
             log.Appends.PostQuietly(new StorageAppend { HardState = append.HardState });
             return;

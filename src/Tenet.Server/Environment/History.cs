@@ -81,6 +81,9 @@ internal sealed record History(ulong Origin, EntryId Last, IReadOnlyList<TermMar
     /// <summary>The index of the newest marker that both have; 0 if there is none. Their logs are equal up to it.</summary>
     public ulong SharedUpTo(History other) => Markers.LastOrDefault(other.Markers.Contains).Id.Index;
 
+    /// <summary>Moves the last entry on to a later committed one. An unknown history stays unknown.</summary>
+    public History UpTo(EntryId committed) => Last.Term > 0 && committed.Term >= Last.Term && committed.Index > Last.Index ? this with { Last = committed } : this;
+
     public History With(TermMarker marker) => this with { Markers = Bounded([.. Markers, marker]) };
 
     /// <summary>Adds the facts of a history that is known to equal this one up to an index.</summary>

@@ -1,4 +1,3 @@
-using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Protocol.Errors;
 using Tenet.Raft;
@@ -20,9 +19,6 @@ internal sealed class HealingStatus : IHealing
 
     private const int OffersMax = 8;
 
-    /// <summary>Election timeouts in which the member that has the committed entries can win. After them it may be gone, or restored.</summary>
-    private const int ExpectingElections = 10;
-
     private readonly MemberOptions _options;
     private readonly MemoryPlan _memory;
     private readonly MemberEnvironment _environment;
@@ -32,8 +28,6 @@ internal sealed class HealingStatus : IHealing
     private volatile LossEvidence? _loss;
     private volatile LossNote? _note;
     private volatile Floor? _floor;
-    private volatile Floor? _expected;
-    private long _expectedAt;
     private volatile Floor? _reached;
     private volatile HealingStep _step = new(HealingState.Healthy, "");
     private volatile bool _isUnconfirmed;
@@ -110,15 +104,10 @@ internal sealed class HealingStatus : IHealing
     /// <summary>True if the member has started on a log whose first entry adds it.</summary>
     public bool IsFirstFounder { get; private set; }
 
-    public Floor? Floor
-    {
-        get
-        {
-            if (_expected is not null && _environment.Clock.GetElapsedTime(_expectedAt) > ExpectingElections * _options.ElectionTimeout)
-                _expected = null;
-            return _floor ?? _expected;
-        }
-    }
+    public Floor? Floor => _floor;
+
+    /// <summary>See <see cref="VoteRule.StatusLine"/>.</summary>
+    public Func<string?> WithheldVote { get; set; } = static () => null;
 
     /// <summary>True once the cluster has removed this ID.</summary>
     public bool IsRemoved => _isRemoved;
@@ -151,6 +140,8 @@ internal sealed class HealingStatus : IHealing
     {
         if (Step is { State: not (HealingState.Healthy or HealingState.ConfirmingId) } own)
             yield return $"healing: {own.State.Name()}{(own.Next.Length > 0 ? $": {own.Next}" : "")}";
+        if (WithheldVote() is { } withheld)
+            yield return withheld;
         foreach (HealingPeer peer in Peers.All)
             yield return $"member {peer.Name} heals: {peer.State.Name()}";
     }
@@ -192,16 +183,6 @@ internal sealed class HealingStatus : IHealing
     {
         _reached = floor;
         Wake();
-    }
-
-    /// <summary>
-    /// Peers report this entry as committed. Every rightful leader has it, so refusing other logs costs nothing. It keeps members that were rolled back
-    /// unnoticed from electing each other.
-    /// </summary>
-    public void Expect(EntryId committed)
-    {
-        _expectedAt = _environment.Clock.GetTimestamp();
-        _expected = BlankIndex == 0 ? new Floor(0, committed) : null;
     }
 
     /// <summary>Makes a note durable, or deletes it. Either ends the floor.</summary>

@@ -13,7 +13,7 @@ namespace Tenet.Server.Healing;
 /// and to get a new database, but does not serve.
 /// </summary>
 internal sealed class StartComparison(
-    LocalMember member, EngineState state, HealingStatus healing, PeerQuestions questions, Witnesses witnesses, PeerHistories histories, MemberData data)
+    LocalMember member, EngineState state, HealingStatus healing, PeerQuestions questions, Witnesses witnesses, VoteRule votes, MemberData data)
 {
     /// <summary>The heartbeats for which the other peers may still answer when a majority agrees.</summary>
     private const int GraceBeats = 2;
@@ -30,7 +30,7 @@ internal sealed class StartComparison(
         if (!_check.IsDue || !healing.HasDatabase)
             return;
         HashKvResult own = _check.Begin();
-        Asked[] asked = [.. witnesses.Others.Select(other => new Asked(other, MeetAsync(other), _hashes.AskAsync(other, own, member.Options.RequestTimeout, member.StoppingToken)))];
+        Asked[] asked = [.. witnesses.Others.Select(other => new Asked(other, votes.MeetAsync(other), _hashes.AskAsync(other, own, member.Options.RequestTimeout, member.StoppingToken)))];
         await WaitAsync(own, asked);
         HashAnswer[] answers = [.. asked.Select(AnswerOf)];
         witnesses.OwesComparison = !answers.All(answer => HashVerdict.IsComparable(own, answer));
@@ -38,23 +38,11 @@ internal sealed class StartComparison(
         _check.Log(own, answers);
         Testimony testimony = witnesses.Weigh(own, survey, answers);
         if (member.Options.SelfHeal)
-        {
             RequireSameNumber(testimony);
-            healing.Expect(Raft.Floor.Best(survey.Standings.Select(static peer => peer.Position?.Committed ?? default)));
-        }
-
         if (member.Options.SelfHeal && testimony.IsOutvoted)
             witnesses.StopServing(Testimony.Outvoted(own.Revision));
         else
             _check.RequireAgreement(own, answers);
-    }
-
-    private async Task<PeerSurvey> MeetAsync(ClusterMember other)
-    {
-        PeerSurvey survey = await witnesses.SurveyAsync([other]);
-        if (survey.Of(other) is { Process: 0 } standing && (standing.MemberId == other.Id || standing.Markers.IsForkOf(state.History)))
-            histories.Admit(other.Id, standing.Markers);
-        return survey;
     }
 
     private async Task WaitAsync(HashKvResult own, Asked[] asked)

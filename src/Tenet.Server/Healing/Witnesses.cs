@@ -45,6 +45,9 @@ internal sealed class Witnesses(
 
     public bool IsConnected(ClusterMember other) => peers.ConnectedSince(other.Id) is not null;
 
+    /// <summary>True also if only one of the two can dial the other, which is enough for Raft.</summary>
+    public bool HasStream(ClusterMember other) => IsConnected(other) || peers.IsOneWay(other.Id);
+
     /// <summary>Asks the connected members for their standings, and tells them this member's state.</summary>
     public Task<PeerSurvey> SurveyAsync() => SurveyAsync(Others.Where(IsConnected));
 

@@ -17,7 +17,7 @@ internal sealed class PeerHistories
     private readonly EngineState _state;
     private readonly MemberStore _members;
     private readonly Lock _lock = new();
-    private readonly SortedDictionary<ulong, History> _peers = [];
+    private readonly SortedDictionary<ulong, (History History, long SeenAt)> _peers = [];
 
     public PeerHistories(LocalMember member, EngineState state, MemberStore members)
     {
@@ -38,12 +38,32 @@ internal sealed class PeerHistories
         {
             if (!_peers.ContainsKey(id) && _peers.Count >= _members.Current.Members.Count + StrangersMax)
                 _peers.Remove(_peers.Keys.First(known => _members.Current.Find(known) is null));
-            _peers[id] = history;
+            _peers[id] = (history, _member.Clock.GetTimestamp());
             bool isFork = Difference(id) is not null;
             bool hasLearned = LearnOrigin(history);
             if (hasLearned || isFork != _state.Forks.Contains(id))
                 Judge();
             return !isFork;
+        }
+    }
+
+    /// <summary>True if the peer has connected or answered since this member's start.</summary>
+    public bool HasHeard(ulong id)
+    {
+        lock (_lock)
+            return _peers.ContainsKey(id);
+    }
+
+    /// <summary>The history that a peer has sent last; unknown if it has neither sent one nor been found connected within the grace.</summary>
+    public History Recent(ulong id, bool isConnected, TimeSpan grace)
+    {
+        lock (_lock)
+        {
+            if (!_peers.TryGetValue(id, out (History History, long SeenAt) peer))
+                return History.Unknown;
+            if (isConnected)
+                _peers[id] = (peer.History, _member.Clock.GetTimestamp());
+            return isConnected || _member.Clock.GetElapsedTime(peer.SeenAt) < grace ? peer.History : History.Unknown;
         }
     }
 
@@ -59,7 +79,7 @@ internal sealed class PeerHistories
 
     /// <summary>The data is the leader's from now on. So is the history, even if the leader has sent none.</summary>
     public void TakeLeaders(EntryId snapshot) =>
-        Change(_ => History.Unknown.Learn(_peers.GetValueOrDefault(_state.Lead, History.Unknown), snapshot.Index) with { Last = snapshot });
+        Change(_ => History.Unknown.Learn(_peers.GetValueOrDefault(_state.Lead).History ?? History.Unknown, snapshot.Index) with { Last = snapshot });
 
     public void OnMembersChanged() => Change(static history => history);
 
@@ -75,7 +95,7 @@ internal sealed class PeerHistories
 
     private string? Difference(ulong id)
     {
-        (History own, History peer, ClusterView view) = (_state.History, _peers[id], _members.Current);
+        (History own, History peer, ClusterView view) = (_state.History, _peers[id].History, _members.Current);
 
         // A cluster of one must hear a cluster that has its IDs, to notice that it was founded by mistake.
         if (view.Members is [var only] && only.Id == _member.MemberId)
@@ -103,7 +123,7 @@ internal sealed class PeerHistories
 
     private void Log(Forks before, Forks now)
     {
-        foreach ((ulong id, History history) in _peers.Where(peer => before.Contains(peer.Key) != now.Contains(peer.Key)))
+        foreach ((ulong id, (History history, _)) in _peers.Where(peer => before.Contains(peer.Key) != now.Contains(peer.Key)))
         {
             LogField peer = new("remote-peer-id", new MemberId(id));
             if (!now.Contains(id))

@@ -71,6 +71,10 @@ public sealed class ClusterService
     internal async ValueTask<MemberRemoveResponse> MemberRemoveAsync(MemberRemoveRequest request, CallContext context)
     {
         _checks.RequireRemovable(new(request.ID));
+
+        // As the leader, this member would answer before the last voter has stored the commit, without which that one cannot lead.
+        if (request.ID == _member.MemberId && _state.IsLeader && _members.Current.Voters.Count == 2)
+            await _requests.Leadership.LeaveAsync();
         IReadOnlyList<ClusterMember> members = await ChangeAsync(ConfChangeType.RemoveNode, new(request.ID), default, context);
         return new MemberRemoveResponse { Header = _requests.Headers.WithoutRevision(), Members = { members.Select(Listed) } };
     }

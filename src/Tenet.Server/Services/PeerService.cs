@@ -144,7 +144,7 @@ public sealed class PeerService : IPeerService
         return await _sponsor.ReplaceAsync(lost, cancellation);
     }
 
-    History IPeerService.History => _state.History;
+    History IPeerService.History => _state.History.UpTo(_state.Position.Committed);
 
     bool IPeerService.Admit(ulong memberId, History history)
     {

@@ -1,8 +1,9 @@
+using Tenet.Foundation.Randomness;
 using Tenet.Raft;
 
 namespace Tenet.Server.Tests.Cluster;
 
-/// <summary>A new commit index costs no answer and no turn of the log loop.</summary>
+/// <summary>A new commit index costs no answer and no turn of the log loop, unless it removes a member.</summary>
 public sealed class CommitIndexTests
 {
     [Fact]
@@ -34,6 +35,43 @@ public sealed class CommitIndexTests
         cluster.Put(leader, "k", "v");
         cluster.RunUntil(() => leader.Running.Engine.Node.Status.Progress.All(peer => peer.Match == leader.State.CommittedIndex));
         Assert.True(lost > 1);
+    }
+
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    [InlineData(false, false)]
+    public void The_survivor_of_two_leads_after_a_power_failure_right_after_the_removal(bool survivorLeads, bool asksSurvivor)
+    {
+        TestCluster cluster = TestCluster.Started(2);
+        cluster.RunFor(TimeSpan.FromSeconds(6));
+        ClusterMemberUnderTest survivor = survivorLeads ? cluster.Leader : cluster.FollowerOf(cluster.Leader);
+        ClusterMemberUnderTest removed = cluster.FollowerOf(survivor);
+        Task removal = (asksSurvivor ? survivor : removed).Running.Cluster.MemberRemove(new() { ID = removed.Id }, cluster.Call).AsTask();
+
+        // Its disk is slow from the moment of the commit.
+        ulong before = survivor.State.Position.ChangeIndex;
+        cluster.RunUntil(() => survivor.State.Position.ChangeIndex > before);
+        survivor.Stalled = ["log"];
+        cluster.RunFor(TimeSpan.FromMilliseconds(300));
+        Assert.True(survivor.State.CommittedIndex >= survivor.State.Position.ChangeIndex);
+        if (!removal.IsCompleted)
+        {
+            // This network would drop the last message to the removed member, which a real connection still writes.
+            survivor.Stalled = ["apply"];
+            cluster.RunUntil(() => removed.State.CommittedIndex >= survivor.State.Position.ChangeIndex);
+            survivor.Stalled = [];
+        }
+
+        cluster.RunUntil(() => removal.IsCompleted);
+        Assert.Null(removal.Exception);
+
+        cluster.Members.ForEach(static member => member.CutPower(new SeededRandom(1)));
+        survivor.Stalled = [];
+        survivor.Start();
+        cluster.RunUntil(() => survivor.State.IsLeader, "it leads");
+        cluster.Put(survivor, "k", "v");
     }
 
     [Fact]

@@ -71,6 +71,8 @@ internal sealed class CommonFaults(Site site, MemberRunbooks runbooks)
         List<SimMember> victims = site.Shuffled(sparesLeader)[..count];
         site.Promises.GiveUpAfter(Math.Max(imaged, AppliedWithout(victims)));
         victims.ForEach(machine => site.Exchange(machine, images[machine], "its volume is rolled back"));
+        if (sparesLeader && site.Script.Chance(0.4))
+            StartFarFromOthers(victims);
         BringBack(victims);
     }
 
@@ -126,11 +128,30 @@ internal sealed class CommonFaults(Site site, MemberRunbooks runbooks)
         BringBack(victims);
     }
 
+    /// <summary>The machines boot for longer than a leader lasts without a quorum. They then reach each other well before they reach the others.</summary>
+    private void StartFarFromOthers(List<SimMember> victims)
+    {
+        site.Pass(2, 3);
+        site.Tell(null, "the rolled-back members start, and their first connections to the others are slow");
+        foreach (SimMember victim in victims)
+        {
+            foreach (SimMember other in site.Roster.Except(victims))
+            {
+                site.World.Network.Cut(victim, other);
+                site.World.Network.Cut(other, victim);
+            }
+        }
+
+        victims.ForEach(Site.Start);
+        site.Pass(0.5, 1.5);
+        site.World.Network.HealAll();
+    }
+
     /// <summary>If a majority has forgotten, the members may wait for a person. That one forces a cluster from the member that has applied most.</summary>
     private void BringBack(List<SimMember> victims)
     {
         int size = site.Roster.Count;
-        site.StartEach(victims, Gap());
+        site.StartEach(victims.FindAll(static machine => !machine.IsWanted), Gap());
         try
         {
             site.AwaitWhole();

@@ -141,6 +141,14 @@ internal sealed class MemberRunbooks(Site site)
     {
         site.Tell(machine, "is removed");
         RemoveListed(machine);
+
+        // The last voter must remember that it needs no other.
+        if (site.Roster.Count == 2 && site.Script.Chance(0.5))
+        {
+            Site.PowerOff(machine);
+            site.MayInterrupt(chance: 1);
+        }
+
         site.Pass(0, 2);
         site.Stop(machine);
 

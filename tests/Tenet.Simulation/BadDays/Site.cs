@@ -135,9 +135,9 @@ internal sealed class Site(World world, DayLoad load, Promises promises)
     }
 
     /// <summary>Now and then the power fails between two steps of a runbook.</summary>
-    public void MayInterrupt()
+    public void MayInterrupt(double chance = 0.08)
     {
-        if (!Script.Chance(0.08))
+        if (!Script.Chance(chance))
             return;
         Tell(null, "the power fails during the runbook");
         List<SimMember> started = [.. Shuffled().Where(static machine => machine.IsWanted)];
