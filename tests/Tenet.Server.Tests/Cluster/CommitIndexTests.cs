@@ -53,15 +53,15 @@ public sealed class CommitIndexTests
         // Its disk is slow from the moment of the commit.
         ulong before = survivor.State.Position.ChangeIndex;
         cluster.RunUntil(() => survivor.State.Position.ChangeIndex > before);
-        survivor.Stalled = ["log"];
+        survivor.Stalled = ["log", "commit"];
         cluster.RunFor(TimeSpan.FromMilliseconds(300));
         Assert.True(survivor.State.CommittedIndex >= survivor.State.Position.ChangeIndex);
         if (!removal.IsCompleted)
         {
             // This network would drop the last message to the removed member, which a real connection still writes.
-            survivor.Stalled = ["apply"];
+            survivor.Stalled = ["apply", "commit"];
             cluster.RunUntil(() => removed.State.CommittedIndex >= survivor.State.Position.ChangeIndex);
-            survivor.Stalled = [];
+            survivor.Stalled = ["commit"];
         }
 
         cluster.RunUntil(() => removal.IsCompleted);
