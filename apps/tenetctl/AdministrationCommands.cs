@@ -5,6 +5,7 @@ using Tenet.Ctl.Endpoints;
 using Tenet.Ctl.Maintenance;
 using Tenet.Ctl.Members;
 using Tenet.Ctl.Migration;
+using Tenet.Ctl.Overview;
 using Tenet.Ctl.Pki;
 using Tenet.Ctl.Space;
 using Tenet.Ctl.Usage;
@@ -17,6 +18,7 @@ internal static class AdministrationCommands
 {
     public static Command[] Create(GlobalFlags globals) =>
     [
+        StatusCommand.Create(globals),
         MemberCommands.Create(globals),
         EndpointCommands.Create(globals),
         AlarmCommands.Create(globals),

@@ -42,7 +42,7 @@ internal sealed class ConsoleSite(ConsoleMode mode, Func<bool> authenticationIsO
         StringComparer.Ordinal,
         "/v3/kv/range", "/v3/watch", "/v3/lease/timetolive", "/v3/lease/leases", "/v3/cluster/member/list", "/v3/maintenance/status", "/v3/maintenance/hashkv",
         "/v3/maintenance/snapshot", "/v3/auth/status", "/v3/auth/authenticate", "/v3/auth/user/get", "/v3/auth/user/list", "/v3/auth/role/get", "/v3/auth/role/list",
-        "/v3/tenet/usage/top", "/v3/tenet/usage/space", "/v3/tenet/usage/events", "/v3/tenet/backup/status",
+        "/v3/tenet/usage/top", "/v3/tenet/usage/space", "/v3/tenet/usage/events", "/v3/tenet/backup/status", "/v3/tenet/status/report",
         "/v3/tenet/history/revision-at", "/v3/tenet/history/times", "/v3/tenet/history/archived-range", "/v3/tenet/history/changes");
 
     private readonly ConcurrentDictionary<string, ConsoleReply> _files = new(StringComparer.Ordinal);

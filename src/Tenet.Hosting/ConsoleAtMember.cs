@@ -85,6 +85,8 @@ internal sealed class ConsoleAtMember : IDisposable
             return await FilesAtMember.AnswerAsync(features, path, _member.Engine.Memory.HeapBytes);
         if (reply is null && isFromPage && ConsoleUndo.Serves(request.Method, path))
             return UndoAtMember.Answer(features, path, ConsoleUndo.ForMember(_member.Engine.Memory.HeapBytes, RequestBytesMax));
+        if (reply is null && isFromPage && path == ConsoleVerdict.Path)
+            reply = ConsoleVerdict.Reply(await ReadBodyAsync(features, Routes.Others.Require(path).BodyBytesMax));
         if (reply is null && isFromPage && path == ConsoleAbout.Path)
             reply = ConsoleAbout.Reply(_name, "member", user: "");
         if (reply is null && isFromPage && path.StartsWith(ConsoleSite.Root, StringComparison.Ordinal))
@@ -104,7 +106,7 @@ internal sealed class ConsoleAtMember : IDisposable
     /// <summary>The names must match exactly, because the path is parsed again as a URL. A snapshot is left out: it would be held in memory as a whole.</summary>
     private static bool IsForwarded(string call) => call is "/v3/maintenance/status" or "/v3/maintenance/defragment" or "/v3/maintenance/transfer-leadership"
         or "/v3/maintenance/alarm" or "/v3/maintenance/hash" or "/v3/maintenance/hashkv" or "/v3/maintenance/downgrade"
-        or "/v3/tenet/usage/top" or "/v3/tenet/usage/events" or "/v3/tenet/backup/status";
+        or "/v3/tenet/usage/top" or "/v3/tenet/usage/events" or "/v3/tenet/backup/status" or "/v3/tenet/status/report";
 
     private async ValueTask<ConsoleReply?> RefusalAsync(IFeatureCollection features, string path)
     {

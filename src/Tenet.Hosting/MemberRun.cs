@@ -129,6 +129,8 @@ internal sealed class MemberRun : IAsyncDisposable
                 Plan = options.Plan,
                 Machine = options.Machine?.Secrets,
             });
+            member.Findings.Add(new TlsRules(trust, TimeProvider.System, hasOwnCa: options.Machine is not null));
+            member.Reports.Settings = options.ShownSettings;
             options.Machine?.Attach(member);
             StartLines.ServingPeers(peers.Urls, log);
             MemberPages pages = new(new MemberHealth(member), new MemberVersions(member), metrics, log, new DebugVariables(member).ReadAsync);

@@ -206,6 +206,9 @@ public sealed record TenetOptions
     /// <summary>Null unless the cluster has a CA of its own.</summary>
     internal IMachine? Machine { get; init; }
 
+    /// <summary>The flags behind these options, for <c>tenetctl status --bundle</c>.</summary>
+    internal IReadOnlyList<string> ShownSettings { get; init; } = [];
+
     /// <summary>The file system; null for that of the machine.</summary>
     internal IFileSystem? Files { get; init; }
 

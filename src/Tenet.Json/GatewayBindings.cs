@@ -78,6 +78,7 @@ internal static class GatewayBindings
     public static IReadOnlyList<GatewayBinding> Own { get; } =
     [
         .. Service("tenetpb.Usage", ("top", "Top"), ("space", "Space"), ("events", "Events")).Under("tenet/usage"),
+        .. Service("tenetpb.Status", ("report", "Report")).Under("tenet/status"),
         .. Service("tenetpb.Backup", ("status", "Status")).Under("tenet/backup"),
         .. Service("tenetpb.History", ("revision-at", "RevisionAt"), ("times", "TimesOf"), ("archived-range", "ArchivedRange"), ("changes", "Changes")).Under("tenet/history"),
     ];
@@ -93,6 +94,7 @@ internal static class GatewayBindings
             V3LockReflection.Descriptor,
             V3ElectionReflection.Descriptor,
             UsageReflection.Descriptor,
+            StatusReflection.Descriptor,
             BackupReflection.Descriptor,
             PkiReflection.Descriptor,
             QuotaReflection.Descriptor,

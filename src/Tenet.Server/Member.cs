@@ -2,6 +2,7 @@ using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Raft;
 using Tenet.Server.Apply;
+using Tenet.Server.Findings;
 using Tenet.Server.Gate;
 using Tenet.Server.Healing;
 using Tenet.Server.Loops;
@@ -72,6 +73,8 @@ public sealed class Member : IAsyncDisposable
         Pki = new PkiService(local.Clock, data.Auth, records, Machines);
         Quotas = new QuotaService(local, data.Store, requests, records);
         Probes = new Probes(local, engine.State, engine.Healing, data.Members, requests.Reads);
+        Findings = new MemberFindings(local, FindingRules.Of(engine));
+        Reports = new StatusService(local, Findings, data.Members, requests, Maintenance, Backup, Events);
         Planner = engine.Environment.Plan is null ? null : NewPlanner();
         _threads = withThreads ? new MemberThreads(engine) : null;
     }
@@ -173,6 +176,10 @@ public sealed class Member : IAsyncDisposable
 
     internal QuotaService Quotas { get; }
 
+    internal MemberFindings Findings { get; }
+
+    internal StatusService Reports { get; }
+
     internal MachineRoll Machines { get; }
 
     /// <summary>Null if the member has no plan.</summary>
@@ -204,6 +211,7 @@ public sealed class Member : IAsyncDisposable
         environment = environment with { Parallel = environment.Parallel ?? PoolRunner.Instance, Pool = environment.Scheduler.Post };
         Member member = await OpenAsync(options, environment, withThreads: true);
         member._threads!.Start();
+        member.Findings.Start();
         return member;
     }
 

@@ -48,6 +48,7 @@ public static class ServiceMethods
             Unary<HashKVRequest, HashKVResponse>(gate, Routes.HashKv, member.Maintenance.HashKvAsync),
             Unary<RevisionAtRequest, RevisionAtResponse>(gate, Routes.RevisionAt, member.Times.RevisionAt),
             Unary<TimesOfRequest, TimesOfResponse>(gate, Routes.TimesOf, member.Times.TimesOf),
+            Unary<ReportRequest, MemberReport>(gate, Routes.Report, member.Reports.Report),
             Unary<EventsRequest, EventsResponse>(gate, Routes.Events, member.Events.Events),
             Unary<TopRequest, TopResponse>(gate, Routes.Top, member.Usage.Top),
             Unary<SpaceRequest, SpaceResponse>(gate, Routes.Space, member.Space.Space),

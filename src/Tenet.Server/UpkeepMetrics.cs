@@ -1,4 +1,5 @@
 using Tenet.Foundation.Metrics;
+using Tenet.Protocol.Findings;
 using Tenet.Server.Messages;
 using Tenet.Server.Requests;
 using Tenet.Server.Telemetry;
@@ -34,7 +35,5 @@ internal static class UpkeepMetrics
         .Take(SeriesMax)
         .Select(row => (hidesNames ? $"hidden-{row.Index + 1}" : NameText.Of(row.Item.Quota.Prefix), RatioOf(row.Item)));
 
-    private static double RatioOf(CountedPrefix prefix) => Math.Max(RatioOf(prefix.Fill.Bytes, prefix.Quota.Bytes), RatioOf(prefix.Fill.Keys, prefix.Quota.Keys));
-
-    private static double RatioOf(long used, long limit) => limit > 0 ? (double)used / limit : 0;
+    private static double RatioOf(CountedPrefix prefix) => CommonFindings.FillOf(prefix.ToMessage());
 }

@@ -10,7 +10,7 @@ public sealed partial class LayerTests
     private static readonly string[] Layers =
     [
         "Errors", "Threads", "Audit", "Environment", "Telemetry", "Messages", "Times", "Apply", "Auth", "Requests", "Consensus", "Archiving", "Tasks", "Startup", "Healing",
-        "Pki", "Gate", "Services", "Planning", "",
+        "Pki", "Findings", "Gate", "Services", "Planning", "",
     ];
 
     [Fact]

@@ -37,7 +37,7 @@ internal sealed record Verdict(string Code, string Text)
             string place = PrintedText.Sentence(configured[0].Status!.Place);
             return new("no_writer", $"no member writes the archive {place}, though it is configured on {string.Join(", ", configured.Select(survey.NameOf))}. "
                 + "A new leader begins within --backup-interval, a follower later, and a leader of an older release writes without saying so. "
-                + "If this lasts, check with `tenetctl endpoint status --cluster` that there is a leader, give all members the same --backup-url, and read their logs");
+                + "If this lasts, check with `tenetctl status` that there is a leader, give all members the same --backup-url, and read their logs");
         }
 
         // A proxy in front of the members knows no archive either, but says nothing about them.

@@ -74,7 +74,7 @@ internal sealed class WriterSearch : IAsyncDisposable
     }
 
     /// <summary>Spells an endpoint as the member list does, so that it is not asked twice.</summary>
-    private static string WithScheme(string endpoint) =>
+    public static string WithScheme(string endpoint) =>
         endpoint.Contains("://", StringComparison.Ordinal) || endpoint.StartsWith("unix", StringComparison.Ordinal) ? endpoint : "http://" + endpoint;
 
     private static bool UsesTls(string url) => url.StartsWith("https:", StringComparison.OrdinalIgnoreCase) || url.StartsWith("unixs:", StringComparison.OrdinalIgnoreCase);

@@ -97,9 +97,18 @@ internal sealed class ConsoleServer : IDisposable
         {
             ConsoleSite.Samples => new ConsoleReply(200, "application/json", _samples.ToJson(), IsGzip: false),
             ConsoleAbout.Path => ConsoleAbout.Reply(_cluster.Name, "tenetctl", _cluster.User ?? ""),
+            ConsoleVerdict.Path => ConsoleVerdict.Reply(await ReadSurveyAsync(request, cancellation)),
             _ when ConsoleUndo.Serves(request.HttpMethod, path) => await UndoAsync(context, path, calls, cancellation),
             _ => await PageGateway.AnswerAsync(context, path, calls, cancellation),
         };
+    }
+
+    /// <returns>Null if it is too large.</returns>
+    private static async Task<byte[]?> ReadSurveyAsync(HttpListenerRequest request, CancellationToken cancellation)
+    {
+        byte[] body = new byte[256 * 1024];
+        int length = await request.InputStream.ReadAtLeastAsync(body, body.Length, throwOnEndOfStream: false, cancellation);
+        return length < body.Length ? body[..length] : null;
     }
 
     private static async Task<ConsoleReply?> UndoAsync(HttpListenerContext context, string path, ClusterCalls calls, CancellationToken cancellation)

@@ -13,6 +13,7 @@ internal static class LocalMachine
         string pki = Path.Combine(directory, MachineLayout.Pki);
         if (flags.DiscoverySrv.IsGiven || !File.Exists(Path.Combine(directory, MachineLayout.Configuration)) || Endpoints(flags, pki) is not [var own, ..] known)
             return;
+        flags.OtherEndpoints = flags.Endpoints.IsGiven ? [] : known[1..];
         if (!flags.Endpoints.IsGiven)
             flags.Endpoints.Set(own);
         else if (!flags.Endpoints.Value.All(endpoint => IsAmong(known, endpoint.Trim())))

@@ -12,14 +12,14 @@ internal sealed class PrivateFile : IDisposable
     private readonly PosixSignalRegistration? _hangUp;
 
     /// <exception cref="IOException">It cannot be created.</exception>
-    public PrivateFile(string path)
+    public PrivateFile(string path, string ifSpecial = "Leave --output out to write to standard output")
     {
         if (path.Length == 0)
             throw new IOException("the name of the file is empty");
         FileInfo named = new(path);
         _path = (named.LinkTarget is null ? null : named.ResolveLinkTarget(returnFinalTarget: true)?.FullName) ?? named.FullName;
         if (IsSpecial(named.FullName) || IsSpecial(_path))
-            throw new IOException($"{path} is no regular file. Leave --output out to write to standard output");
+            throw new IOException($"{path} is no regular file. {ifSpecial}");
         if (Directory.Exists(_path))
             throw new IOException($"{path} is a directory");
         if (!Directory.Exists(Path.GetDirectoryName(_path)))

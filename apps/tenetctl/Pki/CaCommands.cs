@@ -60,6 +60,9 @@ internal static class CaCommands
     private static IEnumerable<string> MembersOf(ClusterRecord record, RecordedCa ca) =>
         record.Machines.Where(machine => machine.Ca == ca.Pin).Select(static machine => machine.Name).Order(StringComparer.Ordinal);
 
+    private static IEnumerable<string> UsersOf(RecordedCa ca) =>
+        ca.Users.Select(user => ca.ShortLived.Any(issued => issued.User == user && issued.Expires < DateTimeOffset.UtcNow.ToUnixTimeSeconds()) ? $"{user} (expired)" : user);
+
     private static string Names(IEnumerable<string> names) => string.Join(", ", names.Select(static name => PrintedText.Name(name)).DefaultIfEmpty("none"));
 
     private static string NextStep(ClusterRecord record, RecordedCa old)
@@ -80,7 +83,7 @@ internal static class CaCommands
             Simple = writer =>
             {
                 foreach ((string role, RecordedCa ca) in trusted)
-                    writer.Line($"{role} CA {ca.Pin[..PinDigits]}, expires {PkiCalls.TimeText(ca.Expires)}\n  members: {Names(MembersOf(record, ca))}\n  users: {Names(ca.Users)}");
+                    writer.Line($"{role} CA {ca.Pin[..PinDigits]}, expires {PkiCalls.TimeText(ca.Expires)}\n  members: {Names(MembersOf(record, ca))}\n  users: {Names(UsersOf(ca))}");
                 if (record.OldCa is { } old)
                     writer.Line(NextStep(record, old));
             },

@@ -61,20 +61,19 @@ class ClusterView {
   });
 
   #showMembers(all) {
-    const newest = Math.max(...all.map(member => Number(member.status?.raftAppliedIndex ?? 0)));
-    repaint(this.#members, table(['Member', 'Role', 'etcd API', 'Database', 'Behind', 'Addresses for clients', ''], all.map(member => {
-      const { status } = member;
+    repaint(this.#members, table(['Member', 'Role', 'Version', 'Database', 'Behind', 'Addresses for clients', ''], all.map(member => {
+      const { status, judged } = member;
       const quota = Number(status?.dbSizeQuota ?? 0);
       const isLeader = this.#leader === member.ID;
       return [
         h('div', {}, h('span', { class: `dot ${levelOf(member)}` }), h('strong', {}, member.name || 'not started yet'), member.ID === this.#own && ' (this one)', h('small', {}, hex(member.ID))),
-        isLeader ? h('span', { class: 'tag' }, 'leader') : member.isLearner ? 'learner' : Number(status?.leader ?? 0) ? 'follower' : '',
-        status?.version ?? '',
+        isLeader ? h('span', { class: 'tag' }, 'leader') : judged.role,
+        judged.version ?? '',
         status
           ? h('div', {}, quota > 0 && h('meter', { min: 0, max: quota, high: quota * 0.8, value: Number(status.dbSize), title: `Quota ${size(quota)}` }),
             h('small', {}, `${size(Number(status.dbSize))}${quota > 0 ? ` of ${size(quota)}` : ''}, ${size(Number(status.dbSizeInUse))} in use`))
           : h('span', { class: member.gap.kind === 'denied' ? 'hint' : 'problem' }, member.gap.text),
-        status ? lag(newest - Number(status.raftAppliedIndex)) : '',
+        status ? lag(Number(judged.lag ?? 0)) : '',
         h('span', { class: 'mono' }, (member.clientURLs ?? []).join(', ')),
         mayManage() && this.#menuOf(member, isLeader)];
     })));
@@ -97,7 +96,7 @@ class ClusterView {
         'Defragment', () => orderMember(member.ID, 'maintenance/defragment')),
       member.status && !isLeader && !member.isLearner && order('Make leader…', `Make ${name} the leader`, 'Writes wait for a moment while the leadership changes.', 'Make leader',
         () => orderMember(this.#leader, 'maintenance/transfer-leadership', { targetID: member.ID })),
-      member.isLearner && order('Promote…', `Promote ${name}`, 'The learner gets a vote. From then on, writes need a majority that counts it.', 'Promote', () => call('cluster/member/promote', { ID: member.ID })),
+      member.judged.role === 'learner' && order('Promote…', `Promote ${name}`, 'The learner gets a vote. From then on, writes need a majority that counts it.', 'Promote', () => call('cluster/member/promote', { ID: member.ID })),
       order('Remove…', `Remove ${name}`, 'The member leaves the cluster for good and stops. It cannot come back with its data directory. The others must have a majority without it.', 'Remove', () => call('cluster/member/remove', { ID: member.ID }), true),
     ]);
   }

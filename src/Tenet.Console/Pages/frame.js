@@ -49,7 +49,8 @@ function paint() {
   const [worst, ...others] = survey ? findingsOf(survey) : [{ level: 'unknown', title: 'Checking…', text: '' }];
   health.dataset.level = worst.level;
   health.title = worst.text;
-  health.textContent = worst.title + (others.length > 0 ? ` +${others.length}` : '');
+  const more = others.filter(({ level }) => level !== 'info').length;
+  health.textContent = worst.title + (more > 0 ? ` +${more}` : '');
 
   const own = survey?.members.find(member => member.isOwn);
   const facts = own?.status ? [`revision ${number(own.status.header.revision)}`, `etcd API ${own.status.version}`] : [];

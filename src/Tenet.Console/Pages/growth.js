@@ -3,9 +3,6 @@
 import { counted } from './amounts.js';
 import { show, size } from './bytes.js';
 
-/** As the alert TenetLiveDataGrows. */
-const warningDays = 14;
-
 /**
  * @typedef {object} Growth
  * @property {string} [live_bytes]
@@ -16,9 +13,6 @@ const warningDays = 14;
  * @property {boolean} [is_limit_disk]
  * @property {string} [prefix]
  */
-
-/** @type {(growth: Growth) => boolean} */
-export const isFullSoon = growth => Number(growth.bytes_per_day ?? 0) > 0 && Number(growth.days_left ?? 0) < warningDays;
 
 /** @type {(days: number) => string} */
 function when(days) {

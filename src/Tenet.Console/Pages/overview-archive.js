@@ -1,7 +1,7 @@
 import { ago, dateOf, listed } from './amounts.js';
 import { number } from './bytes.js';
 import { h } from './dom.js';
-import { sentence, takeoverOf } from './health.js';
+import { sentence } from './health.js';
 import { Card, footnote, lacking, warning } from './overview-card.js';
 
 /** @typedef {import('./survey.js').ArchiveStatus} ArchiveStatus */
@@ -28,6 +28,11 @@ const factsOf = ({ now_unix_nanos: now, archived, proof, copy, oldest, is_provin
   ['Restorable from', pointOf(oldest, now, 'not known')],
 ];
 
+/** @type {(reply: import('./survey.js').Reply<ArchiveStatus>) => string} */
+const takeoverText = ({ member, answer, gap }) => answer?.obstacle
+  ? `${member.title} could not continue the archive: ${answer.obstacle}.`
+  : `Cannot tell whether ${member.title} could continue the archive. ${gap?.text ?? 'It runs an older Tenet.'}`;
+
 /** The continuous archive, as its writer sees it, and the members that could not continue it. */
 export class ArchiveCard extends Card {
   constructor() {
@@ -48,7 +53,7 @@ export class ArchiveCard extends Card {
     const names = listed(writers.map(({ member }) => member.title));
     this.show('ready',
       ...problems.map(text => warning(sentence(text))),
-      ...takeovers.flatMap(takeoverOf).map(({ text }) => warning(text)),
+      ...takeovers.filter(({ answer }) => answer?.obstacle || !answer?.is_checked).map(reply => warning(takeoverText(reply))),
       h('dl', { class: 'pairs' }, factsOf(status).map(([name, value]) => h('div', {}, h('dt', {}, name), h('dd', {}, ...value)))),
       footnote(`Written by ${names} to `, h('span', { class: 'mono' }, status.place), status.key_id ? ', encrypted. ' : ', not encrypted. ',
         'A proof restores the archive and compares it with the live data.'));

@@ -1,7 +1,7 @@
 import { counted } from './amounts.js';
 import { size } from './bytes.js';
 import { h } from './dom.js';
-import { lagOf, levelOf } from './health.js';
+import { levelOf } from './health.js';
 import { Card } from './overview-card.js';
 
 /** @typedef {import('./survey.js').Survey} Survey */
@@ -10,19 +10,11 @@ import { Card } from './overview-card.js';
 /** The members are asked one after another, so a busy cluster always shows some lag. */
 const lagShownMin = 100;
 
-/** @type {(survey: Survey, member: Member) => string} */
-function roleOf({ leader }, member) {
-  if (member === leader) return 'leader';
-  if (member.isLearner) return 'learner';
-  if (!member.status) return '';
-  return Number(member.status.leader ?? 0) ? 'follower' : 'no leader';
-}
-
-/** @type {(survey: Survey, member: Member) => string} */
-function stateOf(survey, member) {
+/** @type {(member: Member) => string} */
+function stateOf(member) {
   if (!member.name) return 'not started';
   if (!member.status) return member.gap?.kind === 'silent' ? 'no answer' : 'not known';
-  const lag = lagOf(survey, member);
+  const lag = Number(member.judged?.lag ?? 0);
   return lag >= lagShownMin ? `${counted(lag, 'entry', 'entries')} behind` : size(Number(member.status.dbSize ?? 0));
 }
 
@@ -37,8 +29,8 @@ export class MembersCard extends Card {
     const isWhole = survey.members.every(member => member.status);
     this.show(isWhole ? 'ready' : 'partial', h('ul', { class: 'members' }, survey.members.map(member => h('li', {},
       h('span', { class: `dot ${levelOf(member)}` }),
-      h('strong', {}, member.title),
-      h('span', { class: member === survey.leader ? 'tag' : 'hint' }, roleOf(survey, member)),
-      h('span', { class: member.gap?.kind === 'silent' ? 'problem' : 'hint' }, stateOf(survey, member))))));
+      h('strong', { title: member.judged?.version }, member.title),
+      h('span', { class: member === survey.leader ? 'tag' : 'hint' }, member.judged?.role),
+      h('span', { class: member.gap?.kind === 'silent' ? 'problem' : 'hint' }, stateOf(member))))));
   }
 }

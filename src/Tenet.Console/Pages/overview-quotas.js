@@ -25,7 +25,7 @@ function amountOf(fill, resource, format) {
 function cellsOf(fill) {
   const prefix = atob(fill.quota.prefix);
   const picture = bar(1, fillOf(fill));
-  if (fillOf(fill) >= 0.8) picture.dataset.level = 'warn';
+  if (fillOf(fill) >= 0.8) picture.dataset.level = fillOf(fill) >= 1 ? 'bad' : 'warn';
   return [
     h('div', { class: 'ranked' }, h('a', { class: 'mono', href: linkToPrefix(prefix) }, show(prefix)), picture),
     amountOf(fill, 'keys', number),

@@ -3,7 +3,7 @@ import { codes, isMissing, user } from './api.js';
 import { number } from './bytes.js';
 import { button, choice, h } from './dom.js';
 import { growthText } from './growth.js';
-import { hasAlarm, sentence } from './health.js';
+import { hasFinding, sentence } from './health.js';
 import { Card, footnote, message } from './overview-card.js';
 import { quotaTable } from './overview-quotas.js';
 import { crumbs, remedies, spaceTable, totals } from './overview-space-table.js';
@@ -87,7 +87,7 @@ export class SpaceCard extends Card {
 
   /** @param {import('./survey.js').Survey} survey */
   update(survey) {
-    const isFull = hasAlarm(survey, 'NOSPACE');
+    const isFull = hasFinding(survey, 'no-space');
     const hasChanged = this.#hadAlarm !== null && isFull !== this.#hadAlarm;
     this.#hadAlarm = isFull;
     if (hasChanged && !this.#isPaged) this.recount();

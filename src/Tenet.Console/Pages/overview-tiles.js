@@ -1,7 +1,7 @@
 import { rounded } from './amounts.js';
 import { size } from './bytes.js';
 import { h } from './dom.js';
-import { hasAlarm, quotaPartMax } from './health.js';
+import { hasFinding } from './health.js';
 import { bar } from './overview-card.js';
 
 /** @typedef {import('./survey.js').Survey} Survey */
@@ -32,9 +32,8 @@ function databaseOf(survey) {
   const [file = 0, used = 0, quota = 0] = [largest.dbSize, largest.dbSizeInUse, largest.dbSizeQuota].map(value => Number(value ?? 0));
   if (quota <= 0) return [size(file), `${size(used)} in use, quota ${quota < 0 ? 'off' : 'not known'}`];
   const picture = bar(quota, used, file - used);
-  const counted = survey.isQuotaForUse ? used : file;
-  if (hasAlarm(survey, 'NOSPACE')) picture.dataset.level = 'bad';
-  else if (counted >= quotaPartMax * quota) picture.dataset.level = 'warn';
+  if (hasFinding(survey, 'no-space')) picture.dataset.level = 'bad';
+  else if (hasFinding(survey, 'quota-nearly-full')) picture.dataset.level = 'warn';
   return [size(file), `${size(used)} in use, ${`quota ${size(quota)}`.replaceAll(' ', '\u00a0')}`, picture];
 }
 

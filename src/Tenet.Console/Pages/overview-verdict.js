@@ -1,3 +1,4 @@
+import { listed } from './amounts.js';
 import { draw, h, isInUse, repaint } from './dom.js';
 import { findingsOf } from './health.js';
 
@@ -9,18 +10,22 @@ const signs = {
   warn: 'M12 4L2.5 20h19zM12 10v4.5M12 17.3h.01',
   bad: `${ring}M9 9l6 6M15 9l-6 6`,
   unknown: `${ring}M9.5 9.5a2.5 2.5 0 1 1 3.5 2.3c-.7.4-1 .9-1 1.7M12 16.8h.01`,
+  info: `${ring}M12 11v5.5M12 7.7h.01`,
 };
+
+/** The section Cluster has buttons for these. */
+const maintained = ['no-space', 'quota-nearly-full', 'member-not-started'];
 
 /** @type {(text: string) => (Node | string)[]} */
 const withCommands = text => text.split('`').map((part, i) => i % 2 === 1 ? h('code', {}, part) : part);
 
 /** @type {(finding: Finding) => HTMLElement} */
-const lineOf = ({ level, title, text, advice, section }) => h('div', { class: 'finding', 'data-level': level },
+const lineOf = ({ level, title, text, remedy, code = '', members = [] }) => h('div', { class: 'finding', 'data-level': level },
   draw('svg', { viewBox: '0 0 24 24', class: 'icon', 'aria-hidden': 'true' }, draw('path', { d: signs[level] })),
   h('div', {},
     h('h2', {}, level === 'good' ? 'The cluster is healthy' : title),
-    h('p', {}, text),
-    advice && h('p', { class: 'advice' }, ...withCommands(advice), section && ' ', section && h('a', { href: `#${section}` }, 'Go to maintenance'))));
+    h('p', {}, text, members.some(name => !`${title} ${text}`.includes(name)) && ` This concerns ${listed(members)}.`),
+    remedy && h('p', { class: 'advice' }, ...withCommands(remedy), ' ', maintained.includes(code) && h('a', { href: '#cluster' }, 'Go to maintenance'))));
 
 /** Is the cluster well, and if not, why and what to do. */
 export class Verdict {

@@ -2,6 +2,7 @@
 
 import { call, callAt, codes, isMissing } from './api.js';
 import { clusterFacts, noteMembers, readAbout } from './cluster-name.js';
+import { judge } from './health.js';
 
 const answerMilliseconds = 4000;
 const takeoverMilliseconds = 30_000;
@@ -35,7 +36,11 @@ const spaceMilliseconds = 60_000;
  * @property {string[]} [clientURLs]
  * @property {Status} [status]
  * @property {Gap} [gap] Why there is no status.
+ * @property {Report} [report] etcd and older members of Tenet give none.
+ * @property {import('./health.js').JudgedMember} [judged] Its role, version and lag.
  */
+
+/** @typedef {{ status: Status, archive?: ArchiveStatus }} Report The parts of a MemberReport that the page reads itself. */
 
 /**
  * @template T
@@ -67,11 +72,12 @@ const spaceMilliseconds = 60_000;
  * @property {Member[]} members By name. Empty if they could not be listed.
  * @property {Reply<ArchiveStatus>[]} archives
  * @property {Reply<ArchiveStatus>[]} takeovers Whether each member could continue the archive. Empty if nobody writes one.
+ * @property {import('./health.js').Verdict} [verdict] Absent after a failure.
  * @property {Member} [leader] The one that the members name for the latest term.
  * @property {boolean} [isQuotaForUse] Whether free pages are known not to count for the quota.
  * @property {boolean} [hasUpkeep] Whether the member that serves the page is known to compact and defragment by itself.
  * @property {import('./growth.js').Growth} [growth] That member's forecast.
- * @property {Error & { code?: number, needsSignIn?: boolean }} [failure] Why the members could not be listed.
+ * @property {Error & { code?: number, needsSignIn?: boolean }} [failure] Why the members could not be listed or judged.
  */
 
 /** @type {Survey | null} */
@@ -162,12 +168,17 @@ export const askAll = (members, method) => Promise.all(members.filter(member => 
  */
 async function withStatus(member) {
   if (!member.name) return { ...member, gap: { kind: 'silent', text: 'It has been added, and has not started yet.' } };
+  /** @type {Reply<Report>[]} */
+  const [{ answer: report, gap: lack }] = await askAll([member], 'tenet/status/report');
   /** @type {Reply<Status>} */
-  const { answer, gap } = await askMember(member, 'maintenance/status');
+  const { answer, gap } = lack?.kind === 'missing' ? await askMember(member, 'maintenance/status') : { member, answer: report?.status, gap: lack };
   // It may come back as another program.
   if (gap?.kind === 'silent') refusals.delete(member.ID);
-  return { ...member, status: answer, gap };
+  return { ...member, report, status: answer, gap };
 }
+
+/** @type {(member: Member) => Promise<Reply<ArchiveStatus>[]>} */
+const archiveOf = async member => member.report?.archive ? [{ member, answer: member.report.archive }] : askAll([member], 'tenet/backup/status');
 
 /** @typedef {Pick<Survey, 'isQuotaForUse' | 'hasUpkeep' | 'growth'>} SpaceFacts */
 
@@ -195,12 +206,11 @@ let lastTakeovers = null;
 /**
  * Has each member try whether it could continue the archive. That costs requests to the store, so the answers are kept for a while, unless a member changes.
  * @param {Reply<ArchiveStatus>[]} archives
- * @param {Member} [leader]
  * @returns {Promise<Reply<ArchiveStatus>[]>}
  */
-async function askTakeovers(archives, leader) {
+async function askTakeovers(archives) {
   const writers = archives.filter(({ answer }) => answer?.is_writer);
-  const writer = (writers.find(({ member }) => member === leader) ?? writers[0])?.answer;
+  const writer = (writers.find(({ member }) => member.status?.leader === member.ID) ?? writers[0])?.answer;
   if (!writer) return [];
   const basis = JSON.stringify(archives.map(({ member, answer, gap }) => [member.ID, gap?.kind, answer?.place, answer?.key_id, answer?.last_objects?.length]));
   if (lastTakeovers?.basis === basis && performance.now() - lastTakeovers.time < takeoverMilliseconds) return lastTakeovers.replies;
@@ -211,33 +221,43 @@ async function askTakeovers(archives, leader) {
   return lastTakeovers.replies;
 }
 
+/** @returns {Promise<{ header: { member_id: string, cluster_id: string }, members: Member[] }>} */
+async function listMembers() {
+  const signal = AbortSignal.timeout(2 * answerMilliseconds);
+  try {
+    return await call('cluster/member/list', {}, signal);
+  } catch (failure) {
+    if (gapOf(/** @type {Error} */ (failure)).needsSignIn) throw failure;
+    // A standby and a member that heals refuse the list, but have it in their report.
+    return call('tenet/status/report', {}, signal).catch(() => { throw failure; });
+  }
+}
+
+/** @type {(failure: Error) => Promise<Survey>} */
+async function failed(failure) {
+  await readAbout();
+  return { time: performance.now(), members: [], archives: [], takeovers: [], failure };
+}
+
 /** @returns {Promise<Survey>} */
 async function askCluster() {
-  /** @type {{ header: { member_id: string, cluster_id: string }, members: Member[] }} */
-  let list;
-  try {
-    [list] = await Promise.all([call('cluster/member/list', {}, AbortSignal.timeout(2 * answerMilliseconds)), readAbout()]);
-  } catch (failure) {
-    await readAbout();
-    return { time: performance.now(), members: [], archives: [], takeovers: [], failure: /** @type {Error} */ (failure) };
-  }
-
+  const [list] = await Promise.all([listMembers(), readAbout()]);
   noteMembers(list);
   const named = list.members.map(one => ({ ...one, title: one.name || BigInt(one.ID).toString(16), isOwn: one.ID === list.header.member_id }));
   const members = await Promise.all(named.sort((a, b) => a.title.localeCompare(b.title)).map(withStatus));
   const time = performance.now();
-  const led = members.flatMap(member => Number(member.status?.leader ?? 0) ? member.status ?? [] : []);
-  const [newest] = led.sort((a, b) => Number(b.raftTerm) - Number(a.raftTerm));
-  const archives = await askAll(members, 'tenet/backup/status');
-  const leader = members.find(member => member.ID === newest?.leader);
-  const [takeovers, space] = await Promise.all([askTakeovers(archives, leader), askSpaceFacts(archives)]);
-  return { time, members, leader, archives, takeovers, ...space };
+  const archives = (await Promise.all(members.map(archiveOf))).flat();
+  const [takeovers, space] = await Promise.all([askTakeovers(archives), askSpaceFacts(archives)]);
+  const facts = { time, members, archives, takeovers, ...space };
+  const verdict = await judge(facts, AbortSignal.timeout(2 * answerMilliseconds));
+  for (const [index, member] of members.entries()) member.judged = verdict.members[index];
+  return { ...facts, verdict, leader: members.find(member => member.judged?.role === 'leader') };
 }
 
 /** Makes a new survey. One that is overtaken by a later one is dropped. */
 export async function survey() {
   const turn = ++started;
-  const made = await askCluster();
+  const made = await askCluster().catch(failed);
   if (turn < shown) return;
   shown = turn;
   latest = made;

@@ -12,7 +12,10 @@ internal sealed record Expiry(TrustPart Part, string Path, string Subject, DateT
     private static readonly TimeSpan NoticeMax = TimeSpan.FromDays(30);
 
     /// <summary>True in the last 30 days, but only in the last fifth of the lifetime: tools renew short-lived certificates before that.</summary>
-    public bool IsOverdue(DateTimeOffset now) => NotAfter - now < NoticeMax && NotAfter - now < (NotAfter - NotBefore) / LifetimeParts;
+    public bool IsOverdue(DateTimeOffset now) => IsOverdue(NotBefore, NotAfter, now);
+
+    /// <summary>The same for a certificate that is in no file of this program.</summary>
+    public static bool IsOverdue(DateTimeOffset from, DateTimeOffset until, DateTimeOffset now) => until - now < NoticeMax && until - now < (until - from) / LifetimeParts;
 
     /// <summary>Gets the first of a certificate and its intermediate CAs.</summary>
     public static IEnumerable<Expiry> FirstOf(TrustPart part, string path, SslStreamCertificateContext pair) =>

@@ -67,6 +67,7 @@ internal static class FlagOptions
             EnablePprof = flags.Switch("enable-pprof") || flags.Text("log-level") == "debug",
             JsonGateway = flags.Switch("enable-grpc-gateway"),
             Console = Enum.Parse<ConsoleMode>(flags.Text("console"), ignoreCase: true),
+            ShownSettings = ShownSettings.Of(flags),
             ClusterName = flags.Text("cluster-name"),
             GrpcReflection = flags.Switch("enable-grpc-reflection"),
             CorsOrigins = flags.Text("cors") is "*" ? ["*"] : Texts(flags.Urls("cors")),

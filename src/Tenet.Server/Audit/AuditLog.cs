@@ -53,12 +53,14 @@ internal sealed class AuditLog : IDisposable
     /// <summary>True while the output fails, or has not answered for <see cref="AuditOptions.WaitMax"/>.</summary>
     public bool IsBlocked => _isFailing || (Volatile.Read(ref _writingSince) is not 0 and var since && Stopwatch.GetElapsedTime(since) > Options.WaitMax);
 
+    public long LostLines => Volatile.Read(ref _lost);
+
     private bool IsUrgent => _isClosed || _queueWritten is not null || _queue.WrittenCount > Options.QueueBytes / 16;
 
     /// <summary>Adds the metrics of an audit log; without one they stay 0.</summary>
     public static void Register(MetricRegistry metrics, AuditLog? audit)
     {
-        metrics.Counter("tenet_audit_lost_lines_total", "Lines of the audit log that were dropped because its queue was full.", () => audit is null ? 0 : Volatile.Read(ref audit._lost));
+        metrics.Counter("tenet_audit_lost_lines_total", "Lines of the audit log that were dropped because its queue was full.", () => audit?.LostLines ?? 0);
         metrics.Gauge("tenet_audit_blocked", "1 while writes to the audit log fail or stall.", () => audit is { IsBlocked: true } ? 1 : 0);
     }
 

@@ -46,7 +46,8 @@ internal sealed class CallAudit(AuditLog log, Authorization access, MvccStore st
 
     /// <summary>True if an audited call must be recorded before it runs. <c>endpoint health</c> reads the key <c>health</c>.</summary>
     public bool IsStrictFor(Route route, IMessage? request) =>
-        log.Options.IsStrict && route.Audit != AuditClass.Login && !(request is RangeRequest { RangeEnd.IsEmpty: true } range && range.Key.Span.SequenceEqual("health"u8));
+        log.Options.IsStrict && route.Audit != AuditClass.Login && request is not ReportRequest
+        && !(request is RangeRequest { RangeEnd.IsEmpty: true } range && range.Key.Span.SequenceEqual("health"u8));
 
     /// <summary>Completes when the line that announces the call has been written.</summary>
     /// <exception cref="RefusalException">It cannot be written.</exception>
@@ -114,7 +115,7 @@ internal sealed class CallAudit(AuditLog log, Authorization access, MvccStore st
     {
         TxnRequest txn when KvValidation.IsReadOnly(txn) => AuditClass.Read,
         ChangesRequest { IsLiveOnly: true } => AuditClass.Read,
-        AlarmRequest { Action: AlarmRequest.Types.AlarmAction.Get } => AuditClass.None,
+        AlarmRequest { Action: AlarmRequest.Types.AlarmAction.Get } or ReportRequest { WithDetails: false } => AuditClass.None,
         _ => route.Audit,
     };
 

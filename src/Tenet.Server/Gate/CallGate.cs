@@ -103,6 +103,9 @@ internal sealed class CallGate(
         return null;
     }
 
+    private static bool IsAllowedForLearner(IMessage request) =>
+        request is StatusRequest or RangeRequest { Serializable: true } or TopRequest or SpaceRequest or EventsRequest or DisconnectRequest or BackupStatusRequest;
+
     private async Task WithLeaderAsync(Route route, CallContext context, Func<CallContext, Task> handler)
     {
         // Renewals need no disk. If all members are stalled, clients would lose leases that they could have kept.
@@ -132,7 +135,9 @@ internal sealed class CallGate(
             TResult result;
             try
             {
-                Enter(context, "unary", request is StatusRequest or RangeRequest { Serializable: true } or TopRequest or SpaceRequest or EventsRequest or DisconnectRequest or BackupStatusRequest);
+                // A member that refuses all else still says why. But without its database it knows no users, and would take everybody for root.
+                if (request is not ReportRequest || !healing.HasDatabase || state.Stopping)
+                    Enter(context, "unary", IsAllowedForLearner(request));
                 RequireLeader(context);
                 if (isAudited && audit!.IsStrictFor(route, request))
                     await audit.RecordBeforeAsync(route, request, context);

@@ -20,11 +20,15 @@ internal sealed class DamagedCopies(MemberOptions options, MemberEnvironment env
     private static readonly TimeSpan LimitPeriod = TimeSpan.FromHours(1);
 
     private readonly IFileSystem _files = environment.Files;
+    private int? _countAtStart;
 
     /// <summary>The names of the directories that were set aside, oldest first.</summary>
     public IReadOnlyList<string> Names => !_files.DirectoryExists(options.DataDirectory)
         ? []
         : [.. _files.List(options.DataDirectory).Where(static name => name.StartsWith(DamageReport.SetAsidePrefix, StringComparison.Ordinal)).Order(StringComparer.Ordinal)];
+
+    /// <summary>The number of <see cref="Names"/> when it was first read, which the start does.</summary>
+    public int CountAtStart => _countAtStart ??= Names.Count;
 
     /// <summary>The number of times that data was set aside in the last hour.</summary>
     public int RecentCount => Names.Count(name => environment.Clock.GetUtcNow() - TimeOf(name) < LimitPeriod);

@@ -30,7 +30,7 @@ internal sealed class HealingProgress
         registry.Gauge("tenet_healing_peers", "Other members that have said in the last 30 seconds that they heal.", () => healing.Peers.All.Count);
 
         // Counted once: copies are made only before a start, and a page of metrics must not wait for the disk.
-        int copies = damagedCopies.Names.Count;
+        int copies = damagedCopies.CountAtStart;
         registry.Gauge("tenet_damaged_copies", "Directories with damaged data that this member has set aside.", () => copies);
         Show(HealingState.Healthy);
         TryStore(healing.Step);

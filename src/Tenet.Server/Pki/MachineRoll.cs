@@ -140,9 +140,11 @@ internal sealed class MachineRoll(LocalMember member, EngineState state, IPeerTr
     {
         Drop(record.Machines, machine => !Counts(machine));
         Drop(record.Tokens, token => token.Expires + GraceSeconds < Now);
-        Drop(record.Ca.Users, user => data.Auth.Current.FindUser(user) is null);
-        if (record.OldCa is { } old)
-            Drop(old.Users, user => data.Auth.Current.FindUser(user) is null);
+        foreach (RecordedCa ca in new[] { record.Ca, record.OldCa }.OfType<RecordedCa>())
+        {
+            Drop(ca.Users, user => data.Auth.Current.FindUser(user) is null);
+            Drop(ca.ShortLived, issued => data.Auth.Current.FindUser(issued.User) is null);
+        }
 
         // Nobody can tell whether a user's new files are in use yet. So a CA that has signed for a user is retired only by a person.
         if (record.OldCa is { Users.Count: 0 } && !MembersOnOldCa(record).Any())

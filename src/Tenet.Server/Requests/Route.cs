@@ -31,7 +31,7 @@ internal enum AuditClass
     /// <summary>All. A transaction that only reads counts as <see cref="Read"/>.</summary>
     Write,
 
-    /// <summary>All, except the query of alarms, which health checks make.</summary>
+    /// <summary>All, except what health checks ask: the alarms, and a report without details.</summary>
     Admin,
 
     /// <summary>All: snapshots, and reads of the archive. Changes from live history alone count as <see cref="Read"/>.</summary>

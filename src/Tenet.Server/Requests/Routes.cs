@@ -75,6 +75,7 @@ internal static class Routes
     public static readonly Route ArchivedRange = new("/tenetpb.History/ArchivedRange", Named, Any, AuditClass.Export);
     public static readonly Route Changes = new("/tenetpb.History/Changes", Named, Any, AuditClass.Export);
     public static readonly Route Space = new("/tenetpb.Usage/Space", Named, Small, AuditClass.Read);
+    public static readonly Route Report = new("/tenetpb.Status/Report", User, Small, AuditClass.Admin) { IsCheckedLate = true };
     public static readonly Route Top = new("/tenetpb.Usage/Top", Root, Small, AuditClass.Admin);
     public static readonly Route Events = new("/tenetpb.Usage/Events", Root, Small, AuditClass.Admin);
     public static readonly Route Disconnect = new("/tenetpb.Usage/Disconnect", Root, Small, AuditClass.Admin);
@@ -101,6 +102,9 @@ internal static class Routes
 
         // Each call that these make passes the gate by its own row. --max-request-bytes limits the body.
         new("/console/undo/", User, Any, AuditClass.None),
+
+        // It judges only what the page sends.
+        new("/console/verdict", User, 2 * Small, AuditClass.None),
 
         // The other member checks the right to the call that is passed on.
         new("/console/at/", Anyone, Tiny, AuditClass.Admin),

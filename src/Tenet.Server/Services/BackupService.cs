@@ -4,6 +4,7 @@ using Tenet.Protocol.Errors;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Archiving;
 using Tenet.Server.Errors;
+using Tenet.Server.Findings;
 using Tenet.Server.Requests;
 
 namespace Tenet.Server.Services;
@@ -11,9 +12,6 @@ namespace Tenet.Server.Services;
 /// <summary>tenetpb.Backup: the state of the archive, and a copy on demand.</summary>
 internal sealed class BackupService(MemberOptions options, TimeProvider clock, MemberRequests requests, MemberArchive? archive)
 {
-    /// <summary>A copy and a proof are made each day. One may be missed before the status is bad.</summary>
-    private const int DaysMax = 2;
-
     public async ValueTask<BackupStatusResponse> Status(BackupStatusRequest request, CallContext context)
     {
         BackupStatusResponse response = OwnStatus();
@@ -42,7 +40,7 @@ internal sealed class BackupService(MemberOptions options, TimeProvider clock, M
         }
     }
 
-    private BackupStatusResponse OwnStatus()
+    public BackupStatusResponse OwnStatus()
     {
         BackupStatusResponse response = new() { Header = requests.Headers.New(), NowUnixNanos = UnixNanos.Of(clock.GetUtcNow()) };
         if (archive is null)
@@ -60,22 +58,9 @@ internal sealed class BackupService(MemberOptions options, TimeProvider clock, M
         response.IsProving = facts.IsProving;
         response.LastObjects.AddRange(archive.Takeover.LastObjects(facts));
         response.Problems.AddRange(archive.Status.Troubles.Select(static trouble => $"{trouble.Kind.Begins}: {trouble.Cause}"));
-        if (response.Problems.Count == 0 && Doubt(facts) is { } doubt)
-            response.Problems.Add(doubt);
+        if (response.Problems.Count == 0)
+            response.Problems.AddRange(ArchiveRules.Doubts(facts, options, clock.GetUtcNow()).Take(1).Select(static doubt => doubt.Problem));
         return response;
-    }
-
-    /// <summary>An archive of which nothing is known is not well, even if nothing has failed.</summary>
-    private string? Doubt(ArchiveFacts facts)
-    {
-        if (facts is not { Archived: not null, CompleteAt: not null, Copy: { } copy })
-            return "the writer has just begun, and has not found or made a copy of the database yet";
-        if (facts.Proof is not { } proof)
-            return "no restore from the archive has been tried yet; the first one follows the first copy of the database";
-        TimeSpan ageMax = DaysMax * options.ArchiveCopyInterval;
-        if (clock.GetUtcNow() - copy.Time > ageMax)
-            return "the last copy of the database is more than two days old";
-        return clock.GetUtcNow() - proof.Time > ageMax ? "the last restore from the archive is more than two days old" : null;
     }
 
     private static BackupPoint? PointOf(ArchivePoint? point) => point is { } known ? new BackupPoint { Revision = known.Revision, UnixNanos = UnixNanos.Of(known.Time) } : null;

@@ -149,7 +149,7 @@ public sealed class ClusterService
         }
     }
 
-    private static ListedMember Listed(ClusterMember member) => new()
+    internal static ListedMember Listed(ClusterMember member) => new()
     {
         ID = member.Id,
         Name = member.Name,

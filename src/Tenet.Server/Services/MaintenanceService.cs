@@ -57,6 +57,14 @@ public sealed class MaintenanceService
 
     internal ValueTask<StatusResponse> StatusAsync(StatusRequest request, CallContext context)
     {
+        StatusResponse response = StatusFromMemory();
+        response.StorageVersion = _data.StorageVersion.Detect()?.ToString(3) ?? "";
+        return new(response);
+    }
+
+    /// <summary>All but the storage version, which is read from the database.</summary>
+    internal StatusResponse StatusFromMemory()
+    {
         (long size, long inUse) = _data.Sizes;
         StatusResponse response = new()
         {
@@ -70,7 +78,6 @@ public sealed class MaintenanceService
             RaftTerm = _state.Term,
             RaftAppliedIndex = _state.AppliedIndex,
             IsLearner = _data.Members.Current.Find(_member.MemberId) is { IsLearner: true },
-            StorageVersion = _data.StorageVersion.Detect()?.ToString(3) ?? "",
             DowngradeInfo = new DowngradeInfo
             {
                 Enabled = _data.Members.Current.Downgrade.Enabled,
@@ -86,7 +93,7 @@ public sealed class MaintenanceService
         response.Errors.AddRange(_state.Forks.Lines);
         response.Errors.AddRange(_state.FormerMembers);
         response.Errors.AddRange(_healing.StatusLines());
-        return new(response);
+        return response;
     }
 
     /// <summary>Lists, raises or clears alarms, through the log.</summary>

@@ -46,8 +46,7 @@ internal sealed class PkiService(TimeProvider clock, AuthStore auth, RecordChang
             PublicKey key = PublicKey.CreateFromSubjectPublicKeyInfo(request.PublicKey.Span, out _);
             response.Certificate = record.Ca.Open(records.Keys).Issue(new Subject(request.User, [], IsClient: true), key, clock.GetUtcNow(), lifetime);
             response.Ca = record.Ca.Certificate;
-            if (!record.Ca.Users.Contains(request.User))
-                record.Ca.Users.Add(request.User);
+            NoteHolder(record.Ca, request);
         });
         return response;
     }
@@ -85,6 +84,17 @@ internal sealed class PkiService(TimeProvider clock, AuthStore auth, RecordChang
         foreach (RecordedToken token in shown.Tokens)
             token.Secret = null;
         return shown;
+    }
+
+    private void NoteHolder(RecordedCa ca, IssueRequest request)
+    {
+        if (!ca.Users.Contains(request.User))
+            ca.Users.Add(request.User);
+        if (ca.ShortLived.FirstOrDefault(issued => issued.User == request.User) is { } earlier)
+            ca.ShortLived.Remove(earlier);
+        long now = clock.GetUtcNow().ToUnixTimeSeconds();
+        if (request.Seconds > 0 && request.Seconds < ca.Expires - now)
+            ca.ShortLived.Add(new RecordedCertificate { User = request.User, Issued = now, Expires = now + request.Seconds });
     }
 
     private async ValueTask<ClusterRecord> ChangeAsync(CallContext context, Action<ClusterRecord> change) => WithoutSecrets(await records.ChangeAsync(change, context.Cancellation));

@@ -43,9 +43,9 @@ internal sealed class MemberTasks
         data.Backend.TakesReplaced = UnlinkedFiles.Add;
         Archive = archive is null ? null : new MemberArchive(member, environment, state, healing, plan, archive, data, requests.Commits, UnlinkedFiles.Add);
         PurgeLoop purge = new(member.Options, environment, log, UnlinkedFiles, Archive);
-        StandbyLoop? standby = member.Options.IsStandby ? new(member, environment, state, healing, data.Members, requests.Reads) : null;
+        Standby = member.Options.IsStandby ? new(member, environment, state, healing, data.Members, requests.Reads) : null;
         member.Metrics.Registry.Gauge(
-            "tenet_standby_lag_seconds", "Age of the newest state that this standby is known to have; +Inf if it cannot tell, and 0 on other members.", () => standby?.LagSeconds ?? 0);
+            "tenet_standby_lag_seconds", "Age of the newest state that this standby is known to have; +Inf if it cannot tell, and 0 on other members.", () => Standby?.LagSeconds ?? 0);
 
         // The other tasks would take the stand-in for the member's state.
         if (!healing.HasDatabase)
@@ -73,8 +73,8 @@ internal sealed class MemberTasks
         Times = data.Times is { } times ? new TimesLoop(member.Log, member.Clock, times) : null;
         if (Times is not null)
             onDisk.Add(Times);
-        if (standby is not null)
-            onDisk.Add(standby);
+        if (Standby is not null)
+            onDisk.Add(Standby);
         Shells =
         [
             new("tenet defragment", defragmentationSignal, [Defragmentation]),
@@ -95,6 +95,9 @@ internal sealed class MemberTasks
 
     /// <summary>Null if the member keeps no times of revisions.</summary>
     public TimesLoop? Times { get; }
+
+    /// <summary>Null without <c>--standby</c>.</summary>
+    public StandbyLoop? Standby { get; }
 
     public LeaseClock Leases { get; }
 

@@ -30,6 +30,14 @@ internal sealed class TrustMetrics : IDisposable
             () => _watches.Select(static one => (one.Name, one.Watch.Trust.Problem is null ? 0.0 : 1.0)));
     }
 
+    /// <summary>The certificate of each file that expires first, with its label.</summary>
+    public IEnumerable<(string Name, Expiry Expiry)> Certificates =>
+        _watches.SelectMany(static one => one.Watch.Trust.Current.Expiries.Select(expiry => (one.Name + Suffix(expiry.Part), expiry)));
+
+    /// <summary>Why new files cannot be used.</summary>
+    public IEnumerable<(string Name, string Problem)> Problems =>
+        _watches.Select(static one => (one.Name, Problem: one.Watch.Trust.Problem?.Message ?? "")).Where(static one => one.Problem.Length > 0);
+
     /// <param name="name">Whom the files are for, as the label says it.</param>
     /// <param name="watch">The files; null if TLS is not used.</param>
     public void Add(string name, TrustWatch? watch)

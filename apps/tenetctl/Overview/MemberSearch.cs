@@ -1,0 +1,110 @@
+using Tenet.Ctl.Backups;
+using Tenet.Protocol.Etcdserverpb;
+using Tenet.Protocol.Findings;
+using Tenet.Protocol.Tenetpb;
+using Tenet.WebConsole.Health;
+
+namespace Tenet.Ctl.Overview;
+
+/// <summary>Finds every member: at the given endpoints, and at the client URLs in the newest member list. All are asked at the same time.</summary>
+/// <param name="questions">Asks one endpoint.</param>
+/// <param name="endpoints">The first that answers decides which cluster is meant.</param>
+/// <param name="hints">Further places to start from, which may be out of date.</param>
+internal sealed class MemberSearch(MemberQuestions questions, IReadOnlyList<string> endpoints, IReadOnlyList<string> hints)
+{
+    private readonly string[] _given = [.. endpoints.Select(Spelled).Distinct()];
+    private readonly OrderedDictionary<string, Task<Sighting>> _asked = [];
+    private readonly Dictionary<SurveyedMember, string> _endpoints = new(ReferenceEqualityComparer.Instance);
+    private Sighting[] _seen = [];
+
+    private IEnumerable<Sighting> OfCluster => _seen.Where(static one => one.Header is not null).GroupBy(static one => one.Header!.ClusterId).Take(1).SelectMany(static same => same);
+
+    private IReadOnlyList<Member>? Members => OfCluster.Where(static one => one.Members is [_, ..]).MaxBy(static one => one.Facts.Status?.RaftAppliedIndex ?? 0)?.Members;
+
+    public async Task<HealthSurvey> SurveyAsync()
+    {
+        await questions.LogInAsync(_given.Union(hints));
+        HealthSurvey survey = await SearchAsync(_given.Union(hints));
+
+        // A busy cluster moves on while connections are opened. Now they are open, so the answers are of one moment.
+        if (survey.Members.Any(member => survey.LagOf(member) > CommonFindings.LagMax))
+            survey = await SearchAsync(_seen.Where(static one => one.Header is not null).Select(static one => one.Url));
+        if (survey.Writer() is { } writer)
+            await CheckTakeoversAsync([.. survey.Members.Where(static member => member.Archive is not null)], writer);
+        return survey;
+    }
+
+    /// <returns>Null if the member has no address.</returns>
+    public string? EndpointOf(SurveyedMember member) => _endpoints.GetValueOrDefault(member);
+
+    private static string Spelled(string endpoint) => Phrases.WithoutUrlSecrets(WriterSearch.WithScheme(endpoint));
+
+    private static SurveyedMember Absent(string kind, string text) => new() { Gap = new SurveyGap { Kind = kind, Text = text } };
+
+    private async Task<HealthSurvey> SearchAsync(IEnumerable<string> first)
+    {
+        foreach (string url in first)
+            _asked[url] = questions.AskAsync(url);
+        while (true)
+        {
+            _seen = await Task.WhenAll(_asked.Values.Where(static question => question.IsCompleted));
+            string[] awaited = [.. Wanted().Except(_seen.Select(static one => one.Url))];
+            if (awaited.Length == 0)
+                return Survey();
+            foreach (string url in awaited.Where(url => !_asked.ContainsKey(url)))
+                _asked[url] = questions.AskAsync(url);
+            await Task.WhenAny(awaited.Select(url => _asked[url]));
+        }
+    }
+
+    /// <summary>An answer without a report may be a proxy's, so that member is asked at its own address too.</summary>
+    private IEnumerable<string> Wanted() =>
+        _given.Concat(Members?.Where(member => Found(member)?.Facts.Report is null).SelectMany(static member => member.ClientURLs.Select(Spelled)) ?? hints);
+
+    private Sighting? Found(Member member) => OfCluster.Where(one => one.Header!.MemberId == member.ID).MaxBy(static one => one.Facts.Report is not null);
+
+    private HealthSurvey Survey()
+    {
+        if (Members is not { } members)
+            return new HealthSurvey { IsUnlisted = true, Members = { _seen.Select(one => Entered(one, new Member { Name = one.Url })) } };
+        IEnumerable<string> known = members.SelectMany(static member => member.ClientURLs.Select(Spelled))
+            .Concat(OfCluster.Where(one => members.Any(member => member.ID == one.Header!.MemberId)).Select(static one => one.Url));
+        return new HealthSurvey
+        {
+            Members = { members.OrderBy(static member => member.Name, StringComparer.Ordinal).Select(Surveyed) },
+            Strays = { _seen.IntersectBy(_given.Except(known), static one => one.Url).Select(Stray) },
+        };
+    }
+
+    private static SurveyedMember Stray(Sighting one) =>
+        new(one.Header is null ? one.Facts : Absent(Gaps.Foreign, "another cluster or a removed member answers there")) { Listed = new Member { Name = one.Url } };
+
+    private SurveyedMember Surveyed(Member member)
+    {
+        if (Found(member) is { } found)
+            return Entered(found, member);
+        return _seen.IntersectBy(member.ClientURLs.Select(Spelled), static one => one.Url).MinBy(static one => one.Facts.IsSilent()) switch
+        {
+            null => new(Absent(Gaps.Silent, "it has no client URL")) { Listed = member },
+            { Header: null } failed => Entered(failed, member),
+            var other => new(Absent(Gaps.Unclear, $"another member answers at {other.Url}")) { Listed = member },
+        };
+    }
+
+    private SurveyedMember Entered(Sighting sighting, Member listed)
+    {
+        SurveyedMember member = new(sighting.Facts) { Listed = listed };
+        _endpoints[member] = sighting.Url;
+        return member;
+    }
+
+    private Task CheckTakeoversAsync(SurveyedMember[] members, SurveyedMember writer)
+    {
+        BackupCheck check = new()
+        {
+            Objects = { writer.Archive.LastObjects },
+            KeyIds = { members.Select(static member => member.Archive.KeyId).Where(static id => id.Length > 0).Distinct() },
+        };
+        return Task.WhenAll(members.Select(member => questions.CheckTakeoverAsync(_endpoints[member], member, check)));
+    }
+}

@@ -1,0 +1,70 @@
+using Tenet.CommandLine;
+using Tenet.Ctl.Connection;
+using Tenet.Ctl.Output;
+using Tenet.Ctl.Usage;
+using Tenet.Protocol.Tenetpb;
+using Tenet.WebConsole.Health;
+
+namespace Tenet.Ctl.Overview;
+
+/// <summary><c>status</c></summary>
+internal static class StatusCommand
+{
+    public static Command Create(GlobalFlags globals)
+    {
+        Command command = new("status [options]", "Says whether the cluster is well, and if not, what to do")
+        {
+            Group = CommandGroups.Cluster,
+            YieldsAbbreviations = true,
+            Description = """
+                Says whether the cluster is well, and if not, what to do. It shows members, space, backup and certificates, and each problem with
+                its remedy. One endpoint is enough: the other members are asked at their client URLs. It needs no quorum, and changes nothing.
+
+                The exit code is 0 if the cluster is well, 1 if it is impaired, and 2 if that cannot be told.
+
+                Each member gets 3 seconds, unless --command-timeout is given. If authentication is enabled, only root sees all details.
+                """,
+            Example = """
+                  tenetctl status
+                  tenetctl status -w json
+                  tenetctl status --bundle report.json
+                """,
+        };
+        Flag<string> bundle = command.Flags.Text("bundle", "", "also write versions, settings, metrics and recent events to this file, without secrets or values");
+        command.Run = invocation => RunAsync(globals, invocation, bundle.IsGiven ? bundle.Value : null);
+        return command;
+    }
+
+    private static async Task<int> RunAsync(GlobalFlags globals, Invocation invocation, string? bundle)
+    {
+        if (invocation.Arguments.Count > 0)
+            throw new CommandException(ExitCode.BadArguments, "status command takes no arguments");
+        await using Session session = await Session.OpenAsync(globals, invocation);
+        if (session.Display.Format is not (OutputFormat.Simple or OutputFormat.Table or OutputFormat.Json))
+            throw OutputFormats.Unsupported(session.Display.Format);
+        MemberQuestions questions = new(session, globals);
+        MemberSearch search = new(questions, session.Addresses, globals.OtherEndpoints);
+        HealthSurvey survey = await search.SurveyAsync();
+        HealthVerdict verdict = ClusterVerdict.Of(survey);
+        Show(session, survey, verdict);
+        if (bundle is not null)
+            await StatusBundle.WriteAsync(bundle, survey, verdict, member => questions.DetailsAsync(search.EndpointOf(member), member), session.Console.Error);
+        return verdict.State switch
+        {
+            ClusterVerdict.Well => ExitCode.Success,
+            ClusterVerdict.Impaired => ExitCode.Error,
+            _ => ExitCode.BadConnection,
+        };
+    }
+
+    private static void Show(Session session, HealthSurvey survey, HealthVerdict verdict)
+    {
+        OutputWriter output = session.Console.Out;
+        bool hasColour = session.Console.OutputIsTerminal && Environment.GetEnvironmentVariable("NO_COLOR") is null or "" && Environment.GetEnvironmentVariable("TERM") != "dumb";
+        if (session.Display.Format == OutputFormat.Json)
+            StatusJson.Write(output.Stream, survey, verdict, details: null);
+        else
+            output.Line(string.Join('\n', new StatusScreen(survey, verdict, Math.Clamp(Screen.Size.Width, 40, 100), hasColour).Lines()));
+        output.Flush();
+    }
+}

@@ -1,0 +1,101 @@
+using Tenet.Foundation.Text;
+using Tenet.Protocol.Findings;
+using Tenet.Protocol.Tenetpb;
+using static Tenet.Protocol.Findings.Phrases;
+
+namespace Tenet.WebConsole.Health;
+
+/// <summary>Members that do not answer, or cannot be asked.</summary>
+internal static class AbsenceRules
+{
+    public static IEnumerable<Finding> Of(HealthSurvey survey, Finding[] said)
+    {
+        // A member that heals from a lost disk does not answer either. It must be left alone.
+        HashSet<string> healers = [.. said.Where(static finding => finding.Code is "healing" or "healing-needs-operator").Select(static finding => finding.Subject)];
+        if (survey.Members.Where(one => one.IsSilent() && one.HasStarted() && !healers.Contains(one.Name())).ToArray() is [_, ..] silent)
+            yield return (survey.IsUnlisted ? NoEndpoint(silent) : Silent(survey, silent)).About(silent);
+        foreach (SurveyedMember added in survey.Members.Where(static one => !one.HasStarted()))
+            yield return NotStarted(added).About(added);
+        foreach (IGrouping<SurveyGap, SurveyedMember> alike in survey.Members.Where(static one => one.Gap is not null && !one.IsSilent()).GroupBy(static one => one.Gap))
+            yield return NotAsked(alike.Key, alike.Names()).About(alike);
+        foreach (SurveyedMember stray in survey.Strays)
+            yield return Stray(stray);
+        if (survey.IsUnlisted && survey.Members.Any(static one => one.Status is not null))
+            yield return Finding.Of("cannot-tell", Levels.Unknown, "Cannot tell", "No endpoint has listed the members.", "Add the client URL of a voter to `--endpoints`.");
+    }
+
+    /// <summary>What the members that do not answer mean for writes.</summary>
+    public static string Margin(HealthSurvey survey)
+    {
+        (int voters, int answering, int spare) = Count(survey);
+        string count = $"{answering} of {Counted(voters, "voter")} {(answering == 1 ? "answers" : "answer")}";
+        return spare switch
+        {
+            > 0 => $"{count}, so the cluster bears {Counted(spare, "more failure")}.",
+            0 => $"{count}. One more failure stops all writes.",
+            _ when survey.Leader() is null => $"{count}, which is no majority.",
+            _ => $"{count}, but a leader is still named: the members may reach each other, and only not at their addresses for clients.",
+        };
+    }
+
+    private static (int Voters, int Answering, int Spare) Count(HealthSurvey survey)
+    {
+        SurveyedMember[] voters = [.. survey.Members.Where(static one => !one.Listed.IsLearner)];
+        int answering = voters.Count(static one => !one.IsSilent());
+        return (voters.Length, answering, answering - (voters.Length / 2) - 1);
+    }
+
+    private static string Causes(SurveyedMember[] silent) => string.Join(' ', silent.Select(static one => Sentence(one.Gap.Text)).Distinct());
+
+    private static Finding Silent(HealthSurvey survey, SurveyedMember[] silent)
+    {
+        bool hasQuorum = Count(survey).Spare >= 0;
+        string ifGone = hasQuorum ? Replacement(survey, silent) : "If a majority is gone for good, start one survivor once with `--force-new-cluster`, which can lose the last writes.";
+        return Finding.Of(
+            "member-silent", hasQuorum || survey.Leader() is not null ? Levels.Warning : Levels.Critical,
+            $"{silent.Names()} {(silent.Length == 1 ? "does" : "do")} not answer",
+            $"{Causes(silent)} {Margin(survey)}",
+            $"Read the last line of the log there, and start the member again. {ifGone}");
+    }
+
+    private static string Replacement(HealthSurvey survey, SurveyedMember[] silent)
+    {
+        (string name, string id) = silent is [var only] ? (Argument(only.Name(), "NAME"), HexId.Text(only.Listed.ID)) : ("NAME", "ID");
+        return survey.Members.Select(static one => one.Report?.Installation).FirstOrDefault(static kind => kind is not null) switch
+        {
+            "init" => $"If its machine is gone, run `tenetctl member remove {id}` and `tenetctl token create`, and let a new one join.",
+            "chart" => $"`kubectl describe pod {name}` says why it does not run.",
+            _ when silent.All(static one => one.Listed.IsLearner) => $"If its machine is gone, run `tenetctl member remove {id}`.",
+            _ => $"If its machine is gone, run `tenetctl member replace {name} --peer-urls URL`.",
+        };
+    }
+
+    private static Finding NoEndpoint(SurveyedMember[] silent) => Finding.Of(
+        "cannot-tell", Levels.Unknown, "Cannot tell",
+        $"No member answers at {silent.Names()}. {Causes(silent)}",
+        "Check `--endpoints` and the flags for TLS. Then read the members' logs: one that starts without a quorum serves no clients until it has one.",
+        silent.Names());
+
+    private static Finding NotStarted(SurveyedMember added) => Finding.Of(
+        "member-not-started", Levels.Warning, "A new member has not started",
+        $"The member {added.Name()} has been added{(added.Listed.IsLearner ? " as a learner" : ", and counts for the majority")}.",
+        $"Start it with `--initial-cluster-state=existing`, or run `tenetctl member remove {added.Name()}`.",
+        added.Name());
+
+    private static Finding NotAsked(SurveyGap gap, string names) => Finding.Of(
+        "cannot-tell", Levels.Unknown, "Cannot tell",
+        gap.Kind == Gaps.Denied ? "This cluster tells only root how its members are." : $"{names} cannot be asked. {Sentence(gap.Text)}",
+        gap.Kind switch
+        {
+            Gaps.Denied => "Ask again as root.",
+            Gaps.Login => "Sign in, or give tenetctl `--user`. A password works only at members that have a quorum; a client certificate works without.",
+            _ => "Each member is asked at its client URL. Check `--advertise-client-urls`, and that both sides trust the other's certificate.",
+        },
+        names);
+
+    private static Finding Stray(SurveyedMember endpoint) => Finding.Of(
+        "stray-endpoint", endpoint.Gap.Kind == Gaps.Foreign ? Levels.Warning : Levels.Info, "An endpoint leads to no member",
+        $"{endpoint.Name()}: {Ended(endpoint.Gap.Text)}",
+        "Correct `--endpoints`, here and in your clients.",
+        endpoint.Name());
+}

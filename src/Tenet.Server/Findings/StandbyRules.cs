@@ -1,0 +1,42 @@
+using Tenet.Protocol.Findings;
+using Tenet.Protocol.Tenetpb;
+using Tenet.Server.Messages;
+using Tenet.Server.Tasks;
+
+namespace Tenet.Server.Findings;
+
+/// <summary>What a take-over would lose, and what is left of the former cluster after one.</summary>
+internal sealed class StandbyRules(string name, EngineState state, StandbyLoop? standby) : IFindingRules
+{
+    private const int LagSecondsMax = 60;
+
+    public IEnumerable<Symptom> Look()
+    {
+        // A new standby cannot tell until its first read is answered.
+        if (standby?.LagSeconds is > LagSecondsMax and double lag)
+            yield return new(Lags(lag)) { IsPublic = true, IsShownEarly = true, Patience = TimeSpan.FromSeconds(double.IsFinite(lag) ? 0 : LagSecondsMax) };
+        if (state.FormerMembers is [_, ..] former)
+            yield return new(FormerSiteRuns(former)) { IsPublic = true };
+    }
+
+    public void Describe(MemberReport report)
+    {
+        if (standby is null || !report.Status.IsLearner)
+            return;
+        double lag = standby.LagSeconds;
+        (report.IsStandby, report.StandbyLagNanos) = (true, double.IsFinite(lag) ? (long)(lag * 1e9) : -1);
+    }
+
+    private static Finding FormerSiteRuns(string[] lines) => Finding.Of(
+        "former-member-runs", Levels.Critical, "A member from before the take-over runs",
+        string.Join(' ', lines.Select(Phrases.Sentence)),
+        "Stop it at once: what clients write there never reaches this cluster.");
+
+    private Finding Lags(double seconds) => Finding.Of(
+        "standby-lags", Levels.Warning, $"The standby {name} is behind",
+        double.IsFinite(seconds)
+            ? $"It may lack the writes of the last {Phrases.Duration(TimeSpan.FromSeconds(seconds))}. A take-over would lose them."
+            : "It cannot tell yet up to which time it has the writes.",
+        "Check its link to the voters' peer URLs, and its disk.",
+        name);
+}
