@@ -23,6 +23,7 @@ tool etcd          "$etcd_dir" "$etcd_dir"/{sid,trixie,bookworm}/etcdctl
 tool clients       /usr/bin/{chromium,curl,nghttp,node,python3} "${TENET_OTHER_CLIENTS:-$HOME/.cache/tenet-clients}/package-lock.json"
 tool client-suites ~/.cache/tenet-client-suites/{go/usr/bin/go,python,package-lock.json} /usr/bin/pytest-3
 tool spin          /usr/bin/{spin,gcc}
+tool faketime      /usr/share/doc/libfaketime
 tool s3            ~/.cache/tenet-s3/bin/weed
 tool field         /usr/bin/{patroni,prometheus} /usr/lib/postgresql ~/.cache/tenet-field/kubernetes/bin/kube-apiserver
 tool dns           /usr/sbin/dnsmasq
@@ -82,6 +83,7 @@ long gray-failures   200s  command=tests/gray/run.sh needs='native firewall' rea
 long ca-change       200s  command=tests/change-of-ca.sh needs=native reads='bench tests/change-of-ca.sh :!*.md' alone=yes
 long setup           150s  project=Interop needs='native etcd' tests=.Setup.
 long two-sites       150s  project=Interop needs=native tests=.Sites. reads=docs/operations/sites.md
+long findings        280s  project=Interop needs='native etcd faketime' tests=.Findings. reads=eng/get-released.sh
 long other-clients    40s  project=Interop needs='native etcd clients' tests=.OtherClients.ClientTests.
 long interop-long    280s  project=Interop needs='native etcd clients'
 
@@ -125,7 +127,7 @@ long console-long    300s  project=Console needs='etcd clients'
 area tools
 gate app              10s  project=App
 gate commandline       5s  project=CommandLine
-gate ctl              60s  project=Ctl needs=etcd reads=tests/Tenet.Console.Tests/Kubernetes
+gate ctl              60s  project=Ctl needs=etcd reads='tests/Tenet.Console.Tests/Kubernetes packaging/monitoring docs/operations/status.md docs/reference'
 gate proxy            25s  project=Proxy
 long ctl-long         90s  project=Ctl needs=etcd
 long app-long         30s  project=App needs=etcd

@@ -1,6 +1,6 @@
 # Three members in a StatefulSet, without TLS, users or an archive: the Helm chart has those. The image comes from packaging/docker/Dockerfile; put it where the nodes can pull it and set its name below.
 #   kubectl apply -f packaging/kubernetes/tenet.yaml
-#   kubectl -n tenet exec tenet-0 -- tenetctl endpoint status --cluster -w table
+#   kubectl -n tenet exec tenet-0 -- tenetctl status
 apiVersion: v1
 kind: Namespace
 metadata:

@@ -14,19 +14,19 @@ groups:
         for: 30m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has been healing for 30 minutes. tenetctl endpoint status says what it waits for."
+          summary: "{{ $labels.instance }} has been healing for 30 minutes. tenetctl status says what it waits for."
       - alert: TenetPeerHealingTakesLong
         expr: max by (job) (tenet_healing_peers) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "A member of {{ $labels.job }} has been healing for 10 minutes. tenetctl endpoint status --cluster names it."
+          summary: "A member of {{ $labels.job }} has been healing for 10 minutes. tenetctl status names it."
       - alert: TenetForkedMember
         expr: max by (job) (tenet_forked_peers) > 0
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "A member of {{ $labels.job }} has another history, and does not count. tenetctl endpoint status names it."
+          summary: "A member of {{ $labels.job }} has another history, and does not count. tenetctl status names it."
       - alert: TenetStandbyLags
         expr: tenet_standby_lag_seconds > 60
         for: 5m
@@ -205,3 +205,11 @@ groups:
         labels: {severity: info}
         annotations:
           summary: "The members of {{ $labels.job }} have run different versions for 6 hours. Finish the upgrade."
+  - name: tenet-findings
+    rules:
+      - alert: TenetMemberUnwell
+        expr: max by (job, code) (tenet_finding_level) >= 2
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A member of {{ $labels.job }} reports {{ $labels.code }}. tenetctl status says what to do."

@@ -120,7 +120,7 @@ public sealed class HealthTests(Browser browser)
         }
     }
 
-    /// <summary>Some states take too long to bring about, so the answers of m3 are changed on their way.</summary>
+    /// <summary>Some states take too long to bring about, so the answers of m3 are changed on their way. It gives no report, like an older member.</summary>
     [BrowserFact]
     public async Task Each_complaint_of_another_member_is_named()
     {
@@ -131,13 +131,15 @@ public sealed class HealthTests(Browser browser)
             await Browser.LeaderOfAsync(members);
             await using Window window = await browser.OpenAsync(members[0].Urls[0], "overview");
             string path = $"**/console/at/{members[2].Member.Status.MemberId}/v3/maintenance/status";
+            await window.Page.RouteAsync(path.Replace("maintenance/status", "tenet/status/report", StringComparison.Ordinal), route => route.FulfillAsync(new() { Status = 404 }));
             foreach ((string change, string[] titles) in new (string, string[])[]
             {
                 ("""{"raftAppliedIndex":"9000"}""", ["m1 is behind", "m2 is behind"]),
                 ("""{"dbSize":"900","dbSizeQuota":"1000"}""", ["Near the quota"]),
                 ("""{"leader":"0","errors":["etcdserver: no leader"]}""", ["m3 is cut off"]),
                 ("""{"errors":["memberID:1 alarm:CORRUPT ","healing: comparing"]}""", ["Members have different data", "m3 is healing"]),
-                ("""{"errors":["member m2 heals: needs-operator"]}""", ["m2 cannot heal"]),
+                ("""{"errors":["healing: needs-operator"]}""", ["m3 cannot heal"]),
+                ("""{"errors":["member m4 heals: needs-operator"]}""", ["m4 cannot heal"]),
                 ("""{"errors":["something new"]}""", ["m3 reports an error"]),
                 ("""{"header":{"member_id":"1"}}""", ["Cannot tell"]),
                 ("{}", ["The cluster is healthy"]),
@@ -145,8 +147,10 @@ public sealed class HealthTests(Browser browser)
             {
                 await window.Page.RouteAsync(path, route => AnswerAsync(route, change));
                 await window.Page.Keyboard.PressAsync("r");
-                await Expect(window.Card("Health").GetByRole(AriaRole.Heading)).ToHaveTextAsync(titles);
+                await Expect(window.Card("Health").Locator(".finding:not([data-level=info]) h2")).ToHaveTextAsync(titles);
             }
+
+            await Expect(window.Card("Health")).ToContainTextAsync("Not all was checked");
 
             // A member that has restarted does not know the page's token.
             await window.Page.RouteAsync(path, route => route.FulfillAsync(new() { Status = 401, Body = """{"code":16,"message":"etcdserver: invalid auth token"}""" }));
@@ -207,6 +211,29 @@ public sealed class HealthTests(Browser browser)
         finally
         {
             await Task.WhenAll(members.Select(member => member.DisposeAsync().AsTask()));
+        }
+    }
+
+    [BrowserFact]
+    public async Task A_standby_is_named_with_its_version_and_cannot_be_promoted_also_on_its_own_page()
+    {
+        using TemporaryDirectory directory = new();
+        TenetOptions[] options = Browser.ClusterIn(directory);
+        Server.InitialMember[] places = [.. options[0].Member.InitialCluster];
+        await using TenetMember voter = await TenetMember.StartAsync(options[0] with { Member = options[0].Member with { InitialCluster = places[..1] } });
+        await using TenetClient client = voter.CreateClient();
+        await client.Invoker.UnaryAsync(ClusterMethods.MemberAdd, new() { IsLearner = true, PeerURLs = { places[1].PeerUrls } }, CallOptions.None);
+        Server.MemberOptions joining = options[1].Member with { InitialCluster = places[..2], InitialClusterState = Server.InitialClusterState.Existing, IsStandby = true };
+        await using TenetMember standby = await TenetMember.StartAsync(options[1] with { Member = joining });
+        foreach (TenetMember member in new[] { voter, standby })
+        {
+            await using Window window = await browser.OpenAsync(member.Urls[0], "cluster");
+            await Expect(window.Page.Locator(".health")).ToHaveTextAsync("Healthy");
+            await Expect(window.TableRow("m2")).ToContainTextAsync($"standbyTenet {Foundation.ProductVersion.Text}");
+            if (member != voter)
+                continue;
+            await window.Button("Maintain m2").ClickAsync();
+            await Expect(window.Page.GetByRole(AriaRole.Menuitem)).ToHaveTextAsync(["Defragment…", "Remove…"]);
         }
     }
 

@@ -82,13 +82,29 @@ public sealed class OverviewTests(Browser browser)
         await Expect(window.Card("Space and writes")).ToContainTextAsync("The growth of live data is not known yet");
         await window.PictureAsync("quotas");
 
-        // A real forecast takes days.
+        // A real forecast takes days. The page gets one as from an older member, which gives no report.
+        await window.Page.RouteAsync("**/tenet/status/report", route => route.FulfillAsync(new() { Status = 404 }));
         string growth = $$"""{"is_known":true,"bytes_per_day":"5000000","days_left":"9","prefix":"{{ByteString.CopyFromUtf8(Markup).ToBase64()}}"}""";
         await window.Page.RouteAsync("**/tenet/usage/space", route => route.FulfillAsync(new() { Body = $$"""{"header":{},"growth":{{growth}} }""" }));
         await window.Page.EvaluateAsync("dispatchEvent(new CustomEvent('signed-in'))");
 
         await Expect(window.Page.Locator(".health")).ToHaveTextAsync("Live data grows");
         await Expect(window.Card("Health")).ToContainTextAsync($"MB a day, mostly below {Markup}, and fills the quota in about 9 days.");
+    }
+
+    [BrowserFact]
+    public async Task A_full_prefix_is_a_problem_and_its_bar_has_that_colour()
+    {
+        await using Deployment deployment = await Deployment.StartAsync();
+        await deployment.Client.Kv.PutAsync($"/{Markup}/a", "1");
+        PrefixQuota quota = new() { Prefix = ByteString.CopyFromUtf8($"/{Markup}/"), Keys = 1 };
+        await deployment.Client.Invoker.UnaryAsync(ClientMethod.Of<PrefixQuota, QuotaList>("/tenetpb.Quotas/Set"), quota, CallOptions.None, default);
+        await using Window window = await deployment.OpenAsync(browser, "overview");
+
+        await Expect(window.Card("Health")).ToContainTextAsync($"A prefix is full/{Markup}/ has 1 key");
+        string red = await window.Page.Locator(".finding[data-level=bad] .icon").EvaluateAsync<string>("sign => getComputedStyle(sign).color");
+        await Expect(window.TableRow("1 of 1").Locator(".share > span")).ToHaveCSSAsync("background-color", red);
+        await window.PictureAsync("full-prefix");
     }
 
     [BrowserFact]

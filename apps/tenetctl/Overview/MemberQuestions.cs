@@ -27,7 +27,6 @@ internal sealed class MemberQuestions(Session session, GlobalFlags globals)
     private static readonly ClientMethod<EventsRequest, EventsResponse> EventsMethod = ClientMethod.Of<EventsRequest, EventsResponse>("/tenetpb.Usage/Events");
     private static readonly string[] TellingMetrics = ["etcd_server_has_leader", "tenet_build_info", Levels.Metric];
     private static readonly string[] NamingLabels = ["caller=\"", "prefix=\""];
-    private static readonly string[] TlsWords = ["certificate", "handshake"];
 
     /// <summary>Added for a call that reads the archive's store or the disk.</summary>
     private static readonly TimeSpan WorkTime = TimeSpan.FromSeconds(3);
@@ -144,16 +143,19 @@ internal sealed class MemberQuestions(Session session, GlobalFlags globals)
 
     private SurveyGap GapOf(CallException failure)
     {
+        string cause = failure.Message.Split("desc = \"transport: ") is [_, var quoted] ? quoted.TrimEnd('"') : failure.Message;
         (string kind, string text) = failure.Code switch
         {
             _ when failure.Message == EtcdErrors.UserNameIsEmpty.Message => (Gaps.Login, _withoutLogin),
             StatusCode.Unauthenticated => (Gaps.Login, "it does not know this login, so it may be cut off or stalled"),
             StatusCode.Unimplemented => (Gaps.Missing, "it runs etcd or an older Tenet"),
             StatusCode.PermissionDenied => (Gaps.Denied, "only root may see this"),
-            StatusCode.DeadlineExceeded => (Gaps.Silent, "no answer came in time"),
-            StatusCode.Unavailable when !TlsWords.Any(word => failure.Message.Contains(word, StringComparison.OrdinalIgnoreCase)) => (Gaps.Silent, failure.Message),
-            _ => (Gaps.Unclear, failure.Message),
+            _ when failure.Code == StatusCode.DeadlineExceeded || Says(CallErrors.DeadlineExceeded) => (Gaps.Silent, "no answer came in time"),
+            StatusCode.Unavailable when !Says("certificate") && !Says("handshake") => (Gaps.Silent, Says("dial ") ? cause.Split(": ")[^1] : cause),
+            _ => (Gaps.Unclear, cause),
         };
         return new SurveyGap { Kind = kind, Text = text };
+
+        bool Says(string words) => cause.Contains(words, StringComparison.OrdinalIgnoreCase);
     }
 }

@@ -45,26 +45,38 @@ internal static class AbsenceRules
         return (voters.Length, answering, answering - (voters.Length / 2) - 1);
     }
 
-    private static string Causes(SurveyedMember[] silent) => string.Join(' ', silent.Select(static one => Sentence(one.Gap.Text)).Distinct());
+    private static string Causes(SurveyedMember[] silent) => string.Join(' ', silent.GroupBy(static one => one.Gap.Text).Select(static alike =>
+        Sentence(alike.SelectMany(static one => one.Listed.ClientURLs).ToArray() is [_, ..] urls ? $"{alike.Key} at {Listed(urls)}" : alike.Key)));
 
     private static Finding Silent(HealthSurvey survey, SurveyedMember[] silent)
     {
         bool hasQuorum = Count(survey).Spare >= 0;
-        string ifGone = hasQuorum ? Replacement(survey, silent) : "If a majority is gone for good, start one survivor once with `--force-new-cluster`, which can lose the last writes.";
+        string ifGone = hasQuorum ? Replacement(survey, silent) : LastResort(survey);
         return Finding.Of(
             "member-silent", hasQuorum || survey.Leader() is not null ? Levels.Warning : Levels.Critical,
             $"{silent.Names()} {(silent.Length == 1 ? "does" : "do")} not answer",
             $"{Causes(silent)} {Margin(survey)}",
-            $"Read the last line of the log there, and start the member again. {ifGone}");
+            $"Read the last line of the log there, and start the member again. {ifGone}".TrimEnd());
+    }
+
+    /// <summary>Both steps would split a cluster that is only out of this observer's reach.</summary>
+    private static string LastResort(HealthSurvey survey)
+    {
+        if (survey.Leader() is not null)
+            return "If it runs, add an address that reaches it to `--endpoints`.";
+        if (Count(survey).Answering > 0)
+            return "Only if a majority is gone for good, start one survivor once with `--force-new-cluster`. That can lose the last writes.";
+        return survey.Members.Any(static one => one.Report is { IsStandby: true }) ? "Only if the voters are gone for good, run `tenet take-over` on the standby." : "";
     }
 
     private static string Replacement(HealthSurvey survey, SurveyedMember[] silent)
     {
         (string name, string id) = silent is [var only] ? (Argument(only.Name(), "NAME"), HexId.Text(only.Listed.ID)) : ("NAME", "ID");
-        return survey.Members.Select(static one => one.Report?.Installation).FirstOrDefault(static kind => kind is not null) switch
+        return survey.Members.Select(static one => one.Report).FirstOrDefault(static report => report is not null) switch
         {
-            "init" => $"If its machine is gone, run `tenetctl member remove {id}` and `tenetctl token create`, and let a new one join.",
-            "chart" => $"`kubectl describe pod {name}` says why it does not run.",
+            { IsRestricted: true } => "",
+            { Installation: "init" } => $"If its machine is gone, run `tenetctl member remove {id}` and `tenetctl token create`, and let a new one join.",
+            { Installation: "chart" } => $"`kubectl describe pod {name}` says why it does not run.",
             _ when silent.All(static one => one.Listed.IsLearner) => $"If its machine is gone, run `tenetctl member remove {id}`.",
             _ => $"If its machine is gone, run `tenetctl member replace {name} --peer-urls URL`.",
         };

@@ -41,7 +41,7 @@ internal static class ClusterVerdict
             "no-leader" when leader is { Status: not null } => CutOff(member, leader).About(member),
             "healing" or "healing-needs-operator" when finding.Subject.Length > 0 && finding.Subject != member.Name() => OfHealingPeer(survey, finding),
             "peer-unreachable" when member.Report is not null => OfBrokenLink(survey, member, finding),
-            _ => finding.About(member),
+            _ => finding.IsOfCluster ? finding : finding.About(member),
         }).OfType<Finding>();
 
     private static Finding CutOff(SurveyedMember member, SurveyedMember leader) => Finding.Of(
@@ -59,11 +59,11 @@ internal static class ClusterVerdict
         var healer => finding.About(healer),
     };
 
-    /// <summary>Both ends report a broken link. It is put down to the one that has lost more links. A peer that does not answer has its own finding.</summary>
+    /// <summary>Both ends report a broken link. It is put down to the one that has lost more links. A silent or undialled peer has its own finding.</summary>
     private static Finding? OfBrokenLink(HealthSurvey survey, SurveyedMember member, Finding link)
     {
         SurveyedMember? peer = survey.Members.FirstOrDefault(one => HexId.Text(one.Listed.ID) == link.Subject);
-        if (peer is null || peer.IsSilent())
+        if (peer is null || peer.IsSilent() || peer.Report?.Findings.Any(static finding => finding.Code == "peer-one-way") == true)
             return null;
         bool isBlamed = !LostBy(peer).Contains(HexId.Text(member.Listed.ID)) || Suspicion(peer).CompareTo(Suspicion(member)) > 0;
         return isBlamed ? link.About(peer, member) : null;

@@ -106,7 +106,7 @@ function gapOf(failure) {
   if (failure.code === codes.denied) return { kind: 'denied', text: 'Only root may see this.' };
   if (isMissing(failure)) return { kind: 'missing', text: 'It runs etcd or an older Tenet.' };
   if (failure.name === 'TimeoutError') return { kind: 'silent', text: `No answer within ${answerMilliseconds / 1000} seconds.` };
-  const isSilent = failure.code === codes.unavailable && !/certificate|handshake/i.test(failure.message);
+  const isSilent = failure.code === codes.unavailable && !/certificate|handshake(?!.*deadline)/i.test(failure.message);
   return { kind: isSilent ? 'silent' : 'unclear', text: failure.message };
 }
 

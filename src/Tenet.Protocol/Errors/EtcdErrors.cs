@@ -168,7 +168,7 @@ public static class EtcdErrors
     /// <summary>Members are down, or connected less than five seconds ago, so the membership change could cost the quorum.</summary>
     public static EtcdError UnhealthyCluster { get; } = new(StatusCode.Unavailable, "etcdserver: unhealthy cluster");
 
-    /// <summary>A CORRUPT alarm is active. <c>tenetctl endpoint status</c> says whether a member heals or needs you.</summary>
+    /// <summary>A CORRUPT alarm is active. <c>tenetctl status</c> says whether a member heals or needs you.</summary>
     public static EtcdError Corrupt { get; } = new(StatusCode.DataLoss, "etcdserver: corrupt cluster");
 
     /// <summary>A learner serves only its status and serializable reads. Call a voter.</summary>

@@ -29,7 +29,7 @@ internal static class CommonFindings
     public static Finding NoSpace() => Finding.Of(
         "no-space", Levels.Critical, "Out of space",
         "The alarm NOSPACE is raised, so the cluster refuses writes. Reads and deletions work.",
-        "`tenetctl usage` prints the commands that free space and end the alarm. Or raise `--quota-backend-bytes`, and run `tenetctl alarm disarm`.");
+        "`tenetctl usage` prints the commands that free space and end the alarm. Or raise `--quota-backend-bytes`, and run `tenetctl alarm disarm`.").OfCluster();
 
     public static Finding? NearQuota(string name, long used, long quota) => quota <= 0 || used < FillMax * quota ? null : Finding.Of(
         "quota-nearly-full", Levels.Warning, "Near the quota",
@@ -53,7 +53,7 @@ internal static class CommonFindings
     public static Finding Corrupt() => Finding.Of(
         "data-differs", Levels.Critical, "Members have different data",
         "The alarm CORRUPT is raised. Members of Tenet replace the data that is wrong, which ends the alarm.",
-        "If it stays, find the wrong member with `tenetctl endpoint hashkv --cluster`. Replace it before you run `tenetctl alarm disarm`.");
+        "If it stays, find the wrong member with `tenetctl endpoint hashkv --cluster`. Replace it before you run `tenetctl alarm disarm`.").OfCluster();
 
     /// <param name="name">The member that heals.</param>
     /// <param name="state">The name of its state, and what it waits for.</param>

@@ -10,4 +10,7 @@ internal sealed partial class Finding
     /// <summary>Each code needs a row in docs/operations/status.md.</summary>
     public static Finding Of(string code, string level, string title, string text, string remedy, string subject = "") =>
         new() { Code = code, Level = level, Title = title, Text = text, Remedy = remedy, Subject = subject };
+
+    /// <summary>The same, for what is not the fault of the member that reports it.</summary>
+    public Finding OfCluster() => new(this) { IsOfCluster = true };
 }

@@ -38,7 +38,7 @@ internal static class MemberErrors
     public static EtcdError ReservedAlarmType { get; } = new(StatusCode.InvalidArgument, "etcdserver: this alarm type is reserved for self-healing");
 
     /// <summary>
-    /// The call needs data that is damaged here. Clients try another member after this code. <c>tenetctl endpoint status</c> says whether the member
+    /// The call needs data that is damaged here. Clients try another member after this code. <c>tenetctl status</c> says whether the member
     /// heals or needs you.
     /// </summary>
     public static EtcdError Damaged { get; } = new(StatusCode.Unavailable, "etcdserver: the database of this member is damaged; use another member");

@@ -11,7 +11,7 @@ internal static class PeerErrors
     /// <summary>The member at this peer URL has another ID. That passes after a replacement. If it lasts, check the URLs in <c>tenetctl member list</c>.</summary>
     public static EtcdError WrongReceiver { get; } = new(StatusCode.Unknown, "cannot process message to mismatch member");
 
-    /// <summary>The two members have the same cluster ID, but different data. <c>tenetctl endpoint status</c> at the majority names the odd one.</summary>
+    /// <summary>The two members have the same cluster ID, but different data. <c>tenetctl status</c> names the odd one.</summary>
     public static EtcdError SenderForked { get; } = new(StatusCode.FailedPrecondition, "the members have different histories");
 
     /// <summary>A Raft snapshot arrived as an ordinary message. No member sends that: find out what calls the peer port.</summary>
@@ -57,7 +57,7 @@ internal static class PeerErrors
     /// <summary>A replacement needs a majority without the lost member. Start the other members. If their data is lost too, restore a backup.</summary>
     public static EtcdError NoQuorumWithout(string cause) => new(StatusCode.FailedPrecondition, $"the others have no quorum without it ({cause})");
 
-    /// <summary>One member at a time has permission to restart for a healing. This one asks again. <c>tenetctl endpoint status</c> shows the other.</summary>
+    /// <summary>One member at a time has permission to restart for a healing. This one asks again. <c>tenetctl status</c> shows the other.</summary>
     public static EtcdError OtherMemberHeals { get; } = new(StatusCode.FailedPrecondition, "another member has leave to heal");
 
     /// <summary>Lost members are replaced one at a time. This one asks again.</summary>
@@ -76,11 +76,11 @@ internal static class PeerErrors
     /// <summary>The remaining members must compare their data before one is copied. The lost member asks again. Start any member that is down.</summary>
     public static EtcdError DataUnconfirmed { get; } = new(StatusCode.FailedPrecondition, "no third member could compare its database yet");
 
-    /// <summary>A damaged member replaces no other. The lost member asks again. <c>tenetctl endpoint status</c> says whether the damaged one needs you.</summary>
+    /// <summary>A damaged member replaces no other. The lost member asks again. <c>tenetctl status</c> says whether the damaged one needs you.</summary>
     public static EtcdError SponsorDamaged { get; } = new(StatusCode.FailedPrecondition, "the database of the member that was asked is damaged");
 
     /// <summary>
-    /// The member that was asked for a replacement found damage in its own database. <c>tenetctl endpoint status</c> says whether it heals or needs you.
+    /// The member that was asked for a replacement found damage in its own database. <c>tenetctl status</c> says whether it heals or needs you.
     /// </summary>
     public static EtcdError SponsorFoundDamage(string damage) => new(StatusCode.FailedPrecondition, damage);
 

@@ -16,6 +16,11 @@ internal sealed class ConsensusRules(LocalMember member, EngineState state, IPee
     {
         if (state.Lead == 0)
             yield return new(CommonFindings.NoLeader()) { IsPublic = true };
+        Fitness fitness = state.Fitness;
+        if (fitness.Stall is { } stall)
+            yield return new(Stalled(stall)) { IsPublic = true };
+        if (fitness.OneWayPeers.Select(members.Current.Find).OfType<ClusterMember>().ToArray() is [_, ..] lockedOut)
+            yield return new(NotDialled(lockedOut)) { IsPublic = true };
         ulong committed = state.CommittedIndex;
         if (CommonFindings.Behind(member.Options.Name, committed - Math.Min(committed, state.AppliedIndex)) is { } behind)
             yield return new(behind) { IsPublic = true, Patience = Patience };
@@ -32,7 +37,16 @@ internal sealed class ConsensusRules(LocalMember member, EngineState state, IPee
 
     private static Finding Unreachable(ClusterMember peer) => Finding.Of(
         "peer-unreachable", Levels.Warning, $"No connection to {NameOf(peer)}",
-        $"No messages of Raft pass to or from {NameOf(peer)} at {string.Join(", ", peer.PeerUrls)}.",
+        $"{NameOf(peer)} cannot be reached at {string.Join(", ", peer.PeerUrls)}.",
         "Check that it runs. Then check the network, the firewall and the certificates between the peer URLs.",
         peer.HexId);
+
+    private static Finding Stalled(Stall stall) => Finding.Of(
+        "stalled", stall.BlocksCalls ? Levels.Critical : Levels.Warning, "Work stands still", Phrases.Sentence(stall.Reason), Phrases.Sentence(stall.Advice), stall.Work.ToString());
+
+    private Finding NotDialled(ClusterMember[] lockedOut) => Finding.Of(
+        "peer-one-way", Levels.Warning, $"{member.Options.Name} cannot be dialled",
+        $"It reaches {Phrases.Listed(lockedOut.Select(NameOf))}, but no connection comes back. So it gets no snapshot from there, and as leader no renewals of leases.",
+        "Check the firewall, the DNS name and the certificate of its peer URL.",
+        member.MemberId.ToString());
 }

@@ -22,12 +22,14 @@ internal sealed class HealingRules(MemberOptions options, EngineState state, IHe
             yield return Heals(options.Name, own.State, own.Next);
         foreach (HealingPeer peer in peers.All)
             yield return Heals(peer.Name, peer.State, next: "");
+        foreach (string line in healing.StatusLines().Where(static line => line.StartsWith("this member withholds its vote", StringComparison.Ordinal)))
+            yield return new(WithholdsVote(line)) { IsPublic = true };
         if (copies.CountAtStart > 0)
             yield return new(WasDamaged()) { IsPublic = true };
         if (state.Forks.IsOutnumbered)
             yield return new(Outnumbered());
         else if (state.Forks.Lines is [_, ..] forks)
-            yield return new(Forked(forks)) { IsPublic = true };
+            yield return new(Forked(forks).OfCluster()) { IsPublic = true };
     }
 
     private static Symptom Heals(string name, HealingState step, string next) =>
@@ -41,6 +43,9 @@ internal sealed class HealingRules(MemberOptions options, EngineState state, IHe
         "peer-forked", Levels.Critical, "A member has another history",
         string.Join(' ', lines.Select(Phrases.Sentence)),
         "Keep that member's data until you have chosen, and do what its log says.");
+
+    private Finding WithholdsVote(string line) => Finding.Of(
+        "vote-withheld", Levels.Critical, $"{options.Name} withholds its vote", Phrases.Sentence(line), "If no leader is elected within seconds, do as this says.", options.Name);
 
     private Finding Outnumbered() => Finding.Of(
         "forked", Levels.Critical, $"{options.Name} has another history, and refuses clients",

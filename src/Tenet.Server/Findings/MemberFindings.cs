@@ -56,7 +56,7 @@ internal sealed class MemberFindings
             rules.Describe(report);
     }
 
-    private static Finding WithoutDetails(Finding finding) => Finding.Of(finding.Code, finding.Level, finding.Title, "Only root may see the details.", "Ask again as root.");
+    private static Finding WithoutDetails(Finding finding) => new(finding) { Subject = "", Text = "Only root may see the details.", Remedy = "Ask again as root." };
 
     private void Measure()
     {

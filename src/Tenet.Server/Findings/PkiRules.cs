@@ -20,7 +20,7 @@ internal sealed class PkiRules(MemberEnvironment environment, MemberData data) :
             .Where(issued => Expiry.IsOverdue(TimeOf(issued.Issued), TimeOf(issued.Expires), now) && data.Auth.Current.FindUser(issued.User) is not null)
             .OrderByDescending(static issued => issued.Expires)
             .Take(MemberFindings.SubjectsMax)
-            .Select(issued => new Symptom(Ends(issued.User, TimeOf(issued.Expires) - now)));
+            .Select(issued => new Symptom(Ends(issued.User, TimeOf(issued.Expires) - now).OfCluster()));
     }
 
     public void Describe(MemberReport report)

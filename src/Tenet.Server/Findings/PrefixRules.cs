@@ -19,14 +19,14 @@ internal sealed class PrefixRules(LocalMember member, MvccStore store, PrefixAdm
     {
         QuotaFill[] fullest = Fullest();
         foreach (QuotaFill prefix in fullest.Where(static prefix => FillOf(prefix) >= FillMax))
-            yield return new(Filled(prefix));
+            yield return new(Filled(prefix).OfCluster());
 
         // A quota for bytes refuses writes before it is quite full. That is over when somebody has made room.
         (long refusals, double fill) = (admission.Refusals, fullest.Sum(FillOf));
         if (refusals > _refusals.Count)
             _fillAtRefusal = fill;
         if (_refusals.Follow(refusals, member.Now) is var (level, age) && fullest.All(static prefix => FillOf(prefix) < 1))
-            yield return new(Refused(fill < _fillAtRefusal ? Levels.Info : level, age));
+            yield return new(Refused(fill < _fillAtRefusal ? Levels.Info : level, age).OfCluster());
     }
 
     public void Describe(MemberReport report)

@@ -16,7 +16,7 @@ internal sealed class StandbyRules(string name, EngineState state, StandbyLoop? 
         if (standby?.LagSeconds is > LagSecondsMax and double lag)
             yield return new(Lags(lag)) { IsPublic = true, IsShownEarly = true, Patience = TimeSpan.FromSeconds(double.IsFinite(lag) ? 0 : LagSecondsMax) };
         if (state.FormerMembers is [_, ..] former)
-            yield return new(FormerSiteRuns(former)) { IsPublic = true };
+            yield return new(FormerSiteRuns(former).OfCluster()) { IsPublic = true };
     }
 
     public void Describe(MemberReport report)

@@ -301,3 +301,13 @@ tests:
     promql_expr_test:
       - {expr: 'count by (job) (ALERTS{alertname="TenetVersionsDiffer",alertstate="firing"})', eval_time: 359m}
       - {expr: 'count by (job) (ALERTS{alertname="TenetVersionsDiffer",alertstate="firing"})', eval_time: 360m, exp_samples: [{labels: '{job="bad"}', value: 1}]}
+  - name: TenetMemberUnwell
+    interval: 1m
+    input_series:
+      - {series: 'tenet_finding_level{job="bad",instance="m1",code="stalled"}', values: '3x10'}
+      - {series: 'tenet_finding_level{job="bad",instance="m3",code="stalled"}', values: '2x10'}
+      - {series: 'tenet_finding_level{job="good",instance="m2",code="caller-failing"}', values: '0x10'}
+      - {series: 'tenet_finding_level{job="good",instance="m2",code="peer-unreachable"}', values: '2 2 stale'}
+    promql_expr_test:
+      - {expr: 'count by (job) (ALERTS{alertname="TenetMemberUnwell",alertstate="firing"})', eval_time: 4m}
+      - {expr: 'count by (job) (ALERTS{alertname="TenetMemberUnwell",alertstate="firing"})', eval_time: 5m, exp_samples: [{labels: '{job="bad"}', value: 1}]}
