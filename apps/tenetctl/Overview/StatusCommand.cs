@@ -1,7 +1,6 @@
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
 using Tenet.Ctl.Output;
-using Tenet.Ctl.Usage;
 using Tenet.Protocol.Tenetpb;
 using Tenet.WebConsole.Health;
 
@@ -64,7 +63,7 @@ internal static class StatusCommand
         if (session.Display.Format == OutputFormat.Json)
             StatusJson.Write(output.Stream, survey, verdict, details: null);
         else
-            output.Line(string.Join('\n', new StatusScreen(survey, verdict, Math.Clamp(Screen.Size.Width, 40, 100), hasColour).Lines()));
+            output.Line(string.Join('\n', new StatusScreen(survey, verdict, hasColour).Lines()));
         output.Flush();
     }
 }

@@ -7,8 +7,9 @@ using Tenet.WebConsole.Health;
 namespace Tenet.Ctl.Overview;
 
 /// <summary>Draws the verdict, the members, the facts, and last the findings, which so stay in sight.</summary>
-internal sealed class StatusScreen(HealthSurvey survey, HealthVerdict verdict, int width, bool hasColour)
+internal sealed class StatusScreen(HealthSurvey survey, HealthVerdict verdict, bool hasColour)
 {
+    private const int Width = 79;
     private const int LabelWidth = 14;
     private const int LevelWidth = 10;
 
@@ -19,7 +20,7 @@ internal sealed class StatusScreen(HealthSurvey survey, HealthVerdict verdict, i
         string[][] blocks =
         [
             [.. Paragraph(state, state.Length + 2, verdict.Summary.Split(' '), worst)],
-            [.. Table().Lines(survey.Members.Count, width)],
+            [.. Table().Lines(survey.Members.Count, Width)],
             [.. StatusFacts.Of(survey).SelectMany(fact => Paragraph(fact.Label, LabelWidth, Safe(fact.Text).Split(' ')))],
             .. verdict.Findings.Select(Block),
         ];
@@ -74,7 +75,7 @@ internal sealed class StatusScreen(HealthSurvey survey, HealthVerdict verdict, i
         List<string> lines = [];
         foreach (string word in words)
         {
-            if (lines.Count > 0 && indent + Grid.Width(lines[^1]) + 1 + Grid.Width(word) <= width)
+            if (lines.Count > 0 && indent + Grid.Width(lines[^1]) + 1 + Grid.Width(word) <= Width)
                 lines[^1] += " " + word;
             else
                 lines.Add(word);

@@ -45,6 +45,9 @@ public sealed class ClusterFindingTests
         ServerBinary older = await Shipped.Runtime.Host.ReleasedMemberAsync("9f33e778");
         await Cluster.RunAsync(new(), [Current, Binaries.NewEtcd, older], async cluster =>
         {
+            // Unlike Tenet, etcd announces a URL with a password.
+            await Cluster.StopAsync(cluster.Members[1]);
+            await cluster.Members[1].RestartAsync($"--advertise-client-urls=http://me:planted@127.0.0.1:{cluster.Members[1].ClientPort}");
             Observer observer = Observer.At(cluster.Members[1].ClientUrl);
             JsonNode status = await observer.SeesOnlyAsync("info no-report", "info versions-differ");
             Assert.Equal(["Tenet", "etcd", "Tenet"], Observer.Column(status, "version").Select(static version => version.Split(' ')[0]));

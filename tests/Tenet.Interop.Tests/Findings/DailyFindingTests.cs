@@ -97,13 +97,14 @@ public sealed class DailyFindingTests : IDisposable
         TestPair pair = ca.Issue("peer", "peer", "127.0.0.1");
         await File.WriteAllTextAsync(_scratch["planted-key"], "planted-key-of-tokens");
         string[] flags = ["--discovery-user=planted", $"--auth-token=jwt,sign-method=HS256,priv-key={_scratch["planted-key"]}", $"--key-file={pair.KeyFile}", $"--cert-file={pair.CertFile}"];
-        Dictionary<string, string> variables = new() { ["ETCD_DISCOVERY_PASSWORD"] = "planted", ["AWS_SECRET_ACCESS_KEY"] = "planted" };
+        Dictionary<string, string> variables = new()
+        {
+            ["ETCD_DISCOVERY_PASSWORD"] = "planted",
+            ["ETCD_CLUSTER_NAME"] = "http://me:planted@127.0.0.1/wiki?key=planted",
+            ["AWS_SECRET_ACCESS_KEY"] = "planted",
+        };
         await Cluster.RunAsync(new() { Token = "planted", TenetFlags = flags }, [Current with { Variables = variables }], async cluster =>
         {
-            ClusterMember member = cluster.Members[0];
-            string url = member.ClientUrl.Replace("//", "//me:planted@", StringComparison.Ordinal);
-            await Cluster.StopAsync(member);
-            await member.RestartAsync($"--advertise-client-urls={url}");
             Observer stranger = Observer.Of(cluster);
             await stranger.RunsAsync("put", "/planted/key", "planted");
             await stranger.RunsAsync("status", "--bundle", _scratch["open"]);
@@ -112,7 +113,7 @@ public sealed class DailyFindingTests : IDisposable
             await Observer.Of(cluster, "--user=root:planted").RunsAsync("status", "--bundle", _scratch["guarded"]);
         });
 
-        string[] wanted = ["heartbeat-interval=100", "discovery-password=***", "advertise-client-urls=http://127.0.0.1:", "etcd_server_has_leader 1", "m1 leads in term"];
+        string[] wanted = ["heartbeat-interval=100", "discovery-password=***", "cluster-name=http://127.0.0.1/wiki", "etcd_server_has_leader 1", "m1 leads in term"];
         string[] secrets = ["planted", "$2a$", "eyJhbGci", File.ReadLines(pair.KeyFile).ElementAt(1)];
         foreach (string bundle in new[] { _scratch["open"], _scratch["guarded"] }.Select(File.ReadAllText))
         {

@@ -25,7 +25,7 @@ internal sealed class HurriedMember(Cluster cluster, string clockFile)
             ["LD_PRELOAD"] = Library!,
             ["FAKETIME_TIMESTAMP_FILE"] = scratch["clock"],
             ["FAKETIME_NO_CACHE"] = "1",
-            ["FAKETIME_FORCE_MONOTONIC_FIX"] = "0",
+            ["FAKETIME_FORCE_MONOTONIC_FIX"] = "1",
             ["FAKETIME_DISABLE_SHM"] = "1",
             ["NO_FAKE_STAT"] = "1",
         };
