@@ -129,6 +129,13 @@ public sealed class HealthTests(Browser browser)
         try
         {
             await Browser.LeaderOfAsync(members);
+
+            // A leader that says that it knows no leader is not cut off: nobody leads then.
+            await Eventually.TrueAsync("m3 follows", async _ =>
+            {
+                await members[2].Member.HandOverAsync();
+                return !members[2].Member.Status.IsLeader;
+            });
             await using Window window = await browser.OpenAsync(members[0].Urls[0], "overview");
             string path = $"**/console/at/{members[2].Member.Status.MemberId}/v3/maintenance/status";
             await window.Page.RouteAsync(path.Replace("maintenance/status", "tenet/status/report", StringComparison.Ordinal), route => route.FulfillAsync(new() { Status = 404 }));

@@ -144,7 +144,8 @@ public sealed class RouteWalkTests
                     await DeniedAsync(caller, route, http, Http(HttpMethod.Post, client + path, Request, token));
             }
 
-            foreach (string path in (string[])["/console/files/read", "/console/files/write", "/console/undo/history", "/console/undo/write", "/console/verdict", $"/console/at/{member}/v3/tenet/usage/top"])
+            string[] pages = ["/console/files/read", "/console/files/write", "/console/undo/history", "/console/undo/write", "/console/verdict", $"/console/at/{member}/v3/tenet/usage/top"];
+            foreach (string path in pages)
             {
                 HttpRequestMessage request = Http(HttpMethod.Post, client + path, "{}", token);
                 request.Headers.Add("Tenet-Console", "1");

@@ -32,6 +32,9 @@ public sealed class StandbyFromFlagsTests : IDisposable
         await PrintsAsync("OK", 0, "put", "a", "forked");
         await PrintsAsync($"{_urls[3].Peer} is a fork", 2, "endpoint", "status", "-w", "json");
         await PrintsAsync("kept", 2, "get", "a");
+        await PrintsAsync("[former-member-runs]", 2, "status");
+        await Task.WhenAll(first.KillAsync(), last.KillAsync());
+        await PrintsAsync("WELL", 2, "status");
     }
 
     private static RunningProgram Start(string[] arguments) => RunningProgram.Start(Binaries.Built("tenet"), arguments);
