@@ -141,6 +141,11 @@ class Member:
         status, text = self.page(path)
         return status == 503 and reason in text
 
+    def findings(self):
+        """The codes that tenetctl status shows for the whole cluster."""
+        command = [f"{PROGRAMS}/tenetctl/tenetctl", f"--endpoints={self.url}", "status", "-w", "json"]
+        return {finding["code"] for finding in json.loads(subprocess.run(command, stdout=subprocess.PIPE, env=os.environ | {"NO_PROXY": "*"}).stdout)["findings"]}
+
     def put(self, key="k", value="v", **more):
         return self.call("kv/put", {"key": b64(key), "value": b64(value), **more})
 

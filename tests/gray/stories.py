@@ -44,10 +44,12 @@ def storage_outage(lab, reason):
         assert not attempt(leader.put)
         for member in lab.members:
             until(f"{member} says why it is not ready", lambda: member.fails("/readyz", reason) and member.fails("/health", reason), 10)
+        until("status names the stall", lambda: leader.findings() == {"stalled"})
         throughout("all are alive", lambda: all(member.passes("/livez") for member in lab.members) and all(unit.is_fed() for unit in units), PULSE_SECONDS)
         assert leader.leads()
     lab.require_writes()
     until("all are ready", lambda: all(member.passes("/readyz") for member in lab.members))
+    until("status finds nothing", lambda: not leader.findings())
     assert leader.count("lock/") == 1
 
 
@@ -126,6 +128,8 @@ def leader_behind_a_firewall(lab):
         until("it passes the leadership on", lambda: "cannot connect to this member" in closed.log.read_text() and not closed.leads())
         successor = lab.leader()
         throughout("all keep their locks", lambda: successor.leads() and successor.count("lock/") == 3, 15)
+        until("status names the closed port", lambda: leader.findings() == {"peer-one-way"})
+    until("status finds nothing", lambda: not leader.findings())
 
 
 @story(3)
