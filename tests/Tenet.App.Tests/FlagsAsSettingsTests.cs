@@ -135,6 +135,9 @@ public sealed class FlagsAsSettingsTests
     {
         null or string or ValueType or Delegate => $"{value}",
         IArchiveStore store => store.Place,
+
+        // They only repeat the flags, so each would seem to have an effect.
+        TenetOptions { ShownSettings.Count: > 0 } options => Describe(options with { ShownSettings = [] }),
         IEnumerable items => $"[{string.Join(';', items.Cast<object>().Select(Describe))}]",
         _ => string.Join('\n', value.GetType().GetFields(BindingFlags.Instance | BindingFlags.NonPublic).Select(field => $"{field.Name}={Describe(field.GetValue(value))}")),
     };

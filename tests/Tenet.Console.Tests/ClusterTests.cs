@@ -46,7 +46,7 @@ public sealed class ClusterTests(Browser browser)
             await Expect(window.TableRow($"m{watched + 1}")).ToContainTextAsync("follower");
             await Expect(window.TableRow($"m{other + 1}")).ToContainTextAsync("follower");
             await Expect(window.TableRow($"m{leader + 1}").Locator(".tag")).ToHaveTextAsync("leader");
-            await Expect(window.Page.GetByText(Server.MemberOptions.ServerVersion)).ToHaveCountAsync(4);
+            await Expect(window.Page.GetByText($"Tenet {Foundation.ProductVersion.Text}")).ToHaveCountAsync(4);
 
             // The order goes to the leader, which is not the member of this page.
             await window.ChooseAsync($"Maintain m{other + 1}", "Make leader…");
