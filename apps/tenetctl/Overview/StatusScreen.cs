@@ -48,7 +48,7 @@ internal sealed class StatusScreen(HealthSurvey survey, HealthVerdict verdict, b
     }
 
     /// <summary>A command counts as one word, so that it can be copied.</summary>
-    private static IEnumerable<string> WordsOf(string remedy) =>
+    private static string[] WordsOf(string remedy) =>
         string.Join('`', Safe(remedy).Split('`').Select(static (part, index) => index % 2 == 0 ? part.Replace(' ', '\n') : part)).Split('\n');
 
     private Grid Table() =>

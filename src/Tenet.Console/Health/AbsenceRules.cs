@@ -64,8 +64,12 @@ internal static class AbsenceRules
     {
         if (survey.Leader() is not null)
             return "If it runs, add an address that reaches it to `--endpoints`.";
+        string? installation = survey.Members.Select(static one => one.Report?.Installation).FirstOrDefault(static kind => kind is not null);
+        if (installation == "chart")
+            return "`kubectl describe pod NAME` says why it does not run.";
+        string force = installation == "init" ? "`force-new-cluster: true` in its tenet.yaml" : "`--force-new-cluster`";
         if (Count(survey).Answering > 0)
-            return "Only if a majority is gone for good, start one survivor once with `--force-new-cluster`. That can lose the last writes.";
+            return $"Only if a majority is gone for good, start one survivor once with {force}. That can lose the last writes.";
         return survey.Members.Any(static one => one.Report is { IsStandby: true }) ? "Only if the voters are gone for good, run `tenet take-over` on the standby." : "";
     }
 

@@ -124,14 +124,22 @@ public sealed class CapacityFindingTests
         for (int batch = 0; batch < 200; batch++)
             await PutBatchAsync(one, batch, keyBytes: 1);
         one.Hurry(30);
-        Task seen = one.Observer.SeesAsync("warning long-reads-wait");
-        using EtcdClient patient = new(one.Member.ClientPort);
-        await Task.WhenAll(Enumerable.Range(0, 32).Select(async _ =>
+        RequestOp scan = new() { RequestRange = new(Below("many")) { Limit = 1, SortTarget = RangeRequest.Types.SortTarget.Value } };
+        using (Http2Caller reader = Http2Caller.Open(new(one.Member.ClientUrl)))
         {
-            while (!seen.IsCompleted)
-                await patient.RangeAsync(new RangeRequest(Below("many")) { Limit = 1, SortTarget = RangeRequest.Types.SortTarget.Value });
-        }));
-        await seen;
+            // Many seconds of work for each thread. It ends with the connection. A round trip before each request keeps within the window.
+            for (uint stream = 1; stream < 100 * Environment.ProcessorCount; stream += 2)
+            {
+                int acknowledged = reader.SettingsAcknowledged;
+                reader.Settings();
+                reader.ReadUntil(() => reader.SettingsAcknowledged > acknowledged);
+                reader.Headers(stream, HeaderBlock.Call("/etcdserverpb.KV/Txn"));
+                reader.Data(stream, GrpcClient.Frame(new TxnRequest { Success = { Enumerable.Repeat(scan, 120) } }));
+            }
+
+            await one.Observer.SeesAsync("warning long-reads-wait");
+        }
+
         await one.Observer.SeesWellAsync();
     });
 
