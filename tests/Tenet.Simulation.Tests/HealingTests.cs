@@ -61,6 +61,7 @@ public sealed class HealingTests(ITestOutputHelper output)
         ClientPause = TimeSpan.FromMilliseconds(200),
         Imports = [],
         Calls = CallPlan.Plain,
+        Features = null,
         Archive = null,
         Faults = changesMembers ? [FaultKind.Damage, FaultKind.MembershipChange] : [FaultKind.Damage],
     };

@@ -1,4 +1,5 @@
 using Tenet.Simulation.Calls;
+using Tenet.Simulation.Features;
 
 namespace Tenet.Simulation.Tests;
 
@@ -16,13 +17,16 @@ internal static class SeedRange
     private static void RequireToPass(ulong first, ulong last)
     {
         CallCounts calls = new();
+        FeatureCounts features = new();
         for (ulong seed = first; seed <= last; seed += 2)
         {
             RunResult result = Runner.Run(seed);
             Assert.True(result.Failure is null, result.Report);
             calls.AddRun(result.Calls);
+            features.AddRun(result.Features);
         }
 
         Assert.True(calls.Missing.Count == 0, calls.ToString());
+        Assert.True(features.Missing.Count == 0, features.ToString());
     }
 }

@@ -1,6 +1,7 @@
 using Tenet.Simulation.Archives;
 using Tenet.Simulation.BadDays;
 using Tenet.Simulation.Calls;
+using Tenet.Simulation.Features;
 
 namespace Tenet.Simulation;
 
@@ -17,6 +18,9 @@ internal sealed record RunResult(ulong Seed, ulong Hash, Exception? Failure, str
 {
     /// <summary>Null unless the seed was run as a bad day.</summary>
     public Comparison? Comparison { get; init; }
+
+    /// <summary>Null unless the seed has drawn features.</summary>
+    public FeatureCounts? Features { get; init; }
 }
 
 /// <summary>Damage and healings in some runs.</summary>

@@ -4,6 +4,7 @@ using Tenet.Simulation.Archives;
 using Tenet.Simulation.BadDays;
 using Tenet.Simulation.Calls;
 using Tenet.Simulation.Checking;
+using Tenet.Simulation.Features;
 using Tenet.Simulation.Installations;
 using Tenet.Simulation.Planted;
 using Tenet.Simulation.Worlds;
@@ -20,12 +21,13 @@ internal static class Runner
                … --planted NAME                     with one of the planted bugs
                … --damage                           with damage to data in every run, not only in a third
                … --archive                          with an archive in every run
-               … --plain                            without users, locks, large values or a small budget
+               … --plain                            without features, gray faults, users, locks, large values or a small budget
                … --stories                          stories of an archive instead: rivals, restored clusters, last writes
                … --compare                          bad days instead, each with and without healing and fast failover
                … --plans                            installations instead: members that found, join and restore by a plan
         The same seed gives the same hash on every run. Exit code 1 if a seed fails, if too few healings ended among the faults,
-        if sound archives refuse too many times, or if the calls of 70 seeds or more never met one of the counted situations.
+        if sound archives refuse too many times, if 70 seeds or more never met one of the counted situations,
+        or if 2,000 seeds or more have a pair of features in fewer than 20.
         """;
 
     public static int Main(string[] args)
@@ -97,11 +99,11 @@ internal static class Runner
         }
 
         Action<string>? echo = trace ? Console.WriteLine : null;
-        WorldPlan Changed(WorldPlan plan) => (change?.Invoke(plan) ?? plan) with { Calls = isPlain ? CallPlan.Plain : plan.Calls };
+        WorldPlan Changed(WorldPlan plan) => change?.Invoke(plan) ?? plan;
         RunResult RunOne(ulong seed) => plans ? RunInstallation(seed, echo, planted)
             : compares ? Compare(seed, echo, planted)
             : stories ? RunStory(seed, echo, planted)
-            : Run(seed, echo, planted, Changed);
+            : Run(seed, echo, planted, plan => Changed(isPlain ? plan.Plain() : plan));
         return RunMany(first, last, trace ? 1 : parallel, verbose, stories, RunOne) ? 0 : 1;
     }
 
@@ -109,7 +111,7 @@ internal static class Runner
     public static RunResult Run(ulong seed, Action<string>? echo = null, Func<PlantedBug>? planted = null, Func<WorldPlan, WorldPlan>? change = null)
     {
         var watch = Stopwatch.StartNew();
-        WorldPlan plan = WorldPlan.Draw(seed);
+        WorldPlan plan = WorldPlan.DrawWithFeatures(seed);
         World world = new(change?.Invoke(plan) ?? plan, echo, planted);
         Exception? failure = FailureOf(world.Run);
         string line = string.Create(
@@ -119,7 +121,10 @@ internal static class Runner
         string report = failure is null ? $"{world.Plan}" : $"{(echo is null ? world.Trace.Last() : "")}{world.Plan}\n{failure}\n{line}\n";
         HealingChecker seen = world.Healings;
         HealingCounts healings = new(world.Plan.HasDamage ? 1 : 0, seen.Strikes, seen.NewDatabases, seen.Replacements, seen.AmongFaults, seen.ByHand, seen.IsStranded ? 1 : 0);
-        return new RunResult(seed, world.Trace.Hash, failure, report, line, healings, CountsOf(world.Archive), world.Plan.Calls == CallPlan.Plain ? null : world.Calls);
+        return new RunResult(seed, world.Trace.Hash, failure, report, line, healings, CountsOf(world.Archive), world.Plan.Calls == CallPlan.Plain ? null : world.Calls)
+        {
+            Features = world.Plan.Features is null ? null : world.Features,
+        };
     }
 
     /// <summary>Runs the story of one seed to its end, whatever that is.</summary>
@@ -192,7 +197,7 @@ internal static class Runner
         return archive?.Counts ?? new ArchiveCounts();
     }
 
-    /// <returns>True if all pass, with enough healings, few refused times, and every situation of calls.</returns>
+    /// <returns>True if all pass, with enough healings, few refused times, every counted situation, and every pair of features.</returns>
     private static bool RunMany(ulong first, ulong last, int parallel, bool verbose, bool areStories, Func<ulong, RunResult> run)
     {
         var watch = Stopwatch.StartNew();
@@ -204,6 +209,7 @@ internal static class Runner
         HealingCounts healings = default;
         ArchiveCounts archives = new();
         CallCounts calls = new();
+        FeatureCounts features = new();
         List<Comparison> days = [];
 
         void Work()
@@ -225,6 +231,7 @@ internal static class Runner
                     healings = healings.Plus(result.Healings);
                     archives.Add(result.Archive);
                     calls.AddRun(result.Calls);
+                    features.AddRun(result.Features);
                     if (result.Comparison is { } day)
                         days.Add(day);
                     if (verbose || result.Failure is not null)
@@ -253,7 +260,9 @@ internal static class Runner
             Console.WriteLine($"{archives}{(archives.RefuseTooMuch(areStories) ? ": too many times are refused" : "")}");
         if (calls.Runs > 0)
             Console.WriteLine(calls);
-        return failed.Count == 0 && calls.Missing.Count == 0 && !healings.AreTooFew && !archives.RefuseTooMuch(areStories);
+        if (features.Runs > 0)
+            Console.WriteLine(features);
+        return failed.Count == 0 && calls.Missing.Count == 0 && features is { Missing: [], LacksPair: false } && !healings.AreTooFew && !archives.RefuseTooMuch(areStories);
     }
 
     /// <summary>The seeds with damage to data come first, because a long run should show its failures early, and most are among them.</summary>

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using Tenet.Foundation.Guests;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Metrics;
+using Tenet.Protocol.Accounting;
 
 namespace Tenet.Server.Audit;
 
@@ -27,7 +28,8 @@ internal sealed class AuditLog : IDisposable
     private readonly object _lock = new();
     private readonly string _member;
     private readonly ILog _log;
-    private readonly Thread _thread;
+    private readonly Scheduler _scheduler;
+    private readonly Thread? _thread;
     private ArrayBufferWriter<byte> _queue = new();
     private TaskCompletionSource<bool>? _queueWritten;
     private (long Lines, DateTimeOffset Since) _gap;
@@ -39,13 +41,14 @@ internal sealed class AuditLog : IDisposable
     private bool _isClosed;
     private volatile bool _isFailing;
 
-    public AuditLog(AuditOptions options, string member, ILog log)
+    public AuditLog(AuditOptions options, string member, ILog log, Scheduler? scheduler = null)
     {
+        _scheduler = scheduler ?? Scheduler.Default;
         _member = member;
         Options = options.Opened();
         _log = log;
         Mark("start");
-        _thread = Guard.Start("tenet audit", Run, Fail);
+        _thread = _scheduler.HasThreads ? Guard.Start("tenet audit", Run, Fail) : null;
     }
 
     public AuditOptions Options { get; }
@@ -108,7 +111,7 @@ internal sealed class AuditLog : IDisposable
         {
             if (IsBlocked || !TryQueueNeedsLock(line, Options.QueueBytes / 4 * 3))
                 return new(false);
-            _queueWritten ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
+            _queueWritten ??= new(_scheduler.HasThreads ? TaskCreationOptions.RunContinuationsAsynchronously : TaskCreationOptions.None);
             Monitor.Pulse(_lock);
             return WaitAsync(_queueWritten.Task);
         }
@@ -129,14 +132,14 @@ internal sealed class AuditLog : IDisposable
             Monitor.Pulse(_lock);
         }
 
-        if (!_thread.Join(Options.WaitMax))
+        if (_thread?.Join(Options.WaitMax) == false)
             _log.Warn("the audit log cannot be written, so its last lines are lost", new LogField("lines", Volatile.Read(ref _unwritten) + dropped));
         Options.Close?.Invoke();
     }
 
     private async ValueTask<bool> WaitAsync(Task<bool> written)
     {
-        await ((Task)written.WaitAsync(Options.WaitMax)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)written.WaitAsync(Options.WaitMax, _scheduler.Clock)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         return written.IsCompleted && await written;
     }
 
@@ -147,6 +150,10 @@ internal sealed class AuditLog : IDisposable
         _queue.Write(line);
         _queuedLines++;
         Interlocked.Increment(ref _unwritten);
+
+        // A simulation has no thread that could wait for lines. There, the first line of a batch starts the writer.
+        if (!_scheduler.HasThreads && _queuedLines == 1)
+            _scheduler.Start("tenet audit", Run);
         if (_isIdle || IsUrgent)
             Monitor.Pulse(_lock);
         return true;
@@ -209,9 +216,9 @@ internal sealed class AuditLog : IDisposable
         long lost;
         lock (_lock)
         {
-            if (!IsUrgent)
+            if (!IsUrgent && _scheduler.HasThreads)
                 Monitor.Wait(_lock, GatherTime);
-            for (_isIdle = true; _queuedLines == 0 && _gap.Lines == 0 && !_isClosed;)
+            for (_isIdle = true; _queuedLines == 0 && _gap.Lines == 0 && !_isClosed && _scheduler.HasThreads;)
                 Monitor.Wait(_lock);
             _isIdle = false;
             lost = _gap.Lines;

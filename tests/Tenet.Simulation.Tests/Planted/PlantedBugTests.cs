@@ -12,7 +12,7 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     // A change of the code can give a seed another history. If a test gets slow, start it at the seed that its output names.
     private const ulong SeedsMax = 40;
 
-    /// <summary>These bugs need no users, locks or large values. Without those, a change of that workload leaves their seeds alone.</summary>
+    /// <summary>These bugs need no features, users, locks or large values. Without those, a change of that workload leaves their seeds alone.</summary>
     /// <param name="name">The bug.</param>
     /// <param name="first">A seed that was seen to find it; the following ones are tried too.</param>
     [Theory]
@@ -30,7 +30,7 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     [InlineData(nameof(DoubledProposal), 2UL)]
     [Trait("Run", "Long")]
     public void A_planted_bug_is_found_by_the_checker_whose_business_it_is(string name, ulong first) =>
-        RequireFound(name, first, static (seed, plant) => Runner.Run(seed, planted: plant, change: static plan => plan with { Calls = CallPlan.Plain }));
+        RequireFound(name, first, static (seed, plant) => Runner.Run(seed, planted: plant, change: static plan => plan.Plain()));
 
     /// <summary>It shows only in the moment when a cluster shrinks to one member. So these worlds skip the faults, and go straight to the resizing.</summary>
     [Fact]
@@ -45,6 +45,7 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
             FaultPhase = TimeSpan.FromSeconds(1),
             Imports = [],
             Calls = CallPlan.Plain,
+            Features = null,
             Archive = null,
         }));
 
@@ -71,7 +72,7 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     [InlineData(nameof(ChargeNotReleased), 2UL, "bytes on its account")]
     [Trait("Run", "Long")]
     public void A_planted_bug_of_the_request_path_is_found(string name, ulong first, string symptom) =>
-        RequireFound(name, first, static (seed, plant) => Runner.Run(seed, planted: plant), symptom);
+        RequireFound(name, first, static (seed, plant) => Runner.Run(seed, planted: plant, change: static plan => plan with { Features = null }), symptom);
 
     private void RequireFound(string name, ulong first, Func<ulong, Func<PlantedBug>, RunResult> run, string symptom = "")
     {

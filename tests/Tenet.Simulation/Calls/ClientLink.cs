@@ -34,7 +34,7 @@ internal sealed class ClientLink(World world, ClientPort port, Action<EtcdError?
 
         _server = server;
         server.OnEnd(Break);
-        server.Run(() => _ = ServeAsync(serve));
+        server.RunOnPool(() => _ = ServeAsync(serve));
     });
 
     /// <summary>Begins a call, in the member's process.</summary>
@@ -90,7 +90,7 @@ internal sealed class ClientLink(World world, ClientPort port, Action<EtcdError?
 
     private long NextThere() => _lastThere = Math.Max(_lastThere, world.Now + port.Delay());
 
-    private void There(Action arrived) => world.At(NextThere(), () => _server?.Run(arrived));
+    private void There(Action arrived) => world.At(NextThere(), () => _server?.RunOnPool(arrived));
 
     private void Break() => End(Broken);
 

@@ -22,6 +22,9 @@ internal static class CheckerNames
     public const string Locks = "locks";
     public const string Accounts = "accounts";
     public const string Encoding = "encoding";
+    public const string Features = "features";
+    public const string Probes = "probes";
+    public const string OptionalActions = "optional actions";
 
     /// <summary>No member ends or refuses to start unless its disk failed or it was removed.</summary>
     public const string Running = "members run";

@@ -119,6 +119,8 @@ internal sealed class HealingChecker(World world)
         // Otherwise the limit of three copies in an hour would end the healing.
         machine.WithoutFaults(disk => new DamagedCopies(machine.Options, machine.Member!.Engine.Environment).Names.ToList()
             .ForEach(name => disk.DeleteDirectory($"{machine.Options.DataDirectory}/{name}")));
+        machine.WithoutFaults(_ => machine.Disks.Log?.List(SimDisks.LogMount).Where(static name => name.StartsWith("wal.damaged", StringComparison.Ordinal)).ToList()
+            .ForEach(name => machine.Disks.DeleteDirectory($"{SimDisks.LogMount}/{name}")));
     }
 
     private static bool IsSound(SimMember machine)

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Tenet.Foundation;
+using Tenet.Foundation.Checksums;
 using Tenet.Protocol.Mvccpb;
 
 namespace Tenet.Simulation.Checking;
@@ -10,8 +11,12 @@ namespace Tenet.Simulation.Checking;
 /// </summary>
 internal sealed class KvModel
 {
+    /// <summary>Long keys differ early, and the hash of a ByteString reads all of it, byte by byte.</summary>
+    private static readonly EqualityComparer<ByteString> KeyEquality =
+        EqualityComparer<ByteString>.Create(static (x, y) => x == y, static key => (int)Crc32C.Compute(key.Span[..Math.Min(key.Length, 64)]));
+
     private readonly List<ByteString> _keys = [];
-    private readonly Dictionary<ByteString, List<KeyValue>> _versions = [];
+    private readonly Dictionary<ByteString, List<KeyValue>> _versions = new(KeyEquality);
     private readonly List<IReadOnlyList<Event>> _changes = [];
 
     /// <summary>Keys compare as bytes.</summary>

@@ -12,8 +12,10 @@ internal static class Refusals
         EtcdErrors.DuplicateKey, EtcdErrors.InvalidSortOption, EtcdErrors.Compacted, EtcdErrors.FutureRevision, EtcdErrors.LeaseNotFound,
         EtcdErrors.LeaseExists, EtcdErrors.LeaseTtlTooLarge, EtcdErrors.RequestTooLarge, EtcdErrors.TooManyRequests,
         EtcdErrors.NotSupportedForLearner, EtcdErrors.Corrupt, EtcdErrors.PermissionDenied, EtcdErrors.InvalidAuthToken, EtcdErrors.AuthOldRevision,
-        EtcdErrors.UserNameIsEmpty,
+        EtcdErrors.UserNameIsEmpty, LimitErrors.StateIsFull, LimitErrors.NotAudited,
     ];
+
+    public static bool IsFullPrefix(EtcdError? error) => error?.Message.StartsWith("prefix quota exceeded", StringComparison.Ordinal) == true;
 
     /// <summary>
     /// Whether the error rules an effect out. NOSPACE does not: the write that went over the quota was carried out and is answered with it.
@@ -26,6 +28,6 @@ internal static class Refusals
                 return true;
         }
 
-        return false;
+        return IsFullPrefix(error);
     }
 }

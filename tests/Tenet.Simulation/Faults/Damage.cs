@@ -22,7 +22,7 @@ internal sealed class Damage(World world, SeededRandom random) : Fault(world, ra
 
     private IEnumerable<SimMember> Machines => World.Members.Where(static machine => machine.IsWanted);
 
-    private bool ChangesMembers => World.Plan.Faults.Contains(FaultKind.MembershipChange);
+    private bool ChangesMembers => World.Plan.ChangesMembers;
 
     protected override void Strike()
     {
@@ -70,7 +70,7 @@ internal sealed class Damage(World world, SeededRandom random) : Fault(world, ra
                 break;
         }
 
-        if (victim.Injury.ToLog && ChangesMembers && Random.Chance(0.5))
+        if (victim.Injury.ToLog && ChangesMembers && World.Planned is null && Random.Chance(0.5))
             Remove(victim);
     }
 
@@ -96,10 +96,11 @@ internal sealed class Damage(World world, SeededRandom random) : Fault(world, ra
 
     private void FlipInLog(SimMember victim)
     {
-        string[] names = [.. victim.Disk.List(victim.Options.EffectiveWalDirectory).Where(static name => name.EndsWith(".wal", StringComparison.Ordinal))];
+        SimFileSystem disk = victim.Disks.Of(victim.Options.EffectiveWalDirectory);
+        string[] names = [.. disk.List(victim.Options.EffectiveWalDirectory).Where(static name => name.EndsWith(".wal", StringComparison.Ordinal))];
         string name = Random.Chance(0.7) ? names[^1] : names[Random.Next(names.Length)];
         MayForget(victim);
-        Struck(victim, $"a bit flips in {name} at {FileDamage.FlipBit(victim.Disk, $"{victim.Options.EffectiveWalDirectory}/{name}", Random)}");
+        Struck(victim, $"a bit flips in {name} at {FileDamage.FlipBit(disk, $"{victim.Options.EffectiveWalDirectory}/{name}", Random)}");
     }
 
     /// <summary>Only a start reads the log, so one follows soon.</summary>
@@ -143,11 +144,11 @@ internal sealed class Damage(World world, SeededRandom random) : Fault(world, ra
         victim.CutPower();
         if (isMountedLate)
         {
-            victim.Injury.Unmounted = victim.Disk;
+            victim.Injury.Unmounted = victim.Disks;
             Later(TimeSpan.Zero, 3 * World.Plan.MountTimeout + TimeSpan.FromSeconds(5), () => Mount(victim));
         }
 
-        Exchange(victim, new SimFileSystem());
+        Exchange(victim, isMountedLate ? SimDisks.Empty(victim.Disks.Log is not null) : AfterLoss(victim));
 
         // After an outage of all, the empty member may be the first to start, and get no answer.
         if (!Random.Chance(0.3))
@@ -156,13 +157,23 @@ internal sealed class Damage(World world, SeededRandom random) : Fault(world, ra
             KeepDown(other, BetweenSeconds(2, 6));
     }
 
+    /// <summary>A machine with two disks may lose either, or both.</summary>
+    private SimDisks AfterLoss(SimMember victim)
+    {
+        SimDisks empty = SimDisks.Empty(victim.Disks.Log is not null);
+        if (empty.Log is null || Random.Chance(0.4))
+            return empty;
+        bool keepsLog = Random.Chance(0.5);
+        Tell(victim, $"keeps the disk of its {(keepsLog ? "log" : "database")}");
+        return keepsLog ? empty with { Log = victim.Disks.Log } : empty with { Data = victim.Disk };
+    }
+
     private void Mount(SimMember machine)
     {
         if (machine.Injury.Unmounted is not { } disk)
             return;
         Tell(machine, "its disk is mounted");
         machine.Injury.Unmounted = null;
-        disk.CapacityBytes = long.MaxValue;
         Exchange(machine, disk);
     }
 
@@ -171,7 +182,7 @@ internal sealed class Damage(World world, SeededRandom random) : Fault(world, ra
     {
         RaftNode node = machine.Member!.Engine.Node;
         if (node.Commit == node.LastIndex && machine.Member.Status.AppliedIndex == node.Commit)
-            machine.Injury.Image = (machine.Disk.Clone(), machine.MemberId);
+            machine.Injury.Image = (machine.Disks.Copy(), machine.MemberId);
     }
 
     /// <summary>A disk that is put back shows only to the leader that it has confirmed entries to. If that one goes, the others must have them all.</summary>
@@ -179,20 +190,20 @@ internal sealed class Damage(World world, SeededRandom random) : Fault(world, ra
         victim.IsRunning && Leader()?.Member!.Engine.Node is { } leader && victim.Member!.Engine.Node is var own && own.Term == leader.Term
         && leader.Status.Progress.All(peer => peer.Match >= own.LastIndex);
 
-    private void PutBack(SimMember victim, SimFileSystem image, ulong id)
+    private void PutBack(SimMember victim, SimDisks image, ulong id)
     {
         Struck(victim, "its disk is put back to an earlier state");
         World.Checker?.Forget(id);
         victim.Injury.Image = null;
-        image.CapacityBytes = long.MaxValue;
         Exchange(victim, image);
     }
 
-    private void Exchange(SimMember machine, SimFileSystem disk)
+    private void Exchange(SimMember machine, SimDisks disks)
     {
         machine.Injury.ToLog = true;
         machine.Injury.FirstLifeAfter = machine.Lives;
-        machine.UseDisk(disk);
+        machine.UseDisks(disks);
+        machine.FreeDisks();
         World.FaultMix.StartLater(machine);
     }
 

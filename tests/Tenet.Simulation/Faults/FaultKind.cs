@@ -31,4 +31,11 @@ internal enum FaultKind
     // These come with an archive, whose plan draws them.
     ObjectLoss,
     ClockStep,
+
+    // The gray faults. The plan of the features draws them.
+    BrokenLink,
+    OneWayDialling,
+    SlowHandshakes,
+    FrozenDisk,
+    StarvedPool,
 }

@@ -12,7 +12,7 @@ internal sealed class FaultMix(World world, SeededRandom random)
 
     public void Begin()
     {
-        foreach (FaultKind kind in world.Plan.Faults.Concat(world.Plan.Archive?.Faults ?? []))
+        foreach (FaultKind kind in world.Plan.AllFaults)
             _faults.Add(Make(kind, random.Fork()));
         foreach (Fault fault in _faults)
             fault.Begin();
@@ -30,7 +30,8 @@ internal sealed class FaultMix(World world, SeededRandom random)
         {
             (member.DiskTimeMin, member.DiskTimeMax) = world.Plan.DiskTime;
             member.SlowTurns = 0;
-            member.Disk.CapacityBytes = long.MaxValue;
+            member.DiskBytes = long.MaxValue;
+            member.FreeDisks();
             if (member.Process is { } process)
             {
                 process.Disk.PowerCutIn = 0;
@@ -76,6 +77,11 @@ internal sealed class FaultMix(World world, SeededRandom random)
         FaultKind.Damage => new Damage(world, own),
         FaultKind.ObjectLoss => new ObjectLoss(world, own),
         FaultKind.ClockStep => new ClockStep(world, own),
+        FaultKind.BrokenLink => new BrokenLink(world, own),
+        FaultKind.OneWayDialling => new OneWayDialling(world, own),
+        FaultKind.SlowHandshakes => new SlowHandshakes(world, own),
+        FaultKind.FrozenDisk => new FrozenDisk(world, own),
+        FaultKind.StarvedPool => new StarvedPool(world, own),
         _ => throw new ArgumentOutOfRangeException(nameof(kind)),
     };
 }

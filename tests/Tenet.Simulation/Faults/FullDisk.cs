@@ -1,3 +1,4 @@
+using Tenet.Foundation.Files.Simulation;
 using Tenet.Foundation.Randomness;
 using Tenet.Simulation.Worlds;
 
@@ -12,8 +13,9 @@ internal sealed class FullDisk(World world, SeededRandom random) : Fault(world, 
             return;
         long left = Random.Next(64 * 1024);
         Tell(member, $"{left} bytes of disk are left");
-        member.Disk.CapacityBytes = member.Disk.OccupiedBytes + left;
+        SimFileSystem disk = member.Disks.Log is { } log && Random.Chance(0.5) ? log : member.Disk;
+        disk.CapacityBytes = disk.OccupiedBytes + left;
         member.Process!.DiskFailed = true;
-        Later(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(8), () => member.Disk.CapacityBytes = long.MaxValue);
+        Later(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(8), member.FreeDisks);
     }
 }

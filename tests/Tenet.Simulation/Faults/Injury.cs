@@ -1,4 +1,4 @@
-using Tenet.Foundation.Files.Simulation;
+using Tenet.Simulation.Worlds;
 
 namespace Tenet.Simulation.Faults;
 
@@ -24,10 +24,10 @@ internal sealed class Injury
     public int FirstLifeAfter { get; set; }
 
     /// <summary>The real disk, while the member sees the directory under its mount point.</summary>
-    public SimFileSystem? Unmounted { get; set; }
+    public SimDisks? Unmounted { get; set; }
 
     /// <summary>An earlier state of the disk, to which it can be put back, and the ID that it had then.</summary>
-    public (SimFileSystem Disk, ulong Id)? Image { get; set; }
+    public (SimDisks Disk, ulong Id)? Image { get; set; }
 
     /// <summary>The ID that was last seen to serve here, and since when.</summary>
     public (ulong Id, long Since) Serving { get; set; }

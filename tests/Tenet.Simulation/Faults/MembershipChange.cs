@@ -21,8 +21,7 @@ internal sealed class MembershipChange(World world, SeededRandom random) : Fault
         World.Clients.Within(() => _ = StepAsync(asked));
     }
 
-    /// <summary>Two voters cannot replace each other, so a cluster whose data is damaged keeps three.</summary>
-    private static int DrawVoters(World world, SeededRandom random) => random.Next(world.Plan.HasDamage ? 3 : 2, world.Plan.Members + 2);
+    private static int DrawVoters(World world, SeededRandom random) => random.Next(world.Plan.VotersMin, world.Plan.Members + 2);
 
     private async Task StepAsync(SimMember asked)
     {

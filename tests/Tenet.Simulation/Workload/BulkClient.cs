@@ -71,7 +71,7 @@ internal sealed class BulkClient(World world, ClientPort port, SeededRandom rand
         await world.Delay(random.NextDouble() * random.NextDouble() * TimeSpan.FromMilliseconds(100));
         if (random.Chance(0.6))
             await _session.CallAsync<PutResponse>(Put(random.Next(Keys)));
-        if (random.Chance(0.08))
+        if (random.Chance(0.08) && world.Plan.ClientsCompact)
             await world.Load.CompactAsync(_session.Target);
     }
 

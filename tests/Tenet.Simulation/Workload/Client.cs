@@ -162,7 +162,7 @@ internal sealed class Client(World world, ClientPort port, SeededRandom random)
     private Task CompactAsync()
     {
         long revision = world.HighestRevision - random.Next(100);
-        if (revision < 1)
+        if (revision < 1 || !world.Plan.ClientsCompact)
             return Task.CompletedTask;
         return _session.CallAsync<CompactionResponse>(new CompactionRequest { Revision = revision, Physical = random.Chance(0.5) });
     }

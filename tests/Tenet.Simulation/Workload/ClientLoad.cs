@@ -53,6 +53,11 @@ internal sealed class ClientLoad
 
     public Administrator Administrator { get; }
 
+    public Tenant Tenant => field ??= new(_world, NewPort(Credentials.RootCertificate), _random.Fork());
+
+    /// <summary>One for each machine.</summary>
+    public IReadOnlyList<LocalClient> LocalClients => field ??= [.. _world.Members.Select(machine => new LocalClient(machine, NewPort(Credentials.RootCertificate)))];
+
     /// <summary>Runs code as a client. The run waits for it at its end, and fails if it throws.</summary>
     public Task Start(Func<Task> client)
     {

@@ -7,7 +7,7 @@ namespace Tenet.Simulation.Workload;
 
 /// <summary>
 /// Makes the machines follow the cluster's list of members, whatever became of the requests that changed it: who is listed runs, with an empty
-/// disk if it is listed under a new identifier; who is not listed any more is shut down.
+/// disk if it is listed under a new identifier; who is not listed any more is shut down. The members of a plan join by themselves.
 /// </summary>
 internal sealed class Reconciliation(World world)
 {
@@ -40,7 +40,7 @@ internal sealed class Reconciliation(World world)
     {
         // Read from that member's state, as from its log lines: it may be a learner, which refuses MemberList.
         Server.Member? asked = world.Members.Where(static member => member.IsRunning).MaxBy(static member => member.Member!.Status.AppliedIndex)?.Member;
-        if (asked is not { Engine.Healing.Serves: true })
+        if (asked is not { Engine.Healing.Serves: true } || world.Planned is not null)
             return;
         ListedMember[] list = [.. asked.Members.Select(static member => new ListedMember { ID = member.Id, PeerURLs = { member.PeerUrls } })];
         foreach (SimMember machine in world.Members)
@@ -53,13 +53,15 @@ internal sealed class Reconciliation(World world)
     /// <summary>Follows a list that the cluster agreed on.</summary>
     public bool Follow(IReadOnlyList<ListedMember> list)
     {
-        bool settled = true;
+        bool settled = world.Planned?.IsReachedBy(list) ?? true;
         foreach (SimMember machine in world.Members)
         {
             ListedMember? listed = list.FirstOrDefault(member => member.PeerURLs[0] == machine.PeerUrl);
-            if (listed is null)
+            if (world.Planned?.Has(machine) == true)
+                settled &= machine.IsRunning;
+            else if (listed is null)
                 settled &= TakeDown(machine);
-            else
+            else if (world.Planned is null)
                 settled &= BringUp(machine, listed, list);
         }
 

@@ -2,6 +2,7 @@ using Google.Protobuf.Collections;
 using Tenet.Foundation.Randomness;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Simulation.Faults;
+using Tenet.Simulation.Features;
 using Tenet.Simulation.Worlds;
 using ListedMember = Tenet.Protocol.Etcdserverpb.Member;
 
@@ -29,14 +30,26 @@ internal sealed class Resizing(World world, SeededRandom random)
         if (list is null || world.Load.IsStopping)
             return false;
         bool settled = _reconciliation.Follow(list.Members);
-        if (list.Members.Count == Voters && list.Members.All(static member => !member.IsLearner))
+        if (world.Planned is { } plan)
+            return settled && Replan(plan);
+        ListedMember[] members = [.. list.Members.Where(member => !world.FindByUrl(member.PeerURLs[0])!.Options.IsStandby)];
+        if (members.Length == Voters && members.All(static member => !member.IsLearner))
             return settled;
-        if (await ChangeAsync(asked, list.Members) is { } after)
+        if (await ChangeAsync(asked, members) is { } after)
             _reconciliation.Follow(after);
         return false;
     }
 
-    private async Task<RepeatedField<ListedMember>?> ChangeAsync(SimMember asked, RepeatedField<ListedMember> list)
+    /// <returns>True if the plan has the wanted size already.</returns>
+    private bool Replan(PlannedCluster plan)
+    {
+        if (plan.Voters == Voters)
+            return true;
+        plan.Resize(Voters);
+        return false;
+    }
+
+    private async Task<RepeatedField<ListedMember>?> ChangeAsync(SimMember asked, ListedMember[] list)
     {
         ListedMember? learner = list.FirstOrDefault(static member => member.IsLearner);
         if (learner is not null && random.Chance(0.9))
@@ -46,9 +59,9 @@ internal sealed class Resizing(World world, SeededRandom random)
             return (await world.Operator.AskAsync<MemberPromoteResponse>(asked, promote))?.Members;
         }
 
-        if (learner is null && list.Count < Voters)
+        if (learner is null && list.Length < Voters)
         {
-            SimMember[] spare = [.. world.Members.Where(machine => list.All(member => member.PeerURLs[0] != machine.PeerUrl))];
+            SimMember[] spare = [.. world.Members.Where(machine => !machine.Options.IsStandby && list.All(member => member.PeerURLs[0] != machine.PeerUrl))];
             if (spare.Length == 0)
                 return null;
             MemberAddRequest add = new() { PeerURLs = { spare[random.Next(spare.Length)].PeerUrl }, IsLearner = random.Chance(0.7) };
@@ -57,7 +70,7 @@ internal sealed class Resizing(World world, SeededRandom random)
             return (await world.Operator.AskAsync<MemberAddResponse>(asked, add))?.Members;
         }
 
-        ListedMember victim = learner ?? list[random.Next(list.Count)];
+        ListedMember victim = learner ?? list[random.Next(list.Length)];
         Tell(victim, "is removed");
         world.Load.Witness(Witnessed);
         KeepBusy();

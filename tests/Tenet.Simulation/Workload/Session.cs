@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Tenet.Foundation.Randomness;
+using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Simulation.Calls;
 using Tenet.Simulation.Checking;
@@ -14,6 +15,9 @@ internal sealed class Session(World world, ClientPort port, SeededRandom random,
     private readonly string _name = $"c{port.Number}";
 
     public SimMember Target { get; set; } = world.Members[port.Number % world.Plan.Members];
+
+    /// <summary>The error of the call that has ended last; null if it was answered.</summary>
+    public EtcdError? LastError { get; private set; }
 
     public Task<T?> CallAsync<T>(IMessage request, Pace? pace = null)
         where T : class, IMessage, new() =>
@@ -40,6 +44,7 @@ internal sealed class Session(World world, ClientPort port, SeededRandom random,
             target.Reached(operation);
             permissions.Arrived(target);
         });
+        LastError = outcome.Error;
         permissions.Ended(outcome.Error?.Message);
         if (!outcome.IsRefused)
         {
@@ -51,7 +56,7 @@ internal sealed class Session(World world, ClientPort port, SeededRandom random,
 
         operation.Fail(outcome.Error, world.History.Next(), world.Time);
         world.Trace.Add(world.Now, TraceKind.Client, _name, (int)outcome.Error.Code, 1, outcome.Error.Message);
-        if (operation.Outcome != OperationOutcome.Refused)
+        if (operation.Outcome != OperationOutcome.Refused || target.Options.IsStandby)
             await MoveOnAsync();
         return null;
     }

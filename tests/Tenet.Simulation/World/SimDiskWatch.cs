@@ -16,12 +16,17 @@ internal sealed class SimDiskWatch(SimProcess process) : IDiskFaults
     /// <summary>Whether the next sync fails.</summary>
     public bool FailNextSync { get; set; }
 
+    /// <summary>The operations that have met a frozen disk.</summary>
+    public int FrozenOperations { get; private set; }
+
     public void Before(in DiskEvent operation)
     {
         process.World.RequireOwnThread();
         if (process.IsOver)
             throw new PowerCutException();
         _hash = (_hash * 31 + (int)operation.Operation) * 31 + operation.Offset + operation.Length;
+        if (process.Machine.Frozen.HasFlag(SimDisks.VolumeOf(operation.Path)))
+            FrozenOperations++;
         if (PowerCutIn > 0 && --PowerCutIn == 0)
         {
             process.Machine.CutPower();

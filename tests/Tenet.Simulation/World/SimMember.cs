@@ -5,6 +5,7 @@ using Tenet.Server.Healing;
 using Tenet.Simulation.Archives;
 using Tenet.Simulation.Checking;
 using Tenet.Simulation.Faults;
+using Tenet.Simulation.Features;
 
 namespace Tenet.Simulation.Worlds;
 
@@ -15,6 +16,7 @@ internal sealed class SimMember
     private readonly SeededRandom _random;
     private readonly List<(SimProcess Process, Action Action)> _held = [];
     private readonly CheckpointDamage _checkpoint = new();
+    private bool _startsAtThaw;
 
     public SimMember(World world, int index, SeededRandom random)
     {
@@ -23,7 +25,9 @@ internal sealed class SimMember
         Index = index;
         Name = $"n{index + 1}";
         Clock = new SimClock(world);
-        Disk = new SimFileSystem();
+        Disks = SimDisks.Empty(world.Plan.Has(Feature.LogDisk));
+        DiskBytes = world.Plan.Features?.DiskBytes(index, world.Plan.Settings.WalSegmentBytes) ?? long.MaxValue;
+        FreeDisks();
         (DiskTimeMin, DiskTimeMax) = world.Plan.DiskTime;
     }
 
@@ -37,7 +41,19 @@ internal sealed class SimMember
 
     public SimClock Clock { get; }
 
-    public SimFileSystem Disk { get; private set; }
+    public SimDisks Disks { get; private set; }
+
+    /// <summary>The disk with the data directory.</summary>
+    public SimFileSystem Disk => Disks.Data;
+
+    /// <summary>The size of that disk.</summary>
+    public long DiskBytes { get; set; }
+
+    /// <summary>True while a fault takes the space of one of its disks.</summary>
+    public bool HasFullDisk => Disk.CapacityBytes != DiskBytes || Disks.Log is { CapacityBytes: < long.MaxValue };
+
+    /// <summary>What takes no writes now.</summary>
+    public Volumes Frozen { get; private set; }
 
     /// <summary>The process that runs; null while there is none.</summary>
     public SimProcess? Process { get; private set; }
@@ -102,12 +118,16 @@ internal sealed class SimMember
     {
         if (Process is { IsOver: false })
             return;
+        _startsAtThaw = Frozen != Volumes.None;
+        if (_startsAtThaw)
+            return;
         if (Options.ArchiveKeyFile is not null)
             KeyFile.PutOn(Disk);
         _checkpoint.Strike(_world, this, _random);
         Process = new SimProcess(_world, this, Lives++);
         Clock.Process = Process;
         Disk.Faults = Process.Disk;
+        Disks.Log?.Faults = Process.Disk;
         _world.Trace.Add(_world.Now, TraceKind.Process, Name, Lives, 0, "starts");
         Process.Start(Options);
     }
@@ -116,8 +136,8 @@ internal sealed class SimMember
     {
         MemberId = process.Member!.Peers.MemberId;
 
-        // A damaged member takes an ID that the operator has added at its URL by itself.
-        if (BelongsTo == 0 || (process.HasHealed && !Owns(MemberId)))
+        // A damaged member takes an ID that the operator has added at its URL by itself. With a plan, any member does.
+        if (BelongsTo == 0 || _world.Planned is not null || (process.HasHealed && !Owns(MemberId)))
             BelongsTo = MemberId;
         _world.Trace.Add(_world.Now, TraceKind.Process, Name, (long)process.Member.Status.AppliedIndex, 0, "is up");
         _world.MemberOpened(this);
@@ -127,14 +147,14 @@ internal sealed class SimMember
     public void CutPower()
     {
         _world.Trace.Add(_world.Now, TraceKind.Process, Name, Disk.OperationCount, 0, "loses power");
-        Replace(Disk.Crash(_random), goesDown: true);
+        Replace(Disks.Crash(_random), goesDown: true);
     }
 
     /// <summary>kill -9: the process is gone, what it wrote is in the page cache and stays.</summary>
     public void Kill()
     {
         _world.Trace.Add(_world.Now, TraceKind.Process, Name, Disk.OperationCount, 0, "is killed");
-        Replace(Disk.Clone());
+        Replace(Disks.Copy());
     }
 
     /// <summary>SIGTERM: the member ends in its own way, as fast as it can.</summary>
@@ -180,18 +200,44 @@ internal sealed class SimMember
         MemberId = 0;
         HasJoined = true;
         Injury = new Injury();
-        UseDisk(new SimFileSystem { CapacityBytes = Disk.CapacityBytes });
+        UseDisks(SimDisks.Empty(Disks.Log is not null) with { Data = new SimFileSystem { CapacityBytes = Disk.CapacityBytes } });
     }
 
     /// <summary>The machine goes down, and has another disk afterwards.</summary>
-    public void UseDisk(SimFileSystem disk) => Replace(disk, goesDown: true);
+    public void UseDisk(SimFileSystem disk) => UseDisks(new SimDisks(disk, Log: null));
+
+    public void UseDisks(SimDisks disks) => Replace(disks, goesDown: true);
+
+    /// <summary>Its disks have their whole size again.</summary>
+    public void FreeDisks()
+    {
+        Disk.CapacityBytes = DiskBytes;
+        Disks.Log?.CapacityBytes = long.MaxValue;
+    }
+
+    /// <summary>Freezes the disk that has this volume.</summary>
+    public void Freeze(Volumes volume)
+    {
+        Frozen = Disks.Log is null ? Volumes.Data | Volumes.Log : volume;
+        _world.Features.Add(FeatureEvent.FrozenLogDisks, Frozen == Volumes.Log);
+    }
+
+    public void Thaw()
+    {
+        Frozen = Volumes.None;
+        Process?.Threads?.Release();
+        if (_startsAtThaw && IsWanted)
+            Start();
+    }
 
     /// <summary>Somebody else uses the disk, and the faults that wait for the member's process do not strike.</summary>
     public void WithoutFaults(Action<SimFileSystem> use)
     {
         IDiskFaults? faults = Disk.Faults;
         Disk.Faults = null;
+        Disks.Log?.Faults = null;
         use(Disk);
+        Disks.Log?.Faults = faults;
         Disk.Faults = faults;
     }
 
@@ -201,7 +247,7 @@ internal sealed class SimMember
     /// </summary>
     public void StoppedItself(bool syncFailed)
     {
-        Replace(syncFailed ? Disk.Crash(_random) : Disk.Clone(), goesDown: syncFailed);
+        Replace(syncFailed ? Disks.Crash(_random) : Disks.Copy(), goesDown: syncFailed);
         _world.MemberStoppedItself(this);
     }
 
@@ -213,11 +259,11 @@ internal sealed class SimMember
         _world.Trace.Add(_world.Now, TraceKind.Process, Name, 0, 0, "has stopped");
 
         // A sync that fails at the very end stops nobody any more, but the page cache is as untrue as after any other.
-        Replace(process.SyncFailed ? Disk.Crash(_random) : Disk.Clone(), goesDown: process.SyncFailed);
+        Replace(process.SyncFailed ? Disks.Crash(_random) : Disks.Copy(), goesDown: process.SyncFailed);
     }
 
     /// <summary>Nothing of the process is left; the machine goes down with it or runs on.</summary>
-    private void Replace(SimFileSystem disk, bool goesDown = false)
+    private void Replace(SimDisks disks, bool goesDown = false)
     {
         if (!goesDown && Member is not null)
             _world.Network.ProcessGone(this, MemberId);
@@ -228,7 +274,7 @@ internal sealed class SimMember
         SimProcess? ended = Process;
         Process = null;
         Clock.Process = null;
-        Disk = disk;
+        Disks = disks;
         ended?.End();
         _world.ProcessEnded(this);
     }

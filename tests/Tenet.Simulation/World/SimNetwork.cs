@@ -1,11 +1,13 @@
 using Tenet.Foundation.Randomness;
 using Tenet.Raft;
 using Tenet.Raft.Wire;
+using Tenet.Simulation.Features;
 
 namespace Tenet.Simulation.Worlds;
 
 /// <summary>
 /// The wires between the machines. Messages go over them as bytes. A direction of a link may be cut; what is on its way then still arrives.
+/// Each member dials each peer. Raft's messages flow both ways as soon as one of the two has got through. Questions and snapshots need the sender's own dial.
 /// </summary>
 internal sealed class SimNetwork
 {
@@ -14,6 +16,9 @@ internal sealed class SimNetwork
 
     /// <summary>How often the end of a process is not seen by one who has a connection to it.</summary>
     private const double EndNotSeen = 0.2;
+
+    /// <summary>How long a connection for questions is kept without use.</summary>
+    private const long IdleTicks = 4 * TimeSpan.TicksPerSecond;
 
     private readonly World _world;
     private readonly SeededRandom _random;
@@ -34,6 +39,54 @@ internal sealed class SimNetwork
     /// <summary>How all links are now.</summary>
     public LinkQuality Quality { get; set; }
 
+    /// <summary>The longest time that a new connection takes now. The shortest is half of it.</summary>
+    public TimeSpan HandshakeMax { get; set; }
+
+    /// <summary>The times that a leader has told a follower to take over.</summary>
+    public long HandOvers { get; private set; }
+
+    public bool MayDial(SimMember from, SimMember to) => !_links[from.Index, to.Index].IsBlocked;
+
+    /// <summary>True unless a firewall or an unfinished handshake keeps one machine from having its streams to the other.</summary>
+    public bool HasDialled(SimMember from, SimMember to) => MayDial(from, to) && _links[from.Index, to.Index].DialledAt <= _world.Now;
+
+    public void BlockDials(SimMember from, SimMember to) => _links[from.Index, to.Index].IsBlocked = from != to;
+
+    public void AllowDials()
+    {
+        foreach (SimMember from in _world.Members)
+        {
+            foreach (SimMember to in _world.Members.Where(to => !MayDial(from, to)))
+            {
+                _links[from.Index, to.Index].IsBlocked = false;
+                Dial(from, to);
+            }
+        }
+    }
+
+    /// <summary>All connections of a machine are made anew. That shows only while handshakes take time.</summary>
+    public void Reconnect(SimMember machine)
+    {
+        if (HandshakeMax == TimeSpan.Zero)
+            return;
+        foreach (SimMember other in _world.Members.Where(other => other != machine))
+        {
+            Dial(machine, other);
+            Dial(other, machine);
+        }
+    }
+
+    /// <summary>The time until a question or a snapshot arrives, with a handshake unless a connection is still open.</summary>
+    public long RequestDelay(SimMember from, SimMember to) => Delay() + (_world.Now < _links[from.Index, to.Index].KeptUntil ? 0 : Handshake());
+
+    /// <summary>A question or a snapshot arrives, unless a firewall stops it.</summary>
+    public bool TryConnect(SimMember from, SimMember to)
+    {
+        _world.Features.Add(FeatureEvent.FailedDials, !MayDial(from, to));
+        _links[from.Index, to.Index].KeptUntil = _world.Now + IdleTicks;
+        return MayDial(from, to);
+    }
+
     public bool IsCut(SimMember from, SimMember to) => _links[from.Index, to.Index].IsCut;
 
     public void Cut(SimMember from, SimMember to)
@@ -49,14 +102,15 @@ internal sealed class SimNetwork
             return;
         link.IsCut = false;
         link.UpSince = _world.Now;
-        if (from.Process is { IsOver: false } process)
-            OpenStreams(process, to);
+        Dial(from, to);
     }
 
     /// <summary>Two members exchange their histories, as the headers of a stream's request and response do.</summary>
     public void OpenStreams(SimProcess from, SimMember to) => _world.After(0, () =>
     {
         if (from.IsOver || to == from.Machine || IsCut(from.Machine, to) || IsCut(to, from.Machine) || to.Process is not { IsOver: false } other)
+            return;
+        if (!HasStreams(from.Machine, to))
             return;
         if (from.Transport.Local is not { } caller || other.Transport.Local is not { } called || caller.ClusterId != called.ClusterId)
             return;
@@ -89,8 +143,17 @@ internal sealed class SimNetwork
     {
         if (IsCut(from, to) || IsCut(to, from) || to.Process is not { IsOver: false, Member: not null } process)
             return null;
-        return Math.Max(Math.Max(_links[from.Index, to.Index].UpSince, _links[to.Index, from.Index].UpSince), process.StartedAt);
+
+        // Each dial that fails marks the peer as inactive, although its messages arrive.
+        if (!MayDial(from, to) || !HasStreams(from, to))
+            return null;
+        long dialledAt = _links[from.Index, to.Index].DialledAt;
+        dialledAt = dialledAt <= _world.Now ? dialledAt : _links[to.Index, from.Index].DialledAt;
+        return Math.Max(Math.Max(_links[from.Index, to.Index].UpSince, _links[to.Index, from.Index].UpSince), Math.Max(dialledAt, process.StartedAt));
     }
+
+    /// <summary>True if two running members are connected, and only one of them has dialled the other.</summary>
+    public bool IsOneWay(SimMember one, SimMember other) => HasDialled(one, other) != HasDialled(other, one) && !IsCut(one, other) && !IsCut(other, one) && other.Member is not null;
 
     /// <summary>The time that something takes from one machine to the other, without regard to what went before it.</summary>
     public long Delay()
@@ -111,10 +174,11 @@ internal sealed class SimNetwork
         }
 
         _world.Checker?.Sent(message);
+        HandOvers += message is TimeoutNow ? 1 : 0;
         byte[] bytes = RaftCodec.ToBytes(message);
         _world.Trace.Add(_world.Now, TraceKind.Sent, from.Machine.Name, bytes.Length, to.Index + 1, message);
         Link link = _links[from.Machine.Index, to.Index];
-        if (link.IsCut || to.Process is null)
+        if (link.IsCut || to.Process is null || !HasStreams(from.Machine, to))
         {
             ReportUnreachable(from, message.To);
             return;
@@ -145,10 +209,36 @@ internal sealed class SimNetwork
     {
         foreach (SimMember other in _world.Members)
         {
-            bool reaches = !IsCut(machine, other) && !IsCut(other, machine);
+            bool reaches = !IsCut(machine, other) && !IsCut(other, machine) && HasDialled(other, machine);
             if (other != machine && reaches && other.Process is { IsOver: false, Member: not null } process && !_random.Chance(EndNotSeen))
                 ReportGone(process, memberId);
         }
+    }
+
+    private bool HasStreams(SimMember one, SimMember other) => HasDialled(one, other) || HasDialled(other, one);
+
+    private long Handshake()
+    {
+        if (HandshakeMax == TimeSpan.Zero)
+            return 0;
+        _world.Features.Add(FeatureEvent.SlowHandshakes);
+        return (long)(HandshakeMax.Ticks * (1 + _random.NextDouble()) / 2);
+    }
+
+    private void Dial(SimMember from, SimMember to)
+    {
+        void Open()
+        {
+            if (from.Process is { IsOver: false } process)
+                OpenStreams(process, to);
+        }
+
+        Link link = _links[from.Index, to.Index];
+        (link.DialledAt, link.KeptUntil) = (_world.Now + Handshake(), 0);
+        if (link.DialledAt == _world.Now)
+            Open();
+        else
+            _world.At(link.DialledAt, Open);
     }
 
     private void Deliver(SimProcess from, SimMember to, Link link, byte[] bytes)
@@ -204,6 +294,14 @@ internal sealed class SimNetwork
     private sealed class Link
     {
         public bool IsCut { get; set; }
+
+        public bool IsBlocked { get; set; }
+
+        /// <summary>When the handshake of the streams ends.</summary>
+        public long DialledAt { get; set; }
+
+        /// <summary>Until when a question finds an open connection.</summary>
+        public long KeptUntil { get; set; }
 
         public long UpSince { get; set; }
 

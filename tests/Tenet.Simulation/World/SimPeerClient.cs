@@ -8,6 +8,8 @@ namespace Tenet.Simulation.Worlds;
 /// <summary>Questions of one process to others. A cut link answers nothing, ever: the caller gives up after its timeout.</summary>
 internal sealed class SimPeerClient(SimProcess process) : IPeerClient
 {
+    private static readonly TimeSpan DialTimeout = TimeSpan.FromSeconds(2);
+
     /// <summary>For a planted bug: changes the hashes that peers answer with.</summary>
     public Func<PeerHash, PeerHash>? ChangeHash { get; set; }
 
@@ -83,7 +85,7 @@ internal sealed class SimPeerClient(SimProcess process) : IPeerClient
         if (target is null)
             answer.TrySetException(new PeerRequestException($"{url}: no such host") { IsUnsent = true });
         else
-            world.After(world.Network.Delay(), () => Arrive(url, target, question, answer, cancellation));
+            world.After(world.Network.RequestDelay(process.Machine, target), () => Arrive(url, target, question, answer, cancellation));
         return answer.Task;
     }
 
@@ -92,6 +94,12 @@ internal sealed class SimPeerClient(SimProcess process) : IPeerClient
     {
         if (process.World.Network.IsCut(process.Machine, target) || answer.Task.IsCompleted)
             return;
+        if (!process.World.Network.TryConnect(process.Machine, target))
+        {
+            process.World.After(DialTimeout, () => process.RunOnPool(() => answer.TrySetException(new PeerRequestException($"{url}: i/o timeout") { IsUnsent = true })));
+            return;
+        }
+
         if (target is { IsPaused: false, Process: { IsOver: false, Member: null, Transport.Announced: T announced } })
         {
             Return(target, () => answer.TrySetResult(announced));
@@ -106,7 +114,7 @@ internal sealed class SimPeerClient(SimProcess process) : IPeerClient
 
         void Ended() => Return(target, () => answer.TrySetException(new PeerRequestException($"{url}: connection reset")));
         other.OnEnd(Ended);
-        other.Run(() => Invoke(local, question, cancellation).ContinueWith(
+        other.RunOnPool(() => Invoke(local, question, cancellation).ContinueWith(
             task =>
             {
                 other.ForgetEnding(Ended);
@@ -124,7 +132,7 @@ internal sealed class SimPeerClient(SimProcess process) : IPeerClient
     {
         World world = process.World;
         if (!world.Network.IsCut(from, process.Machine))
-            world.After(world.Network.Delay(), () => process.Run(answer));
+            world.After(world.Network.Delay(), () => process.RunOnPool(answer));
     }
 
     private static void Complete<T>(string url, Task<T> task, TaskCompletionSource<T> answer)

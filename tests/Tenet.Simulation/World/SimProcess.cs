@@ -3,6 +3,7 @@ using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
 using Tenet.Server;
 using Tenet.Server.Services;
+using Tenet.Simulation.Features;
 
 namespace Tenet.Simulation.Worlds;
 
@@ -13,6 +14,7 @@ namespace Tenet.Simulation.Worlds;
 internal sealed class SimProcess
 {
     private readonly List<Action> _endings = [];
+    private readonly Queue<Action> _poolWork = [];
 
     public SimProcess(World world, SimMember machine, int life)
     {
@@ -20,7 +22,7 @@ internal sealed class SimProcess
         Machine = machine;
         Life = life;
         StartedAt = world.Now;
-        DiskFailed = machine.Disk.CapacityBytes != long.MaxValue;
+        DiskFailed = machine.HasFullDisk;
         Context = new SimContext(world);
         Disk = new SimDiskWatch(this);
         Transport = new SimTransport(this);
@@ -57,6 +59,12 @@ internal sealed class SimProcess
     public int DefragmentationTurns { get; private set; }
 
     public TurnSlot[] Slots { get; private set; } = [];
+
+    /// <summary>Null while it is starting.</summary>
+    public HeldThreads? Threads { get; private set; }
+
+    /// <summary>True while calls, peers' questions, timers and continuations get no thread.</summary>
+    public bool IsStarved { get; private set; }
 
     /// <summary>How checkers look into it.</summary>
     public Checking.IMemberProbe? Probe { get; set; }
@@ -107,6 +115,34 @@ internal sealed class SimProcess
 
     /// <summary>Runs some of its code soon, as another thread would.</summary>
     public void Post(Action action) => World.After(World.ThreadDelay(), () => Run(action));
+
+    /// <summary>Runs code that needs a thread of the pool.</summary>
+    public void RunOnPool(Action action)
+    {
+        World.Features.Add(FeatureEvent.HeldPoolWork, IsStarved);
+        if (IsStarved)
+            _poolWork.Enqueue(action);
+        else
+            Run(action);
+    }
+
+    /// <summary>Takes the member's probe of its pool. That wakes no loop, which keeps an idle member cheap.</summary>
+    public void ProbePool(IThreadPoolWorkItem probe)
+    {
+        if (IsStarved)
+            _poolWork.Enqueue(probe.Execute);
+        else
+            World.After(TimeSpan.TicksPerMicrosecond, probe.Execute);
+    }
+
+    public void StarvePool() => IsStarved = true;
+
+    public void FeedPool()
+    {
+        IsStarved = false;
+        while (_poolWork.TryDequeue(out Action? action))
+            Run(action);
+    }
 
     public bool RunTurn(TurnSlot slot)
     {
@@ -174,6 +210,7 @@ internal sealed class SimProcess
             Member = member;
             int number = 0;
             Slots = [.. member.Turns.Select(turn => new TurnSlot(this, turn, number++))];
+            Threads = new HeldThreads(this);
             Machine.Opened(this);
         }
         catch (Exception failure) when (failure is not (SimulationFailedException or Checking.CheckFailedException))
@@ -205,7 +242,7 @@ internal sealed class SimProcess
             || (failure is HealingRestartException && Member?.Engine.Healing.IsRemoved == true && !Machine.Injury.WasEverStruck);
         bool excused = failure switch
         {
-            _ when isRemoved => World.Plan.Faults.Contains(Faults.FaultKind.MembershipChange),
+            _ when isRemoved => World.Plan.ChangesMembers,
 
             // What a power cut leaves is to be read. So damage that nobody has done is a fault of the member, also if it could heal.
             CorruptionException => Machine.Injury.WasEverStruck || HasReceivedDamage(failure),

@@ -38,7 +38,7 @@ internal sealed class SimTimer(World world, SimClock clock, SimProcess? process,
         if (process is null)
             callback(state);
         else
-            process.Run(FireInProcess);
+            process.RunOnPool(FireInProcess);
     }
 
     private void FireInProcess()

@@ -31,6 +31,7 @@ internal sealed class SimTransport(SimProcess process) : IPeerTransport
     public void Start(IPeerService local)
     {
         Local = local;
+        Network.Reconnect(process.Machine);
         process.World.After(DialInterval.Ticks, MeetCallers);
     }
 
@@ -102,6 +103,8 @@ internal sealed class SimTransport(SimProcess process) : IPeerTransport
         return process.Machine.Clock.GetTimestamp() - (process.World.Now - since);
     }
 
+    bool IPeerTransport.IsOneWay(ulong memberId) => Find(memberId) is { } target && Network.IsOneWay(process.Machine, target);
+
     bool IPeerTransport.ConfirmsRenewals(ulong memberId) => true;
 
     public bool Dials(SimMember machine) => _urls.ContainsValue(machine.PeerUrl);
@@ -114,7 +117,7 @@ internal sealed class SimTransport(SimProcess process) : IPeerTransport
         foreach (SimMember other in process.World.Members.Where(other => other != process.Machine && other.IsRunning && !Network.IsCut(other, process.Machine)))
         {
             SimTransport caller = other.Process!.Transport;
-            if (caller.Dials(process.Machine) && caller.Local!.ClusterId == Local!.ClusterId && !Local.Members.WasRemoved(caller.Local.MemberId))
+            if (caller.Dials(process.Machine) && Network.MayDial(other, process.Machine) && caller.Local!.ClusterId == Local!.ClusterId && !Local.Members.WasRemoved(caller.Local.MemberId))
                 Meet(caller.Local.MemberId, other.PeerUrl);
         }
     }

@@ -19,14 +19,14 @@ internal sealed class SnapshotTransfer(SimProcess from, SimMember to, OutgoingSn
         _world.Trace.Add(_world.Now, TraceKind.Snapshot, from.Machine.Name, (long)snapshot.Message.Snapshot.Index, snapshot.Image.Length, "begins");
         from.OnEnd(BreakOff);
         _world.Load.ReadDuringSnapshot(to);
-        _world.After(_world.Network.Delay(), Arrive);
+        _world.After(_world.Network.RequestDelay(from.Machine, to), Arrive);
     }
 
     private void Arrive()
     {
         if (_ended)
             return;
-        if (IsBroken || to.Process is not { IsOver: false } target || target.Transport.Local is not { } local)
+        if (!_world.Network.TryConnect(from.Machine, to) || IsBroken || to.Process is not { IsOver: false } target || target.Transport.Local is not { } local)
         {
             BreakOff();
             return;
@@ -47,7 +47,7 @@ internal sealed class SnapshotTransfer(SimProcess from, SimMember to, OutgoingSn
             _incoming.Dispose();
     }
 
-    private bool IsBroken => _world.Network.IsCut(from.Machine, to) || _world.Network.IsCut(to, from.Machine);
+    private bool IsBroken => _world.Network.IsCut(from.Machine, to) || _world.Network.IsCut(to, from.Machine) || !_world.Network.MayDial(from.Machine, to);
 
     private void PlanNext() => _world.After(_world.Network.Delay(), SendPiece);
 
@@ -61,8 +61,8 @@ internal sealed class SnapshotTransfer(SimProcess from, SimMember to, OutgoingSn
             return;
         }
 
-        // A paused machine at either end: nothing moves until it goes on.
-        if (to.IsPaused || from.Machine.IsPaused || _incoming is null)
+        // A paused machine at either end, or a frozen disk: nothing moves until it goes on.
+        if (to.IsPaused || from.Machine.IsPaused || to.Frozen.HasFlag(Volumes.Data) || _incoming is null)
         {
             _world.After(TimeSpan.TicksPerMillisecond * 10, SendPiece);
             return;

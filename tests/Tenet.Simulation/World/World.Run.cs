@@ -53,6 +53,7 @@ internal sealed partial class World
         Found();
         CreateUsers();
         PrepareDamage();
+        SetUpFeatures();
         Load.Begin();
         FaultMix.Begin();
         Phase("faults");
@@ -69,7 +70,7 @@ internal sealed partial class World
         Phase("founding");
         foreach (SimMember member in _members.Where(static member => member.IsWanted).ToArray())
             At(Now + (long)(_schedule.NextDouble() * TimeSpan.TicksPerSecond), member.Start);
-        Require(FoundingMax, "a founded cluster that serves", () => _members.TrueForAll(static member => !member.IsWanted || member.Member?.Ready.IsCompleted == true));
+        Require(Planned is null ? FoundingMax : SetUpMax, "a founded cluster that serves", () => _members.TrueForAll(static member => !member.IsWanted || member.Member?.Ready.IsCompleted == true));
     }
 
     private void CreateUsers()
@@ -86,7 +87,7 @@ internal sealed partial class World
         FaultMix.End();
         if (Plan.Faults.Contains(FaultKind.MembershipChange))
             After(TimeSpan.FromSeconds(2), new Reconciliation(this).StartListed);
-        if (!Plan.HasDamage || Plan.Faults.Contains(FaultKind.MembershipChange))
+        if (!Plan.HasDamage || Plan.ChangesMembers)
         {
             Require(HealingMax, "leader", () => Leader() is not null);
             Settle();
@@ -108,21 +109,24 @@ internal sealed partial class World
         Require(HealingMax, "end of all clients", () => Load.IsDone);
         Load.ThrowIfFailed();
         RunUntil(Now + LeasesMax.Ticks);
-        Require(HealingMax, "time at which all have applied the same", AllAppliedTheSame);
+        RequireRest();
         long revision = _members.First(static member => member.IsWanted).Member!.Engine.Data.Store.CurrentRevision;
         RunUntil(Now + TimeSpan.TicksPerSecond * 3);
         Load.FinishWatches(revision);
         RequireEmptyAccounts();
+        RequireRest();
         RequireEqualHashes();
         CheckArchive();
+        RequireRest();
         Phase("end");
+        FeatureChecker.Finish();
         Checker?.Finish([.. _members.Where(static member => member.IsRunning).Select(static member => member.Member!)]);
     }
 
     /// <summary>Whoever belongs to the cluster runs, whoever does not is down.</summary>
     private void Settle()
     {
-        if (Plan.Faults.Contains(FaultKind.MembershipChange))
+        if (Plan.ChangesMembers)
             Require(HealingMax, "settled membership", Repeated(() => new Reconciliation(this).SettleAsync(Leader() ?? _members[0])));
         Require(HealingMax, "time at which all are up", () => _members.TrueForAll(static member => !member.IsWanted || member.IsRunning));
     }
@@ -180,7 +184,7 @@ internal sealed partial class World
     /// <summary>A removal that was asked for before may take effect as late as now.</summary>
     private void RequireWrite(SimMember member)
     {
-        Func<bool> written = Repeated(() => Load.WriteThroughAsync(member));
+        Func<bool> written = Repeated(() => WriteAtLimitsAsync(member));
         Require(HealingMax, $"write through {member.Name}", () => !member.IsWanted || written());
     }
 
@@ -205,6 +209,9 @@ internal sealed partial class World
             return done && !trying;
         };
     }
+
+    /// <summary>Members compact and hand over without any client, so the log may go on at any time.</summary>
+    private void RequireRest() => Require(HealingMax, "time at which all have applied the same", AllAppliedTheSame);
 
     private bool AllAppliedTheSame()
     {

@@ -5,6 +5,7 @@ using Tenet.Simulation.Archives;
 using Tenet.Simulation.Calls;
 using Tenet.Simulation.Checking;
 using Tenet.Simulation.Faults;
+using Tenet.Simulation.Features;
 using Tenet.Simulation.Planted;
 using Tenet.Simulation.Workload;
 
@@ -38,6 +39,7 @@ internal sealed partial class World
         Plan = plan;
         Now = plan.StartsAt;
         _planted = planted;
+        Features = FeatureCounts.OfRun(plan.Has);
         if (plan.WithChecks)
             Checker = new ClusterChecker(() => Time, new CheckerOptions { ElectionTimeout = plan.Settings.Options.ElectionTimeout, ClockRateMax = 1 + DriftMaxPerMillion / 1e6 });
         History = Checker?.History ?? new Checking.History();
@@ -49,12 +51,13 @@ internal sealed partial class World
         _seeds = new SeededRandom(plan.Seed ^ 0x5851f42d4c957f2d);
         _schedule = _seeds.Fork();
         Clients = new SimContext(this);
-        int machines = plan.Members + (plan.Faults.Contains(FaultKind.MembershipChange) ? SpareMachines : 0);
+        int machines = plan.Members + (plan.ChangesMembers ? SpareMachines : 0) + (plan.Has(Feature.Standby) ? 1 : 0);
         for (int i = 0; i < machines; i++)
-            AddMachine();
+            AddMachine(isStandby: plan.Has(Feature.Standby) && i == machines - 1);
         Network = new SimNetwork(this, _seeds.Fork(), machines) { Quality = plan.Network };
         FaultMix = new FaultMix(this, _seeds.Fork());
         Load = new ClientLoad(this, _seeds.Fork());
+        Planned = plan.Has(Feature.Plan) ? new PlannedCluster(this, _seeds.Fork()) : null;
     }
 
     /// <summary>How much faster or slower than the world's a machine's clock may run.</summary>
@@ -170,7 +173,7 @@ internal sealed partial class World
 
     private MemberEnvironment PlainEnvironment(SimProcess process) => new()
     {
-        Files = process.Machine.Disk,
+        Files = process.Machine.Disks.Log is null ? process.Machine.Disk : process.Machine.Disks,
         Archive = Archive is null ? null : new ArchivePort(Archive, process),
         Clock = process.Machine.Clock,
         Log = new SimLog(process),
@@ -191,6 +194,10 @@ internal sealed partial class World
         BudgetBytes = Plan.Calls.BudgetBytes,
         FragmentBytes = Plan.Calls.FragmentBytes,
         Background = process.Post,
+        Pool = Plan.Features is null ? null : process.ProbePool,
+        KeepsTimes = Plan.Has(Feature.Journal),
+        Audit = Plan.Has(Feature.AuditLog) ? FeatureChecker.OpenAuditLog(process) : null,
+        Plan = Planned,
         Secrets = Secret,
         Observer = Checker is null && Model is null ? null : new LateObserver(Checker, process),
     };
@@ -202,12 +209,14 @@ internal sealed partial class World
         return bytes;
     }
 
-    private void AddMachine()
+    private void AddMachine(bool isStandby)
     {
         int index = _members.Count;
         string name = $"n{index + 1}";
-        MemberOptions options = OptionsOf(index, name);
-        SimMember member = new(this, index, _seeds.Fork()) { Options = Plan.Archive?.Configure(options) ?? options, IsWanted = index < Plan.Members };
+        MemberOptions options = OptionsOf(index, name) with { IsStandby = isStandby };
+        options = Plan.Features?.Configure(options, index) ?? options;
+        bool isFirst = index < Plan.Members || (isStandby && Plan.Has(Feature.Plan));
+        SimMember member = new(this, index, _seeds.Fork()) { Options = Plan.Archive?.Configure(options) ?? options, IsWanted = isFirst };
         _members.Add(member);
     }
 
@@ -233,7 +242,7 @@ internal sealed partial class World
     public void ProcessEnded(SimMember member)
     {
         if (member.MemberId != 0 && !member.Injury.WasEverStruck && !_members.Exists(static other => other.Injury.IsMiswritten))
-            Checker?.CheckDisk(member.MemberId, member.Disk.Clone(), member.Options);
+            Checker?.CheckDisk(member.MemberId, member.Disks.Copy(), member.Options);
     }
 
     /// <summary>
@@ -244,10 +253,10 @@ internal sealed partial class World
     {
         if (failure.Message.Contains("data inconsistency", StringComparison.Ordinal))
             return _members.Exists(static other => other.Injury.IsMiswritten);
-        bool changes = Plan.Faults.Contains(FaultKind.MembershipChange);
+        bool changes = Plan.ChangesMembers;
         return failure.Message == MemberRemovedException.Line
             ? changes
-            : member.Options.InitialClusterState == InitialClusterState.Existing && (changes || member.Injury.ToLog);
+            : member.Options.InitialClusterState == InitialClusterState.Existing && (changes || member.Injury.ToLog || member is { Options.IsStandby: true, MemberId: 0 });
     }
 
     /// <summary>A member that clients know of.</summary>
@@ -311,7 +320,7 @@ internal sealed partial class World
                 return;
             }
 
-            if (RunTurn(_runnable[choice]))
+            if (RunOrHold(_runnable[choice]))
                 return;
             _runnable.RemoveAt(choice);
         }
@@ -322,7 +331,7 @@ internal sealed partial class World
     {
         int count = Clients.Count > 0 ? 1 : 0;
         foreach (SimMember member in _members)
-            count += member is { Process: { IsOver: false, Context.Count: > 0 }, IsPaused: false } ? 1 : 0;
+            count += member is { Process: { IsOver: false, IsStarved: false, Context.Count: > 0 }, IsPaused: false } ? 1 : 0;
         return count;
     }
 
@@ -344,6 +353,22 @@ internal sealed partial class World
         }
 
         next = Math.Min(next, member.Clock.WorldTimeOf(firstWakeAt));
+    }
+
+    /// <returns>False if nothing has changed.</returns>
+    private bool RunOrHold(TurnSlot slot)
+    {
+        SimProcess process = slot.Process;
+        if (process.Machine.Frozen == Volumes.None)
+            return RunTurn(slot);
+        if (process.Threads!.HoldBefore(slot))
+            return true;
+        int before = process.Disk.FrozenOperations;
+        bool hasChanged = RunTurn(slot);
+        if (process.Disk.FrozenOperations == before)
+            return hasChanged;
+        process.Threads.Hold(slot);
+        return true;
     }
 
     /// <returns>False if nothing has changed.</returns>
@@ -393,7 +418,7 @@ internal sealed partial class World
 
         foreach (SimMember member in _members)
         {
-            if (member.Process is not { IsOver: false } process || member.IsPaused || process.Context.Count == 0 || number-- > 0)
+            if (member.Process is not { IsOver: false, IsStarved: false } process || member.IsPaused || process.Context.Count == 0 || number-- > 0)
                 continue;
             Trace.Add(Now, TraceKind.Continuation, member.Name, process.Context.Count);
             process.Run(() => process.Context.RunOne(_schedule));

@@ -4,6 +4,7 @@ using Tenet.Server;
 using Tenet.Simulation.Archives;
 using Tenet.Simulation.Calls;
 using Tenet.Simulation.Faults;
+using Tenet.Simulation.Features;
 
 namespace Tenet.Simulation.Worlds;
 
@@ -49,6 +50,9 @@ internal sealed record WorldPlan
     /// <summary>Null if the cluster has no archive.</summary>
     public ArchivePlan? Archive { get; init; }
 
+    /// <summary>Null in a world without features, gray faults and probes.</summary>
+    public FeaturePlan? Features { get; init; }
+
     /// <summary>Decides the IDs of the cluster and its members.</summary>
     public required string ClusterToken { get; init; }
 
@@ -60,7 +64,22 @@ internal sealed record WorldPlan
 
     public bool HasDamage => Faults.Contains(FaultKind.Damage);
 
+    public bool ChangesMembers => Faults.Contains(FaultKind.MembershipChange) || Has(Feature.Plan);
+
+    /// <summary>Two voters cannot replace each other, so a cluster whose data is damaged keeps three.</summary>
+    public int VotersMin => HasDamage ? 3 : 2;
+
+    public bool ClientsCompact => !Has(Feature.Upkeep) || Features!.ClientsCompact;
+
+    /// <summary>Its own faults, and those that come with its archive and its features.</summary>
+    public IEnumerable<FaultKind> AllFaults => Faults.Concat(Archive?.Faults ?? []).Concat(Features?.Faults ?? []).Concat(PlanChanges.Except(Faults));
+
     public bool WithChecks { get; init; } = true;
+
+    private FaultKind[] PlanChanges => Has(Feature.Plan) ? [FaultKind.MembershipChange] : [];
+
+    /// <summary>The plan of an ordinary seed.</summary>
+    public static WorldPlan DrawWithFeatures(ulong seed) => Draw(seed) with { Features = FeaturePlan.Draw(seed) };
 
     public static WorldPlan Draw(ulong seed)
     {
@@ -99,6 +118,20 @@ internal sealed record WorldPlan
         return members > 1 && new SeededRandom(~seed).Chance(0.4) ? plan.WithDamage() : plan;
     }
 
+    public bool Has(Feature feature) => feature switch
+    {
+        Feature.Archive => Archive is not null,
+        Feature.Users => Calls.HasUsers,
+        Feature.Locks => Calls.Lockers > 0,
+        Feature.LargeValues => Calls.BulkClients > 0,
+        Feature.Damage => HasDamage,
+        Feature.Priorities when Members == 1 && !ChangesMembers => false,
+        _ => Features?.On.Contains(feature) == true,
+    };
+
+    /// <summary>The same plan without features, users, locks or large values.</summary>
+    public WorldPlan Plain() => this with { Calls = CallPlan.Plain, Features = null };
+
     /// <summary>The same plan with damage to data, and with waiting times that let healings end among the faults.</summary>
     public WorldPlan WithDamage()
     {
@@ -123,6 +156,7 @@ internal sealed record WorldPlan
     public override string ToString() => string.Create(
         CultureInfo.InvariantCulture,
         $"seed {Seed}: {Members} members, {Clients} clients on {Keys} keys, {FaultPhase.TotalSeconds:F0} s, intensity {Intensity:F2}, faults: {string.Join(", ", Faults)}{(Archive is null ? "" : $", with {Archive}")}; "
+        + $"{Features?.ToString() ?? "no features"}; "
         + $"imports: {string.Join(", ", Imports.Select(static import => $"{import.Count} at {import.At.TotalSeconds:F1} s"))}; {Settings}; {Calls}; "
         + $"network {Network.DelayMin / 10_000.0:F1}-{Network.DelayMax / 10_000.0:F1} ms, disk {DiskTime.Min / 10_000.0:F1}-{DiskTime.Max / 10_000.0:F1} ms");
 

@@ -1,0 +1,105 @@
+using Tenet.Foundation.Files;
+using Tenet.Foundation.Randomness;
+using Tenet.Server;
+using Tenet.Simulation.Faults;
+using Tenet.Simulation.Worlds;
+using Tenet.State.Apply;
+
+namespace Tenet.Simulation.Features;
+
+/// <summary>What a cluster may have switched on, or be short of.</summary>
+internal enum Feature
+{
+    Upkeep,
+    Quotas,
+    Priorities,
+    Standby,
+    AuditLog,
+    Journal,
+    LogDisk,
+    Plan,
+    TightMemory,
+    TightDisks,
+
+    // Other parts of the world's plan draw these.
+    Archive,
+    Users,
+    Locks,
+    LargeValues,
+    Damage,
+}
+
+/// <summary>The features and gray faults of an ordinary seed. It has a generator of its own, so that a seed means the same in everything else.</summary>
+internal sealed record FeaturePlan
+{
+    private const int MachinesMax = 8;
+
+    public required IReadOnlyList<Feature> On { get; init; }
+
+    public required IReadOnlyList<FaultKind> Faults { get; init; }
+
+    /// <summary>True if a <see cref="LastingDefect"/> comes before the faults.</summary>
+    public required bool HasDefect { get; init; }
+
+    public required bool IsAuditStrict { get; init; }
+
+    /// <summary>False to leave the history to the upkeep, if that is on.</summary>
+    public required bool ClientsCompact { get; init; }
+
+    private ulong OptionsSeed { get; init; }
+
+    private int[] Priorities { get; init; } = [];
+
+    /// <summary>For each machine, what its disk has beyond the member's reserves; 0 for an ample disk.</summary>
+    private int[] SpareBytes { get; init; } = [];
+
+    public static FeaturePlan Draw(ulong seed)
+    {
+        SeededRandom random = new(seed ^ 0x6665_6174_7572_6573);
+        double share = random.Next(5) switch { 0 => 0.1, 4 => 0.8, _ => 0.35 };
+        double grayShare = random.Next(4) switch { 0 => 0, 3 => 0.6, _ => 0.25 };
+        return new FeaturePlan
+        {
+            On = [.. Enum.GetValues<Feature>().Where(feature => feature < Feature.Archive && random.Chance(share))],
+            Faults = [.. Enum.GetValues<FaultKind>().Where(kind => kind >= FaultKind.BrokenLink && random.Chance(grayShare))],
+            HasDefect = random.Chance(0.6),
+            IsAuditStrict = random.Chance(0.5),
+            ClientsCompact = random.Chance(0.3),
+            OptionsSeed = random.NextUInt64(),
+            Priorities = [.. Enumerable.Range(0, MachinesMax).Select(_ => random.Next(4))],
+            SpareBytes = [.. Enumerable.Range(0, MachinesMax).Select(machine => machine == 0 || random.Chance(0.5) ? random.Logarithmic(256 << 10, 4 << 20) : 0)],
+        };
+    }
+
+    /// <summary>Quota and memory are far below what the flags allow, so that the little data of a run reaches them.</summary>
+    public MemberOptions Configure(MemberOptions options, int machine)
+    {
+        SeededRandom random = new(OptionsSeed);
+        bool hasUpkeep = On.Contains(Feature.Upkeep);
+        bool compactsByAge = random.Chance(0.2) || hasUpkeep;
+        return options with
+        {
+            Upkeep = hasUpkeep,
+            QuotaMode = random.Chance(0.2) || hasUpkeep ? QuotaMode.InUse : QuotaMode.File,
+            QuotaBackendBytes = hasUpkeep ? random.Logarithmic(768 << 10, 2 << 20) : 0,
+            AutoCompaction = compactsByAge ? AutoCompactionMode.Periodic : AutoCompactionMode.Off,
+            AutoCompactionPeriod = TimeSpan.FromSeconds(compactsByAge ? random.Logarithmic(2, 30) : 0),
+            MemoryLimit = On.Contains(Feature.TightMemory) ? random.Logarithmic(2 << 20, 6 << 20) : 0,
+            LeaderPriority = On.Contains(Feature.Priorities) ? (ulong)Priorities[machine] : 0,
+            WalDirectory = On.Contains(Feature.LogDisk) ? $"{SimDisks.LogMount}/wal" : null,
+            MaxLearners = random.Next(1, 3) + (On.Contains(Feature.Standby) ? 1 : 0),
+            InitialCorruptCheck = random.Chance(0.8),
+            CompactHashCheck = random.Chance(0.8),
+            BootstrapDefragThresholdMegabytes = random.Chance(0.2) ? 1 : 0,
+            AuthTokenTtl = random.Chance(0.2) ? TimeSpan.FromSeconds(random.Next(2, 20)) : options.AuthTokenTtl,
+            ArchiveCopyEntries = random.Chance(0.2) ? (ulong)random.Logarithmic(500, 5_000) : options.ArchiveCopyEntries,
+        };
+    }
+
+    /// <summary>The size of the disk with a machine's database. The member keeps space for two segments free, and its log takes two more.</summary>
+    public long DiskBytes(int machine, long segmentBytes) => On.Contains(Feature.TightDisks) && SpareBytes[machine] > 0
+        ? CopySpace.WriteReserve + (On.Contains(Feature.LogDisk) ? 2 : 4) * segmentBytes + SpareBytes[machine]
+        : long.MaxValue;
+
+    public override string ToString() => $"features: {string.Join(", ", On)}; gray faults: {string.Join(", ", Faults)}";
+}
