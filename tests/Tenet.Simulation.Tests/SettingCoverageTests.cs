@@ -1,4 +1,5 @@
 using System.Reflection;
+using Tenet.Protocol.Accounting;
 using Tenet.Simulation.Worlds;
 
 namespace Tenet.Simulation.Tests;
@@ -19,6 +20,7 @@ public sealed class SettingCoverageTests
         ("It refuses a single request by its size, before anything else sees that request.", "MaxTransactionOperations MaxRequestBytes"),
         ("All simulated members have one version. The tests of upgrades run real releases.", "ClusterVersion DowngradeCheckTime"),
         ("This mode acts every five minutes, which is longer than a run.", "AutoCompactionRevisions"),
+        ("It is always short, so that a run sees it act many times.", "WatchProgressNotifyInterval"),
         ("It has no effect.", "LeaseCheckpointPersist"),
         ("It decides only about log lines and statistics.", "WarningApplyDuration WarningUnaryRequestDuration"),
         ("It acts in the kernel or in gRPC's health service, which are not simulated.", "MemoryLock StopServingOnDefragmentation"),
@@ -62,5 +64,5 @@ public sealed class SettingCoverageTests
     }
 
     /// <summary>Each world has its own objects, so of those only counts whether there is one.</summary>
-    private static object? Comparable(object? value) => value is null or ValueType or string or Version or State.Mvcc.ReadLimits ? value : true;
+    private static object? Comparable(object? value) => value is null or ValueType or string or Version or ReadLimits ? value : true;
 }

@@ -1,6 +1,7 @@
 using Tenet.Simulation.Calls;
 using Tenet.Simulation.Checking;
 using Tenet.Simulation.Faults;
+using Tenet.Simulation.Features;
 using Tenet.Simulation.Planted;
 using Xunit.Abstractions;
 
@@ -73,6 +74,27 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     [Trait("Run", "Long")]
     public void A_planted_bug_of_the_request_path_is_found(string name, ulong first, string symptom) =>
         RequireFound(name, first, static (seed, plant) => Runner.Run(seed, planted: plant, change: static plan => plan with { Features = null }), symptom);
+
+    [Fact]
+    [Trait("Run", "Long")]
+    public void A_member_that_is_ready_and_cannot_commit_is_found() =>
+        RequireFound(nameof(ReadyByHeartbeats), 1, static (seed, plant) => RunOnly(seed, plant, Feature.LogDisk, FaultKind.FrozenDisk), "without committing");
+
+    [Fact]
+    [Trait("Run", "Long")]
+    public void A_priority_that_costs_a_member_its_service_is_found() =>
+        RequireFound(nameof(ConnectionsAssumed), 1, static (seed, plant) => RunOnly(seed, plant, Feature.Priorities), "stopped serving");
+
+    /// <summary>Three members with one feature and no clients but the checkers' own, so that a seed takes little time.</summary>
+    private static RunResult RunOnly(ulong seed, Func<PlantedBug> plant, Feature feature, params FaultKind[] faults) => Runner.Run(seed, planted: plant, change: plan => plan.Plain() with
+    {
+        Members = 3,
+        Clients = 0,
+        Faults = [],
+        Imports = [],
+        Archive = null,
+        Features = plan.Features! with { On = [feature], Faults = faults, HasDefect = true },
+    });
 
     private void RequireFound(string name, ulong first, Func<ulong, Func<PlantedBug>, RunResult> run, string symptom = "")
     {

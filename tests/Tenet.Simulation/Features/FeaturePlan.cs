@@ -81,10 +81,10 @@ internal sealed record FeaturePlan
         {
             Upkeep = hasUpkeep,
             QuotaMode = random.Chance(0.2) || hasUpkeep ? QuotaMode.InUse : QuotaMode.File,
-            QuotaBackendBytes = hasUpkeep ? random.Logarithmic(768 << 10, 2 << 20) : 0,
+            QuotaBackendBytes = hasUpkeep ? random.Logarithmic(512 << 10, 2 << 20) : 0,
             AutoCompaction = compactsByAge ? AutoCompactionMode.Periodic : AutoCompactionMode.Off,
             AutoCompactionPeriod = TimeSpan.FromSeconds(compactsByAge ? random.Logarithmic(2, 30) : 0),
-            MemoryLimit = On.Contains(Feature.TightMemory) ? random.Logarithmic(2 << 20, 6 << 20) : 0,
+            MemoryLimit = On.Contains(Feature.TightMemory) ? random.Logarithmic(1_500_000, 3_000_000) : 0,
             LeaderPriority = On.Contains(Feature.Priorities) ? (ulong)Priorities[machine] : 0,
             WalDirectory = On.Contains(Feature.LogDisk) ? $"{SimDisks.LogMount}/wal" : null,
             MaxLearners = random.Next(1, 3) + (On.Contains(Feature.Standby) ? 1 : 0),
@@ -93,6 +93,7 @@ internal sealed record FeaturePlan
             BootstrapDefragThresholdMegabytes = random.Chance(0.2) ? 1 : 0,
             AuthTokenTtl = random.Chance(0.2) ? TimeSpan.FromSeconds(random.Next(2, 20)) : options.AuthTokenTtl,
             ArchiveCopyEntries = random.Chance(0.2) ? (ulong)random.Logarithmic(500, 5_000) : options.ArchiveCopyEntries,
+            BootstrapTimeout = random.Chance(0.2) ? TimeSpan.FromMilliseconds(random.Logarithmic(300, 5_000)) : options.BootstrapTimeout,
         };
     }
 

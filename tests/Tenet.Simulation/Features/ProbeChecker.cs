@@ -21,7 +21,7 @@ internal sealed class ProbeChecker(World world, LocalClient client)
     private EtcdError? _lastError;
 
     /// <summary>How long a member may be ready without a commit, in ticks: the time that it gets to notice, and a few probes.</summary>
-    public static long Patience(MemberOptions options) => Math.Max(5 * options.ElectionTimeout.Ticks, 2 * TimeSpan.TicksPerSecond) + 6 * IntervalOf(options);
+    public static long Patience(MemberOptions options) => Math.Max(5 * options.ElectionTimeout.Ticks, 3 * TimeSpan.TicksPerSecond) + 6 * IntervalOf(options);
 
     public void Begin()
     {
@@ -51,7 +51,7 @@ internal sealed class ProbeChecker(World world, LocalClient client)
 
     private async Task RequireAliveAsync(Member member)
     {
-        if (await member.ProbeReadAsync(serializable: true, default) is { } problem && member.Engine.State is { Stopping: false, Forks.IsOutnumbered: false })
+        if (await member.ProbeReadAsync(serializable: true, default) is { } problem && !member.Engine.State.Stopping)
             Fail($"fails liveness, although no restart would help: {problem}");
     }
 
@@ -59,8 +59,8 @@ internal sealed class ProbeChecker(World world, LocalClient client)
     {
         _lastError = await client.WriteAsync(_machine.Options.RequestTimeout);
 
-        // An alarm has a probe of its own, and a call that is shed has not been tried.
-        if (_lastError is null || _lastError == EtcdErrors.Corrupt || _lastError == process.Usage.ShedReason)
+        // An alarm or a change of users refuses an entry after its commit. A call that is shed has not been tried.
+        if (_lastError is null || _lastError == EtcdErrors.Corrupt || _lastError == EtcdErrors.AuthOldRevision || _lastError == process.Usage.ShedReason)
             _truthfulAt = world.Now;
     }
 

@@ -38,5 +38,7 @@ internal static class PlantedBugs
             [nameof(LayoutSwapsRanges)] = (static () => new LayoutSwapsRanges(), CheckerNames.Linearizability),
             [nameof(ReadSurvivesRevocation)] = (static () => new ReadSurvivesRevocation(), CheckerNames.Permissions),
             [nameof(ChargeNotReleased)] = (static () => new ChargeNotReleased(), CheckerNames.Accounts),
+            [nameof(ReadyByHeartbeats)] = (static () => new ReadyByHeartbeats(), CheckerNames.Probes),
+            [nameof(ConnectionsAssumed)] = (static () => new ConnectionsAssumed(), CheckerNames.OptionalActions),
         };
 }

@@ -19,6 +19,9 @@ internal sealed class SimTransport(SimProcess process) : IPeerTransport
     /// <summary>The member behind this end, once it has begun.</summary>
     public IPeerService? Local { get; private set; }
 
+    /// <summary>For a planted bug: every peer counts as connected both ways.</summary>
+    public bool AssumesConnections { get; set; }
+
     private SimNetwork Network => process.World.Network;
 
     /// <summary>What the process answers while its start waits for its peers.</summary>
@@ -98,12 +101,16 @@ internal sealed class SimTransport(SimProcess process) : IPeerTransport
 
     public long? ConnectedSince(ulong memberId)
     {
+        if (AssumesConnections)
+            return 0;
         if (Find(memberId) is not { } target || Network.UpSince(process.Machine, target) is not { } since || Local?.IsFork(memberId) == true)
             return null;
         return process.Machine.Clock.GetTimestamp() - (process.World.Now - since);
     }
 
-    bool IPeerTransport.IsOneWay(ulong memberId) => Find(memberId) is { } target && Network.IsOneWay(process.Machine, target);
+    bool IPeerTransport.IsOneWay(ulong memberId) => !AssumesConnections && Find(memberId) is { } target && Network.IsOneWay(process.Machine, target);
+
+    bool IPeerTransport.IsDialledBy(ulong memberId) => Find(memberId) is { Member: not null } target && Network.HasDialled(target, process.Machine) && !Network.IsCut(target, process.Machine);
 
     bool IPeerTransport.ConfirmsRenewals(ulong memberId) => true;
 
