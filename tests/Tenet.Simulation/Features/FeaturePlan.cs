@@ -46,6 +46,9 @@ internal sealed record FeaturePlan
     /// <summary>False to leave the history to the upkeep, if that is on.</summary>
     public required bool ClientsCompact { get; init; }
 
+    /// <summary>Clients with small keys do this many times less. Most runs are light, because a range needs many runs to combine features and faults.</summary>
+    public required int Thinning { get; init; }
+
     private ulong OptionsSeed { get; init; }
 
     private int[] Priorities { get; init; } = [];
@@ -68,6 +71,7 @@ internal sealed record FeaturePlan
             OptionsSeed = random.NextUInt64(),
             Priorities = [.. Enumerable.Range(0, MachinesMax).Select(_ => random.Next(4))],
             SpareBytes = [.. Enumerable.Range(0, MachinesMax).Select(machine => machine == 0 || random.Chance(0.5) ? random.Logarithmic(256 << 10, 4 << 20) : 0)],
+            Thinning = random.Chance(0.6) ? 6 : 1,
         };
     }
 
@@ -102,5 +106,5 @@ internal sealed record FeaturePlan
         ? CopySpace.WriteReserve + (On.Contains(Feature.LogDisk) ? 2 : 4) * segmentBytes + SpareBytes[machine]
         : long.MaxValue;
 
-    public override string ToString() => $"features: {string.Join(", ", On)}; gray faults: {string.Join(", ", Faults)}";
+    public override string ToString() => $"features: {string.Join(", ", On)}; gray faults: {string.Join(", ", Faults)}; load 1/{Thinning}";
 }

@@ -24,7 +24,7 @@ internal sealed class Client(World world, ClientPort port, SeededRandom random)
     {
         while (!world.Load.IsStopping)
         {
-            await world.Delay(random.NextDouble() * random.NextDouble() * 2 * world.Plan.ClientPause);
+            await world.Delay(random.NextDouble() * random.NextDouble() * 2 * world.Plan.Thinning * world.Plan.ClientPause);
             if (world.Now >= world.Load.RestsUntil)
                 await ActAsync();
         }
@@ -44,7 +44,7 @@ internal sealed class Client(World world, ClientPort port, SeededRandom random)
         while (world.Now < world.Load.WitnessedUntil && !world.Load.IsStopping)
         {
             _session.Target = member;
-            await world.Delay(random.NextDouble() * TimeSpan.FromMilliseconds(5));
+            await world.Delay(random.NextDouble() * TimeSpan.FromMilliseconds(5 * world.Plan.Thinning));
             if (random.Chance(0.5))
                 await PutAsync();
             else

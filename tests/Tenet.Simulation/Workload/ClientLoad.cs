@@ -97,7 +97,7 @@ internal sealed class ClientLoad
         foreach (Watcher watcher in _watchers)
             watcher.Begin();
         foreach ((TimeSpan at, int count) in _world.Plan.Imports)
-            _world.After(at, () => Start(() => _import.RunAsync(count)));
+            _world.After(at, () => Start(() => _import.RunAsync(count / _world.Plan.Thinning)));
     });
 
     /// <summary>

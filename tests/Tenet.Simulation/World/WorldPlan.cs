@@ -69,6 +69,8 @@ internal sealed record WorldPlan
     /// <summary>Two voters cannot replace each other, so a cluster whose data is damaged keeps three.</summary>
     public int VotersMin => HasDamage ? 3 : 2;
 
+    public int Thinning => Features?.Thinning ?? 1;
+
     public bool ClientsCompact => !Has(Feature.Upkeep) || Features!.ClientsCompact;
 
     /// <summary>Its own faults, and those that come with its archive and its features.</summary>
