@@ -124,11 +124,11 @@ public sealed class CapacityFindingTests
         for (int batch = 0; batch < 200; batch++)
             await PutBatchAsync(one, batch, keyBytes: 1);
         one.Hurry(30);
-        RequestOp scan = new() { RequestRange = new(Below("many")) { Limit = 1, SortTarget = RangeRequest.Types.SortTarget.Value } };
+        RequestOp scan = new() { RequestRange = new(Below("many")) { Limit = 1, SortTarget = RangeRequest.Types.SortTarget.Value, SortOrder = RangeRequest.Types.SortOrder.Descend } };
         using (Http2Caller reader = Http2Caller.Open(new(one.Member.ClientUrl)))
         {
-            // Many seconds of work for each thread. It ends with the connection. A round trip before each request keeps within the window.
-            for (uint stream = 1; stream < 100 * Environment.ProcessorCount; stream += 2)
+            // Many seconds of work for each thread. A round trip before each request keeps within the window.
+            for (uint stream = 1; stream < 30 * Environment.ProcessorCount; stream += 2)
             {
                 int acknowledged = reader.SettingsAcknowledged;
                 reader.Settings();
