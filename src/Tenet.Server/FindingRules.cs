@@ -13,7 +13,7 @@ internal static class FindingRules
         return
         [
             new ConsensusRules(member, state, engine.Environment.Peers, data.Members),
-            new HealingRules(member.Options, state, engine.Healing, engine.Healing.Peers, engine.Copies, data),
+            new HealingRules(member.Options, state, engine.Healing, engine.Healing.Peers, engine.Votes, engine.Copies, data),
             new StandbyRules(member.Options.Name, state, engine.Tasks.Standby),
             new SpaceRules(member.Options, data, engine.Tasks.Growth),
             new PrefixRules(member, data.Store, engine.Requests.Prefixes),

@@ -72,7 +72,7 @@ public sealed class Member : IAsyncDisposable
         Machines = new MachineRoll(local, engine.State, engine.Environment.Peers, data, records);
         Pki = new PkiService(local.Clock, data.Auth, records, Machines);
         Quotas = new QuotaService(local, data.Store, requests, records);
-        Probes = new Probes(local, engine.State, engine.Healing, data.Members, requests.Reads);
+        Probes = new Probes(local, engine.State, engine.Healing, data.Members, requests.Reads, () => tasks.LeaderWatch.IsLeaderless);
         Findings = new MemberFindings(local, FindingRules.Of(engine));
         Reports = new StatusService(local, Findings, data.Members, requests, Maintenance, Backup, Events);
         Planner = engine.Environment.Plan is null ? null : NewPlanner();
@@ -282,7 +282,7 @@ public sealed class Member : IAsyncDisposable
 
     private async Task StopOnceAsync(bool handOver)
     {
-        if (_threads is not null && handOver)
+        if (_threads is not null && handOver && !_engine.State.Stopping)
             await HandOverAsync();
         if (!_engine.BeginStop())
             return;

@@ -44,6 +44,19 @@ public sealed class VerdictTests
     }
 
     [Fact]
+    public void A_member_that_its_peers_hear_is_not_taken_for_down_and_one_that_is_stalled_is_no_margin()
+    {
+        Lose(2);
+        this[1].Report.HeardIds.Add(2);
+        Assert.Equal("impaired; warning member-silent m2", Said);
+        Assert.StartsWith("Check the way from here", Verdict.Findings[0].Remedy, StringComparison.Ordinal);
+        Lose(3);
+        Assert.EndsWith("2 of 3 voters answer. One more failure stops all writes.", Verdict.Findings[^1].Text, StringComparison.Ordinal);
+        Says(1, "stalled", Levels.Critical);
+        Assert.EndsWith("but not all of them work.", Verdict.Findings[^1].Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_last_resort_is_named_only_if_no_voter_knows_a_leader()
     {
         Lose(1);

@@ -76,7 +76,7 @@ def followers_disks_hang(lab):
         assert leader.passes("/readyz") and second.passes("/readyz")
         with lab.frozen(second):
             assert not attempt(leader.put)
-            until("the leader is not ready", lambda: leader.fails("/readyz", "no majority"), 10)
+            until("the leader is not ready", lambda: leader.fails("/readyz", "not being committed"), 10)
     lab.require_writes()
     assert leader.leads()
 

@@ -150,7 +150,7 @@ internal sealed class MemberQuestions(Session session, GlobalFlags globals)
             StatusCode.Unauthenticated => (Gaps.Login, "it does not know this login, so it may be cut off or stalled"),
             StatusCode.Unimplemented => (Gaps.Missing, "it runs etcd or an older Tenet"),
             StatusCode.PermissionDenied => (Gaps.Denied, "only root may see this"),
-            _ when failure.Code == StatusCode.DeadlineExceeded || Says(CallErrors.DeadlineExceeded) => (Gaps.Silent, "no answer came in time"),
+            _ when failure.Code == StatusCode.DeadlineExceeded || Says(CallErrors.DeadlineExceeded) || failure.GetBaseException() is TimeoutException => (Gaps.Silent, "no answer came in time"),
             StatusCode.Unavailable when !Says("certificate") && !Says("handshake") => (Gaps.Silent, Says("dial ") ? cause.Split(": ")[^1] : cause),
             _ => (Gaps.Unclear, cause),
         };

@@ -12,7 +12,10 @@ internal static class AbsenceRules
     {
         // A member that heals from a lost disk does not answer either. It must be left alone.
         HashSet<string> healers = [.. said.Where(static finding => finding.Code is "healing" or "healing-needs-operator").Select(static finding => finding.Subject)];
-        if (survey.Members.Where(one => one.IsSilent() && one.HasStarted() && !healers.Contains(one.Name())).ToArray() is [_, ..] silent)
+        ILookup<bool, SurveyedMember> byHeard = survey.Members.Where(one => one.IsSilent() && one.HasStarted() && !healers.Contains(one.Name())).ToLookup(survey.Hears);
+        if (byHeard[true].ToArray() is [_, ..] running)
+            yield return OutOfReach(running).About(running);
+        if (byHeard[false].ToArray() is [_, ..] silent)
             yield return (survey.IsUnlisted ? NoEndpoint(silent) : Silent(survey, silent)).About(silent);
         foreach (SurveyedMember added in survey.Members.Where(static one => !one.HasStarted()))
             yield return NotStarted(added).About(added);
@@ -31,6 +34,7 @@ internal static class AbsenceRules
         string count = $"{answering} of {Counted(voters, "voter")} {(answering == 1 ? "answers" : "answer")}";
         return spare switch
         {
+            >= 0 when survey.Members.Any(IsUnreliable) => $"{count}, but not all of them work.",
             > 0 => $"{count}, so the cluster bears {Counted(spare, "more failure")}.",
             0 => $"{count}. One more failure stops all writes.",
             _ when survey.Leader() is null => $"{count}, which is no majority.",
@@ -38,10 +42,13 @@ internal static class AbsenceRules
         };
     }
 
+    private static bool IsUnreliable(SurveyedMember member) =>
+        !member.Listed.IsLearner && (member.Status is { Leader: 0 } || member.Report?.Findings.Any(static finding => finding.Code is "stalled" or "forked") == true);
+
     private static (int Voters, int Answering, int Spare) Count(HealthSurvey survey)
     {
         SurveyedMember[] voters = [.. survey.Members.Where(static one => !one.Listed.IsLearner)];
-        int answering = voters.Count(static one => !one.IsSilent());
+        int answering = voters.Count(one => !one.IsSilent() || survey.Hears(one));
         return (voters.Length, answering, answering - (voters.Length / 2) - 1);
     }
 
@@ -58,6 +65,12 @@ internal static class AbsenceRules
             $"{Causes(silent)} {Margin(survey)}",
             $"Read the last line of the log there, and start the member again. {ifGone}".TrimEnd());
     }
+
+    private static Finding OutOfReach(SurveyedMember[] running) => Finding.Of(
+        "member-silent", Levels.Warning, $"{running.Names()} {(running.Length == 1 ? "does" : "do")} not answer",
+        $"{Causes(running)} The other members still exchange heartbeats with {running.Names()}.",
+        "Check the way from here to that client URL, and `--advertise-client-urls`. A member that is just starting or stopping looks the same.",
+        subject: "heard");
 
     /// <summary>Both steps would split a cluster that is only out of this observer's reach.</summary>
     private static string LastResort(HealthSurvey survey)
@@ -104,7 +117,7 @@ internal static class AbsenceRules
         gap.Kind switch
         {
             Gaps.Denied => "Ask again as root.",
-            Gaps.Login => "Sign in, or give tenetctl `--user`. A password works only at members that have a quorum; a client certificate works without.",
+            Gaps.Login => "If you have named no user, sign in or give tenetctl `--user`. A password works only at members that have a quorum; a client certificate works without.",
             _ => "Each member is asked at its client URL. Check `--advertise-client-urls`, and that both sides trust the other's certificate.",
         },
         names);

@@ -45,7 +45,7 @@ internal static class ClusterVerdict
         }).OfType<Finding>();
 
     private static Finding CutOff(SurveyedMember member, SurveyedMember leader) => Finding.Of(
-        "member-cut-off", Levels.Warning, $"{member.Name()} is cut off",
+        "member-cut-off", member.Listed.IsLearner ? Levels.Warning : Levels.Critical, $"{member.Name()} is cut off",
         $"{leader.Name()} leads, but {member.Name()} does not hear it. Its clients cannot write.",
         "Check the network, the firewall and the certificates between the peer URLs.",
         member.Name());

@@ -17,7 +17,7 @@ internal static class StandInRules
         if (member.Metrics.Contains("etcd_server_has_leader 0"))
             yield return CommonFindings.NoLeader();
         foreach ((string code, string rank) in member.Series(Levels.Metric, "code"))
-            yield return Finding.Of(code, Levels.OfRank(rank), $"The metrics show {code}", "The details need a login.", "Look this code up on the manual's page on status.");
+            yield return Finding.Of(code, Levels.OfRank(rank), $"The metrics show {code}", "This may concern that member or one of its peers. The details need a login.", "Look this code up on the manual's page on status.");
     }
 
     private static IEnumerable<Finding?> FromStatus(SurveyedMember member)

@@ -37,6 +37,9 @@ internal static class SurveyFacts
 
     public static bool IsSilent(this SurveyedMember member) => member.Gap?.Kind == Gaps.Silent;
 
+    /// <summary>True if it takes part in Raft, whether or not it answers this observer.</summary>
+    public static bool Hears(this HealthSurvey survey, SurveyedMember member) => survey.Members.Any(one => one.Report?.HeardIds.Contains(member.Listed.ID) == true);
+
     /// <summary>A copy of a finding that names the members which it concerns.</summary>
     public static Finding About(this Finding finding, params IEnumerable<SurveyedMember> members)
     {

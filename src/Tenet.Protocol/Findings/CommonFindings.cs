@@ -59,7 +59,7 @@ internal static class CommonFindings
     /// <param name="state">The name of its state, and what it waits for.</param>
     public static Finding Healing(string name, string state) => state.StartsWith("needs-operator", StringComparison.Ordinal)
         ? Finding.Of("healing-needs-operator", Levels.Critical, $"{name} cannot heal", $"Its data is damaged. Its state is {Ended(state)}", "Its log says what to run.", name)
-        : Finding.Of("healing", Levels.Warning, $"{name} is healing", $"Its data is damaged or lost. Its state is {Ended(state)}", "Leave it running.", name);
+        : Finding.Of("healing", Levels.Warning, $"{name} is healing", $"Its data is damaged or lost. Its state is {Ended(state)}", "Leave it running. Its log says what it waits for.", name);
 
     /// <param name="problems">What the writer says.</param>
     /// <param name="level">Critical if acknowledged writes may not be restorable.</param>

@@ -33,6 +33,12 @@ internal sealed class ConsensusRules(LocalMember member, EngineState state, IPee
         }
     }
 
+    public void Describe(MemberReport report)
+    {
+        IEnumerable<ulong> heard = state.IsLeader ? state.Fitness.Successors.Where(static voter => voter.Answers).Select(static voter => voter.Id) : [state.Lead.Value];
+        report.HeardIds.AddRange(heard.Where(id => peers.ConnectedSince(id) is not null));
+    }
+
     private static string NameOf(ClusterMember peer) => peer.Name.Length > 0 ? peer.Name : peer.HexId;
 
     private static Finding Unreachable(ClusterMember peer) => Finding.Of(

@@ -9,7 +9,8 @@ using Tenet.Server.Peers;
 namespace Tenet.Server.Findings;
 
 /// <summary>Damaged, lost and forked data, here and at the peers.</summary>
-internal sealed class HealingRules(MemberOptions options, EngineState state, IHealingPermits healing, HealingPeers peers, DamagedCopies copies, MemberData data) : IFindingRules
+internal sealed class HealingRules(MemberOptions options, EngineState state, IHealingPermits healing, HealingPeers peers, VoteRule votes, DamagedCopies copies, MemberData data)
+    : IFindingRules
 {
     /// <summary>Every first start confirms its ID.</summary>
     private static readonly TimeSpan ConfirmationMax = TimeSpan.FromMinutes(1);
@@ -22,7 +23,7 @@ internal sealed class HealingRules(MemberOptions options, EngineState state, IHe
             yield return Heals(options.Name, own.State, own.Next);
         foreach (HealingPeer peer in peers.All)
             yield return Heals(peer.Name, peer.State, next: "");
-        foreach (string line in healing.StatusLines().Where(static line => line.StartsWith("this member withholds its vote", StringComparison.Ordinal)))
+        if (votes.StatusLine() is { } line)
             yield return new(WithholdsVote(line)) { IsPublic = true };
         if (copies.CountAtStart > 0)
             yield return new(WasDamaged()) { IsPublic = true };

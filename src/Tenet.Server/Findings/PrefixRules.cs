@@ -1,3 +1,4 @@
+using System.Text.Unicode;
 using Tenet.Foundation.Text;
 using Tenet.Protocol.Findings;
 using Tenet.Protocol.Tenetpb;
@@ -39,7 +40,7 @@ internal sealed class PrefixRules(LocalMember member, MvccStore store, PrefixAdm
 
     private static Finding Filled(QuotaFill fill)
     {
-        string name = NameText.Of(fill.Quota.Prefix);
+        string name = Utf8.IsValid(fill.Quota.Prefix.Span) ? fill.Quota.Prefix.ToStringUtf8() : NameText.Of(fill.Quota.Prefix);
         (string amount, string flag) = Share(fill.Keys, fill.Quota.Keys) >= Share(fill.Bytes, fill.Quota.Bytes)
             ? (Phrases.Counted(fill.Keys, "key"), "--keys COUNT")
             : (ByteCounts.Format(fill.Bytes), "--bytes SIZE");

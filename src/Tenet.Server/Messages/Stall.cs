@@ -24,7 +24,7 @@ internal sealed record Stall(Work Work, string Reason, string Advice)
         Work.Append, "the disk of the write-ahead log does not answer, so writes wait", "check the disk of --wal-dir, or else of --data-dir. A restart does not help");
 
     public static Stall Commit { get; } = new(
-        Work.Commit, "no majority of the voters stores new entries, so writes wait", "check the disks of the other voters, and the network to them");
+        Work.Commit, "new entries are not being committed, so writes wait", "check the disks of the other voters, and the network to them");
 
     public static Stall Apply { get; } = new(
         Work.Apply, "committed entries are not being applied, so calls wait", $"a snapshot or a very large write ends by itself. Otherwise {DatabaseDisk}");

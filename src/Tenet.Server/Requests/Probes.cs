@@ -7,7 +7,7 @@ using Tenet.State.Members;
 namespace Tenet.Server.Requests;
 
 /// <summary>The checks of readiness. Each gives its problem, or null (docs/operations/probes.md).</summary>
-internal sealed class Probes(LocalMember member, EngineState state, IHealingPermits healing, MemberStore members, LinearizableReads reads)
+internal sealed class Probes(LocalMember member, EngineState state, IHealingPermits healing, MemberStore members, LinearizableReads reads, Func<bool> isLeaderless)
 {
     /// <summary>After this time, a peer that is not connected at all counts as down.</summary>
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(3);
@@ -31,6 +31,10 @@ internal sealed class Probes(LocalMember member, EngineState state, IHealingPerm
         // The consensus loop also seems to stand still just after a pause of the process. The read shows whether it runs again.
         if (state.Fitness.Stall is { BlocksCalls: true, Work: not Work.Consensus } known)
             return known.Reason;
+
+        // The read would wait for longer than most probes do.
+        if (isLeaderless())
+            return EtcdErrors.NoLeader.Message;
         string? refusal = await ReadAsync(cancellation);
         return state.Fitness.Stall is { BlocksCalls: true } stall ? stall.Reason : refusal;
     }

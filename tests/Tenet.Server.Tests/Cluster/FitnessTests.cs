@@ -44,6 +44,17 @@ public sealed class FitnessTests
     }
 
     [Fact]
+    public void Without_a_quorum_a_member_is_alive_and_says_at_once_that_it_has_no_leader()
+    {
+        _first.Stop();
+        _second.Stop();
+        Run(5);
+        long askedAt = _cluster.Clock.GetTimestamp();
+        Assert.Equal((EtcdErrors.NoLeader.Message, askedAt), (Unready(_leader), _cluster.Clock.GetTimestamp()));
+        Assert.Null(_cluster.Run(_leader.Running.ProbeReadAsync(serializable: true, default)));
+    }
+
+    [Fact]
     public void A_member_that_is_alone_is_not_ready_while_its_one_thread_waits_for_the_disk()
     {
         TestCluster single = TestCluster.Started(1);

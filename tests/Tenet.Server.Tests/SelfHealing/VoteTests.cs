@@ -142,6 +142,7 @@ public sealed class VoteTests
         long startedAt = cluster.Clock.GetTimestamp();
         cluster[1].Start();
         Assert.Equal(isSilent, StatusErrors(cluster, cluster[1]).Any(static line => line.Contains("withholds its vote", StringComparison.Ordinal)));
+        Assert.Equal(isSilent, cluster[1].Metrics.Contains("tenet_finding_level{code=\"vote-withheld\"} 3"));
         cluster.RunUntil(() => cluster.FindLeader() is not null);
         Assert.InRange(cluster.Clock.GetElapsedTime(startedAt).TotalSeconds, 0, seconds);
     }
