@@ -21,6 +21,9 @@ internal sealed class MembershipChange(World world, SeededRandom random) : Fault
         World.Clients.Within(() => _ = StepAsync(asked));
     }
 
+    /// <summary>A step that still waits for its answer must not change the plan after the faults.</summary>
+    protected override void TakeBack() => _resizing.Voters = World.Planned?.Voters ?? _resizing.Voters;
+
     private static int DrawVoters(World world, SeededRandom random) => random.Next(world.Plan.VotersMin, world.Plan.Members + 2);
 
     private async Task StepAsync(SimMember asked)
