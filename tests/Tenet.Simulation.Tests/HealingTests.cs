@@ -31,7 +31,7 @@ public sealed class HealingTests(ITestOutputHelper output)
     /// <param name="first">A seed that was seen to find it; the following ones are tried too.</param>
     [Theory]
     [InlineData(nameof(EmptyMemberVotes), 25UL)]
-    [InlineData(nameof(PagesTrustedAfterFirstRead), 7UL)]
+    [InlineData(nameof(PagesTrustedAfterFirstRead), 10UL)]
     [InlineData(nameof(CopyIsAWitness), 47UL)]
     [InlineData(nameof(DamagedMemberStops), 1UL)]
     [InlineData(nameof(RemovedMemberReturns), 7UL)]
