@@ -18,7 +18,7 @@ internal static class AbsenceRules
         if (byHeard[false].ToArray() is [_, ..] silent)
             yield return (survey.IsUnlisted ? NoEndpoint(silent) : Silent(survey, silent)).About(silent);
         foreach (SurveyedMember added in survey.Members.Where(static one => !one.HasStarted()))
-            yield return NotStarted(added).About(added);
+            yield return NotStarted(survey, added).About(added);
         foreach (IGrouping<SurveyGap, SurveyedMember> alike in survey.Members.Where(static one => one.Gap is not null && !one.IsSilent()).GroupBy(static one => one.Gap))
             yield return NotAsked(alike.Key, alike.Names()).About(alike);
         foreach (SurveyedMember stray in survey.Strays)
@@ -92,6 +92,8 @@ internal static class AbsenceRules
         return survey.Members.Select(static one => one.Report).FirstOrDefault(static report => report is not null) switch
         {
             { IsRestricted: true } => "",
+            { Installation: "init" } when silent.All(one => survey.RoleOf(one) == "standby") =>
+                $"If its machine is gone, run `tenetctl member remove {id}` and `tenetctl token create`, and let a new one join with `--standby`.",
             { Installation: "init" } => $"If its machine is gone, run `tenetctl member remove {id}` and `tenetctl token create`, and let a new one join.",
             { Installation: "chart" } => $"`kubectl describe pod {name}` says why it does not run.",
             _ when silent.All(static one => one.Listed.IsLearner) => $"If its machine is gone, run `tenetctl member remove {id}`.",
@@ -105,10 +107,12 @@ internal static class AbsenceRules
         "Check `--endpoints` and the flags for TLS. Then read the members' logs: one that starts without a quorum serves no clients until it has one.",
         silent.Names());
 
-    private static Finding NotStarted(SurveyedMember added) => Finding.Of(
+    private static Finding NotStarted(HealthSurvey survey, SurveyedMember added) => Finding.Of(
         "member-not-started", Levels.Warning, "A new member has not started",
         $"The member {added.Name()} has been added{(added.Listed.IsLearner ? " as a learner" : ", and counts for the majority")}.",
-        $"Start it with `--initial-cluster-state=existing`, or run `tenetctl member remove {added.Name()}`.",
+        survey.Leader() is null
+            ? $"Start it with `--initial-cluster-state=existing`. {LastResort(survey)}".TrimEnd()
+            : $"Start it with `--initial-cluster-state=existing`, or run `tenetctl member remove {added.Name()}`.",
         added.Name());
 
     private static Finding NotAsked(SurveyGap gap, string names) => Finding.Of(
@@ -118,7 +122,7 @@ internal static class AbsenceRules
         {
             Gaps.Denied => "Ask again as root.",
             Gaps.Login => "If you have named no user, sign in or give tenetctl `--user`. A password works only at members that have a quorum; a client certificate works without.",
-            _ => "Each member is asked at its client URL. Check `--advertise-client-urls`, and that both sides trust the other's certificate.",
+            _ => "Each member is asked at its client URL. Check `--advertise-client-urls`, that no certificate has expired, and that both sides trust the other's certificate.",
         },
         names);
 

@@ -137,7 +137,7 @@ internal static class GeneratedMessages
                     sparse.RejectHint = full.RejectHint;
                 if (full.Index > 0)
                     sparse.Index = full.Index;
-                sparse.Entries.AddRange(full.Entries.Select(static entry => Assigned(new Pb.Entry { Index = entry.Index })));
+                sparse.Entries.AddRange(full.Entries.Select(static entry => entry.Index == 0 ? new Pb.Entry() : new Pb.Entry { Index = entry.Index }));
                 AddContext(sparse, full);
                 break;
             case Pb.MessageType.MsgTimeoutNow when full.Reject:
