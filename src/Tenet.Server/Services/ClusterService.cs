@@ -29,6 +29,7 @@ public sealed class ClusterService
     private readonly MemberStore _members;
     private readonly MemberRequests _requests;
     private readonly ReconfigurationChecks _checks;
+    private readonly RemovalTrial _removal;
 
     internal ClusterService(
         LocalMember member, EngineState state, LeaderChanges leaderChanges, IPeerTransport peers, PeerQuestions questions, MemberData data, MemberRequests requests)
@@ -41,6 +42,7 @@ public sealed class ClusterService
         _members = data.Members;
         _requests = requests;
         _checks = new ReconfigurationChecks(member, peers, _members);
+        _removal = new RemovalTrial(member, peers, _members, requests.Proposals);
     }
 
     /// <summary>Adds a member, which may start afterwards: as a learner, or with a vote at once.</summary>
@@ -71,6 +73,7 @@ public sealed class ClusterService
     internal async ValueTask<MemberRemoveResponse> MemberRemoveAsync(MemberRemoveRequest request, CallContext context)
     {
         _checks.RequireRemovable(new(request.ID));
+        await _removal.RequireQuorumWithoutAsync(new(request.ID), context.Cancellation);
 
         // As the leader, this member would answer before the last voter has stored the commit, without which that one cannot lead.
         if (request.ID == _member.MemberId && _state.IsLeader && _members.Current.Voters.Count == 2)

@@ -173,6 +173,33 @@ public sealed class FitnessTests
         Assert.True(fit.State.IsLeader);
     }
 
+    public static TheoryData<string, bool, bool> Removals()
+    {
+        TheoryData<string, bool, bool> rows = [];
+        foreach (string trouble in new[] { "log", "apply", "consensus" })
+        {
+            for (int roles = 0; roles < 4; roles++)
+                rows.Add(trouble, roles < 2, roles % 2 == 0);
+        }
+
+        return rows;
+    }
+
+    [Theory]
+    [MemberData(nameof(Removals))]
+    public void Beside_a_stalled_voter_only_that_one_can_be_removed(string loop, bool asksLeader, bool removesLeader)
+    {
+        Run(6);
+        _first.Stalled = [loop];
+        ClusterMemberUnderTest asked = asksLeader ? _leader : _second;
+        Assert.Equal(EtcdErrors.UnhealthyCluster, Assert.Throws<RefusalException>(() => Remove(removesLeader ? _leader : _second)).Error);
+        _cluster.Put(_second, "a", "1");
+        Assert.Equal(2, Remove(_first));
+        _cluster.Put(_second, "a", "2");
+
+        int Remove(ClusterMemberUnderTest member) => _cluster.Run(asked.Running.Cluster.MemberRemove(new() { ID = member.Id }, _cluster.Call)).Members.Count;
+    }
+
     private Task Stream(Route route, bool needsLeader)
     {
         TestCall call = new() { Headers = { ["hasleader"] = needsLeader ? "true" : "" } };
