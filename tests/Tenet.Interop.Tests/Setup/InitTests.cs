@@ -34,8 +34,10 @@ public sealed class InitTests
     }
 
     /// <summary>The sample's CA was made with a lifetime of a hundred years, and its key protects nothing.</summary>
-    [Fact]
-    public async Task A_stored_record_of_version_1_gives_its_CA_and_settings_back()
+    [Theory]
+    [InlineData("record", "users: app, root")]
+    [InlineData("record-short-lived", "users: app, root (expired)")]
+    public async Task A_stored_record_of_version_1_gives_its_CA_and_settings_back(string record, string users)
     {
         await using Installed machine = new("n1");
         await using (GZipStream packed = new(File.OpenRead($"{Sample}/snapshot.db.gz"), CompressionMode.Decompress))
@@ -44,10 +46,10 @@ public sealed class InitTests
         await machine.RefusesAsync("encrypted with the key", "init", "--snapshot", machine["snapshot.db"]);
 
         // The machine's copy is newer than the snapshot: it has one more user.
-        File.Copy($"{Sample}/record", machine["pki/record"]);
+        File.Copy($"{Sample}/{record}", machine["pki/record"]);
         await machine.ServeAsync("init", "--snapshot", machine["snapshot.db"], "--backup-key-file", $"{Sample}/backup.keys");
         Assert.Equal("hello", await machine.ControlAsync("--cacert", $"{Sample}/ca.crt", "get", "/app/greeting", "--print-value-only"));
-        Assert.Contains("users: app, root", await machine.ControlAsync("ca", "status"));
+        Assert.Contains(users, await machine.ControlAsync("ca", "status"));
         Assert.Contains("max-txn-ops: 77", File.ReadAllText(machine["tenet.yaml"]));
     }
 

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Tenet.Interop.Tests.Shipped.Runtime;
 
 namespace Tenet.Interop.Tests.Shipped;
@@ -20,6 +21,7 @@ public sealed class SystemdTests(Images images)
 
         await machine.TypeAsync("systemctl kill --signal=KILL tenet; systemctl restart tenet");
         Assert.Equal("kept", await machine.TypeAsync("tenetctl get key --print-value-only"));
+        await RequireWatchdogAsync(machine);
         await machine.TypeAsync("tenetctl snapshot save /tmp/all.db; systemctl stop tenet");
         Assert.Equal("success", await machine.TypeAsync("systemctl show --property=Result --value tenet"));
 
@@ -36,5 +38,26 @@ public sealed class SystemdTests(Images images)
         await machine.TypeAsync($"{unpack}\n{Assert.Single(ShippedFiles.Blocks("packaging/README.md", "In the place of Debian's etcd", "sh"))}");
         Assert.Equal("kept", await machine.TypeAsync("tenetctl --endpoints=localhost:12379 get key --print-value-only"));
         await machine.TypeAsync("tenetctl --endpoints=localhost:12379 put key changed");
+    }
+
+    /// <summary>With a shorter time, systemd leaves a sound member alone for two periods, and restarts one that stands still.</summary>
+    private static async Task RequireWatchdogAsync(Machine machine)
+    {
+        Assert.Equal("2min", await ShowAsync("WatchdogUSec"));
+        await machine.TypeAsync("""
+            mkdir -p /run/systemd/system/tenet.service.d
+            printf '[Service]\nWatchdogSec=8\n' >/run/systemd/system/tenet.service.d/short.conf
+            systemctl daemon-reload; systemctl restart tenet
+            """);
+        (string process, long firstFed) = (await ShowAsync("MainPID"), await FedAtAsync());
+        await Eventually.TrueAsync("the watchdog is fed for 16 s", async _ => await FedAtAsync() > firstFed + 16_000_000);
+        Assert.Equal(process, await ShowAsync("MainPID"));
+
+        await machine.TypeAsync("systemctl kill --signal=STOP tenet");
+        await Eventually.TrueAsync("another process serves", async _ => await ShowAsync("MainPID") != process && await ShowAsync("SubState") == "running");
+        Assert.Equal("kept", await machine.TypeAsync("tenetctl get key --print-value-only"));
+
+        Task<string> ShowAsync(string property) => machine.TypeAsync($"systemctl show --property={property} --value tenet");
+        async Task<long> FedAtAsync() => long.Parse(await ShowAsync("WatchdogTimestampMonotonic"), CultureInfo.InvariantCulture);
     }
 }
