@@ -15,7 +15,7 @@ internal sealed class TlsRules(TrustMetrics trust, TimeProvider clock, bool hasO
     private static readonly TimeSpan Urgent = TimeSpan.FromDays(3);
 
     /// <summary>A certificate and its key are not replaced at the same moment.</summary>
-    private static readonly TimeSpan ReloadPatience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ReloadGrace = TimeSpan.FromSeconds(10);
 
     public IEnumerable<Symptom> Look()
     {
@@ -23,7 +23,7 @@ internal sealed class TlsRules(TrustMetrics trust, TimeProvider clock, bool hasO
         foreach ((string name, Expiry expiry) in trust.Certificates.Where(one => one.Expiry.IsOverdue(now)))
             yield return new(Expires(name, expiry, expiry.NotAfter - now));
         foreach ((string name, string problem) in trust.Problems)
-            yield return new(Unusable(name, problem)) { Patience = ReloadPatience, IsShownEarly = true };
+            yield return new(Unusable(name, problem)) { MinDuration = ReloadGrace, IsShownEarly = true };
     }
 
     public void Describe(MemberReport report) =>

@@ -16,6 +16,7 @@ internal static class FindingRules
             new HealingRules(member.Options, state, engine.Healing, engine.Healing.Peers, engine.Votes, engine.Copies, data),
             new StandbyRules(member.Options.Name, state, engine.Tasks.Standby),
             new SpaceRules(member.Options, data, engine.Tasks.Growth),
+            new DiskRules(member.Options, engine.Environment),
             new PrefixRules(member, data.Store, engine.Requests.Prefixes),
             new MemoryRules(member, data.Memory, engine.Usage, engine.Requests),
             new CallerRules(member, engine.Usage.Report),

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Tenet.Foundation.Files;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
@@ -61,6 +62,19 @@ public sealed class FindingTests
         cluster.Network.Connects = static (_, _) => false;
         Run(cluster, 5);
         Assert.All(cluster.Members, static member => Assert.Equal("critical no-leader", Said(member.Running)));
+    }
+
+    [Fact]
+    public void A_disk_that_another_program_fills_is_a_finding_until_there_is_room()
+    {
+        TestCluster cluster = TestCluster.Started(1);
+        long used = long.MaxValue - ((IFileSystem)cluster[0].Disk).FreeBytes("/data")!.Value;
+        foreach ((long free, string expected) in new[] { (100_000_000L, "warning disk-nearly-full"), (9_000_000, "critical disk-nearly-full"), (200_000_000, "") })
+        {
+            cluster[0].Disk.CapacityBytes = used + free;
+            Run(cluster, 5);
+            Assert.Equal(expected, Said(cluster[0].Running));
+        }
     }
 
     [Fact]

@@ -82,6 +82,23 @@ def followers_disks_hang(lab):
 
 
 @story(3)
+def removals_beside_a_frozen_disk(lab):
+    for member in lab.members:
+        member.mount_disk()
+    leader, frozen, sound = lab.start()
+    ids = {member: {"ID": member.put()["header"]["member_id"]} for member in lab.members}
+    sh(f"fallocate -l $(($(df -B1 --output=avail {sound.directory} | tail -1) - 100000000)) {sound.volume}/disk/ballast")
+    until("status names the full disk", lambda: leader.findings() == {"disk-nearly-full"})
+    os.remove(f"{sound.volume}/disk/ballast")
+    until("status finds nothing", lambda: not leader.findings())
+    with lab.frozen(frozen):
+        for asked, removed in (sound, leader), (leader, sound):
+            assert "unhealthy cluster" in str(next(asked.stream("cluster/member/remove", ids[removed], 10)))
+        sound.call("cluster/member/remove", ids[frozen])
+        sound.put()
+
+
+@story(3)
 def the_leader_cannot_apply(lab):
     for member in lab.members:
         member.mount_disk()

@@ -141,6 +141,9 @@ internal sealed class MemberQuestions(Session session, GlobalFlags globals)
         }
     }
 
+    /// <summary>A member hangs up on such a client, and the failure often has no reason.</summary>
+    private bool HasOwnCertificateExpired() => TlsFiles.Of(globals).Load()?.ClientCertificateContext?.TargetCertificate.NotAfter < TimeProvider.System.GetUtcNow();
+
     private SurveyGap GapOf(CallException failure)
     {
         string cause = failure.Message.Split("desc = \"transport: ") is [_, var quoted] ? quoted.TrimEnd('"') : failure.Message;
@@ -151,6 +154,7 @@ internal sealed class MemberQuestions(Session session, GlobalFlags globals)
             StatusCode.Unimplemented => (Gaps.Missing, "it runs etcd or an older Tenet"),
             StatusCode.PermissionDenied => (Gaps.Denied, "only root may see this"),
             _ when failure.Code == StatusCode.DeadlineExceeded || Says(CallErrors.DeadlineExceeded) || failure.GetBaseException() is TimeoutException => (Gaps.Silent, "no answer came in time"),
+            StatusCode.Unavailable when !Says("dial ") && HasOwnCertificateExpired() => (Gaps.Unclear, $"your client certificate {globals.Cert.Value} has expired"),
             StatusCode.Unavailable when !Says("certificate") && !Says("handshake") => (Gaps.Silent, Says("dial ") ? cause.Split(": ")[^1] : cause),
             _ => (Gaps.Unclear, cause),
         };

@@ -50,7 +50,7 @@ internal static class StatusFacts
         if (survey.Writer()?.Archive is { } archive)
             return $"{Age("complete", archive.Archived, archive)}, {Age("test-restored", archive.Proof, archive)}, in {archive.Place}";
         if (survey.Members.FirstOrDefault(static one => one.Archive?.Place.Length > 0) is { } configured)
-            return $"no member says that it writes {configured.Archive.Place}";
+            return $"waits for a writer, in {configured.Archive.Place}";
         return survey.Members.Any(static one => one.Archive is not null) ? "none; --backup-url sets one up" : NotKnown(survey);
     }
 

@@ -122,7 +122,7 @@ internal static class AbsenceRules
         {
             Gaps.Denied => "Ask again as root.",
             Gaps.Login => "If you have named no user, sign in or give tenetctl `--user`. A password works only at members that have a quorum; a client certificate works without.",
-            _ => "Each member is asked at its client URL. Check `--advertise-client-urls`, that no certificate has expired, and that both sides trust the other's certificate.",
+            _ => "Check that no certificate has expired, and that both sides trust the other's. If `--advertise-client-urls` does not lead there, add its client URL to `--endpoints`.",
         },
         names);
 

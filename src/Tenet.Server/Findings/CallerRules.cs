@@ -15,7 +15,7 @@ internal sealed class CallerRules(LocalMember member, Func<TopResponse> report) 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(30);
 
     /// <summary>Three measurements must agree.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(75);
+    private static readonly TimeSpan MinDuration = TimeSpan.FromSeconds(75);
 
     private readonly RisingCounter _cuts = new();
     private Dictionary<ByteString, UsageRow> _before = [];
@@ -40,7 +40,7 @@ internal sealed class CallerRules(LocalMember member, Func<TopResponse> report) 
 
     /// <summary>By name, so that the same callers are chosen each time.</summary>
     private static IEnumerable<Symptom> Lasting(IEnumerable<UsageRow> rows, Func<string, Finding> findingOf) =>
-        rows.Select(static row => NameText.Of(row.Name)).Order(StringComparer.Ordinal).Take(MemberFindings.SubjectsMax).Select(name => new Symptom(findingOf(name)) { Patience = Patience });
+        rows.Select(static row => NameText.Of(row.Name)).Order(StringComparer.Ordinal).Take(MemberFindings.SubjectsMax).Select(name => new Symptom(findingOf(name)) { MinDuration = MinDuration });
 
     private static Finding Failing(string caller) => Finding.Of(
         "caller-failing", Levels.Info, "A client's calls fail", $"Most calls of {caller} fail.", "`tenetctl top --cluster` shows the errors.", caller);

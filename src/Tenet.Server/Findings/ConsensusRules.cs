@@ -10,11 +10,14 @@ namespace Tenet.Server.Findings;
 internal sealed class ConsensusRules(LocalMember member, EngineState state, IPeerTransport peers, MemberStore members) : IFindingRules
 {
     /// <summary>Longer than an ordinary restart of a peer, or a burst of writes.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan MinDuration = TimeSpan.FromSeconds(15);
+
+    /// <summary>A learner holds no election, so it remembers a leader that is long gone.</summary>
+    private bool IsAbandonedLearner => members.Current.Find(member.MemberId) is { IsLearner: true } && peers.ConnectedSince(state.Lead) is null;
 
     public IEnumerable<Symptom> Look()
     {
-        if (state.Lead == 0)
+        if (state.Lead == 0 || IsAbandonedLearner)
             yield return new(CommonFindings.NoLeader()) { IsPublic = true };
         Fitness fitness = state.Fitness;
         if (fitness.Stall is { } stall)
@@ -23,13 +26,13 @@ internal sealed class ConsensusRules(LocalMember member, EngineState state, IPee
             yield return new(NotDialled(lockedOut)) { IsPublic = true };
         ulong committed = state.CommittedIndex;
         if (CommonFindings.Behind(member.Options.Name, committed - Math.Min(committed, state.AppliedIndex)) is { } behind)
-            yield return new(behind) { IsPublic = true, Patience = Patience };
+            yield return new(behind) { IsPublic = true, MinDuration = MinDuration };
 
         // A fork is shut out on purpose, and has a finding of its own.
         foreach (ClusterMember peer in members.Current.Members.Where(other => other.Id != member.MemberId && !state.Forks.Contains(other.Id)))
         {
             if (peers.ConnectedSince(peer.Id) is null)
-                yield return new(Unreachable(peer)) { IsPublic = true, Patience = Patience };
+                yield return new(Unreachable(peer)) { IsPublic = true, MinDuration = MinDuration };
         }
     }
 

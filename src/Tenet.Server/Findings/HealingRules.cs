@@ -37,7 +37,7 @@ internal sealed class HealingRules(MemberOptions options, EngineState state, IHe
         new(CommonFindings.Healing(name, next.Length > 0 ? $"{step.Name()}: {next}" : step.Name()))
         {
             IsPublic = true,
-            Patience = step == HealingState.ConfirmingId ? ConfirmationMax : TimeSpan.Zero,
+            MinDuration = step == HealingState.ConfirmingId ? ConfirmationMax : TimeSpan.Zero,
         };
 
     private static Finding Forked(IEnumerable<string> lines) => Finding.Of(

@@ -25,7 +25,7 @@ internal interface IFindingRules
 internal sealed record Symptom(Finding Finding)
 {
     /// <summary>It counts once every look has seen it for so long.</summary>
-    public TimeSpan Patience { get; init; }
+    public TimeSpan MinDuration { get; init; }
 
     /// <summary>True to show it as information until then.</summary>
     public bool IsShownEarly { get; init; }

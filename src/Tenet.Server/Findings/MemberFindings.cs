@@ -82,7 +82,7 @@ internal sealed class MemberFindings
             {
                 (string, string) key = (symptom.Finding.Code, symptom.Finding.Subject);
                 since[key] = _since.GetValueOrDefault(key, now);
-                if (now - since[key] >= symptom.Patience)
+                if (now - since[key] >= symptom.MinDuration)
                     shown.Add(symptom);
                 else if (symptom.IsShownEarly)
                     shown.Add(symptom with { Finding = new(symptom.Finding) { Level = Levels.Info } });

@@ -17,14 +17,14 @@ internal sealed class MemoryRules(LocalMember member, StateMemory memory, UsageL
     private const string FindConnections = "`tenetctl top --cluster` shows who has them. Close some, or raise `--memory-limit`.";
 
     /// <summary>A shorter peak is ordinary load.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MinDuration = TimeSpan.FromMinutes(1);
 
     private readonly RisingCounter _refusals = new();
 
     public IEnumerable<Symptom> Look() =>
     [
         .. Limits().Select(static finding => new Symptom(finding) { IsPublic = true }),
-        .. Load().Select(static finding => new Symptom(finding) { IsPublic = true, Patience = Patience }),
+        .. Load().Select(static finding => new Symptom(finding) { IsPublic = true, MinDuration = MinDuration }),
     ];
 
     private IEnumerable<Finding> Limits()

@@ -10,14 +10,14 @@ namespace Tenet.Server.Findings;
 internal sealed class SpaceRules(MemberOptions options, MemberData data, GrowthLoop growth) : IFindingRules
 {
     /// <summary>Upkeep gets this time to free history.</summary>
-    private static readonly TimeSpan UpkeepPatience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan UpkeepGrace = TimeSpan.FromMinutes(1);
 
     public IEnumerable<Symptom> Look()
     {
         if (data.Alarms.IsRaised(AlarmType.Nospace))
             yield return new(CommonFindings.NoSpace()) { IsPublic = true };
         else if (CommonFindings.NearQuota(options.Name, data.Quota.UsedBytes, data.Quota.Bytes) is { } near)
-            yield return new(near) { IsPublic = true, IsShownEarly = true, Patience = options.Upkeep ? UpkeepPatience : TimeSpan.Zero };
+            yield return new(near) { IsPublic = true, IsShownEarly = true, MinDuration = options.Upkeep ? UpkeepGrace : TimeSpan.Zero };
         if (CommonFindings.Growth(growth.Forecast) is { } grows)
             yield return new(grows);
     }

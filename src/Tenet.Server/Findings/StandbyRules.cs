@@ -14,7 +14,7 @@ internal sealed class StandbyRules(string name, EngineState state, StandbyLoop? 
     {
         // A new standby cannot tell until its first read is answered.
         if (standby?.LagSeconds is > LagSecondsMax and double lag)
-            yield return new(Lags(lag)) { IsPublic = true, IsShownEarly = true, Patience = TimeSpan.FromSeconds(double.IsFinite(lag) ? 0 : LagSecondsMax) };
+            yield return new(Lags(lag)) { IsPublic = true, IsShownEarly = true, MinDuration = TimeSpan.FromSeconds(double.IsFinite(lag) ? 0 : LagSecondsMax) };
         if (state.FormerMembers is [_, ..] former)
             yield return new(FormerSiteRuns(former).OfCluster()) { IsPublic = true };
     }

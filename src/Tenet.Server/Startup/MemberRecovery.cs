@@ -76,7 +76,12 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
             CheckBackend(backend);
             // With a used database, the entries of the new log would be skipped as already applied, up to its consistent index.
             if (backend.ConsistentIndex > 0)
-                throw new MemberStartException($"write-ahead log ({options.EffectiveWalDirectory}) of the database ({options.BackendPath}, index {backend.ConsistentIndex}) is missing");
+            {
+                throw new MemberStartException(
+                    $"write-ahead log ({options.EffectiveWalDirectory}) of the database ({options.BackendPath}, index {backend.ConsistentIndex}) is missing. "
+                    + $"Check --wal-dir, and that its disk is mounted. If the log is lost for good, move {options.MemberDirectory} away and replace the member, or restore a backup");
+            }
+
             Metadata metadata = new() { NodeID = start.MemberId, ClusterID = start.ClusterId };
             WriteAheadLog log = WriteAheadLog.Create(environment.Files, options.EffectiveWalDirectory, metadata.ToByteArray(), _walOptions);
             LogStart(start.MemberId, start.ClusterId, null);

@@ -159,7 +159,7 @@ public sealed class CapacityFindingTests
     });
 
     [HurriedFact]
-    public async Task The_archive_is_away_for_three_days()
+    public async Task The_archive_is_away_for_three_days_and_later_emptied()
     {
         using Scratch scratch = new();
         await HurriedMember.RunAsync([$"--backup-url=file://{Directory.CreateDirectory(scratch["archive"]).FullName}", "--backup-interval=1s"], async one =>
@@ -174,6 +174,11 @@ public sealed class CapacityFindingTests
 
             Directory.Move(scratch["away"], scratch["archive"]);
             await one.Observer.FollowsAsync(status, "archive-copy-old");
+            await one.Observer.SeesOnlyAsync();
+
+            Directory.Move(Assert.Single(Directory.GetDirectories(scratch["archive"])), scratch["deleted"]);
+            await one.Observer.SeesOnlyAsync("warning archive-emptied");
+            await one.SkipAsync(TimeSpan.FromHours(1));
             await one.Observer.SeesOnlyAsync();
         });
     }

@@ -25,10 +25,13 @@ public sealed class DailyFindingTests : IDisposable
         Assert.Equal(["leader", "standby"], Observer.Column(await observer.SeesOnlyAsync(), "role"));
 
         cluster.Links.Isolate(standby.Name, ["m1"]);
-        await observer.SeesAsync("warning peer-unreachable");
+        await observer.SeesAsync("warning peer-unreachable", "warning member-cut-off");
         await observer.SeesAsync("warning standby-lags");
         cluster.Links.Heal();
         await observer.SeesOnlyAsync();
+
+        await cluster.Members[0].Program.KillAsync();
+        await observer.SeesAsync("critical no-leader", "critical member-silent");
     });
 
     [LinuxFact]
@@ -51,6 +54,20 @@ public sealed class DailyFindingTests : IDisposable
         await observer.SeesOnlyAsync();
 
         TestPair Issue(TimeSpan left) => ca.Issue("server", "server", DateTimeOffset.UtcNow.AddDays(-8), DateTimeOffset.UtcNow + left, "127.0.0.1");
+    }
+
+    [LinuxFact]
+    public async Task A_caller_learns_that_its_own_certificate_has_expired()
+    {
+        using TestAuthority ca = new(_scratch.Path);
+        TestPair pair = ca.Issue("server", "server", "127.0.0.1");
+        TestPair expired = ca.Issue("user", "user", DateTimeOffset.UtcNow.AddDays(-8), DateTimeOffset.UtcNow.AddMinutes(-1));
+        string url = $"https://127.0.0.1:{Ports.Next()}";
+        await using ServerProcess server = await ServerProcess.StartAsync(
+            Current, _scratch["data"], $"--listen-client-urls={url}", $"--advertise-client-urls={url}", $"--cert-file={pair.CertFile}", $"--key-file={pair.KeyFile}",
+            $"--trusted-ca-file={ca.File}", "--client-cert-auth");
+        JsonNode status = await Observer.At(url, $"--cacert={ca.File}", $"--cert={expired.CertFile}", $"--key={expired.KeyFile}").SeesOnlyAsync("unknown cannot-tell");
+        Assert.Contains($"{expired.CertFile} has expired", Observer.Column(status, "error")[0]);
     }
 
     [LinuxFact]

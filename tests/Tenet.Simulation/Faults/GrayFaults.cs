@@ -14,7 +14,7 @@ internal abstract class GrayFault(World world, SeededRandom random, FaultKind ki
         if (_mend is not null || (Random.Chance(0.4) ? Leader() : PickRunning()) is not { } victim)
             return;
         _mend = Strike(victim);
-        Later(TimeSpan.FromSeconds(0.2), 1.7 * TimeSpan.FromTicks(ProbeChecker.Patience(victim.Options)), TakeBack);
+        Later(TimeSpan.FromSeconds(0.2), 1.7 * TimeSpan.FromTicks(ProbeChecker.DetectionTicks(victim.Options)), TakeBack);
     }
 
     /// <returns>What mends it; null if nothing was done.</returns>

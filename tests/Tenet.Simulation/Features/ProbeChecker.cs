@@ -21,7 +21,7 @@ internal sealed class ProbeChecker(World world, LocalClient client)
     private EtcdError? _lastError;
 
     /// <summary>How long a member may be ready without a commit, in ticks: the time that it gets to notice, and a few probes.</summary>
-    public static long Patience(MemberOptions options) => Math.Max(5 * options.ElectionTimeout.Ticks, 3 * TimeSpan.TicksPerSecond) + 6 * IntervalOf(options);
+    public static long DetectionTicks(MemberOptions options) => Math.Max(5 * options.ElectionTimeout.Ticks, 3 * TimeSpan.TicksPerSecond) + 6 * IntervalOf(options);
 
     public void Begin()
     {
@@ -73,7 +73,7 @@ internal sealed class ProbeChecker(World world, LocalClient client)
         world.Features.Add(FeatureEvent.FailedReadiness, !isReady);
         if (!isReady || world.Now - askedAt > 2 * _interval)
             _truthfulAt = world.Now;
-        else if (askedAt - _truthfulAt > Patience(_machine.Options))
+        else if (askedAt - _truthfulAt > DetectionTicks(_machine.Options))
             Fail($"has been ready for {TimeSpan.FromTicks(askedAt - _truthfulAt).TotalSeconds:F1} s without committing a write: {_lastError?.Message ?? "no answer"}");
     }
 

@@ -255,7 +255,7 @@ internal sealed partial class World
             return _members.Exists(static other => other.Injury.IsMiswritten);
 
         // The disk of the log is lost, and no peer has said that the member has run. The database keeps it from founding, and a later start asks again.
-        if (failure.Message.StartsWith("write-ahead log (", StringComparison.Ordinal) && failure.Message.EndsWith("is missing", StringComparison.Ordinal))
+        if (failure.Message.StartsWith("write-ahead log (", StringComparison.Ordinal) && failure.Message.Contains(") is missing", StringComparison.Ordinal))
             return member is { Injury.ToLog: true, Disks.Log: not null };
         bool changes = Plan.ChangesMembers;
         return failure.Message == MemberRemovedException.Line
