@@ -112,7 +112,7 @@ internal sealed class JsonMessageWriter(JsonOutput output) : IBufferWriter<byte>
     private bool Step()
     {
         if (_payload is not null)
-            return StepPayload(_payload);
+            return _payload.Type is FieldType.Bytes or FieldType.String ? StepPayload(_payload) : StepPacked(_payload);
         if (_position == _frame.End)
         {
             CloseArray();
@@ -146,11 +146,30 @@ internal sealed class JsonMessageWriter(JsonOutput output) : IBufferWriter<byte>
             return;
         }
 
-        Invariant.That(field.Type is FieldType.Bytes or FieldType.String, $"numbers of field {field.Name} are packed");
         _payload = field;
         _payloadLeft = length;
         if (field.Type == FieldType.Bytes)
             output.Write((byte)'"');
+    }
+
+    /// <summary>Repeated numbers share one tag and one length.</summary>
+    private bool StepPacked(FieldShape field)
+    {
+        if (_payloadLeft == 0)
+        {
+            EndPayload(0);
+            return true;
+        }
+
+        int length = 0;
+        if (!Varint.TryRead(Staged, ref length, out ulong value))
+            return false;
+        WriteScalar(field, value);
+        Consume(length);
+        _payloadLeft -= length;
+        if (_payloadLeft > 0)
+            output.Write((byte)',');
+        return true;
     }
 
     private bool StepPayload(FieldShape field)

@@ -39,8 +39,7 @@ internal static class GatewayJson
     }
 
     /// <summary>Writes a message as the gateway does, handed over in pieces of the given size.</summary>
-    public static string Write<T>(T message, int pieceBytes = int.MaxValue, bool html = false)
-        where T : class, IMessage<T>, new()
+    public static string Write(IMessage message, int pieceBytes = int.MaxValue, bool html = false)
     {
         using JsonOutput output = new();
         using JsonMessageWriter writer = new(output);

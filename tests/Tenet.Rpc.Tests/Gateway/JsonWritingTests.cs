@@ -81,6 +81,21 @@ public class JsonWritingTests
     }
 
     [Fact]
+    public void Every_field_of_every_answer_is_written_as_protobufs_own_parser_reads_it()
+    {
+        IEnumerable<MessageDescriptor> answers = GatewayBindings.ByPath.Values.Select(static method => GatewayBindings.Methods[method].OutputType);
+        foreach (IMessage answer in answers.Append(Protocol.Tenetpb.HealthVerdict.Descriptor).Select(static type => Filled(type, depth: 5)))
+        {
+            Assert.Equal(answer, JsonParser.Default.Parse(GatewayJson.Write(answer), answer.Descriptor));
+            Assert.Equal(GatewayJson.Write(answer), GatewayJson.Write(answer, pieceBytes: 1));
+        }
+
+        // The console's page sends the members' answers back to be judged.
+        IMessage survey = Filled(Protocol.Tenetpb.HealthSurvey.Descriptor, depth: 5);
+        Assert.Equal(survey, GatewayJson.Read<Protocol.Tenetpb.HealthSurvey>(GatewayJson.Write(survey)));
+    }
+
+    [Fact]
     public void All_messages_have_their_fields_in_the_order_of_their_numbers()
     {
         // What the writer relies on to print fields where etcd prints them.
@@ -119,5 +134,32 @@ public class JsonWritingTests
         foreach (string reference in text.Split("#/components/schemas/").Skip(1).Select(rest => rest[..rest.IndexOf('"', StringComparison.Ordinal)]))
             Assert.True(schemas.TryGetProperty(reference, out _), reference);
         Assert.Equal(405, OpenApiDocument.Answer("POST").Status);
+    }
+
+    private static IMessage Filled(MessageDescriptor type, int depth)
+    {
+        IMessage message = type.Parser.ParseFrom(ByteString.Empty);
+        foreach (FieldDescriptor field in type.Fields.InDeclarationOrder().Where(field => depth > 0 || field.FieldType != FieldType.Message))
+        {
+            object value = field.FieldType switch
+            {
+                FieldType.Message => Filled(field.MessageType, depth - 1),
+                FieldType.Enum => Enum.ToObject(field.EnumType.ClrType, field.EnumType.Values[^1].Number),
+                FieldType.Bytes => ByteString.CopyFromUtf8("bytes"),
+                FieldType.String => "text",
+                FieldType.Bool => true,
+                FieldType.Int32 => int.MinValue,
+                FieldType.UInt32 => uint.MaxValue,
+                FieldType.Int64 => long.MinValue,
+                FieldType.UInt64 => ulong.MaxValue,
+                _ => throw new NotSupportedException($"the gateway cannot write {field.FullName}"),
+            };
+            if (field.Accessor.GetValue(message) is System.Collections.IList list)
+                Array.ForEach([value, value], item => list.Add(item));
+            else
+                field.Accessor.SetValue(message, value);
+        }
+
+        return message;
     }
 }
