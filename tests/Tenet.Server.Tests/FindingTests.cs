@@ -44,10 +44,10 @@ public sealed class FindingTests
         follower.Stalled = [loop];
         cluster.Put(cluster.Leader, "a", "1");
         Run(cluster, 10);
-        Assert.Equal(("critical stalled", ""), (Said(follower.Running), Said(cluster.Leader.Running)));
+        Assert.Equal(("critical stalled", loop == "apply" ? "" : "warning peer-stalled"), (Said(follower.Running), Said(cluster.Leader.Running)));
         follower.Stalled = [];
         Run(cluster, 5);
-        Assert.Equal("", Said(follower.Running));
+        Assert.Equal(("", ""), (Said(follower.Running), Said(cluster.Leader.Running)));
     }
 
     [Fact]

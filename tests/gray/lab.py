@@ -16,6 +16,7 @@ import threading
 import time
 
 PROGRAMS = os.environ["TENET_PROGRAMS"]
+ETCD = os.path.expanduser(os.environ.get("TENET_ETCD_DIR", "~/.cache/tenet-etcd")) + "/sid/etcd"
 ROOT = os.environ["LAB_ROOT"]
 now = time.monotonic
 
@@ -62,7 +63,7 @@ def throughout(what, test, seconds):
 class Member:
     def __init__(self, lab, number):
         self.lab, self.name, self.ip, self.link = lab, f"n{number}", f"10.77.{number}.2", f"to{number}"
-        self.flags, self.variables, self.process = [], {}, None
+        self.program, self.flags, self.variables, self.process = f"{PROGRAMS}/tenet/tenet", [], {}, None
         self.url, self.peer_url = f"http://{self.ip}:2379", f"http://{self.ip}:2380"
         self.volume = f"{ROOT}/{self.name}"
         self.directory, self.log, self.net = self.volume + "/data", pathlib.Path(self.volume + ".log"), self.volume + ".net"
@@ -82,7 +83,7 @@ class Member:
         cluster = ",".join(f"{member.name}={member.peer_url}" for member in self.lab.members)
         with self.log.open("ab") as log:
             self.process = subprocess.Popen(
-                ["nsenter", f"--net={self.net}", f"{PROGRAMS}/tenet/tenet", f"--name={self.name}", f"--data-dir={self.directory}",
+                ["nsenter", f"--net={self.net}", self.program, f"--name={self.name}", f"--data-dir={self.directory}",
                  f"--listen-client-urls={self.url}", f"--advertise-client-urls={self.url}", f"--listen-metrics-urls=http://{self.ip}:2381",
                  f"--listen-peer-urls={self.peer_url}", f"--initial-advertise-peer-urls={self.peer_url}", f"--initial-cluster={cluster}", *self.flags],
                 stdin=subprocess.DEVNULL, stdout=log, stderr=errors or log, env=os.environ | self.variables)

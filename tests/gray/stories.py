@@ -5,7 +5,7 @@ import socket
 import sys
 import time
 
-from lab import ROOT, Lab, attempt, b64, now, sh, spawn, throughout, until
+from lab import ETCD, ROOT, Lab, attempt, b64, now, sh, spawn, throughout, until
 
 STORIES = {}
 
@@ -96,6 +96,25 @@ def removals_beside_a_frozen_disk(lab):
             assert "unhealthy cluster" in str(next(asked.stream("cluster/member/remove", ids[removed], 10)))
         sound.call("cluster/member/remove", ids[frozen])
         sound.put()
+
+
+@story(3)
+def the_disk_of_etcd_hangs(lab):
+    for member in lab.members:
+        member.mount_disk()
+    leader, etcd, sound = lab.start()
+    etcd.end()
+    etcd.program = ETCD
+    etcd.start()
+    lab.require_writes()
+    usual = {"no-report", "versions-differ"}
+    with lab.frozen(etcd):
+        removal = {"ID": sound.put()["header"]["member_id"]}
+        until("status names it", lambda: sound.findings() - usual == {"peer-stalled"})
+        assert "unhealthy cluster" in str(next(leader.stream("cluster/member/remove", removal, 10)))
+    until("status finds no problem", lambda: sound.findings() == usual)
+    until("the removal is allowed", lambda: leader.call("cluster/member/remove", removal, 10))
+    etcd.put()
 
 
 @story(3)

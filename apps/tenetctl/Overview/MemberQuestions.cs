@@ -154,7 +154,7 @@ internal sealed class MemberQuestions(Session session, GlobalFlags globals)
             StatusCode.Unimplemented => (Gaps.Missing, "it runs etcd or an older Tenet"),
             StatusCode.PermissionDenied => (Gaps.Denied, "only root may see this"),
             _ when failure.Code == StatusCode.DeadlineExceeded || Says(CallErrors.DeadlineExceeded) || failure.GetBaseException() is TimeoutException => (Gaps.Silent, "no answer came in time"),
-            StatusCode.Unavailable when !Says("dial ") && HasOwnCertificateExpired() => (Gaps.Unclear, $"your client certificate {globals.Cert.Value} has expired"),
+            StatusCode.Unavailable when !Says("dial ") && HasOwnCertificateExpired() => (Gaps.Expired, $"your client certificate {globals.Cert.Value} has expired"),
             StatusCode.Unavailable when !Says("certificate") && !Says("handshake") => (Gaps.Silent, Says("dial ") ? cause.Split(": ")[^1] : cause),
             _ => (Gaps.Unclear, cause),
         };

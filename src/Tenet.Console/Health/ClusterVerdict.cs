@@ -41,8 +41,11 @@ internal static class ClusterVerdict
             "no-leader" when leader is { Status: not null } => CutOff(member, leader).About(member),
             "healing" or "healing-needs-operator" when finding.Subject.Length > 0 && finding.Subject != member.Name() => OfHealingPeer(survey, finding),
             "peer-unreachable" when member.Report is not null => OfBrokenLink(survey, member, finding),
+            "peer-stalled" when member.Report is not null => PeerOf(survey, finding) is { Report: null } peer && !peer.IsSilent() ? finding.About(peer) : null,
             _ => finding.IsOfCluster ? finding : finding.About(member),
         }).OfType<Finding>();
+
+    private static SurveyedMember? PeerOf(HealthSurvey survey, Finding finding) => survey.Members.FirstOrDefault(one => HexId.Text(one.Listed.ID) == finding.Subject);
 
     private static Finding CutOff(SurveyedMember member, SurveyedMember leader) => Finding.Of(
         "member-cut-off", member.Listed.IsLearner ? Levels.Warning : Levels.Critical, $"{member.Name()} is cut off",
@@ -62,7 +65,7 @@ internal static class ClusterVerdict
     /// <summary>Both ends report a broken link. It is put down to the one that has lost more links. A silent or undialled peer has its own finding.</summary>
     private static Finding? OfBrokenLink(HealthSurvey survey, SurveyedMember member, Finding link)
     {
-        SurveyedMember? peer = survey.Members.FirstOrDefault(one => HexId.Text(one.Listed.ID) == link.Subject);
+        SurveyedMember? peer = PeerOf(survey, link);
         if (peer is null || peer.IsSilent() || peer.Report?.Findings.Any(static finding => finding.Code == "peer-one-way") == true)
             return null;
         bool isBlamed = !LostBy(peer).Contains(HexId.Text(member.Listed.ID)) || Suspicion(peer).CompareTo(Suspicion(member)) > 0;

@@ -13,6 +13,9 @@ internal static class Gaps
     /// <summary>It does not know the caller.</summary>
     public const string Login = "login";
 
+    /// <summary>The caller's own certificate has expired.</summary>
+    public const string Expired = "expired";
+
     /// <summary>It tells only root.</summary>
     public const string Denied = "denied";
 

@@ -33,7 +33,6 @@ internal sealed class ArchiveClaim(ArchiveContext archive, EngineState state, IF
     private int _wideGlancesLeft;
     private long? _aheadSince;
     private bool _isForeign;
-    private bool _hadEntries;
     private (ArchivePoint End, ObjectName? First)? _foreignFrom;
 
     /// <summary>True if the archive is known to have this cluster's history, or none.</summary>
@@ -49,9 +48,6 @@ internal sealed class ArchiveClaim(ArchiveContext archive, EngineState state, IF
     {
         Forget(keepsDoubt: true);
         ArchiveCatalog catalog = archive.ReadCatalog(cancellation);
-        if (_hadEntries && catalog.Entries.Count == 0)
-            archive.Status.CountEmptied();
-        _hadEntries = catalog.Entries.Count > 0;
         if (catalog.End.Index > state.AppliedIndex)
             return IsAheadForGood(catalog.End.Index) ? throw Foreign(catalog, cancellation) : false;
         _aheadSince = null;
@@ -73,7 +69,7 @@ internal sealed class ArchiveClaim(ArchiveContext archive, EngineState state, IF
     {
         if (tail.Chain.Origin == tail.Object.First)
             _wideGlancesLeft = WideGlances;
-        (Tail, _hadEntries) = (tail, true);
+        Tail = tail;
         _known.Add(tail.Object);
     }
 

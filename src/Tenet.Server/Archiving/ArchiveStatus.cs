@@ -16,7 +16,7 @@ internal sealed class ArchiveStatus
     private volatile ArchiveFacts _facts = new();
     private int _isLookWanted;
     private int _isWriteWanted;
-    private int _timesEmptied;
+    private int _lostCopies;
 
     public ArchiveStatus(LocalMember member, string place)
     {
@@ -43,8 +43,8 @@ internal sealed class ArchiveStatus
 
     public ArchiveFacts Facts => _facts;
 
-    /// <summary>How often this member has found the archive empty after it had written to it.</summary>
-    public int TimesEmptied => Volatile.Read(ref _timesEmptied);
+    /// <summary>How often the last copy of the database has disappeared while this member was the writer.</summary>
+    public int LostCopies => Volatile.Read(ref _lostCopies);
 
     /// <summary>Wakes the writer of entries.</summary>
     public WakeSignal WriterSignal { get; } = new();
@@ -65,7 +65,7 @@ internal sealed class ArchiveStatus
     /// <summary>True while the archive may have two histories. A new copy would hide that from readers, and a deletion might hit the right one.</summary>
     public bool IsContested => Has(ArchiveTrouble.Rival) || Has(ArchiveTrouble.Fork);
 
-    public void CountEmptied() => Interlocked.Increment(ref _timesEmptied);
+    public void CountLostCopy() => Interlocked.Increment(ref _lostCopies);
 
     /// <summary>Notes whether this member is the writer. What it knew in the other role is forgotten.</summary>
     public void SetWriter(bool isWriter)

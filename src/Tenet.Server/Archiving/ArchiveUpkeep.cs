@@ -179,7 +179,11 @@ internal sealed class ArchiveUpkeep : ITurn
         (ArchiveTail? tail, ArchivePoint? known) = (_status.Facts.Tail, _status.Facts.Copy);
         ArchiveCatalog catalog = _catalog = _archive.ReadCatalog(_member.StoppingToken);
         if (known is { } last && !catalog.Bases.Any(each => each.Last.Index >= last.Index))
+        {
+            _status.CountLostCopy();
             _status.Report(ArchiveTrouble.Damage, $"its last copy, {last}, has disappeared. tenetutl backup list shows what can still be restored");
+        }
+
         ArchivePoint? copy = _archive.Newest(catalog.Bases)?.Last;
         RestoreWindow? window = catalog.Windows() is [.., var latest] && !(latest.To.Index < tail?.Last.Index) ? latest : null;
         _status.Update(facts => facts with { Copy = copy, Oldest = window?.From, Proof = _archive.Newest(catalog.Proofs)?.Last });

@@ -97,7 +97,8 @@ internal sealed class TakeoverCheck(ArchiveContext archive)
         }
         catch (UnreadableObjectException failure) when (failure.InnerException is FileNotFoundException or DirectoryNotFoundException)
         {
-            return $"it does not find the writer's last objects in {Place}. Give all members the same --backup-url. A directory must be shared by their machines";
+            return $"it does not find the writer's last objects in {Place}. Give all members the same --backup-url. A directory must be shared by their machines. "
+                + "Nothing else may delete there";
         }
         finally
         {

@@ -16,7 +16,7 @@ internal sealed class ArchiveRules(LocalMember member, EngineState state, Archiv
     /// <summary>The time for the first copy of a large database, and its restore test.</summary>
     private static readonly TimeSpan StartMax = TimeSpan.FromHours(1);
 
-    private readonly RisingCounter _emptied = new();
+    private readonly RisingCounter _losses = new();
 
     /// <summary>What a writer has not shown, even if nothing has failed. <c>tenetctl backup status</c> prints the first problem.</summary>
     public static IEnumerable<(string Problem, Symptom Symptom)> Doubts(ArchiveFacts facts, MemberOptions options, DateTimeOffset now)
@@ -38,8 +38,8 @@ internal sealed class ArchiveRules(LocalMember member, EngineState state, Archiv
 
     public IEnumerable<Symptom> Look()
     {
-        if (_emptied.Follow(archive?.TimesEmptied ?? 0, member.Now) is { } loss)
-            yield return new(Emptied(loss.Level, loss.Age).OfCluster());
+        if (_losses.Follow(archive?.LostCopies ?? 0, member.Now) is { } loss)
+            yield return new(CopyLost(loss.Level, loss.Age).OfCluster());
 
         // A new leader becomes the writer in its next interval.
         if (archive?.Facts is not { } facts || !(facts.IsWriter || state.IsLeader))
@@ -64,10 +64,10 @@ internal sealed class ArchiveRules(LocalMember member, EngineState state, Archiv
             IsShownEarly = true,
         };
 
-    private static Finding Emptied(string level, string age) => Finding.Of(
-        "archive-emptied", level, "The archive has lost its past",
-        $"Its objects disappeared {age}. The writer begins anew, so earlier moments cannot be restored.",
-        "Check that its storage is still mounted, and that no job or lifecycle rule deletes there.");
+    private static Finding CopyLost(string level, string age) => Finding.Of(
+        "archive-copy-lost", level, "The archive has lost data",
+        $"Its last copy of the database disappeared {age}. The writer makes a new one, but earlier moments may be lost.",
+        "Check that its storage is still mounted, and that no job or lifecycle rule deletes there. `tenetctl backup status` says how far back it reaches.");
 
     private static Finding Behind(TimeSpan age) => Finding.Of(
         "archive-behind", Levels.Critical, "The archive is behind",

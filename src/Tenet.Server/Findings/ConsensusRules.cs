@@ -9,6 +9,9 @@ namespace Tenet.Server.Findings;
 /// <summary>Whether the member has a leader, does its work, and reaches its peers.</summary>
 internal sealed class ConsensusRules(LocalMember member, EngineState state, IPeerTransport peers, MemberStore members) : IFindingRules
 {
+    /// <summary>Three election timeouts, after which a member would call itself stalled.</summary>
+    private const int LogDelayMax = 3 * Successor.StalledDelay;
+
     /// <summary>Longer than an ordinary restart of a peer, or a burst of writes.</summary>
     private static readonly TimeSpan MinDuration = TimeSpan.FromSeconds(15);
 
@@ -33,6 +36,8 @@ internal sealed class ConsensusRules(LocalMember member, EngineState state, IPee
         {
             if (peers.ConnectedSince(peer.Id) is null)
                 yield return new(Unreachable(peer)) { IsPublic = true, MinDuration = MinDuration };
+            else if (fitness.Successors.Any(voter => voter.Id == peer.Id && voter is { AwaitsSnapshot: false, LogDelay: > LogDelayMax }))
+                yield return new(StoresNothing(peer)) { IsPublic = true, MinDuration = MemberFindings.Interval };
         }
     }
 
@@ -48,6 +53,12 @@ internal sealed class ConsensusRules(LocalMember member, EngineState state, IPee
         "peer-unreachable", Levels.Warning, $"No connection to {NameOf(peer)}",
         $"{NameOf(peer)} cannot be reached at {string.Join(", ", peer.PeerUrls)}.",
         "Check that it runs. Then check the network, the firewall and the certificates between the peer URLs.",
+        peer.HexId);
+
+    private static Finding StoresNothing(ClusterMember peer) => Finding.Of(
+        "peer-stalled", Levels.Warning, $"{NameOf(peer)} does not store entries",
+        $"{NameOf(peer)} is connected to the leader, but does not confirm new entries in time. So it adds nothing to the quorum.",
+        "Check its disk, and read its log.",
         peer.HexId);
 
     private static Finding Stalled(Stall stall) => Finding.Of(

@@ -176,10 +176,14 @@ public sealed class CapacityFindingTests
             await one.Observer.FollowsAsync(status, "archive-copy-old");
             await one.Observer.SeesOnlyAsync();
 
-            Directory.Move(Assert.Single(Directory.GetDirectories(scratch["archive"])), scratch["deleted"]);
-            await one.Observer.SeesOnlyAsync("warning archive-emptied");
-            await one.SkipAsync(TimeSpan.FromHours(1));
-            await one.Observer.SeesOnlyAsync();
+            foreach (string part in new[] { "", "base" })
+            {
+                Directory.Move(Path.Combine(Assert.Single(Directory.GetDirectories(scratch["archive"])), part), scratch[$"deleted{part}"]);
+                await one.Member.Client.PutAsync("a", "2");
+                await one.Observer.SeesAsync("warning archive-copy-lost");
+                await one.SkipAsync(TimeSpan.FromHours(1));
+                await one.Observer.SeesOnlyAsync();
+            }
         });
     }
 

@@ -50,7 +50,7 @@ public sealed class KubernetesTests(Images images) : IDisposable
             await pod.PassesProbesAsync(member);
 
         string example = manifest.Split('\n').Single(static line => line.Contains(" exec tenet-0 -- ", StringComparison.Ordinal)).Split(" -- ")[1];
-        Assert.Contains("tenet-2.", await members[0].ShellAsync(example));
+        Assert.Matches("(?s)^WELL  All 3 members.*tenet-2 +ok", await members[0].ShellAsync(example));
         await members[0].RunAsync("tenetctl", "put", "key", "kept");
 
         Assert.Equal(0, await members[2].StopAsync());
