@@ -22,6 +22,8 @@ tenetutl backup verify "${archive[@]}"
 exits 1 key tenetutl backup get orders/17 --backup-url "file://$PWD/archive"
 start past tenetutl backup serve --at "$before" --listen-client-urls "$(url 2)" "${archive[@]}"
 eventually at 2 is open value orders/17
+# SIGKILL at the end would leave its member running, on a port that a later script may need.
+stop past
 
 for target in "--to-index=$index" "--to-revision=$before" "--to-time=@$second"; do
   rm -r n1
