@@ -100,8 +100,11 @@ def removals_beside_a_frozen_disk(lab):
 
 @story(3)
 def the_disk_of_etcd_hangs(lab):
+    """Only its log is there. If a commit of its database hung, etcd would not answer at all."""
     for member in lab.members:
         member.mount_disk()
+        member.flags.append(f"--wal-dir={member.volume}/disk/wal")
+        member.directory = member.volume + "/data"
     leader, etcd, sound = lab.start()
     etcd.end()
     etcd.program = ETCD
