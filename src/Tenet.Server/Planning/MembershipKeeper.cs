@@ -58,10 +58,14 @@ internal sealed class MembershipKeeper(LocalMember member, EngineState state, Pe
     private bool IsSound(ClusterMember listed, PeerSurvey peers) =>
         listed.Id == member.MemberId || (listed.Name.Length > 0 && peers.Of(listed) is { Remembers: true, IsDamaged: false } peer && peer.ClusterId == member.ClusterId);
 
-    /// <summary>A voter whose disk hangs answers questions, but adds nothing to a quorum.</summary>
+    /// <summary>
+    /// A voter whose disk hangs answers questions, but adds nothing to a quorum. One that cannot apply stores entries only until its memory is full.
+    /// One that is merely told to stop reports exactly the limit, and still counts.
+    /// </summary>
     private bool StoresEntries(ClusterMember voter) => voter.Id == member.MemberId
         ? state.Fitness.Stall is not { Work: Work.Append }
-        : state.Fitness.Successors.Any(follower => follower.Id == voter.Id && follower is { CanTakeOver: true, LogDelay: < Successor.StalledDelay });
+        : state.Fitness.Successors.Any(follower =>
+            follower.Id == voter.Id && follower is { CanTakeOver: true, LogDelay: < Successor.StalledDelay, Delay: <= Successor.StalledDelay });
 
     /// <summary>
     /// Members apply their limit of learners alike, so a standby cannot be exempt from it. The new member gets its vote at once instead, if the others have
