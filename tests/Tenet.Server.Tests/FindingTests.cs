@@ -65,7 +65,7 @@ public sealed class FindingTests
     }
 
     [Fact]
-    public void A_disk_that_another_program_fills_is_a_finding_until_there_is_room()
+    public void A_disk_that_another_program_fills_is_a_finding_until_space_is_freed()
     {
         TestCluster cluster = TestCluster.Started(1);
         long used = long.MaxValue - ((IFileSystem)cluster[0].Disk).FreeBytes("/data")!.Value;
