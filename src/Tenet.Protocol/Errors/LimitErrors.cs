@@ -13,20 +13,30 @@ internal static class LimitErrors
     public static EtcdError TooManyFields { get; } =
         new(StatusCode.ResourceExhausted, "etcdserver: the request has more operations or fields than fit into the memory of this member: send it in parts");
 
-    /// <summary>One revision with so many changes would take too much memory. Nothing was written. Use smaller ranges, or raise <c>--memory-limit</c>.</summary>
+    /// <summary>One revision with so many changes would take too much memory or disk space. Nothing was written. Use smaller ranges.</summary>
     public static EtcdError TooLargeToApply { get; } = new(
         StatusCode.ResourceExhausted,
-        "etcdserver: the request changes more keys at once than fit into the memory of this member: delete or write them in parts");
+        "etcdserver: the request changes more keys at once than fit into the memory or the disk of this member: delete or write them in parts, as 'tenetctl del --in-parts' does");
+
+    /// <summary>A deleted key takes more space than a live one until it is compacted. Nothing was deleted. Compact, and repeat the deletion.</summary>
+    public static EtcdError CompactFirst { get; } = new(
+        StatusCode.ResourceExhausted,
+        "etcdserver: this member has no space to record the deletion: compact the history first, with 'tenetctl compaction --physical now'");
+
+    /// <summary>The rest of the disk is kept for deletions and compactions. Nothing was written. Writes are accepted again as soon as there is space.</summary>
+    public static EtcdError DiskIsFull { get; } = new(
+        StatusCode.ResourceExhausted,
+        "etcdserver: the disk of this member is full: enlarge it, or run 'tenetctl usage' for the commands that free space");
 
     /// <summary>Any order but that of ascending keys is sorted in memory. Set a limit, or sort in the client. Do not repeat the writes of the request.</summary>
     public static EtcdError TooLargeToSort { get; } = new(
         StatusCode.ResourceExhausted,
         "etcdserver: sorting so many keys does not fit into the memory of this member: ask with a limit, or in key order; any writes of the request were carried out");
 
-    /// <summary>The key index and the leases have used up their share of <c>--memory-limit</c>. <c>tenetctl usage</c> shows what to delete or compact.</summary>
+    /// <summary>The key index, the leases and the users have used up their share of <c>--memory-limit</c>. Nothing was written.</summary>
     public static EtcdError StateIsFull { get; } = new(
         StatusCode.ResourceExhausted,
-        "etcdserver: keys, revisions and leases fill the memory limit of this member: compact the history, delete keys, or raise the limit");
+        "etcdserver: keys, revisions and leases fill the memory limit of this member: raise it, or run 'tenetctl usage' for the commands that free memory");
 
     /// <summary>A lease's keys are deleted in one revision, which must fit into memory. Attach further keys to another lease, or raise <c>--memory-limit</c>.</summary>
     public static EtcdError LeaseIsFull { get; } = new(
