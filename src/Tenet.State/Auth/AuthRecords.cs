@@ -33,8 +33,8 @@ internal static class AuthRecords
         {
             Enabled = enabled,
             Revision = revision,
-            Users = ReadAll(read, Bucket.AuthUsers, User.Parser, static user => user.Name, AuthView.NoUsers),
-            Roles = ReadAll(read, Bucket.AuthRoles, Role.Parser, static role => role.Name, AuthView.NoRoles),
+            Users = ReadAll(read, Bucket.AuthUsers, User.Parser, static user => (user.Name, user), AuthView.NoUsers),
+            Roles = ReadAll(read, Bucket.AuthRoles, Role.Parser, static role => (role.Name, new RolePermissions(role)), AuthView.NoRoles),
         };
     }
 
@@ -55,18 +55,18 @@ internal static class AuthRecords
 
     public static void DeleteRole(Backend backend, string name) => backend.Delete(Bucket.AuthRoles, ByteText.Encode(name));
 
-    private static ImmutableSortedDictionary<string, T> ReadAll<T>(
-        BackendRead read, Bucket bucket, MessageParser<T> parser, Func<T, ByteString> nameOf, ImmutableSortedDictionary<string, T> none)
+    private static ImmutableSortedDictionary<string, TKept> ReadAll<T, TKept>(
+        BackendRead read, Bucket bucket, MessageParser<T> parser, Func<T, (ByteString, TKept)> entryOf, ImmutableSortedDictionary<string, TKept> none)
         where T : IMessage<T>
     {
-        ImmutableSortedDictionary<string, T>.Builder all = none.ToBuilder();
+        ImmutableSortedDictionary<string, TKept>.Builder all = none.ToBuilder();
         BackendCursor cursor = read.Scan(bucket, []);
         while (cursor.MoveNext())
         {
             try
             {
-                T record = parser.ParseChecked(cursor.Value);
-                all[ByteText.Decode(nameOf(record).Span)] = record;
+                (ByteString name, TKept kept) = entryOf(parser.ParseChecked(cursor.Value));
+                all[ByteText.Decode(name.Span)] = kept;
             }
             catch (InvalidProtocolBufferException)
             {

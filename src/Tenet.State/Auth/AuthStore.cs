@@ -32,6 +32,7 @@ public sealed class AuthStore
     {
         _backend = backend;
         _current = Change.Following(new AuthView(), AuthRecords.Read(backend));
+        MemoryBytes = AuthMemory.Of(_current);
         if (_current.Revision == 0)
             Publish(_current, Change.Next(_current));
     }
@@ -44,6 +45,9 @@ public sealed class AuthStore
 
     /// <summary>The users, roles and permissions after the last applied entry.</summary>
     public AuthView Current => _current;
+
+    /// <summary>An upper estimate of the heap that users, roles and permissions take; apply thread.</summary>
+    internal long MemoryBytes { get; private set; }
 
     /// <summary>
     /// Checks that a user name can be stored; null if it can. Also checked before the request is proposed: a member of etcd that applies a
@@ -94,7 +98,9 @@ public sealed class AuthStore
             return null;
         // The index is that of the entry before, because etcd stores its progress after an entry: tokens must be the same on all members.
         token = string.Create(null, $"{request.SimpleToken}.{index - 1}");
-        Tokens?.Assign(token, request.Name);
+        // A name can be long, so all tokens of a user share one string.
+        view.Users.TryGetKey(request.Name, out string name);
+        Tokens?.Assign(token, name);
         return null;
     }
 
@@ -122,9 +128,10 @@ public sealed class AuthStore
         AuthView view = _current;
         if (view.Enabled && request.Name == AuthView.Root)
             return EtcdErrors.InvalidAuthManagement;
-        if (view.FindUser(request.Name) is null)
+        if (view.FindUser(request.Name) is not { } user)
             return EtcdErrors.UserNameNotFound;
         AuthRecords.DeleteUser(_backend, request.Name);
+        MemoryBytes -= AuthMemory.Of(user);
         Tokens?.Invalidate(request.Name);
         Publish(view, Change.Next(view, users: view.Users.Remove(request.Name), passwords: view.PasswordRevisions.Remove(request.Name)));
         return null;
@@ -198,9 +205,10 @@ public sealed class AuthStore
         AuthView view = _current;
         if (view.Enabled && request.Role == AuthView.Root)
             return EtcdErrors.InvalidAuthManagement;
-        if (view.FindRole(request.Role) is null)
+        if (view.FindRole(request.Role) is not { } role)
             return EtcdErrors.RoleNameNotFound;
         AuthRecords.DeleteRole(_backend, request.Role);
+        MemoryBytes -= AuthMemory.Of(role);
         var users = view.Users.ToBuilder();
         foreach ((string name, User user) in view.Users)
         {
@@ -208,6 +216,7 @@ public sealed class AuthStore
                 continue;
             users[name] = Without(user, request.Role);
             AuthRecords.Put(_backend, users[name]);
+            MemoryBytes += AuthMemory.Of(users[name]) - AuthMemory.Of(user);
         }
 
         Publish(view, Change.Next(view, users: users.ToImmutable(), roles: view.Roles.Remove(request.Role)));
@@ -278,6 +287,7 @@ public sealed class AuthStore
         }
 
         _current = Change.Following(before, received);
+        MemoryBytes = AuthMemory.Of(received);
         Changed?.Invoke(before, _current);
     }
 
@@ -335,6 +345,8 @@ public sealed class AuthStore
             // A role is listed once, even if the request contains it twice.
         }
 
+        // A clone keeps the room of all roles that the user ever had.
+        changed.Roles.Capacity = changed.Roles.Count;
         return changed;
     }
 
@@ -342,13 +354,16 @@ public sealed class AuthStore
     {
         AuthRecords.Put(_backend, user);
         string name = ByteText.Decode(user.Name.Span);
+        MemoryBytes += AuthMemory.Of(user) - AuthMemory.Of(view.FindUser(name));
         Publish(view, Change.Next(view, users: view.Users.SetItem(name, user), passwords: isNewPassword ? view.PasswordRevisions.SetItem(name, view.Revision + 1) : null));
     }
 
     private void Put(AuthView view, Role role)
     {
         AuthRecords.Put(_backend, role);
-        Publish(view, Change.Next(view, roles: view.Roles.SetItem(ByteText.Decode(role.Name.Span), role)));
+        string name = ByteText.Decode(role.Name.Span);
+        MemoryBytes += AuthMemory.Of(role) - AuthMemory.Of(view.FindRole(name));
+        Publish(view, Change.Next(view, roles: view.Roles.SetItem(name, new RolePermissions(role))));
     }
 
     private void Publish(AuthView before, AuthView after)
@@ -381,7 +396,7 @@ public sealed class AuthStore
             AuthView view,
             bool? enabled = null,
             ImmutableSortedDictionary<string, User>? users = null,
-            ImmutableSortedDictionary<string, Role>? roles = null,
+            ImmutableSortedDictionary<string, RolePermissions>? roles = null,
             ImmutableDictionary<string, ulong>? passwords = null) => new()
             {
                 Enabled = enabled ?? view.Enabled,

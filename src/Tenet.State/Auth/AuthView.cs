@@ -6,7 +6,7 @@ namespace Tenet.State.Auth;
 
 /// <summary>
 /// The users, roles and permissions at one auth revision. Immutable, so that any thread sees a consistent state without a lock. The
-/// combined permissions of a user are computed when they are first needed.
+/// permissions of a user are looked up when they are first needed.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class AuthView
@@ -15,7 +15,7 @@ public sealed class AuthView
     public const string Root = "root";
 
     internal static readonly ImmutableSortedDictionary<string, User> NoUsers = ImmutableSortedDictionary.Create<string, User>(Utf8Order.Instance);
-    internal static readonly ImmutableSortedDictionary<string, Role> NoRoles = ImmutableSortedDictionary.Create<string, Role>(Utf8Order.Instance);
+    internal static readonly ImmutableSortedDictionary<string, RolePermissions> NoRoles = ImmutableSortedDictionary.Create<string, RolePermissions>(Utf8Order.Instance);
 
     private readonly System.Collections.Concurrent.ConcurrentDictionary<string, UserPermissions> _permissions = new(StringComparer.Ordinal);
 
@@ -27,7 +27,7 @@ public sealed class AuthView
 
     internal ImmutableSortedDictionary<string, User> Users { get; init; } = NoUsers;
 
-    internal ImmutableSortedDictionary<string, Role> Roles { get; init; } = NoRoles;
+    internal ImmutableSortedDictionary<string, RolePermissions> Roles { get; init; } = NoRoles;
 
     /// <summary>For each user, an auth revision since which the password has been the same. It is not stored: after a start it is the revision of that moment.</summary>
     internal ImmutableDictionary<string, ulong> PasswordRevisions { get; init; } = ImmutableDictionary<string, ulong>.Empty;
@@ -45,7 +45,7 @@ public sealed class AuthView
     /// Gets a stored role; null if it does not exist, which is possible for <see cref="Root"/> even if users have it. The result must not
     /// be changed.
     /// </summary>
-    public Role? FindRole(string name) => Roles.GetValueOrDefault(name);
+    public Role? FindRole(string name) => Roles.GetValueOrDefault(name)?.Record;
 
     /// <summary>True if a user has a role.</summary>
     public bool HasRole(string? user, string role) => FindUser(user) is { } found && found.Roles.Contains(role);
@@ -102,8 +102,8 @@ public sealed class AuthView
     {
         EtcdError? refusal = CheckRead(who, start, end is [] ? [0] : end);
         parts = refusal is null ? [(start, end)] : [];
-        if (refusal == EtcdErrors.PermissionDenied && FindUser(who.User) is { } user)
-            parts.AddRange(PermissionsOf(who.User!, user).Readable.Within(start, end));
+        if (refusal == EtcdErrors.PermissionDenied && PermissionsOf(who.User) is { } permissions)
+            parts.AddRange(KeySet.Within(permissions.Readable, start, end));
         return parts.Count > 0 ? null : refusal;
     }
 
@@ -115,14 +115,20 @@ public sealed class AuthView
             return EtcdErrors.UserNameIsEmpty;
         if ((who.Revision < Revision && !who.IsLasting) || who.IsWithdrawn)
             return EtcdErrors.AuthOldRevision;
-        if (FindUser(who.User) is not { } user)
+        if (PermissionsOf(who.User) is not { } permissions)
             return EtcdErrors.PermissionDenied;
-        if (user.Roles.Contains(Root))
+        if (permissions.IsRoot)
             return null;
-        UserPermissions permissions = PermissionsOf(who.User!, user);
-        return (write ? permissions.Writable : permissions.Readable).Covers(key, rangeEnd) ? null : EtcdErrors.PermissionDenied;
+        return KeySet.Cover(write ? permissions.Writable : permissions.Readable, key, rangeEnd) ? null : EtcdErrors.PermissionDenied;
     }
 
-    private UserPermissions PermissionsOf(string name, User user) =>
-        _permissions.TryGetValue(name, out UserPermissions? known) ? known : _permissions.GetOrAdd(name, UserPermissions.Of(user, FindRole));
+    /// <summary>Null if the user does not exist.</summary>
+    private UserPermissions? PermissionsOf(string? name)
+    {
+        if (name is null)
+            return null;
+        if (_permissions.TryGetValue(name, out UserPermissions? known))
+            return known;
+        return FindUser(name) is { } user ? _permissions.GetOrAdd(name, UserPermissions.Of(user, Roles)) : null;
+    }
 }

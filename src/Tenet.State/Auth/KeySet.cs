@@ -27,35 +27,47 @@ internal sealed class KeySet
                 intervals.Add((range.Start.ToArray(), range.IsSingle ? [.. range.Start, 0] : range.IsUnbounded ? Unbounded : range.End.ToArray()));
         }
 
-        intervals.Sort(static (left, right) => left.Start.AsSpan().SequenceCompareTo(right.Start));
         return new KeySet(Join(intervals));
     }
 
     /// <summary>
-    /// True if the set contains all keys of a request's range. For a range that ends before it starts, which is empty, etcd still requires
-    /// the start to be covered.
+    /// True if the sets together contain all keys of a request's range. For a range that ends before it starts, which is empty, etcd still
+    /// requires the start to be covered.
     /// </summary>
-    public bool Covers(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd)
+    public static bool Cover(KeySet[] sets, ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd)
     {
-        int index = LastStartingUpTo(key);
-        if (index < 0)
-            return false;
-        byte[] end = _intervals[index].End;
-        if (!IsBefore(key, end))
-            return false;
         KeyRange range = KeyRange.Of(key, rangeEnd);
-        return range.IsSingle || end.Length == 0 || (!range.IsUnbounded && range.End.SequenceCompareTo(end) <= 0);
+        ReadOnlySpan<byte> uncovered = key;
+        bool hasAdvanced = true;
+        while (hasAdvanced)
+        {
+            hasAdvanced = false;
+            foreach (KeySet set in sets)
+            {
+                if (set.EndOfIntervalWith(uncovered) is not { } end)
+                    continue;
+                if (range.IsSingle || end.Length == 0 || (!range.IsUnbounded && range.End.SequenceCompareTo(end) <= 0))
+                    return true;
+                uncovered = end;
+                hasAdvanced = true;
+            }
+        }
+
+        return false;
     }
 
-    /// <summary>Gets the parts of an interval that the set contains, in order. An empty end means no limit.</summary>
-    public IEnumerable<(byte[] Start, byte[] End)> Within(byte[] start, byte[] end) => _intervals
+    /// <summary>Gets the parts of an interval that the sets together contain, in order. An empty end means no limit.</summary>
+    public static (byte[] Start, byte[] End)[] Within(KeySet[] sets, byte[] start, byte[] end) => Join([.. sets.SelectMany(set => set.Within(start, end))]);
+
+    private IEnumerable<(byte[] Start, byte[] End)> Within(byte[] start, byte[] end) => _intervals
         .Where(interval => IsBefore(interval.Start, end) && IsBefore(start, interval.End))
         .Select(interval => (IsBefore(start, interval.Start) ? interval.Start : start, IsBefore(interval.End, end) ? interval.End : end));
 
-    private static (byte[] Start, byte[] End)[] Join(List<(byte[] Start, byte[] End)> sorted)
+    private static (byte[] Start, byte[] End)[] Join(List<(byte[] Start, byte[] End)> intervals)
     {
-        List<(byte[] Start, byte[] End)> joined = new(sorted.Count);
-        foreach ((byte[] start, byte[] end) in sorted)
+        intervals.Sort(static (left, right) => left.Start.AsSpan().SequenceCompareTo(right.Start));
+        List<(byte[] Start, byte[] End)> joined = new(intervals.Count);
+        foreach ((byte[] start, byte[] end) in intervals)
         {
             if (joined.Count > 0 && (joined[^1].End.Length == 0 || start.AsSpan().SequenceCompareTo(joined[^1].End) <= 0))
             {
@@ -75,7 +87,7 @@ internal sealed class KeySet
     private static bool IsBefore(ReadOnlySpan<byte> place, byte[] end) =>
         end.Length == 0 ? place.Length > 0 : place.Length > 0 && place.SequenceCompareTo(end) < 0;
 
-    private int LastStartingUpTo(ReadOnlySpan<byte> key)
+    private byte[]? EndOfIntervalWith(ReadOnlySpan<byte> key)
     {
         int low = 0;
         int high = _intervals.Length;
@@ -88,6 +100,6 @@ internal sealed class KeySet
                 high = middle;
         }
 
-        return low - 1;
+        return low > 0 && IsBefore(key, _intervals[low - 1].End) ? _intervals[low - 1].End : null;
     }
 }

@@ -54,7 +54,7 @@ internal sealed class ReadSurvivesRevocation : PlantedBug
 {
     private const string Name = "limited";
 
-    private (int Grants, KeySet Readable)? _widest;
+    private (int Grants, KeySet[] Readable)? _widest;
     private AuthView? _seen;
 
     public override void AfterTurn(Member member, ITurn turn)
@@ -63,7 +63,7 @@ internal sealed class ReadSurvivesRevocation : PlantedBug
         if (view == _seen || !view.Enabled)
             return;
         _seen = view;
-        var right = UserPermissions.Of(view.FindUser(Name)!, view.FindRole);
+        var right = UserPermissions.Of(view.FindUser(Name)!, view.Roles);
         int grants = view.FindRole(Name)!.KeyPermission.Count;
         if (_widest is { } widest && widest.Grants > grants)
             PermissionsOf(view)[Name] = right with { Readable = widest.Readable };

@@ -25,17 +25,18 @@ public sealed class KeySetTests
     [InlineData("", "\0", false)]
     public void A_range_is_covered_by_all_permissions_together(string key, string end, bool covered)
     {
-        KeySet keys = Of(("f", "h"), ("b", ""), ("d", "f"), ("x", "\0"), ("y", "z"), ("", ""), ("q", "p"));
-        Assert.Equal(covered, keys.Covers(Bytes(key), Bytes(end)));
+        (string, string)[] permissions = [("f", "h"), ("b", ""), ("d", "f"), ("x", "\0"), ("y", "z"), ("", ""), ("q", "p")];
+        Assert.Equal(covered, KeySet.Cover([Of(permissions)], Bytes(key), Bytes(end)));
+        Assert.Equal(covered, KeySet.Cover([.. permissions.Select(static one => Of(one))], Bytes(key), Bytes(end)));
     }
 
     [Fact]
     public void The_whole_space_covers_everything()
     {
         KeySet keys = Of(("\0", "\0"));
-        Assert.True(keys.Covers(Bytes("\0"), Bytes("\0")));
-        Assert.True(keys.Covers(Bytes("k"), []));
-        Assert.False(Of().Covers(Bytes("k"), []));
+        Assert.True(KeySet.Cover([keys], Bytes("\0"), Bytes("\0")));
+        Assert.True(KeySet.Cover([keys], Bytes("k"), []));
+        Assert.False(KeySet.Cover([Of()], Bytes("k"), []));
     }
 
     [Fact]
@@ -44,20 +45,25 @@ public sealed class KeySetTests
         SeededRandom random = new(7);
         for (int round = 0; round < 2_000; round++)
         {
-            var permissions = new (int From, int To)[1 + (int)(random.NextUInt64() % 5)];
+            var permissions = new (int From, int To)[1 + (int)(random.NextUInt64() % 9)];
             for (int i = 0; i < permissions.Length; i++)
             {
                 int from = (int)(random.NextUInt64() % 30);
                 permissions[i] = (from, from + 1 + (int)(random.NextUInt64() % 8));
             }
 
-            KeySet keys = Of([.. permissions.Select(static one => (Key(one.From), Key(one.To)))]);
+            (string, string)[] ranges = [.. permissions.Select(static one => (Key(one.From), Key(one.To)))];
+            KeySet[] roles = [.. ranges.Chunk(1 + round % 5).Select(Of)];
             int start = (int)(random.NextUInt64() % 30);
             int end = start + 1 + (int)(random.NextUInt64() % 10);
             bool expected = Enumerable.Range(start, end - start).All(key => permissions.Any(one => one.From <= key && key < one.To));
-            Assert.Equal(expected, keys.Covers(Bytes(Key(start)), Bytes(Key(end))));
+            Assert.Equal(expected, KeySet.Cover(roles, Bytes(Key(start)), Bytes(Key(end))));
+            Assert.Equal(Parts([Of(ranges)], start, end), Parts(roles, start, end));
         }
     }
+
+    private static IEnumerable<(byte, byte)> Parts(KeySet[] roles, int start, int end) =>
+        KeySet.Within(roles, Bytes(Key(start)), Bytes(Key(end))).Select(static part => (part.Start[0], part.End[0]));
 
     private static string Key(int number) => ((char)('A' + number)).ToString();
 
