@@ -13,13 +13,31 @@ internal static class DeleteCommand
 
     public static Command Create(GlobalFlags globals)
     {
-        Command command = new("del [options] <key> [range_end]", "Removes the specified key or range of keys [key, range_end)") { Group = CommandGroups.KeyValue };
+        Command command = new("del [options] <key> [range_end]", "Removes the specified key or range of keys [key, range_end)")
+        {
+            Group = CommandGroups.KeyValue,
+            Description = """
+                Removes the specified key or range of keys [key, range_end).
+
+                --in-parts deletes a range of any size in several revisions, and needs permission to read it. Keys that are created meanwhile may
+                remain. --command-timeout applies to each call, and its default is 5m once the cluster has answered.
+
+                If the member has no space to record a part, --in-parts compacts the history of all keys at the current revision, and says so.
+                After that, only a backup can undo earlier changes.
+                """,
+        };
         DeleteFlags flags = new(command.Flags);
+        Flag<bool> inParts = command.Flags.Switch("in-parts", false, "delete in parts that fit the member, not atomically; compacts the history if the member needs that");
         command.Run = async invocation =>
         {
+            if (inParts.Value && flags.PreviousPairs.Value)
+                throw new CommandException(ExitCode.BadArguments, "`--in-parts` and `--prev-kv` cannot be set at the same time, choose one");
             DeleteRangeRequest request = await RequestAsync(flags, invocation.Arguments, invocation);
             await using Session session = await Session.OpenAsync(globals, invocation);
-            session.Display.Show(KeyReports.Delete(await session.CallAsync(KvMethods.DeleteRange, request)));
+            DeleteRangeResponse response = inParts.Value
+                ? await new DeletionInParts(session, new(session, globals), new(request.Key, request.RangeEnd)).RunAsync()
+                : await session.CallAsync(KvMethods.DeleteRange, request);
+            session.Display.Show(KeyReports.Delete(response));
             return ExitCode.Success;
         };
         return command;

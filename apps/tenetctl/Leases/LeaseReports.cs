@@ -34,6 +34,18 @@ internal static class LeaseReports
         Fields = writer => writer.Header(response.Header),
     };
 
+    public static Report RevokeUnused(ResponseHeader header, long revoked) => new()
+    {
+        Message = header,
+        Simple = writer => writer.Line(revoked == 1 ? "revoked 1 lease" : $"revoked {revoked} leases"),
+        Fields = writer =>
+        {
+            writer.Header(header);
+            writer.Value("Revoked", revoked);
+        },
+        Json = json => Begin(json, header).Name("revoked").Number(revoked).EndObject(),
+    };
+
     public static Report KeepAlive(LeaseKeepAliveResponse response) => new()
     {
         Message = response.Header,

@@ -24,13 +24,24 @@ internal sealed class KeyPages(ClusterLink link, KeySpan range)
     /// <exception cref="CallException">A call failed.</exception>
     public async IAsyncEnumerable<KeyValue> ReadAsync(long revision)
     {
-        RangeRequest request = new() { Key = range.Key, RangeEnd = range.End, Revision = revision, Limit = 32 };
+        await foreach (RangeResponse page in ReadPagesAsync(new() { Revision = revision }))
+        {
+            foreach (KeyValue pair in page.Kvs)
+                yield return pair;
+        }
+    }
+
+    /// <summary>Reads the pages in order.</summary>
+    /// <param name="request">The revision and the filters, which may change between pages. It gets the range and the limit of each page.</param>
+    /// <exception cref="CallException">A call failed.</exception>
+    public async IAsyncEnumerable<RangeResponse> ReadPagesAsync(RangeRequest request)
+    {
+        (request.Key, request.RangeEnd, request.Limit) = (range.Key, range.End, 32);
         while (true)
         {
             RangeResponse page = await ReadPageAsync(request);
             link.Checked(page.Header);
-            foreach (KeyValue pair in page.Kvs)
-                yield return pair;
+            yield return page;
             if (!page.More)
                 yield break;
             request.Key = ByteString.CopyFrom([.. page.Kvs[^1].Key.Span, 0]);

@@ -30,6 +30,8 @@ internal sealed class SpaceSubject : IAsyncDisposable
 
     public string Url { get; }
 
+    public ICallInvoker Calls => _client.Invoker;
+
     public static async Task<SpaceSubject> TenetAsync(QuotaMode mode = QuotaMode.File, bool upkeep = false)
     {
         TemporaryDirectory directory = new();

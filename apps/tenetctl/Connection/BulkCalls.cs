@@ -1,0 +1,42 @@
+using System.Diagnostics;
+using Tenet.Client;
+using Tenet.Client.Calls;
+using Tenet.Protocol.Errors;
+
+namespace Tenet.Ctl.Connection;
+
+/// <summary>The many calls of a command that frees space. A member at its limit lets them wait, or refuses them for a while.</summary>
+internal sealed class BulkCalls(Session session, GlobalFlags flags)
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+
+    private readonly TimeSpan _timeout = flags.CommandTimeout.IsGiven ? flags.CommandTimeout.Value : TimeSpan.FromMinutes(5);
+
+    public CallOptions Options => new() { Timeout = _timeout };
+
+    /// <summary>Sends a request, and repeats it while the member says that it has not executed it.</summary>
+    /// <exception cref="CallException">The call failed.</exception>
+    public async Task<TResponse> CallAsync<TRequest, TResponse>(ClientMethod<TRequest, TResponse> method, TRequest request, CallOptions? options = null)
+        where TRequest : class
+        where TResponse : class
+    {
+        long startedAt = Stopwatch.GetTimestamp();
+        while (true)
+        {
+            try
+            {
+                return await session.TryCallAsync(method, request, options ?? Options);
+            }
+            catch (CallException refusal) when (FailureKinds.IsNotStarted(refusal) && !IsLearner(refusal) && HasTime(startedAt))
+            {
+                await PauseAsync();
+            }
+        }
+    }
+
+    public bool HasTime(long startedAt) => Stopwatch.GetElapsedTime(startedAt) < _timeout;
+
+    public Task PauseAsync() => Task.Delay(Pause, session.Cancellation);
+
+    private static bool IsLearner(CallException refusal) => refusal.Message == EtcdErrors.NotSupportedForLearner.Message;
+}
