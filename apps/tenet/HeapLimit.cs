@@ -80,7 +80,7 @@ internal sealed class HeapLimit(long flagBytes, ContainerMemory container, ILog 
         if (IsTight() || !TryRefresh())
         {
             if (mayCollect)
-                log.Warn("the member holds more than fits the container's new memory limit; raise it, or delete keys and compact", new LogField("limit-bytes", containerBytes));
+                log.Warn("the member holds more than fits the container's new memory limit; raise it. 'tenetctl usage' shows what the data takes, and 'tenetctl top' what clients hold", new LogField("limit-bytes", containerBytes));
             return false;
         }
 

@@ -63,7 +63,7 @@ public sealed class Member : IAsyncDisposable
         Events = new EventsService(local, engine.Healing, engine.Events, engine.Environment.Files, engine.Copies, data.Members, requests);
         Gate = new CallGate(local, engine.State, engine.Healing, data.Members, tasks.LeaderWatch, requests, open, audit);
         Usage = new UsageService(local.Log, engine.Usage, requests);
-        Space = new SpaceService(local.Options, engine.Usage.Budget, data, requests, engine.Tasks.Growth);
+        Space = new SpaceService(local.Options, engine.Usage.Budget, data, requests, engine.Tasks.Growth, new SpaceReporter(local, data, engine.Space));
         Backup = new BackupService(local.Options, local.Clock, requests, tasks.Archive);
         ArchiveRelay archive = new(local, requests, tasks.Archive);
         ArchivedRanges = new ArchivedRangeService(local, data.Store, requests, archive);

@@ -60,8 +60,9 @@ internal sealed class MemberEngine
         IsRestart = recovered.Founders.Count == 0 && recovered.Remotes.Count == 0;
 
         Data = MemberData.Open(member, Environment, State, Healing.HasDatabase, Usage.Budget, Memory, recovered.Backend, tokens.Simple, _inboxes.WatchSignal.Set);
-        Requests = new MemberRequests(member, Environment, State, Healing.ReportDamage, Usage.ShedReason, Data, tokens, _inboxes);
-        Tasks = new MemberTasks(member, Environment, State, Healing, Data.Memory.Plan, Data, Requests, recovered.Log, _inboxes, archive);
+        Space = new SpaceMeter(member, Data, Healing);
+        Requests = new MemberRequests(member, Environment, State, Healing.ReportDamage, Usage.ShedReason, Data, Space, tokens, _inboxes);
+        Tasks = new MemberTasks(member, Environment, State, Healing, Data.Memory.Plan, Data, Space, Requests, recovered.Log, _inboxes, archive);
         Histories = new PeerHistories(member, State, Data.Members);
         HistoryRecorder history = new(member, State, Environment.Files, Data, Histories, _inboxes.CommitSignal) { CanHavePeers = OnlyVoterCheck.CanHavePeers(options, environment) };
         history.Recover(recovered.Snapshot, recovered.Entries, recovered.HardState.Commit, Healing.HasDatabase);
@@ -120,6 +121,8 @@ internal sealed class MemberEngine
     public RecentEvents Events { get; }
 
     public MemoryPlan Memory { get; }
+
+    public SpaceMeter Space { get; }
 
     /// <summary>Who uses the member, and the memory that clients hold.</summary>
     public UsageLedger Usage { get; }
@@ -192,7 +195,8 @@ internal sealed class MemberEngine
         TokenIssuer tokens = TokenOptions.Open(options, environment);
         ArchiveObjects? archive = MemberArchive.Open(options, environment);
         HealingStart start = new(options, environment, new MemberRecovery(options, environment, new WalMeter(metrics)));
-        return await start.OpenAsync(recovered => Assemble(options, environment, metrics, tokens, archive, recovered));
+        StartMemory memory = new(options, environment.Files);
+        return await memory.GuardAsync(start.OpenAsync(recovered => Assemble(options, environment, metrics, tokens, archive, memory.Note(recovered))));
     }
 
     private static MemberEngine Assemble(MemberOptions options, MemberEnvironment environment, MemberMetrics metrics, TokenIssuer tokens, ArchiveObjects? archive, RecoveredMember recovered)

@@ -60,6 +60,9 @@ public sealed partial class WriteAheadLog : IDisposable
     /// <summary>True if <see cref="PrepareNextSegment"/> has work to do. Any thread.</summary>
     public bool NeedsNextSegment => !_next.IsReady;
 
+    /// <summary>True if half of the present segment is used, and the next one is not ready. Any thread.</summary>
+    internal bool NeedsNextSegmentSoon => NeedsNextSegment && Volatile.Read(ref _position) > _options.SegmentBytes / 2;
+
     /// <summary>
     /// Appends entries and then the hard state. They are durable afterwards if there are entries, or if term or vote have changed. A new
     /// commit index alone stays in memory until the next durable operation (docs/spec/storage.md, 2.7).

@@ -1,6 +1,7 @@
 using Tenet.Ctl.Usage;
 using Tenet.Foundation.Text;
 using Tenet.Protocol.Findings;
+using Tenet.Protocol.Space;
 using Tenet.Protocol.Tenetpb;
 using Tenet.WebConsole.Health;
 using static Tenet.Protocol.Findings.Phrases;
@@ -12,7 +13,7 @@ internal static class StatusFacts
 {
     public static (string Label, string Text)[] Of(HealthSurvey survey) => survey.Members.All(static one => one.Status is null)
         ? []
-        : [("Space", Space(survey)), ("Quotas", Quotas(survey)), ("Backup", Backup(survey)), ("Certificates", Certificates(survey))];
+        : [("Space", Space(survey)), .. NearestLimit(survey), ("Quotas", Quotas(survey)), ("Backup", Backup(survey)), ("Certificates", Certificates(survey))];
 
     /// <summary>The report with the newest data; null if root has got none.</summary>
     public static MemberReport? Newest(HealthSurvey survey) => survey.Members.Where(static one => one.Report is { IsRestricted: false }).MinBy(survey.LagOf)?.Report;
@@ -34,6 +35,14 @@ internal static class StatusFacts
 
         static double ShareOf(SurveyedMember one) => CommonFindings.Share(one.UsedBytes(), one.Status.DbSizeQuota);
     }
+
+    /// <summary>Shown from half full on.</summary>
+    private static IEnumerable<(string Label, string Text)> NearestLimit(HealthSurvey survey) => survey.Members
+        .SelectMany(static one => one.Report?.Space?.Limits ?? [], static (one, limit) => (Name: one.Name(), Limit: limit))
+        .Where(static one => one.Limit.IsFull || one.Limit.Share() >= 0.5)
+        .OrderByDescending(static one => (one.Limit.IsFull, one.Limit.Share()))
+        .Take(1)
+        .Select(static one => ("Limit", $"{one.Limit.Name} of {one.Name}, {Percent(Math.Min(1, one.Limit.Share()))}: {one.Limit.Parts()}. {one.Limit.Summary}".TrimEnd()));
 
     private static string Quotas(HealthSurvey survey) => Newest(survey) switch
     {

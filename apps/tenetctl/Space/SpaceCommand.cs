@@ -29,7 +29,7 @@ internal static class SpaceCommand
             Group = CommandGroups.Cluster,
             YieldsAbbreviations = true,
             Description = $"""
-                Shows keys, bytes and writes for each sub-prefix, and the largest and most rewritten keys. If the database is nearly full, it
+                Shows keys, bytes and writes for each sub-prefix, and the largest and most rewritten keys. Near a limit of quota, memory or disk, it
                 also says what would free how much, with the commands. It changes nothing. Root also sees how live data grows, and how full the
                 quotas of prefixes are.
 
@@ -94,9 +94,25 @@ internal static class SpaceCommand
         bool isCorrupt = status is not null && PagedSpace.HasAlarm(status, AlarmType.Corrupt);
         if (isCorrupt)
             return report with { Advice = SpaceAdvisor.WhileCorrupt };
-        ByteString? sample = whole.Bulk is { } bulk ? await FirstValueAsync(session, bulk.Name) : null;
-        return report with { Advice = new SpaceAdvisor(globals, whole, report.KnowsHistory, members.Members.Count, sample).Advise() };
+        if (whole.Decision is not { } decision || decision.Limits[0].IsFull || Raiser(decision, whole.Header.MemberId, members) is not { ClientURLs: [var url, ..] } raiser)
+            return report with { Advice = await AdviseAsync(whole, endpoint: null) };
+
+        // Only the member that has raised the alarm knows why.
+        SpaceResponse? its = await AskOneAsync(session, url, new(request) { Prefix = ByteString.Empty }, counting);
+        SpaceAdvice advice = await AdviseAsync(its ?? whole, its is null ? null : url);
+        string name = SpaceText.Name(ByteString.CopyFromUtf8(raiser.Name));
+        string note = its is null ? $"Member {name} has raised the alarm, and does not say why. Check its quota and its disk." : $"Member {name} has raised the alarm, and says:";
+        return report with { Advice = advice with { Findings = [note, .. advice.Findings] } };
+
+        async Task<SpaceAdvice> AdviseAsync(SpaceResponse counted, string? endpoint)
+        {
+            ByteString? sample = SpaceAdvisor.BulkOf(counted) is { } bulk ? await FirstValueAsync(session, bulk.Name) : null;
+            return new SpaceAdvisor(new(globals, endpoint), counted, report.KnowsHistory, members.Members.Count, sample).Advise();
+        }
     }
+
+    private static Member? Raiser(SpaceDecision decision, ulong asked, MemberListResponse members) =>
+        members.Members.FirstOrDefault(member => member.ID != asked && decision.AlarmMembers.Contains(member.ID));
 
     /// <returns>Null if it cannot be read.</returns>
     private static async Task<ByteString?> FirstValueAsync(Session session, ByteString prefix)
@@ -134,19 +150,26 @@ internal static class SpaceCommand
     {
         foreach (string endpoint in session.Addresses.Count > 1 ? session.Addresses : [])
         {
-            ClientInvoker member = session.Calls.At(endpoint);
-            try
-            {
-                await member.UnaryAsync(ClusterMethods.MemberList, new(), session.Bounded, session.Cancellation);
-                return await member.UnaryAsync(Method, request, options, session.Cancellation);
-            }
-            catch (CallException failure) when (failure is UnavailableException or { Code: StatusCode.Unimplemented })
-            {
-                // The next one may answer.
-            }
+            if (await AskOneAsync(session, endpoint, request, options) is { } space)
+                return space;
         }
 
         return null;
+    }
+
+    /// <returns>Null if it is down, or does not have the method.</returns>
+    private static async Task<SpaceResponse?> AskOneAsync(Session session, string endpoint, SpaceRequest request, CallOptions options)
+    {
+        ClientInvoker member = session.Calls.At(endpoint);
+        try
+        {
+            await member.UnaryAsync(ClusterMethods.MemberList, new(), session.Bounded, session.Cancellation);
+            return await member.UnaryAsync(Method, request, options, session.Cancellation);
+        }
+        catch (CallException failure) when (failure is UnavailableException or { Code: StatusCode.Unimplemented })
+        {
+            return null;
+        }
     }
 
     /// <returns>Null if the user may not see it.</returns>

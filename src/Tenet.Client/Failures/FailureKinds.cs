@@ -59,12 +59,19 @@ internal static class FailureKinds
             return new AccessDeniedException(code, text, inner);
         if (text == EtcdErrors.Compacted.Message)
             return new RevisionCompactedException(code, text, inner);
-        if (text == EtcdErrors.NoSpace.Message || IsExhausted(failure, "memory limit") || IsExhausted(failure, "prefix quota exceeded"))
+        if (IsFull(failure))
             return new NoSpaceException(code, text, inner);
         if (IsTooLarge(failure))
             return new TooLargeException(code, text, inner) { NeverSent = neverSent, IsTooLarge = failure.IsTooLarge };
         return failure;
     }
+
+    private static bool IsFull(CallException failure) =>
+        failure.Message == EtcdErrors.NoSpace.Message
+        || IsExhausted(failure, "memory limit")
+        || IsExhausted(failure, "prefix quota exceeded")
+        || IsExhausted(failure, "the disk of this member is full")
+        || IsExhausted(failure, "no space to record the deletion");
 
     private static bool IsTooLarge(CallException failure) =>
         failure.Message == EtcdErrors.RequestTooLarge.Message

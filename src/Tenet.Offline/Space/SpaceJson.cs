@@ -27,6 +27,7 @@ internal static class SpaceJson
             Rows(json, "most_written_keys", report.KnowsHistory ? space.MostWrittenKeys : null, report);
             Database(json, space);
             Growth(json, space.Growth);
+            Decision(json, space.Decision);
             Quotas(json, space);
             Remedies(json, report.Advice?.Remedies ?? []);
             json.WriteEndObject();
@@ -50,6 +51,52 @@ internal static class SpaceJson
         json.WriteBoolean("no_space_alarm", space.HasNoSpaceAlarm);
         json.WriteBoolean("upkeep", space.HasUpkeep);
         json.WriteEndObject();
+    }
+
+    private static void Decision(Utf8JsonWriter json, SpaceDecision? decision)
+    {
+        if (decision is null)
+        {
+            json.WriteNull("decision");
+            return;
+        }
+
+        json.WriteStartObject("decision");
+        json.WriteStartArray("limits");
+        foreach (SpaceLimit limit in decision.Limits)
+            Limit(json, limit);
+        json.WriteEndArray();
+        json.WriteNumber("leases", decision.Leases);
+        json.WriteNumber("unused_leases", decision.UnusedLeases);
+        json.WriteNumber("users", decision.Users);
+        json.WriteNumber("roles", decision.Roles);
+        json.WriteString("short_history", decision.ShortHistory.Length > 0 ? decision.ShortHistory : null);
+        json.WriteEndObject();
+    }
+
+    private static void Limit(Utf8JsonWriter json, SpaceLimit limit)
+    {
+        json.WriteStartObject();
+        json.WriteString("name", limit.Name);
+        json.WriteNumber("limit_bytes", limit.LimitBytes);
+        json.WriteNumber("used_bytes", limit.UsedBytes);
+        json.WriteNumber("history_bytes", limit.HistoryBytes);
+        json.WriteNumber("gap_bytes", limit.GapBytes);
+        json.WriteNumber("lease_bytes", limit.LeaseBytes);
+        json.WriteNumber("user_bytes", limit.UserBytes);
+        json.WriteBoolean("is_near", limit.IsNear);
+        json.WriteBoolean("is_full", limit.IsFull);
+        json.WriteString("summary", limit.Summary);
+        Strings(json, "steps", limit.Steps);
+        json.WriteEndObject();
+    }
+
+    private static void Strings(Utf8JsonWriter json, string name, IEnumerable<string> values)
+    {
+        json.WriteStartArray(name);
+        foreach (string value in values)
+            json.WriteStringValue(value);
+        json.WriteEndArray();
     }
 
     private static void Growth(Utf8JsonWriter json, GrowthForecast? growth)
@@ -84,10 +131,7 @@ internal static class SpaceJson
         {
             json.WriteStartObject();
             json.WriteString("text", remedy.Text);
-            json.WriteStartArray("commands");
-            foreach (string command in remedy.Commands)
-                json.WriteStringValue(command);
-            json.WriteEndArray();
+            Strings(json, "commands", remedy.Commands);
             json.WriteEndObject();
         }
 

@@ -12,7 +12,7 @@ internal sealed record SpaceReport(SpaceResponse Space, bool IsByWrites)
     /// <summary>False if only the current versions of keys were read.</summary>
     public bool KnowsHistory { get; init; } = true;
 
-    /// <summary>Null unless the database is nearly full.</summary>
+    /// <summary>Null unless a limit is near.</summary>
     public SpaceAdvice? Advice { get; init; }
 
     public IReadOnlyList<SpaceRow> Prefixes => IsByWrites ? Space.MostWrittenPrefixes : Space.Prefixes;

@@ -16,7 +16,7 @@ internal static class SpaceText
 
     public static void Write(OutputWriter output, SpaceReport report)
     {
-        foreach (string line in Heading(report).Concat(Tables(report)).Concat(Quotas(report.Space)).Concat(Advice(report.Advice)))
+        foreach (string line in Heading(report).Concat(Limits(report.Space.Decision)).Concat(Tables(report)).Concat(Quotas(report.Space)).Concat(Advice(report.Advice)))
             output.Line(line);
     }
 
@@ -48,6 +48,10 @@ internal static class SpaceText
             yield return Database(space);
         if (space.HasUpkeep)
             yield return "Upkeep compacts and defragments it as needed.";
+        if (space.Decision is { } decision && decision.Leases + decision.Users + decision.Roles > 0)
+            yield return $"Leases: {Number(decision.Leases)}, of which {Number(decision.UnusedLeases)} have no keys. Users: {Number(decision.Users)}. Roles: {Number(decision.Roles)}.";
+        if (space.Decision is { ShortHistory: [_, ..] shortHistory })
+            yield return shortHistory;
         if (space.Growth is { } growth)
             yield return Growth(growth);
         if (space.HasNoSpaceAlarm)
@@ -59,6 +63,15 @@ internal static class SpaceText
         string sizes = $"The database has {ByteCounts.Format(space.DatabaseBytes)}, of which {ByteCounts.Format(space.DatabaseBytesInUse)} are in use.";
         long used = space.IsQuotaForBytesInUse ? space.DatabaseBytesInUse : space.DatabaseBytes;
         return space.QuotaBytes > 0 ? $"{sizes} It fills {Share(used, space.QuotaBytes)} of its quota of {ByteCounts.Format(space.QuotaBytes)}." : sizes;
+    }
+
+    private static IEnumerable<string> Limits(SpaceDecision? decision) =>
+        Table(["FULL", "OF", "KEYS", "HISTORY", "GAPS", "LEASES", "USERS", "LIMIT"], [.. decision?.Limits.Select(LimitCells) ?? []]);
+
+    private static string[] LimitCells(SpaceLimit limit)
+    {
+        long[] sizes = [limit.LimitBytes, limit.KeyBytes(), limit.HistoryBytes, limit.GapBytes, limit.LeaseBytes, limit.UserBytes];
+        return [Share(Math.Min(limit.UsedBytes, limit.LimitBytes), limit.LimitBytes), .. sizes.Select(static bytes => ByteCounts.Format(bytes)), limit.Name];
     }
 
     private static string Growth(GrowthForecast growth)

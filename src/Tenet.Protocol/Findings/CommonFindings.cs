@@ -29,12 +29,12 @@ internal static class CommonFindings
     public static Finding NoSpace() => Finding.Of(
         "no-space", Levels.Critical, "Out of space",
         "The alarm NOSPACE is raised, so the cluster refuses writes. Reads and deletions work.",
-        "`tenetctl usage` prints the commands that free space and end the alarm. Or raise `--quota-backend-bytes`, and run `tenetctl alarm disarm`.").OfCluster();
+        "`tenetctl usage` prints the commands that free space and end the alarm. Or raise the limit that is full, and run `tenetctl alarm disarm`.").OfCluster();
 
-    public static Finding? NearQuota(string name, long used, long quota) => quota <= 0 || used < FillMax * quota ? null : Finding.Of(
+    public static Finding? NearQuota(string name, long used, long quota, string? remedy = null) => quota <= 0 || used < FillMax * quota ? null : Finding.Of(
         "quota-nearly-full", Levels.Warning, "Near the quota",
         $"The database of {name} has {ByteCounts.Format(used)} of {ByteCounts.Format(quota)}. At the quota, the cluster refuses writes.",
-        "`tenetctl usage` shows what would free space. Or raise `--quota-backend-bytes`.");
+        remedy ?? "`tenetctl usage` shows what would free space. Or raise `--quota-backend-bytes`.");
 
     public static Finding? Growth(GrowthForecast? forecast)
     {

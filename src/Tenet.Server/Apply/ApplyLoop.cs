@@ -20,8 +20,8 @@ namespace Tenet.Server.Apply;
 /// <summary>
 /// Applies committed entries in order, answers the callers that wait for them, and decides when the backend commits and when Raft's log may
 /// be shortened. It is the only loop that writes to the state. It never waits for the disk, except that it applies nothing more while a
-/// full batch waits behind one that is still being committed. In a cluster it has its own thread, so that long work, such as installing a
-/// snapshot, delays no timers.
+/// full batch waits behind one that is still being committed, or while full memory waits for a compaction. In a cluster it has its own thread,
+/// so that long work, such as installing a snapshot, delays no timers.
 /// </summary>
 internal sealed partial class ApplyLoop : ISharedTurn
 {
@@ -152,6 +152,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
     public bool RunTurn()
     {
         bool worked = TakeCommits();
+        TakeSpaceDemands();
         TakeWork();
         worked |= DoWork();
         worked |= _heldEvents.SendDue();
@@ -167,6 +168,19 @@ internal sealed partial class ApplyLoop : ISharedTurn
         foreach (ApplyWork work in _inbox.Work.TakeAll())
             _work.Enqueue(work);
     }
+
+    private void TakeSpaceDemands()
+    {
+        if (_inbox.SpaceDemands.Count == 0)
+            return;
+        List<SpaceDemand> demands = _inbox.SpaceDemands.TakeAll();
+        _snapshotForced |= demands.Contains(SpaceDemand.Snapshot);
+        if (demands.Contains(SpaceDemand.Count))
+            _prefixes.CountWhole();
+    }
+
+    /// <summary>A damaged database is not compacted, so nothing may wait for that.</summary>
+    private bool MustWait() => _backend.MustWait || (_memory.OutrunsCompaction() && _healing.MayCompact);
 
     private bool TakeCommits()
     {
@@ -229,7 +243,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
         IReadOnlyList<Entry> entries = apply.Entries;
         try
         {
-            while (left > 0 && _position < entries.Count && !_backend.MustWait)
+            while (left > 0 && _position < entries.Count && !MustWait())
             {
                 Apply(entries[_position++]);
                 left--;

@@ -40,7 +40,7 @@ internal sealed class MemberData
             PersistCheckpoints = true,
             CompleteOnPool = environment.CompleteOnPool,
         });
-        Store = MvccStore.Restore(backend, Lessor, environment.Parallel ?? SequentialRunner.Instance);
+        Store = MvccStore.Restore(backend, Lessor, environment.Parallel ?? SequentialRunner.Instance, MemoryPlan.StartBytesMax - Lessor.MemoryBytes);
         Store.Limits = environment.ReadLimits;
         Store.Metrics = member.Metrics.Store;
         Lessor.Metrics = member.Metrics.Leases;
@@ -80,10 +80,12 @@ internal sealed class MemberData
             CompleteOnPool = environment.CompleteOnPool,
         });
         Store.Observer = Watches;
+        long stateBytes = Store.MemoryBytes + Lessor.MemoryBytes + Auth.MemoryBytes;
+        if (stateBytes > MemoryPlan.StartBytesMax)
+            throw new InsufficientMemoryException("keys, leases and users do not fit into the heap");
         DefaultShare share = new(member, environment.Files);
-        Memory = new StateMemory(member.Log, budget, share.Fit(plan, Store.MemoryBytes + Lessor.MemoryBytes), share, Store, Lessor);
+        Memory = new StateMemory(member.Log, budget, share.Fit(plan, stateBytes), share, Store, Lessor, Auth, Alarms);
         Memory.Update();
-        HistoryBudget = options is { Upkeep: true, ReadOnly: false } ? new HistoryBudget(backend, Store, Quota, Memory, Alarms, options.MaxRequestBytes) : null;
         Compactions = new CompactionAuthors(member.Clock);
         IndexSpiller = new IndexSpiller(member, environment, backend, Store);
     }
@@ -110,9 +112,6 @@ internal sealed class MemberData
     public (long Size, long InUse) Sizes => Quota.IgnoresHeldPages ? (Backend.Expected.Size, Quota.UsedBytes) : Backend.Expected;
 
     public StateMemory Memory { get; }
-
-    /// <summary>Null without upkeep.</summary>
-    public HistoryBudget? HistoryBudget { get; }
 
     public CompactionAuthors Compactions { get; }
 

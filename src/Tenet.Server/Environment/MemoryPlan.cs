@@ -33,8 +33,17 @@ internal readonly record struct MemoryPlan(long FirstHeapBytes)
     /// <summary>The entries of peers' messages that wait for the consensus loop.</summary>
     public long InboxBytes => Math.Clamp(HeapBytes / 8, 8 << 20, 256 << 20);
 
-    /// <summary>Above this, the key index and the leases leave too little for the rest.</summary>
+    /// <summary>Above this, the key index, the leases and the users leave too little for the rest.</summary>
     public long StateBytesMax => Math.Max(HeapBytes / 5, (HeapBytes - FixedBytes) / 10 * 7);
+
+    /// <summary>A deleted key takes more memory than a live one until it is compacted. So deletions may add this much to a full state: the largest one fits.</summary>
+    public long DeletionReserve => FreeBeside(StateBytesMax) / 4;
+
+    /// <summary>Where deletions stop.</summary>
+    public long StateBytesCeiling => StateBytesMax + DeletionReserve;
+
+    /// <summary>No process survives a larger state. It is above all that a member accepts with the same limit.</summary>
+    public static long StartBytesMax => ProcessHeapBytes / 8 * 7 - FixedBytes / 3;
 
     /// <summary>A larger key index leaves the memory while that of a leader's snapshot is built, which can have <see cref="StateBytesMax"/>.</summary>
     public long ReplacedIndexBytesMax => Math.Min(HeapBytes / 16, 64 << 20);
@@ -52,7 +61,7 @@ internal readonly record struct MemoryPlan(long FirstHeapBytes)
 
     private long CatchUpBytesMax { get; init; } = long.MaxValue;
 
-    private static long ProcessHeapBytes => GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+    public static long ProcessHeapBytes => GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
 
     public static MemoryPlan Of(MemberOptions options)
     {
@@ -67,6 +76,13 @@ internal readonly record struct MemoryPlan(long FirstHeapBytes)
 
     /// <summary>The runtime gives its heap three quarters of a container's limit, and a limit in the options is divided in the same way.</summary>
     public static long HeapOf(long limit) => limit / 4 * 3;
+
+    /// <summary>A round memory limit under which a state of this size is not full.</summary>
+    public static long LimitFor(long stateBytes)
+    {
+        long limit = (stateBytes / 7 * 10 + FixedBytes) / 3 * 4;
+        return (limit / LimitMin + 1) * LimitMin;
+    }
 
     public MemoryPlan WithWholeHeap() => this with { FirstHeapBytes = ProcessHeapBytes, IsDefaultShare = false };
 

@@ -1,7 +1,7 @@
+using Tenet.Foundation.Files;
 using Tenet.Foundation.Text;
 using Tenet.Protocol.Findings;
 using Tenet.Protocol.Tenetpb;
-using Tenet.Server.Tasks;
 
 namespace Tenet.Server.Findings;
 
@@ -17,7 +17,7 @@ internal sealed class DiskRules(MemberOptions options, MemberEnvironment environ
         (string Flag, long? Free)[] disks = [("--data-dir", FreeBytes(options.DataDirectory)), ("--wal-dir", FreeBytes(options.WalDirectory))];
         _symptoms =
         [
-            .. disks.Where(disk => disk.Free < DatabaseVolume.ReserveBytes(environment))
+            .. disks.Where(disk => disk.Free < CopySpace.WriteReserve + 2 * environment.WalSegmentBytes)
                 .Select(disk => new Symptom(NearlyFull(disk.Flag, disk.Free!.Value)) { IsPublic = true }),
         ];
     }
@@ -26,7 +26,7 @@ internal sealed class DiskRules(MemberOptions options, MemberEnvironment environ
 
     private Finding NearlyFull(string flag, long free) => Finding.Of(
         "disk-nearly-full", free < environment.WalSegmentBytes ? Levels.Critical : Levels.Warning, $"A disk of {options.Name} is nearly full",
-        $"The disk of `{flag}` has {ByteCounts.Format(free)} free. The member stops when a write does not fit.",
+        $"The disk of `{flag}` has {ByteCounts.Format(free)} free. Writes are refused near its end, and the member stops if other programs take the rest.",
         "Free space there, or enlarge the disk. Delete no file of the member's log or database.",
         $"{options.Name} {flag}");
 }

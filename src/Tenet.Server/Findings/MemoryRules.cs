@@ -1,7 +1,6 @@
 using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Findings;
 using Tenet.Protocol.Tenetpb;
-using Tenet.Server.Apply;
 using Tenet.Server.Messages;
 using Tenet.Server.Requests;
 using static Tenet.Protocol.Findings.CommonFindings;
@@ -9,10 +8,9 @@ using static Tenet.Protocol.Findings.Phrases;
 
 namespace Tenet.Server.Findings;
 
-/// <summary>The memory of the data, of connections and of calls, and the threads for long reads.</summary>
-internal sealed class MemoryRules(LocalMember member, StateMemory memory, UsageLedger usage, MemberRequests requests) : IFindingRules
+/// <summary>The memory of connections and of calls, and the threads for long reads.</summary>
+internal sealed class MemoryRules(LocalMember member, UsageLedger usage, MemberRequests requests) : IFindingRules
 {
-    private const string Shrink = "Raise `--memory-limit` on all members. Or compact the history and delete keys: `tenetctl usage` shows where they are.";
     private const string FindHolder = "`tenetctl top --cluster --sort memory` shows who holds it. Slow that client down, or raise `--memory-limit`.";
     private const string FindConnections = "`tenetctl top --cluster` shows who has them. Close some, or raise `--memory-limit`.";
 
@@ -29,10 +27,6 @@ internal sealed class MemoryRules(LocalMember member, StateMemory memory, UsageL
 
     private IEnumerable<Finding> Limits()
     {
-        if (memory.CheckGrowth() is not null)
-            yield return Finding.Of("key-index-full", Levels.Critical, "The key index is full", "Keys, revisions and leases have used up their memory, so puts are refused.", Shrink);
-        else if (Share(memory.Bytes, memory.Plan.StateBytesMax) is > 0.75 and var index)
-            yield return Finding.Of("key-index-nearly-full", Levels.Warning, "The key index is nearly full", $"It has {Percent(index)} of the size at which puts are refused.", Shrink);
         if (_refusals.Follow(usage.Admission.Refused, member.Now) is var (level, age))
             yield return Finding.Of("connections-refused", level, "Clients were turned away", $"There was no memory for more connections {age}.", FindConnections);
     }

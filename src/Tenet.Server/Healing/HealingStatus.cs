@@ -25,6 +25,7 @@ internal sealed class HealingStatus : IHealing
     private readonly Lock _files = new();
     private volatile Lineage _lineage = Lineage.Unknown;
     private volatile string? _damage;
+    private volatile bool _hasUnhealedDamage;
     private volatile LossEvidence? _loss;
     private volatile LossNote? _note;
     private volatile Floor? _floor;
@@ -78,6 +79,8 @@ internal sealed class HealingStatus : IHealing
 
     /// <summary>The bytes of the entries after that snapshot. Written by the apply loop.</summary>
     public long UnsavedBytes => Volatile.Read(ref _unsavedBytes);
+
+    public bool MayCompact => _damage is null && !_hasUnhealedDamage;
 
     public bool KeepsLog => _damage is not null && !IsLogFull;
 
@@ -167,6 +170,7 @@ internal sealed class HealingStatus : IHealing
 
     public void ReportDamage(string damage)
     {
+        _hasUnhealedDamage = !_options.SelfHeal;
         if (!_options.SelfHeal || _damage is not null)
             return;
         _damage = damage;
@@ -211,6 +215,7 @@ internal sealed class HealingStatus : IHealing
 
     public void ReportInstalled()
     {
+        _hasUnhealedDamage = false;
         _damage = _serves ? null : _damage;
         Wake();
     }

@@ -25,6 +25,9 @@ internal sealed class ApplyInbox(WakeSignal signal)
     /// <summary>Storage versions to be stored, outside any entry (docs/spec/consensus.md, 7.3).</summary>
     public Mailbox<string> StorageVersions { get; } = new(signal);
 
+    /// <summary>What a lack of space asks for. Each is asked for again while it is needed.</summary>
+    public Mailbox<SpaceDemand> SpaceDemands { get; } = new(signal, 8);
+
     /// <summary>The commit loop has finished a job.</summary>
     public void CommitDone()
     {
@@ -34,6 +37,15 @@ internal sealed class ApplyInbox(WakeSignal signal)
 
     /// <summary>Whether a job was finished since the last call.</summary>
     public bool TakeCommitDone() => Interlocked.Exchange(ref _commitDone, 0) == 1;
+}
+
+internal enum SpaceDemand
+{
+    /// <summary>A Raft snapshot, so that the older segments of the log can go.</summary>
+    Snapshot,
+
+    /// <summary>A count of all live keys.</summary>
+    Count,
 }
 
 /// <summary>What the apply loop has to apply, in this order.</summary>

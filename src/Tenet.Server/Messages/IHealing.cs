@@ -72,6 +72,9 @@ internal interface IHealingPermits
     /// <summary>What is wrong with the database; null if nothing is known.</summary>
     string? Damage { get; }
 
+    /// <summary>False once damage was found, also with healing off. A commit that meets a damaged page stops the member.</summary>
+    bool MayCompact { get; }
+
     /// <summary>False if the member runs on its log alone, with a stand-in that holds only the membership.</summary>
     bool HasDatabase { get; }
 

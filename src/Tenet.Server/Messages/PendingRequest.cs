@@ -65,6 +65,9 @@ internal sealed class PendingRequest : IValueTaskSource<ApplyOutcome>, IThreadPo
 
     public long AppliedAt { get; set; }
 
+    /// <summary>The space that is set aside for the request, until its caller has the result.</summary>
+    public IDisposable? Reservation { get; set; }
+
     /// <summary>Awaited once, by the caller.</summary>
     public ValueTask<ApplyOutcome> Task => new(this, _result.Version);
 
@@ -97,7 +100,11 @@ internal sealed class PendingRequest : IValueTaskSource<ApplyOutcome>, IThreadPo
         }
     }
 
-    ApplyOutcome IValueTaskSource<ApplyOutcome>.GetResult(short token) => _result.GetResult(token);
+    ApplyOutcome IValueTaskSource<ApplyOutcome>.GetResult(short token)
+    {
+        Reservation?.Dispose();
+        return _result.GetResult(token);
+    }
 
     ValueTaskSourceStatus IValueTaskSource<ApplyOutcome>.GetStatus(short token) => _result.GetStatus(token);
 

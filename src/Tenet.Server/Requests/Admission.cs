@@ -5,7 +5,6 @@ using Tenet.Foundation.Text;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
-using Tenet.Server.Apply;
 using Tenet.Server.Errors;
 using Tenet.Server.Messages;
 using Tenet.State.Apply;
@@ -21,21 +20,19 @@ namespace Tenet.Server.Requests;
 /// <item>quota and arguments: the methods named <c>Check</c> and <c>CheckAsync</c>;</item>
 /// <item>load: <see cref="CheckLoad"/>;</item>
 /// <item>the caller's token and permissions: <see cref="Authorization.AdmitAsync"/>;</item>
-/// <item>the quotas of prefixes, which etcd does not have: <see cref="PrefixAdmission"/>;</item>
+/// <item>what etcd does not have: <see cref="SpaceAdmission"/>, then <see cref="PrefixAdmission"/>;</item>
 /// <item>size: <see cref="Encode"/>.</item>
 /// </list>
 /// The checks of the call itself (is there a leader, is this member a learner) have run before. Membership changes have their own checks,
 /// <see cref="ReconfigurationChecks"/>. After all this, <see cref="Proposals"/> refuses only if the member stops or its queue is full.
 /// </summary>
-internal sealed class Admission(LocalMember member, Quota quota, StateMemory memory, HistoryBudget? history, Proposals proposals)
+internal sealed class Admission(LocalMember member, Quota quota, Proposals proposals)
 {
     /// <summary>Entries that may be committed and not yet applied before new requests are refused.</summary>
     public const ulong ApplyLagMax = 5_000;
 
     /// <summary>A request up to this size is taken even while the log is crowded.</summary>
     public const int SmallEntryBytes = 4 * 1024;
-
-    private static readonly TimeSpan SpacePause = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Checks the quota and the arguments of a put.</summary>
     public ValueTask<EtcdError?> CheckAsync(PutRequest request) => CheckAsync(KvValidation.QuotaCost(request), request);
@@ -137,30 +134,18 @@ internal sealed class Admission(LocalMember member, Quota quota, StateMemory mem
         return data;
     }
 
-    private ValueTask<EtcdError?> CheckAsync(long cost, IMessage request) => Fits(cost) ? new(CheckBesideQuota(cost, request)) : AwaitSpaceAsync(cost, request);
+    /// <summary>etcd reports a full quota before anything else. With upkeep a write may wait instead, and only a valid one should.</summary>
+    private ValueTask<EtcdError?> CheckAsync(long cost, IMessage request) => member.Options.Upkeep || quota.Allows(cost) ? new(CheckArguments(request)) : RefuseForQuotaAsync();
 
-    private bool Fits(long cost) => cost == 0 || (quota.Allows(cost) && !memory.IsFull);
-
-    private EtcdError? CheckBesideQuota(long cost, IMessage request) => request switch
+    private EtcdError? CheckArguments(IMessage request) => request switch
     {
-        PutRequest put => KvValidation.Check(put) ?? memory.CheckGrowth(put),
-        TxnRequest txn => KvValidation.Check(txn, member.Options.MaxTransactionOperations) ?? (cost > 0 ? memory.CheckGrowth(txn) : null),
-        _ => memory.CheckGrowth(),
+        PutRequest put => KvValidation.Check(put),
+        TxnRequest txn => KvValidation.Check(txn, member.Options.MaxTransactionOperations),
+        _ => null,
     };
 
-    /// <summary>Writers that are faster than the upkeep's compaction wait for it. Only live data makes it refuse then.</summary>
-    private async ValueTask<EtcdError?> AwaitSpaceAsync(long cost, IMessage request)
+    private async ValueTask<EtcdError?> RefuseForQuotaAsync()
     {
-        TimeSpan end = member.Now + member.Options.RequestTimeout;
-        while (history?.MayFreeSpace == true && !Fits(cost))
-        {
-            if (member.Now >= end || member.StoppingToken.IsCancellationRequested)
-                return EtcdErrors.TooManyRequests;
-            await Task.Delay(SpacePause, member.Clock);
-        }
-
-        if (quota.Allows(cost))
-            return CheckBesideQuota(cost, request);
         await RaiseNoSpaceAsync();
         return EtcdErrors.NoSpace;
     }

@@ -19,6 +19,7 @@ internal sealed class MemberRequests
 {
     private readonly LocalMember _member;
     private readonly EngineState _state;
+    private readonly SpaceAdmission _space;
 
     public MemberRequests(
         LocalMember member,
@@ -27,6 +28,7 @@ internal sealed class MemberRequests
         Action<string> reportDamage,
         EtcdError shedReason,
         MemberData data,
+        SpaceMeter space,
         TokenIssuer tokens,
         Inboxes inboxes)
     {
@@ -36,7 +38,8 @@ internal sealed class MemberRequests
         Pending = new PendingRequests();
         Applied = new AppliedIndexWaits(member.Clock, state, environment.Completions);
         Proposals = new Proposals(member, state, shedReason, environment.Completions, Ids, data.Auth, Pending, inboxes.Consensus);
-        Admission = new Admission(member, data.Quota, data.Memory, data.HistoryBudget, Proposals);
+        Admission = new Admission(member, data.Quota, Proposals);
+        _space = new SpaceAdmission(member, data, space, Admission);
         Reads = new LinearizableReads(member, state, environment.Completions, Ids, inboxes.Consensus);
         int threads = environment.CompleteOnPool ? LongReads.DefaultThreads : 0;
         Scheduler scheduler = environment.Scheduler;
@@ -100,7 +103,7 @@ internal sealed class MemberRequests
     /// <summary>Proposes a request, with its caller's identity if authentication is on.</summary>
     /// <exception cref="RefusalException">It is refused before it is proposed.</exception>
     public ValueTask<PendingRequest> SubmitAsync(InternalRaftRequest request, CallContext? context) =>
-        context is not null && (Access.IsOn || Prefixes.MayExceed(request)) ? SubmitAdmittedAsync(request, context) : new(Submit(request, context, default));
+        context is not null ? SubmitAdmittedAsync(request, context) : new(Submit(request, context, default));
 
     /// <summary>Replicates a request and gives its response.</summary>
     /// <exception cref="RefusalException">It is refused.</exception>
@@ -116,9 +119,22 @@ internal sealed class MemberRequests
     {
         Admission.CheckLoad(_member.Options, _state, request).ThrowIfRefused();
         AuthIdentity who = Access.IsOn ? await Access.AdmitAsync(request, context) : default;
-        if (Prefixes.MayExceed(request))
-            await Prefixes.RequireSpaceAsync(request, context);
-        return Submit(request, context, who);
+
+        // After the permissions, because a refusal tells something about keys that the caller may not know.
+        IDisposable? reservation = _member.Options.ReadOnly ? null : await _space.AdmitAsync(request, context);
+        try
+        {
+            if (Prefixes.MayExceed(request))
+                await Prefixes.RequireSpaceAsync(request, context);
+            PendingRequest pending = Submit(request, context, who);
+            pending.Reservation = reservation;
+            return pending;
+        }
+        catch
+        {
+            reservation?.Dispose();
+            throw;
+        }
     }
 
     private PendingRequest Submit(InternalRaftRequest request, CallContext? context, AuthIdentity who)

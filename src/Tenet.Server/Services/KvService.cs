@@ -1,7 +1,5 @@
-using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Tenet.Foundation.Logging;
-using Tenet.Protocol.Accounting;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
@@ -21,9 +19,6 @@ namespace Tenet.Server.Services;
 public sealed partial class KvService
 {
     private const string ProcessedByRaft = "process raft request";
-
-    /// <summary>A write that needs less memory to apply is covered by the limit of the backend's batch.</summary>
-    private const long LargeWriteBytes = 1 << 20;
 
     private readonly LocalMember _member;
     private readonly MemberData _data;
@@ -96,7 +91,8 @@ public sealed partial class KvService
     internal async ValueTask<Answer<DeleteRangeResponse>> AnswerAsync(DeleteRangeRequest request, CallContext context)
     {
         Admission.Check(request).ThrowIfRefused();
-        (PendingRequest pending, ApplyOutcome outcome) = await ReplicateAsync(new InternalRaftRequest { DeleteRange = request }, _data.Memory.ToApply(request), context);
+        PendingRequest pending = await _requests.SubmitAsync(new InternalRaftRequest { DeleteRange = request }, context);
+        ApplyOutcome outcome = await pending.Task;
         DeleteRangeResponse response = Unwrap<DeleteRangeResponse>("DeleteRange", pending, outcome);
         response.Header = _requests.Headers.Fill(response.Header);
         RequestTrace trace = Traced(pending, "delete keys from bolt db");
@@ -123,7 +119,8 @@ public sealed partial class KvService
         if (KvValidation.AsksForRevision(request))
             await RequireRevisionsAsync(request, context);
 
-        (PendingRequest pending, ApplyOutcome outcome) = await ReplicateAsync(new InternalRaftRequest { Txn = request }, _data.Memory.ToApply(request), context);
+        PendingRequest pending = await _requests.SubmitAsync(new InternalRaftRequest { Txn = request }, context);
+        ApplyOutcome outcome = await pending.Task;
         TxnResponse response = Unwrap<TxnResponse>("Txn", pending, outcome);
         response.Header = _requests.Headers.Fill(response.Header);
         RequestTrace trace = Traced(pending, "apply the chosen operations");
@@ -131,30 +128,6 @@ public sealed partial class KvService
         if (trace.IsSlow)
             LogSlowTransaction(in trace, readOnly: false, response);
         return outcome.Pending is { } rest ? await CompleteAsync(response, rest, context) : new(response);
-    }
-
-    /// <summary>Replicates a write that needs much more memory to apply than its own size. Once it is in the log, no member can refuse it.</summary>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<(PendingRequest Pending, ApplyOutcome Outcome)> ReplicateAsync(InternalRaftRequest request, long applyBytes, CallContext context)
-    {
-        long reserved = applyBytes < LargeWriteBytes ? 0 : await ReserveAsync(request, applyBytes, context);
-        PendingRequest pending = await _requests.SubmitAsync(request, context);
-        ApplyOutcome outcome = await pending.Task;
-        pending.Account?.Charge(-reserved);
-        return (pending, outcome);
-    }
-
-    private async ValueTask<long> ReserveAsync(InternalRaftRequest request, long bytes, CallContext context)
-    {
-        // First, because the refusal tells something about keys that the caller may not know.
-        if (_requests.Access.IsOn)
-            await _requests.Access.AdmitAsync(request, context);
-        if (bytes > _data.Memory.Free)
-            throw LimitErrors.TooLargeToApply.ToException();
-        CallAccount account = context.Account;
-        long reserved = Math.Min(bytes, account.Budget.ReservationMax);
-        await account.ReserveAsync(reserved, context.Cancellation);
-        return reserved;
     }
 
     /// <summary>

@@ -15,7 +15,7 @@ using Tenet.State.Mvcc;
 namespace Tenet.Server.Services;
 
 /// <summary>tenetpb.Usage/Space. It reads the member's own data like a serializable range, so it needs neither a leader nor free space.</summary>
-internal sealed class SpaceService(MemberOptions options, MemoryBudget budget, MemberData data, MemberRequests requests, GrowthLoop growth)
+internal sealed class SpaceService(MemberOptions options, MemoryBudget budget, MemberData data, MemberRequests requests, GrowthLoop growth, SpaceReporter reporter)
 {
     public async ValueTask<SpaceResponse> Space(SpaceRequest request, CallContext context)
     {
@@ -55,6 +55,7 @@ internal sealed class SpaceService(MemberOptions options, MemoryBudget budget, M
         (response.DatabaseBytes, response.DatabaseBytesInUse) = data.Sizes;
         response.QuotaBytes = Math.Max(0, data.Quota.Bytes);
         response.IsQuotaForBytesInUse = options.QuotaMode == QuotaMode.InUse;
+        response.Decision = reporter.Report(prefix.IsEmpty ? response.Total.HistoryBytes : null);
         response.HasUpkeep = options.Upkeep;
         response.Quotas.Add(data.Store.Prefixes.Limited
             .Where(counted => counted.Quota.Prefix.Span.StartsWith(prefix.Span) || prefix.Span.StartsWith(counted.Quota.Prefix.Span))

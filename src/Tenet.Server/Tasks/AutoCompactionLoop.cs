@@ -30,6 +30,7 @@ internal sealed class AutoCompactionLoop : ITurn
     private readonly TimeProvider _clock;
     private readonly ILog _log;
     private readonly EngineState _state;
+    private readonly IHealingPermits _healing;
     private readonly MvccStore _store;
     private readonly CompactionAuthors _authors;
     private readonly Proposals _requests;
@@ -43,13 +44,14 @@ internal sealed class AutoCompactionLoop : ITurn
     private long _lastRevision;
     private Running? _running;
 
-    public AutoCompactionLoop(LocalMember member, EngineState state, MvccStore store, CompactionAuthors authors, Proposals requests)
+    public AutoCompactionLoop(LocalMember member, EngineState state, IHealingPermits healing, MvccStore store, CompactionAuthors authors, Proposals requests)
     {
         MemberOptions options = member.Options;
         _options = options;
         _clock = member.Clock;
         _log = member.Log;
         _state = state;
+        _healing = healing;
         _store = store;
         _authors = authors;
         _requests = requests;
@@ -78,6 +80,8 @@ internal sealed class AutoCompactionLoop : ITurn
         }
     }
 
+    private bool MayPropose => _state.IsLeader && _healing.MayCompact;
+
     private TimeSpan Now => _clock.GetElapsedTime(0);
 
     public bool RunTurn()
@@ -100,13 +104,13 @@ internal sealed class AutoCompactionLoop : ITurn
     private void RunRevision()
     {
         long revision = _store.CurrentRevision - _options.AutoCompactionRevisions;
-        if (_state.IsLeader && revision > 0 && IsWanted(revision))
+        if (MayPropose && revision > 0 && IsWanted(revision))
             Start(revision, "revision", new LogField("revision-compaction-retention", _options.AutoCompactionRevisions));
     }
 
     private void RunPeriodic(TimeSpan now)
     {
-        if (_state.IsLeader && now - _lastSuccess >= _wait && IsWanted(_notes.Peek()))
+        if (MayPropose && now - _lastSuccess >= _wait && IsWanted(_notes.Peek()))
         {
             _wait = _period;
             Start(_notes.Peek(), "periodic", new LogField("compact-period", _options.AutoCompactionPeriod));

@@ -2,6 +2,7 @@ using Tenet.Foundation;
 using Tenet.Foundation.Logging;
 using Tenet.Foundation.Text;
 using Tenet.Protocol.Errors;
+using Tenet.Server.Errors;
 using Tenet.Server.Loops;
 using Tenet.Server.Messages;
 using Tenet.Server.Threads;
@@ -12,13 +13,12 @@ namespace Tenet.Server.Tasks;
 
 /// <summary>
 /// Runs compactions in small steps with a rest after each, so that clients notice little, however much there is to remove. The revisions
-/// cannot be read any more once the compaction was applied; this only frees their space.
+/// cannot be read any more once the compaction was applied; this only frees their space. So it can stand still while the database is
+/// damaged: a commit that meets a damaged page stops the member.
 /// </summary>
-internal sealed class CompactionLoop(LocalMember member, Completions completions, MvccStore store, Backend backend, WakeSignal signal, Action backendWritten) : ITurn
+internal sealed class CompactionLoop(
+    LocalMember member, IHealing healing, Completions completions, MvccStore store, Backend backend, CompactionPace pace, WakeSignal signal, Action backendWritten) : ITurn
 {
-    /// <summary>A compaction that has time deletes this many times fewer records in a step, so that its commits stay small beside the fsyncs of the log.</summary>
-    private const int GentleFactor = 16;
-
     /// <summary>Time between two checks whether the file is still being defragmented.</summary>
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(50);
 
@@ -29,7 +29,7 @@ internal sealed class CompactionLoop(LocalMember member, Completions completions
 
     private readonly Lock _lock = new();
     private readonly List<(long Revision, TaskCompletionSource Waiter)> _waiters = [];
-    private readonly long _rest = member.Clock.TimestampsOf(member.Options.CompactionSleepInterval);
+    private readonly long _commitPause = member.Clock.TimestampsOf(TimeSpan.FromMilliseconds(2));
     private readonly long _retryInterval = member.Clock.TimestampsOf(RetryInterval);
     private long _nextAt = long.MinValue;
     private long _startedAt = long.MinValue;
@@ -40,9 +40,6 @@ internal sealed class CompactionLoop(LocalMember member, Completions completions
     public string Name => "compaction";
 
     public long WakeAt => store.HasCompactionWork ? _nextAt : long.MaxValue;
-
-    /// <summary>Says whether the running compaction is the upkeep's, and space is not short.</summary>
-    public required Func<bool> HasTime { get; init; }
 
     /// <summary>A compaction has been applied.</summary>
     public void Wake() => signal.Set();
@@ -64,9 +61,12 @@ internal sealed class CompactionLoop(LocalMember member, Completions completions
         long now = member.Clock.GetTimestamp();
         if (now < _nextAt)
             return false;
-        if (backend.IsDefragmenting || store.IsIndexSpilled)
+        bool isDamaged = !healing.MayCompact;
+        if (isDamaged)
+            RefuseWaiters();
+        if (isDamaged || backend.IsDefragmenting || store.IsIndexSpilled || pace.AwaitsCommit)
         {
-            _nextAt = now + _retryInterval;
+            _nextAt = now + (pace.AwaitsCommit ? _commitPause : _retryInterval);
             return false;
         }
 
@@ -79,17 +79,34 @@ internal sealed class CompactionLoop(LocalMember member, Completions completions
 
         RevokeViews(now);
         bool prunes = store.IsPruningIndex;
-        int factor = !prunes && HasTime() && !IsAwaited() ? GentleFactor : 1;
-        bool more = store.RunCompactionBatch(Math.Max(1, member.Options.CompactionBatchLimit / factor));
+        bool more = Step(prunes ? Math.Max(1, member.Options.CompactionBatchLimit) : pace.Records(IsAwaited()));
         if (prunes)
             MeasurePruning(member.Clock.GetElapsedTime(now));
         backendWritten();
         long ended = member.Clock.GetTimestamp();
         member.Metrics.CompactionPause.Observe(member.Clock.GetElapsedTime(now, ended).TotalMilliseconds);
-        _nextAt = ended + _rest;
+        _nextAt = ended + member.Clock.TimestampsOf(pace.Rest);
         if (!more)
             Finish(ended);
         return true;
+    }
+
+    /// <returns>True if work remains.</returns>
+    private bool Step(int limit)
+    {
+        try
+        {
+            long before = store.RecordsCompacted;
+            bool more = store.RunCompactionBatch(limit);
+            pace.OnDeleted(store.RecordsCompacted - before);
+            return more;
+        }
+        catch (CorruptionException damage)
+        {
+            member.Log.Error("a compaction has met damaged data, and stands still", new LogField("error", damage.Message));
+            healing.ReportDamage(damage.Message);
+            return true;
+        }
     }
 
     /// <summary>Cuts off the answers that have kept the compaction waiting for too long. Their history would otherwise fill the file.</summary>
@@ -161,6 +178,16 @@ internal sealed class CompactionLoop(LocalMember member, Completions completions
     {
         lock (_lock)
             return _waiters.Count > 0;
+    }
+
+    private void RefuseWaiters()
+    {
+        lock (_lock)
+        {
+            foreach ((_, TaskCompletionSource waiter) in _waiters)
+                waiter.TrySetException(MemberErrors.Damaged.ToException());
+            _waiters.Clear();
+        }
     }
 
     private bool ReleaseWaiters()

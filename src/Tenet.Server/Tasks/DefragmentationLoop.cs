@@ -50,6 +50,9 @@ internal sealed class DefragmentationLoop(
 
     public long WakeAt => _demands.Count > 0 || _current is not null ? _nextAt : long.MaxValue;
 
+    /// <summary>Called on the fresh file, before any compaction has made gaps in it.</summary>
+    public required Action Switched { get; init; }
+
     /// <summary>Asks for a defragmentation that begins after this call.</summary>
     public DefragmentationDemand Demand(bool isOptional = false)
     {
@@ -161,6 +164,7 @@ internal sealed class DefragmentationLoop(
         }
 
         TimeSpan pause = member.Clock.GetElapsedTime(pausedAt);
+        Switched();
         LogEnd(pause);
         End(null);
         return true;

@@ -6,7 +6,6 @@ using Tenet.Server.Messages;
 using Tenet.Server.Requests;
 using Tenet.Server.Threads;
 using Tenet.Server.Times;
-using Tenet.State.Apply;
 using Tenet.Wal;
 
 namespace Tenet.Server.Tasks;
@@ -21,6 +20,7 @@ internal sealed class MemberTasks
         IHealing healing,
         MemoryPlan plan,
         MemberData data,
+        SpaceMeter space,
         MemberRequests requests,
         WriteAheadLog log,
         Inboxes inboxes,
@@ -29,20 +29,22 @@ internal sealed class MemberTasks
         WakeSignal upkeepSignal = new();
         WakeSignal defragmentationSignal = new();
         Leases = new LeaseClock(member, state, data.Lessor, requests.Proposals);
-        Compaction = new CompactionLoop(member, environment.Completions, data.Store, data.Backend, upkeepSignal, inboxes.ApplySignal.Set)
-        {
-            HasTime = () => data.Compactions.IsLastOfUpkeep && data.HistoryBudget is { HasTime: true },
-        };
+        CompactionPace pace = new(member.Options, data, space, requests.Commits);
+        Compaction = new CompactionLoop(member, healing, environment.Completions, data.Store, data.Backend, pace, upkeepSignal, inboxes.ApplySignal.Set);
         Defragmentation = new DefragmentationLoop(
-            member, healing.ReportDamage, environment.Completions, environment.DefragmentStepRecords, data.Store, data.Backend, defragmentationSignal);
+            member, healing.ReportDamage, environment.Completions, environment.DefragmentStepRecords, data.Store, data.Backend, defragmentationSignal)
+        {
+            Switched = space.OnDefragmented,
+        };
         Versions = new VersionLoop(
             member, state, healing, environment.Files, environment.Questions, data.Members, data.StorageVersion, requests.Proposals, inboxes.Apply, upkeepSignal);
         LeaderWatch = new LeaderWatch(member, state, environment.Completions);
-        Growth = new GrowthLoop(member, environment, data);
+        Growth = new GrowthLoop(member, data, space);
         UnlinkedFiles = new UnlinkedFiles(PurgeSignal);
         data.Backend.TakesReplaced = UnlinkedFiles.Add;
         Archive = archive is null ? null : new MemberArchive(member, environment, state, healing, plan, archive, data, requests.Commits, UnlinkedFiles.Add);
-        PurgeLoop purge = new(member.Options, environment, log, UnlinkedFiles, Archive);
+        LogSpace logSpace = new(member.Options, environment, log, data.Backend, space, Archive, inboxes.Apply);
+        PurgeLoop purge = new(member.Options, environment, log, UnlinkedFiles, logSpace);
         Standby = member.Options.IsStandby ? new(member, environment, state, healing, data.Members, requests.Reads) : null;
         member.Metrics.Registry.Gauge(
             "tenet_standby_lag_seconds", "Age of the newest state that this standby is known to have; +Inf if it cannot tell, and 0 on other members.", () => Standby?.LagSeconds ?? 0);
@@ -56,16 +58,17 @@ internal sealed class MemberTasks
         }
 
         Checks = [new CorruptionLoop(member, state, healing, environment.Questions, data, requests, healing.Signal)];
-        List<ITurn> upkeep = [Leases, Compaction, Versions, LeaderWatch, new AutoCompactionLoop(member, state, data.Store, data.Compactions, requests.Proposals)];
+        List<ITurn> upkeep = [Leases, Compaction, Versions, LeaderWatch, new AutoCompactionLoop(member, state, healing, data.Store, data.Compactions, requests.Proposals)];
         if (Archive is not null)
             upkeep.Add(Archive.Watchdog);
         List<ITurn> onDisk = [purge, Growth];
-        if (member.Options.QuotaMode == QuotaMode.InUse)
-            onDisk.Add(new SpaceLoop(member, data, requests.Proposals));
-        if (data.HistoryBudget is { } budget)
+        NoSpaceAlarm alarm = new(member, state, data, space, requests.Proposals);
+        onDisk.Add(new UpkeepLoop(member, "space", alarm.NextInterval, alarm.RunAsync));
+        if (space.HasUpkeep)
         {
-            EarlyCompaction early = new(member, environment, state, healing, data, budget, requests);
-            AutoDefragmentation rewriting = new(member, environment, data, new DefragmentationTurn(member, environment.Questions, state, healing, data), Defragmentation);
+            EarlyCompaction early = new(member, state, healing, data, space, requests);
+            DefragmentationTurn turn = new(member, environment.Questions, state, healing, data);
+            AutoDefragmentation rewriting = new(member, environment.Random.Fork(), data, space, turn, Defragmentation);
             onDisk.Add(new UpkeepLoop(member, "early compaction", early.NextInterval, early.RunAsync));
             onDisk.Add(new UpkeepLoop(member, "auto defragmentation", rewriting.NextInterval, rewriting.RunAsync));
         }

@@ -1,7 +1,6 @@
 using Tenet.Foundation;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Logging;
-using Tenet.Server.Archiving;
 using Tenet.Server.Loops;
 using Tenet.Wal;
 
@@ -11,8 +10,12 @@ namespace Tenet.Server.Tasks;
 /// Limits the number of log segments and snapshot files (docs/spec/storage.md, 1.2), and prepares the next segment, so that the log loop
 /// does not wait for it. Segments that recovery may need are locked and stay. The space of deleted segments is freed in steps.
 /// </summary>
-internal sealed class PurgeLoop(MemberOptions options, MemberEnvironment environment, WriteAheadLog log, UnlinkedFiles unlinked, MemberArchive? archive) : ITurn
+internal sealed class PurgeLoop(MemberOptions options, MemberEnvironment environment, WriteAheadLog log, UnlinkedFiles unlinked, LogSpace space) : ITurn
 {
+    private const int UnlinkedMax = 3;
+
+    private static readonly TimeSpan MeasureInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan TightInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(30);
 
     /// <summary>The shortest pause between two steps that free space: on some disks each freed block causes a discard command.</summary>
@@ -23,44 +26,60 @@ internal sealed class PurgeLoop(MemberOptions options, MemberEnvironment environ
     private long _nextAt = environment.Clock.GetTimestamp();
     private long _prepareAgainAt = long.MinValue;
     private long _shortenAt;
+    private long _measureAt = environment.Clock.GetTimestamp();
+    private bool _awaitsSpace;
 
     public string Name => "purge";
 
-    public long WakeAt => unlinked.IsEmpty ? _nextAt : Math.Min(_shortenAt, _nextAt);
+    public long WakeAt => unlinked.IsEmpty ? _measureAt : Math.Min(_shortenAt, _measureAt);
 
     public bool RunTurn()
     {
         long now = environment.Clock.GetTimestamp();
-        bool isPrepared = PrepareSegment(now);
-        bool worked = isPrepared | Shorten(now);
-
-        // In memory, old segments go whenever a new one begins. Writers can fill gigabytes in one interval.
-        bool isDue = now >= _nextAt || (options.HasFilesInMemory && isPrepared);
-        if (!isDue)
+        bool worked = Shorten(now);
+        bool beginsSegment = log.NeedsNextSegment && !_awaitsSpace;
+        if (now < _measureAt && !beginsSegment)
             return worked;
+        space.Measure();
+
+        // Writers can fill gigabytes in one interval, so old segments go whenever a new one begins.
+        if (now >= _nextAt || beginsSegment || space.IsTight)
+            PurgeFiles(now);
+        _awaitsSpace = log.NeedsNextSegment && !TryPrepareSegment(now);
+        space.Publish(isFreeing: !unlinked.IsEmpty);
+        _measureAt = now + environment.Clock.TimestampsOf(space.IsTight ? TightInterval : MeasureInterval);
+        return true;
+    }
+
+    private void PurgeFiles(long now)
+    {
         _nextAt = now + _interval;
         Purge(options.SnapshotDirectory, "snap.db", options.MaxSnapshotFiles, needsLock: false);
         Purge(options.SnapshotDirectory, "snap", SnapshotsKept, needsLock: false);
         PurgeSegments();
-        return true;
+
+        // Deleted files still take their space. They go without a rest if that is needed, or if they come faster than they go.
+        while (unlinked.Count > (space.IsTight ? 0 : UnlinkedMax))
+            unlinked.Step();
+        space.Measure();
     }
 
-    private bool PrepareSegment(long now)
+    private bool TryPrepareSegment(long now)
     {
-        if (!log.NeedsNextSegment || now < _prepareAgainAt)
+        if (now < _prepareAgainAt || !space.MayPrepare)
             return false;
         try
         {
             log.PrepareNextSegment();
+            return true;
         }
         catch (IOException failure)
         {
             // The current segment is not full yet. If the disk still fails when it is full, the log loop fails and the member stops.
             _prepareAgainAt = now + _interval;
             environment.Log.Warn("failed to preallocate a log segment", new LogField("error", failure));
+            return false;
         }
-
-        return true;
     }
 
     private bool Shorten(long now)
@@ -76,12 +95,10 @@ internal sealed class PurgeLoop(MemberOptions options, MemberEnvironment environ
     /// <summary>The log may not have recorded the newest file. The one before it then holds the members for a start without the database.</summary>
     private int SnapshotsKept => options.MaxSnapshotFiles == 1 ? 2 : options.MaxSnapshotFiles;
 
-    private int SegmentsKept => options.MaxWalFiles == 0 ? 0 : Math.Max(options.MaxWalFiles, archive?.SegmentsNeeded ?? 0);
-
     private void PurgeSegments()
     {
         List<IFile> removed = [];
-        Purge(options.EffectiveWalDirectory, "wal", SegmentsKept, needsLock: true, removed.Add);
+        Purge(options.EffectiveWalDirectory, "wal", space.SegmentsKept, needsLock: true, removed.Add);
         if (removed.Count == 0)
             return;
         // Before any of them gets shorter: see UnlinkedFiles.

@@ -20,12 +20,14 @@ internal sealed class UnlinkedFiles(WakeSignal signal)
     private readonly Queue<IFile> _files = [];
     private bool _isClosed;
 
-    public bool IsEmpty
+    public bool IsEmpty => Count == 0;
+
+    public int Count
     {
         get
         {
             lock (_lock)
-                return _files.Count == 0;
+                return _files.Count;
         }
     }
 

@@ -46,7 +46,7 @@ public sealed class AuthStore
     /// <summary>The users, roles and permissions after the last applied entry.</summary>
     public AuthView Current => _current;
 
-    /// <summary>An upper estimate of the heap that users, roles and permissions take; apply thread.</summary>
+    /// <summary>An upper estimate of the heap that users, roles and permissions take. The apply thread writes it; any thread reads.</summary>
     internal long MemoryBytes { get; private set; }
 
     /// <summary>

@@ -3,6 +3,8 @@ namespace Tenet.State.Backends;
 /// <content>What waits for a commit, and the sizes that include it.</content>
 public sealed partial class Backend
 {
+    internal int PageSize => Volatile.Read(ref _database).PageSize;
+
     /// <summary>The bytes of keys and values in the open batch.</summary>
     internal long PendingBytes => _open.Bytes;
 

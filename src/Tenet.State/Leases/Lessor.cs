@@ -39,10 +39,10 @@ public sealed class Lessor : ILeaseAttachments
     private const int StepsMax = 512;
 
     /// <summary>The heap of a lease: its object, its place in the dictionary and in the queue, and the set of its keys.</summary>
-    private const int LeaseBytes = 240;
+    internal const int LeaseBytes = 240;
 
     /// <summary>The heap of an attached key besides its bytes: its place in the dictionary and in its lease's set, and the head of its array.</summary>
-    private const int AttachmentBytes = 136;
+    internal const int AttachmentBytes = 136;
 
     /// <summary>The keys of a lease with less memory can be deleted under any memory limit.</summary>
     private const int LargeLeaseBytes = 256 * 1024;
@@ -59,6 +59,7 @@ public sealed class Lessor : ILeaseAttachments
     private SortedSet<(TimeSpan At, long Id)> _checkpointDue = [];
     private HashSet<Lease> _large = [];
     private long _memoryBytes;
+    private int _withKeys;
     private bool _primary;
 
     /// <summary>
@@ -109,6 +110,16 @@ public sealed class Lessor : ILeaseAttachments
     /// <summary>An estimate of the heap that the leases and their attached keys use. It takes no lock.</summary>
     internal long MemoryBytes => Volatile.Read(ref _memoryBytes);
 
+    /// <summary>The number of leases without keys.</summary>
+    internal int UnusedCount
+    {
+        get
+        {
+            lock (_lock)
+                return _leases.Count - _withKeys;
+        }
+    }
+
     /// <summary>Grants a lease; apply thread. A time to live below the minimum is raised to it.</summary>
     /// <param name="id">The lease ID: any number but 0, including negative ones.</param>
     /// <param name="ttlSeconds">The requested time to live.</param>
@@ -154,6 +165,7 @@ public sealed class Lessor : ILeaseAttachments
         {
             if (!_leases.Remove(id, out Lease? lease))
                 return false;
+            Trim(_leases);
             _due.Remove((lease.OfferAt, id));
             _checkpointDue.Remove((lease.CheckpointAt, id));
             ChargeNeedsLock(-LeaseBytes);
@@ -409,6 +421,7 @@ public sealed class Lessor : ILeaseAttachments
             _leaseByKeyBytes = received._leaseByKeyBytes;
             _large = received._large;
             Volatile.Write(ref _memoryBytes, received.MemoryBytes);
+            _withKeys = received._withKeys;
         }
 
         foreach (TaskCompletionSource gone in waiting)
@@ -475,6 +488,14 @@ public sealed class Lessor : ILeaseAttachments
         }
 
         _memoryBytes = (long)_leases.Count * LeaseBytes;
+    }
+
+    /// <summary>A dictionary keeps its largest size, which <see cref="MemoryBytes"/> does not count.</summary>
+    private static void Trim<TKey, TValue>(Dictionary<TKey, TValue> items)
+        where TKey : notnull
+    {
+        if (items.Capacity > 4 * (items.Count + StepsMax))
+            items.TrimExcess(2 * items.Count);
     }
 
     private static LeaseRecord Read(ReadOnlySpan<byte> stored)
@@ -560,6 +581,7 @@ public sealed class Lessor : ILeaseAttachments
     {
         if (!_leaseByKeyBytes.Remove(key, out ReadOnlyMemory<byte> attached, out long lease))
             return;
+        Trim(_leaseByKey);
         Lease holder = _leases[lease];
         ChargeNeedsLock(holder, -AttachmentBytes - key.Length);
         SortedSet<ReadOnlyMemory<byte>>? keys = holder.Keys;
@@ -572,6 +594,7 @@ public sealed class Lessor : ILeaseAttachments
     {
         ChargeNeedsLock(attachedBytes);
         bool wasLarge = lease.AttachedBytes >= LargeLeaseBytes;
+        _withKeys += Math.Sign(lease.AttachedBytes + attachedBytes) - Math.Sign(lease.AttachedBytes);
         lease.AttachedBytes += attachedBytes;
         if (lease.AttachedBytes >= LargeLeaseBytes)
             _large.Add(lease);

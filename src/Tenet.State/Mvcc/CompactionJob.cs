@@ -27,6 +27,9 @@ internal sealed class CompactionJob(long revision, long previousRevision, bool k
     /// <summary>Its hash; null until it is computed, or if it keeps none.</summary>
     public HashKvResult? Hash { get; private set; }
 
+    /// <summary>About the number of records that pruning has dropped, and that are not deleted yet.</summary>
+    public long RecordsLeft { get; set; }
+
     public bool HasDeletions => _deletions.Count > 0;
 
     /// <summary>Gets the records that the index has dropped and that may still be stored. Only pruning changes the result.</summary>
@@ -59,24 +62,17 @@ internal sealed class CompactionJob(long revision, long previousRevision, bool k
         return true;
     }
 
-    /// <summary>Takes the oldest records to delete. So a key's puts go before its deletion, and a crash in between cannot bring it back.</summary>
-    public StoredRevision[] TakeDeletions(int limit)
+    /// <summary>Gets the oldest records to delete. So a key's puts go before its deletion, and a crash in between cannot bring it back.</summary>
+    public StoredRevision[] NextDeletions(int limit) => [.. _deletions.SelectMany(static block => block.Records()).Skip(_takenOfFirst).Take(limit)];
+
+    public void OnDeleted(int records)
     {
-        List<StoredRevision> taken = [];
-        while (_deletions.TryPeek(out MarkedBlock? first))
+        RecordsLeft = Math.Max(0, RecordsLeft - records);
+        _takenOfFirst += records;
+        while (_deletions.TryPeek(out MarkedBlock? first) && first.Records().Count() is var count && count <= _takenOfFirst)
         {
-            foreach (StoredRevision record in first.Records().Skip(_takenOfFirst))
-            {
-                if (taken.Count == limit)
-                    return [.. taken];
-                taken.Add(record);
-                _takenOfFirst++;
-            }
-
+            _takenOfFirst -= count;
             _deletions.Dequeue();
-            _takenOfFirst = 0;
         }
-
-        return [.. taken];
     }
 }

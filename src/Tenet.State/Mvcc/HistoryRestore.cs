@@ -10,7 +10,12 @@ namespace Tenet.State.Mvcc;
 /// </summary>
 internal sealed class HistoryRestore(Backend backend, IParallelRunner runner)
 {
+    private const int AttachedAtOnce = 4_096;
+
     private readonly SortedDictionary<byte[], long> _leases = new(Comparer<byte[]>.Create((left, right) => left.AsSpan().SequenceCompareTo(right)));
+
+    /// <summary>The restore gives up at this size, before the heap ends under some other thread.</summary>
+    public long BytesMax { get; init; } = long.MaxValue;
 
     public KeyIndex Index { get; } = new();
 
@@ -41,8 +46,15 @@ internal sealed class HistoryRestore(Backend backend, IParallelRunner runner)
     /// <summary>Attaches keys to their leases. Missing leases are skipped: their revocation deletes the keys.</summary>
     public void AttachLeases(ILeaseAttachments leases)
     {
-        foreach ((byte[] key, long lease) in _leases)
-            leases.Attach(lease, key);
+        // The lessor copies each key. Both sets together would need more memory than the member had when it accepted them.
+        while (_leases.Count > 0)
+        {
+            foreach ((byte[] key, long lease) in _leases.Take(AttachedAtOnce).ToArray())
+            {
+                leases.Attach(lease, key);
+                _leases.Remove(key);
+            }
+        }
     }
 
     private void RestoreRecords(HistorySummaries summaries)
@@ -53,6 +65,8 @@ internal sealed class HistoryRestore(Backend backend, IParallelRunner runner)
         {
             runner.Run(stages.Length, stage => stages[stage]());
             (reading, sorting, indexing) = (indexing, reading, sorting);
+            if (Index.Bytes + Records.Blocks.Bytes > BytesMax)
+                throw new InsufficientMemoryException("the key index does not fit into the heap");
         }
         while (sorting.Count + indexing.Count > 0);
     }

@@ -122,7 +122,7 @@ public sealed partial class MvccStore
 
         if (!job.TryFinishHash(limit * HashedPerRecord))
             return true;
-        DeleteRecords(job.TakeDeletions(limit));
+        DeleteRecords(job, limit);
         if (job.HasDeletions)
             return true;
         PutMetaRevision(MetaKeys.FinishedCompactRevision, job.Revision);
@@ -162,9 +162,11 @@ public sealed partial class MvccStore
             {
                 if (_pins.AnyBefore(job.Revision))
                     return;
-                bool anyKept = job.AnyKept;
+                (bool anyKept, long bytesBefore) = (job.AnyKept, _index.Bytes);
                 job.NextKey = _index.Compact(job.NextKey, job.Revision, Math.Min(left, SliceKeys), ref anyKept, dropped);
                 job.AnyKept = anyKept;
+                job.RecordsLeft += dropped.Count;
+                Volatile.Write(ref _prunedBytes, _prunedBytes + bytesBefore - _index.Bytes);
             }
             finally
             {
@@ -184,12 +186,17 @@ public sealed partial class MvccStore
         return records;
     }
 
-    private void DeleteRecords(StoredRevision[] records)
+    private void DeleteRecords(CompactionJob job, int limit)
     {
+        StoredRevision[] records = job.NextDeletions(limit);
+
         // The commit needs these pages. Reading them here makes a slow disk delay the compaction instead of the writes of clients.
+        // Damage is found here too, before anything has changed.
         using (BackendRead read = _backend.OpenRead())
             read.Load(records);
         _backend.DeleteRecords(records);
+        job.OnDeleted(records.Length);
+        Volatile.Write(ref _prunedBytes, job.HasDeletions ? (long)((double)_prunedBytes * job.RecordsLeft / (job.RecordsLeft + records.Length)) : 0);
         Interlocked.Add(ref _recordsCompacted, records.Length);
     }
 

@@ -58,7 +58,7 @@ public sealed partial class MvccStore
     {
         FindNow(key, revision: 0, out FoundKey found);
         using Backends.BackendRead? read = found.Read;
-        return read is null ? 0 : LoadRecord(read, found.Version.Modified).Length;
+        return read is null ? 0 : read.Records.SizeOf(found.Version.Modified);
     }
 
     private long KeysToVisit(RepeatedField<RequestOp> operations)

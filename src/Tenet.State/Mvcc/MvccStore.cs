@@ -93,9 +93,12 @@ public sealed partial class MvccStore : IDisposable
     /// <summary>
     /// Rebuilds the index from the backend, and attaches keys to leases, which must be loaded before (docs/spec/storage.md, 6.4).
     /// </summary>
-    public static MvccStore Restore(Backend backend, ILeaseAttachments leases, IParallelRunner runner)
+    public static MvccStore Restore(Backend backend, ILeaseAttachments leases, IParallelRunner runner) => Restore(backend, leases, runner, long.MaxValue);
+
+    /// <exception cref="InsufficientMemoryException">The index needs more than <paramref name="bytesMax"/>.</exception>
+    internal static MvccStore Restore(Backend backend, ILeaseAttachments leases, IParallelRunner runner, long bytesMax)
     {
-        HistoryRestore restore = new(backend, runner);
+        HistoryRestore restore = new(backend, runner) { BytesMax = bytesMax };
         restore.Run();
         restore.AttachLeases(leases);
         MvccStore store = new(backend, leases);

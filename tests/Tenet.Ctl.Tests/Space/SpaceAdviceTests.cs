@@ -121,7 +121,7 @@ public sealed class SpaceAdviceTests
     {
         SpaceRemedy remedy = Assert.Single(Advise(Full(bulk)).Remedies);
 
-        Assert.Contains("Delete those that are not needed", remedy.Text);
+        Assert.Contains("Delete the keys that are not needed", remedy.Text);
         Assert.Equal(["tenetctl --command-timeout=10m compaction --physical now", "tenetctl --command-timeout=10m defrag --cluster", "tenetctl alarm disarm"], remedy.Commands);
     }
 
@@ -136,7 +136,7 @@ public sealed class SpaceAdviceTests
 
     [Theory]
     [InlineData(100_000)]
-    [InlineData(750_000, "tenetctl --command-timeout=10m del --prefix /a/")]
+    [InlineData(750_000, "tenetctl del --in-parts --prefix /a/")]
     public void With_upkeep_no_chore_is_left_to_a_person(long live, params string[] expected)
     {
         SpaceResponse space = Full(bulk: "/a/");
@@ -160,7 +160,9 @@ public sealed class SpaceAdviceTests
     };
 
     private static SpaceAdvice Advise(SpaceResponse space) =>
-        new SpaceAdvisor(new GlobalFlags(new Command("test", "").Flags, static () => throw new InvalidOperationException()), space, knowsHistory: true, members: 3, ByteString.Empty).Advise();
+        new SpaceAdvisor(new(NoFlags(), endpoint: null), space, knowsHistory: true, members: 3, ByteString.Empty).Advise();
+
+    private static GlobalFlags NoFlags() => new(new Command("test", "").Flags, static () => throw new InvalidOperationException());
 
     private static async Task<string[][]> RemediesAsync(SpaceSubject member) =>
     [

@@ -12,7 +12,7 @@ namespace Tenet.Server.Tasks;
 /// Samples the live data every hour, for the warning of docs/operations/space.md. It reads only memory, in short steps. Each step sees the newest revision,
 /// so no compaction waits for a whole sample.
 /// </summary>
-internal sealed class GrowthLoop(LocalMember member, MemberEnvironment environment, MemberData data) : ITurn
+internal sealed class GrowthLoop(LocalMember member, MemberData data, SpaceMeter space) : ITurn
 {
     private readonly long _interval = member.Clock.TimestampsOf(TimeSpan.FromHours(1));
     private readonly long _pause = member.Clock.TimestampsOf(TimeSpan.FromMilliseconds(10));
@@ -71,6 +71,6 @@ internal sealed class GrowthLoop(LocalMember member, MemberEnvironment environme
         _sampleAt += _interval;
         _series.Add(_tally.Finish());
         _tally = new();
-        _forecast = _series.Forecast(data.Quota.Bytes < 0 ? null : data.Quota.Bytes, DatabaseVolume.FileBytesMax(environment, data.Backend));
+        _forecast = _series.Forecast(data.Quota.Bytes < 0 ? null : data.Quota.Bytes, space.Disk.IsKnown ? space.Disk.Limit : null);
     }
 }

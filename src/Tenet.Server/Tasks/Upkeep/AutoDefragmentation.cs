@@ -5,61 +5,63 @@ using Tenet.Server.Messages;
 
 namespace Tenet.Server.Tasks;
 
-/// <summary>Decides when this member defragments by itself (docs/operations/space.md). It is never urgent, so it gives way to everything else.</summary>
-internal sealed class AutoDefragmentation(LocalMember member, MemberEnvironment environment, MemberData data, DefragmentationTurn turn, DefragmentationLoop loop)
+/// <summary>Runs the defragmentation that the <see cref="UpkeepDecision"/> wants. Unless writes depend on it, it gives way to everything else.</summary>
+internal sealed class AutoDefragmentation(LocalMember member, SeededRandom random, MemberData data, SpaceMeter meter, DefragmentationTurn turn, DefragmentationLoop loop)
 {
-    private const long WorthwhileBytes = 64 << 20;
-
-    /// <summary>What a page spends on each record.</summary>
-    private const int ElementBytes = 16;
-
     /// <summary>A file that grows and shrinks all the time is defragmented only once in so many times <see cref="Lasting"/>: daily.</summary>
     private const int RestFactor = 24;
 
+    /// <summary>After a try that was given up, the member rests so many times as long as that took.</summary>
+    private const int RetryFactor = 10;
+
     private static readonly TimeSpan LastingMax = TimeSpan.FromHours(1);
 
-    private readonly SeededRandom _random = environment.Random.Fork();
     private TimeSpan? _wastefulSince;
     private TimeSpan _restsUntil = TimeSpan.MinValue;
+    private TimeSpan _looksAt = TimeSpan.MinValue;
     private string? _obstacle;
-
-    /// <summary>The size of a fresh file for each byte of records, as the last defragmentation has shown it.</summary>
-    private double _freshFactor = 1.15;
 
     /// <summary>How long the waste must last. Free pages that the next writes take again are none.</summary>
     private TimeSpan Lasting => member.Options.AutoCompactionPeriod is { Ticks: > 0 } period && period < LastingMax ? period : LastingMax;
 
-    private long QuotaBytes => data.Quota.Bytes > 0 ? data.Quota.Bytes : long.MaxValue;
-
-    private long RecordBytes
-    {
-        get
-        {
-            (long records, long length) = data.Backend.Records.All().Total;
-            return Math.Max(1, length + ElementBytes * records);
-        }
-    }
-
-    /// <summary>Compactions wait for a defragmentation, and writes must not wait for both.</summary>
-    private bool DelaysCompaction => data.Store.HasCompactionWork && data.HistoryBudget!.IsUrgent;
-
-    /// <summary>Random, so that members which have given way to each other do not meet again.</summary>
-    public TimeSpan NextInterval() => TimeSpan.FromSeconds(Math.Min(10, Lasting.TotalSeconds) * (0.5 + _random.NextDouble() / 2));
+    public TimeSpan NextInterval() => TimeSpan.FromSeconds(meter.IsShort ? 0.1 : Math.Min(1, Lasting.TotalSeconds / 4));
 
     public async Task RunAsync()
     {
-        string? reason = Reason();
-        _wastefulSince = reason is null ? null : _wastefulSince ?? member.Now;
-        if (reason is null || member.Now < _wastefulSince + Lasting || member.Now < _restsUntil || data.Backend.IsDefragmenting)
+        bool isTime = member.Now >= _looksAt;
+        if (!(isTime || meter.IsShort) || data.Backend.IsDefragmenting)
             return;
+        if (isTime)
+        {
+            // Random, so that members which have given way to each other do not meet again.
+            _looksAt = member.Now + TimeSpan.FromSeconds(Math.Min(10, Lasting.TotalSeconds) * (0.5 + random.NextDouble() / 2));
+            meter.DefragmentationFailure = null;
+        }
+
+        // Until a compaction is committed, the pages that it frees look like gaps.
+        bool wasSettled = meter.IsSettled;
+        DueDefragmentation? due = meter.Decide().Defragmentation;
+        _wastefulSince = due is null ? null : _wastefulSince ?? member.Now;
+        bool begins = due?.Urgency switch
+        {
+            Urgency.Blocking => wasSettled && meter.IsSettled,
+            Urgency.Soon => wasSettled && meter.IsSettled && (isTime || _obstacle is null),
+            Urgency.Routine => isTime && member.Now >= _wastefulSince + Lasting && member.Now >= _restsUntil,
+            _ => false,
+        };
+        if (begins)
+            await TryAsync(due!);
+    }
+
+    private async Task TryAsync(DueDefragmentation due)
+    {
         try
         {
-            string? obstacle = LacksDisk() ? "the disk has no space for a copy" : await turn.ClaimAsync();
-            if (obstacle is null)
-                await DefragmentAsync(reason);
-            else if (obstacle != _obstacle)
-                member.Log.Info($"upkeep would defragment, because {reason}, but waits", new LogField("reason", obstacle));
-            _obstacle = obstacle;
+            (string? before, _obstacle) = (_obstacle, due.Obstacle ?? await ObstacleAsync(due.Urgency));
+            if (_obstacle is null)
+                await DefragmentAsync(due);
+            else if (_obstacle != before)
+                member.Log.Info($"upkeep would defragment, because {due.Reason}, but waits", new LogField("reason", _obstacle));
         }
         finally
         {
@@ -67,39 +69,37 @@ internal sealed class AutoDefragmentation(LocalMember member, MemberEnvironment 
         }
     }
 
-    /// <summary>A compaction can leave a few live keys on each page. Such pages count fully for the quota.</summary>
-    private string? Reason()
+    /// <summary>While writes are refused there is nothing to disturb, so all members defragment at once, also beside one that is down.</summary>
+    private async Task<string?> ObstacleAsync(Urgency urgency)
     {
-        long used = data.Backend.NeededBytes;
-        if (data.Backend.Size - used > Math.Max(used, Math.Min(WorthwhileBytes, QuotaBytes / 8)))
-            return "most of the file is free";
-        return used - _freshFactor * RecordBytes > QuotaBytes / 4.0 ? "gaps in pages take a quarter of the quota" : null;
+        if (urgency == Urgency.Blocking)
+            return null;
+
+        // Compactions wait for a defragmentation, and writes must not wait for both.
+        return data.Store.HasCompactionWork && meter.Decide().IsCompactionUrgent ? "a compaction is urgent" : await turn.ClaimAsync();
     }
 
-    private bool LacksDisk() => DatabaseVolume.SpareBytes(environment, data.Backend) < data.Backend.NeededBytes;
-
-    private async Task DefragmentAsync(string reason)
+    private async Task DefragmentAsync(DueDefragmentation due)
     {
-        member.Log.Info($"upkeep defragments, because {reason}", new LogField("file-bytes", data.Backend.Size), new LogField("used-bytes", data.Backend.NeededBytes));
+        member.Log.Info($"upkeep defragments, because {due.Reason}", new LogField("file-bytes", data.Backend.Size), new LogField("used-bytes", data.Backend.NeededBytes));
+        TimeSpan startedAt = member.Now;
         DefragmentationDemand demand = loop.Demand(isOptional: true);
         while (!demand.Done.IsCompleted)
         {
             await Task.Delay(member.Options.ElectionTimeout, member.Clock, member.StoppingToken);
-            if ((DelaysCompaction ? "a compaction is urgent" : await turn.ClaimAsync()) is { } obstacle)
+            if (await ObstacleAsync(due.Urgency) is { } obstacle)
                 demand.Withdraw(obstacle);
         }
 
         _wastefulSince = null;
-        if (demand.Done.Exception?.InnerException is { } failure)
+        if (demand.Done.Exception?.InnerException is not { } failure)
         {
-            member.Log.Warn("upkeep has given a defragmentation up, and will try again", new LogField("reason", failure.Message));
+            _restsUntil = member.Now + RestFactor * Lasting;
             return;
         }
 
-        _restsUntil = member.Now + RestFactor * Lasting;
-
-        // In a small file, the fixed pages would distort the factor.
-        if (data.Backend.NeededBytes > QuotaBytes / 4)
-            _freshFactor = (double)data.Backend.NeededBytes / RecordBytes;
+        member.Log.Warn("upkeep has given a defragmentation up, and will try again", new LogField("reason", failure.Message));
+        (_obstacle, _looksAt) = (failure.Message, member.Now + RetryFactor * (member.Now - startedAt));
+        meter.DefragmentationFailure = demand.WithdrawnFor is null ? "its last try has failed" : null;
     }
 }

@@ -31,8 +31,10 @@ internal sealed class CompactionWalk(long at, int limit, bool prunes, List<Store
     /// <summary>The keys of which nothing remains. The caller removes them.</summary>
     public List<byte[]> Gone { get; } = [];
 
-    /// <summary>The memory that pruning has freed.</summary>
-    public long FreedBytes { get; private set; }
+    /// <summary>The memory that pruning has freed in leaves.</summary>
+    public long FreedLeafBytes { get; private set; }
+
+    public long FreedHistoryBytes { get; private set; }
 
     /// <summary>Visits the keys below a node from <paramref name="start"/> on.</summary>
     public void Visit(object node, ReadOnlySpan<byte> start)
@@ -89,9 +91,10 @@ internal sealed class CompactionWalk(long at, int limit, bool prunes, List<Store
             return;
         }
 
-        FreedBytes += leaf.Bytes + entry.HistoryBytes;
+        (long leafBefore, long historyBefore) = (leaf.Bytes, entry.HistoryBytes);
         entry.DropOldest(count);
         leaf.Set(index, entry);
-        FreedBytes -= leaf.Bytes + entry.HistoryBytes;
+        FreedLeafBytes += leafBefore - leaf.Bytes;
+        FreedHistoryBytes += historyBefore - entry.HistoryBytes;
     }
 }

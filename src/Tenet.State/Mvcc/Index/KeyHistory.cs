@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
 namespace Tenet.State.Mvcc.Index;
@@ -13,8 +12,8 @@ internal sealed class KeyHistory
 
     // Most keys have one older revision, which needs no array.
     private PackedRevision _oldest;
-    private PackedRevision[] _later = [];
-    private EndedGeneration[] _ended = [];
+    private PagedArray<PackedRevision> _later;
+    private PagedArray<EndedGeneration> _ended;
     private int _endedCount;
 
     /// <summary>The number of revisions.</summary>
@@ -27,17 +26,15 @@ internal sealed class KeyHistory
     public int NewestStart => _endedCount == 0 ? 0 : _ended[_endedCount - 1].End;
 
     /// <summary>What it takes on the heap.</summary>
-    public long Bytes => ObjectBytes
-        + LeafBuffer.HeapBytes(_later.LongLength * Unsafe.SizeOf<PackedRevision>())
-        + LeafBuffer.HeapBytes(_ended.LongLength * Unsafe.SizeOf<EndedGeneration>());
+    public long Bytes => ObjectBytes + _later.HeapBytes + _ended.HeapBytes;
 
     public PackedRevision this[int index] => index == 0 ? _oldest : _later[index - 1];
 
     public static KeyHistory ReadFrom(ref SpillReader reader) => new()
     {
         _oldest = reader.Read<PackedRevision>(),
-        _later = reader.ReadArray<PackedRevision>(),
-        _ended = reader.ReadArray<EndedGeneration>(),
+        _later = PagedArray<PackedRevision>.ReadFrom(ref reader),
+        _ended = PagedArray<EndedGeneration>.ReadFrom(ref reader),
         _endedCount = reader.Read<int>(),
         Count = reader.Read<int>(),
     };
@@ -45,8 +42,8 @@ internal sealed class KeyHistory
     public void WriteTo(SpillWriter writer)
     {
         writer.Write(_oldest);
-        writer.WriteArray(_later);
-        writer.WriteArray(_ended);
+        _later.WriteTo(writer);
+        _ended.WriteTo(writer);
         writer.Write(_endedCount);
         writer.Write(Count);
     }
@@ -56,26 +53,29 @@ internal sealed class KeyHistory
     public int StartOf(int generation) => generation == 0 ? 0 : _ended[generation - 1].End;
 
     /// <summary>True if the revision at an index is a deletion.</summary>
-    public bool EndsGeneration(int index) => _ended.AsSpan(0, _endedCount).BinarySearch(new GenerationEnd(index + 1)) >= 0;
+    public bool EndsGeneration(int index)
+    {
+        (int low, int high) = (0, _endedCount);
+        while (low < high)
+        {
+            int middle = (low + high) >>> 1;
+            (low, high) = _ended[middle].End <= index ? (middle + 1, high) : (low, middle);
+        }
+
+        return low < _endedCount && _ended[low].End == index + 1;
+    }
 
     public void Append(PackedRevision revision)
     {
-        if (Count > _later.Length)
-            Array.Resize(ref _later, Count * 2 - 1);
         if (Count == 0)
             _oldest = revision;
         else
-            _later[Count - 1] = revision;
+            _later.Append(Count - 1, revision);
         Count++;
     }
 
     /// <summary>Marks the last added revision as a deletion, which ends the generation.</summary>
-    public void EndGeneration(long created, long version)
-    {
-        if (_endedCount == _ended.Length)
-            Array.Resize(ref _ended, Math.Max(1, _endedCount * 2));
-        _ended[_endedCount++] = new EndedGeneration(Count, created, version);
-    }
+    public void EndGeneration(long created, long version) => _ended.Append(_endedCount++, new EndedGeneration(Count, created, version));
 
     /// <summary>Gets the index of the last revision in [start, end) that is not after <paramref name="at"/>; −1 if there is none.</summary>
     public int LastAt(int start, int end, long at)
@@ -101,9 +101,9 @@ internal sealed class KeyHistory
         while (generations < _endedCount && _ended[generations].End <= count)
             generations++;
         _oldest = this[count];
-        _later = _later.AsSpan(count, Count - count - 1).ToArray();
+        _later.Keep(count, Count - count - 1);
         Count -= count;
-        _ended = _ended.AsSpan(generations, _endedCount - generations).ToArray();
+        _ended.Keep(generations, _endedCount - generations);
         _endedCount -= generations;
         for (int i = 0; i < _endedCount; i++)
             _ended[i] = _ended[i] with { End = _ended[i].End - count };
@@ -114,11 +114,6 @@ internal sealed class KeyHistory
     /// <param name="Created">The revision that created the key.</param>
     /// <param name="Version">The version of the deletion.</param>
     internal readonly record struct EndedGeneration(int End, long Created, long Version);
-
-    private readonly struct GenerationEnd(int end) : IComparable<EndedGeneration>
-    {
-        public int CompareTo(EndedGeneration other) => end.CompareTo(other.End);
-    }
 }
 
 /// <summary>A revision in 12 bytes: a transaction never has more changes than an int can count.</summary>

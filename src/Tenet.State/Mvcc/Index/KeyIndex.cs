@@ -36,6 +36,14 @@ internal sealed class KeyIndex
     /// <summary>What it takes on the heap beyond an empty index, with all free space. Spilled leaves count as if they were in memory.</summary>
     public long Bytes { get; private set; }
 
+    /// <summary>The part of <see cref="Bytes"/> that the older versions of keys take.</summary>
+    public long HistoryBytes { get; private set; }
+
+    /// <summary>The part of <see cref="KeyBytes"/> that deleted keys have.</summary>
+    public long DeletedKeyBytes { get; private set; }
+
+    public HistorySample Sample { get; } = new();
+
     /// <summary>The length of all keys, each counted in full.</summary>
     public long KeyBytes => _keyBytes;
 
@@ -61,7 +69,7 @@ internal sealed class KeyIndex
         if (!place.Found || !_deletedIn![place.Index].IsLive)
             return false;
         LatestRevision = Math.Max(LatestRevision, revision.Main);
-        Change(_deletedIn, place.Index, revision, deleted: true);
+        Change(_deletedIn, place.Index, key.Length, revision, deleted: true);
         return true;
     }
 
@@ -130,9 +138,12 @@ internal sealed class KeyIndex
         CompactionWalk walk = new(at, limit, prunes: true, dropped) { AnyKept = anyKept };
         walk.Visit(_root, start);
         anyKept = walk.AnyKept;
-        Bytes -= walk.FreedBytes;
+        Bytes -= walk.FreedLeafBytes + walk.FreedHistoryBytes;
+        HistoryBytes -= walk.FreedHistoryBytes;
         foreach (byte[] key in walk.Gone)
             Remove(key);
+        if (walk.Next is null)
+            Sample.DropUpTo(at);
         return walk.Next;
     }
 
@@ -236,7 +247,7 @@ internal sealed class KeyIndex
         IndexLeaf leaf = Descend(key);
         KeyPlace place = leaf.Keys.Find(key);
         if (place.Found)
-            return Change(leaf, place.Index, version.Modified, deleted);
+            return Change(leaf, place.Index, key.Length, version.Modified, deleted);
         if (leaf.IsFull)
         {
             SplitLeaf(leaf, place, key);
@@ -256,25 +267,31 @@ internal sealed class KeyIndex
         Bytes += leaf.Bytes - bytesBefore;
         KeyCount++;
         _keyBytes += key.Length;
+        DeletedKeyBytes += deleted ? key.Length : 0;
         if (deleted)
             MarkChanged();
         else
             AddLive(1);
     }
 
-    private KeyVersion Change(IndexLeaf leaf, int index, Revision revision, bool deleted)
+    private KeyVersion Change(IndexLeaf leaf, int index, int keyLength, Revision revision, bool deleted)
     {
         KeyEntry entry = leaf[index];
         bool wasLive = entry.TryGet(long.MaxValue, out KeyVersion before);
-        long bytesBefore = leaf.Bytes + entry.HistoryBytes;
+        (long leafBefore, long historyBefore) = (leaf.Bytes, entry.HistoryBytes);
         if (deleted)
             entry.Delete(revision);
         else
             entry.Put(revision);
         leaf.Set(index, entry);
-        Bytes += leaf.Bytes + entry.HistoryBytes - bytesBefore;
+        long moreHistory = entry.HistoryBytes - historyBefore;
+        int moreLive = (entry.IsLive ? 1 : 0) - (wasLive ? 1 : 0);
+        Bytes += leaf.Bytes - leafBefore + moreHistory;
+        HistoryBytes += moreHistory;
+        DeletedKeyBytes -= moreLive * keyLength;
+        Sample.Add(revision.Main);
         MarkChanged();
-        AddLive((entry.IsLive ? 1 : 0) - (wasLive ? 1 : 0));
+        AddLive(moreLive);
         return before;
     }
 
@@ -324,6 +341,8 @@ internal sealed class KeyIndex
         KeyPlace place = leaf.Keys.Find(key);
         Invariant.That(place.Found && !leaf[place.Index].IsLive, $"only a key that is deleted leaves the index");
         long bytesBefore = leaf.Bytes + leaf[place.Index].HistoryBytes;
+        HistoryBytes -= leaf[place.Index].HistoryBytes;
+        DeletedKeyBytes -= key.Length;
         leaf.Remove(place, key);
         Bytes += leaf.Bytes - bytesBefore;
         KeyCount--;

@@ -1,0 +1,28 @@
+using Tenet.CommandLine;
+using Tenet.Ctl.Changes;
+
+namespace Tenet.Ctl.Space;
+
+/// <summary>Writes commands for a shell, with the user's connection flags. A flag beside its variable is an error.</summary>
+/// <param name="globals">The flags that the commands repeat.</param>
+/// <param name="endpoint">The member that they must go to, because only it knows what fits; null for the user's endpoints.</param>
+internal sealed class AdvisedCommands(GlobalFlags globals, string? endpoint)
+{
+    public string Slow(string arguments) => Of(IsInEnvironment(globals.CommandTimeout) ? arguments : $"--command-timeout=10m {arguments}");
+
+    public string Of(string arguments)
+    {
+        IEnumerable<string> flags = UndoCommand.ConnectionFlags(globals);
+        if (endpoint is null)
+            return string.Join(' ', [CommandTree.Name, .. flags, arguments]);
+        string url = UndoCommand.Quoted(RawText.Encode(endpoint));
+        string start = IsInEnvironment(globals.Endpoints) ? $"{VariableOf(globals.Endpoints)}={url} {CommandTree.Name}" : $"{CommandTree.Name} --endpoints={url}";
+        return string.Join(' ', [start, .. flags.Where(static flag => !ChoosesMember(flag)), arguments]);
+    }
+
+    private static bool ChoosesMember(string flag) => flag.StartsWith("--endpoints=", StringComparison.Ordinal) || flag.StartsWith("--discovery-srv", StringComparison.Ordinal);
+
+    private static bool IsInEnvironment(Flag flag) => Environment.GetEnvironmentVariable(VariableOf(flag)) is not null;
+
+    private static string VariableOf(Flag flag) => EnvironmentFlags.Variable("ETCDCTL", flag.Name);
+}

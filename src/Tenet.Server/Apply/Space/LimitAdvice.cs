@@ -1,0 +1,107 @@
+using Tenet.Protocol.Findings;
+using Tenet.Protocol.Space;
+using Tenet.Protocol.Tenetpb;
+
+namespace Tenet.Server.Apply;
+
+/// <summary>Words the decision about one limit, and lists the steps that are left to a person.</summary>
+internal sealed class LimitAdvice(UpkeepDecision decision, HistoryLimit limit)
+{
+    private const double MemoryFillMax = 0.75;
+
+    private SpaceFacts Facts => decision.Facts;
+
+    private double NearBytes => limit.Limit * (limit.Name == SpaceLimits.Memory ? MemoryFillMax : CommonFindings.FillMax);
+
+    private bool HasHistory => limit.History > limit.Limit / 100;
+
+    private bool CanDefragment => limit.Name != SpaceLimits.Memory && decision.FitsCopy(Facts.HasUpkeep ? 0 : limit.History);
+
+    /// <summary>Where the size of the file counts, a compaction helps only through a defragmentation.</summary>
+    private bool CountsFile => limit.Name == SpaceLimits.Quota && Facts.CountsFreePages;
+
+    private bool HasGaps => limit.Parts.Gaps + (CountsFile ? limit.History : 0) > limit.Limit / 20;
+
+    public SpaceLimit ToMessage()
+    {
+        // One large write can raise the alarm far below the quota.
+        bool isNear = limit.IsFull || limit.Used >= NearBytes;
+        bool isAlarmed = Facts.HasOwnAlarm && limit.Name == SpaceLimits.Quota;
+        (string? Step, string Text)[] advice = isNear || isAlarmed ? [.. Advice()] : [];
+        return new()
+        {
+            Name = limit.Name,
+            LimitBytes = limit.Limit,
+            UsedBytes = limit.Used,
+            HistoryBytes = limit.History,
+            GapBytes = limit.Parts.Gaps,
+            LeaseBytes = limit.Parts.Leases,
+            UserBytes = limit.Parts.Users,
+            IsNear = isNear,
+            IsFull = limit.IsFull,
+            Steps = { advice.Select(static one => one.Step).OfType<string>() },
+            Summary = string.Join(' ', advice.Select(static one => one.Text)),
+            AdvisedBytes = AdvisedBytes(),
+        };
+    }
+
+    private IEnumerable<(string? Step, string Text)> Advice()
+    {
+        if (Facts.IsDamaged)
+            return [(SpaceSteps.Repair, "The database is damaged, so it is neither compacted nor defragmented. Repair this member first.")];
+        if (limit.Name == SpaceLimits.Disk && Facts.Disk.IsLogAwaited)
+            return [(SpaceSteps.Raise, "The log is kept until the archive has it. Make the archive reachable, or enlarge the disk.")];
+        if (limit.Name == SpaceLimits.Disk && Facts.Disk.IsExhausted)
+            return [(SpaceSteps.Raise, "Deleting keys would not free the disk. Delete other files, or enlarge the disk.")];
+        long left = limit.Used - limit.History - (CanDefragment ? limit.Parts.Gaps : 0);
+        (string? Step, string Text)[] chores = [.. Facts.HasUpkeep ? ChoresOfUpkeep() : Chores()];
+        bool needsMore = left >= NearBytes || (limit.IsFull && chores.Length == 0);
+        return needsMore ? [.. chores, Removal(), (SpaceSteps.Raise, $"Or {Raising()}.")] : chores;
+    }
+
+    private IEnumerable<(string? Step, string Text)> Chores()
+    {
+        if (HasHistory)
+            yield return (SpaceSteps.Compact, "Compact the history.");
+        if (HasGaps)
+            yield return CanDefragment ? (SpaceSteps.Defragment, "Defragment the database.") : (null, "A defragmentation would help, but the disk has no space for a copy.");
+    }
+
+    private IEnumerable<(string? Step, string Text)> ChoresOfUpkeep()
+    {
+        if (limit.Excess > 0 || (HasHistory && limit.Used - limit.History < NearBytes))
+            yield return (null, "Upkeep compacts the history as writes need its space.");
+        if (decision.DefragmentationFor(limit) is { } due)
+            yield return (null, due.Obstacle is null ? $"Upkeep defragments, because {due.Reason}." : $"Upkeep would defragment, but {due.Obstacle}.");
+        else if (HasGaps && CanDefragment && !limit.IsFull)
+            yield return (null, "Upkeep defragments before writes are refused.");
+    }
+
+    /// <summary>A lease with keys counts as a part of them.</summary>
+    private (string Step, string Text) Removal()
+    {
+        SpaceParts parts = limit.Parts;
+        double leases = parts.Leases * Facts.UnusedLeases;
+        double keys = parts.Used - parts.History - parts.Gaps - leases - parts.Users;
+        if (leases > Math.Max(keys, parts.Users))
+            return (SpaceSteps.RevokeLeases, "Leases without keys take the most: revoke those that are not needed.");
+        return parts.Users > keys
+            ? (SpaceSteps.DeleteUsers, "Users and roles take the most: delete those that are not needed.")
+            : (SpaceSteps.DeleteKeys, "Live keys take the most: delete those that are not needed.");
+    }
+
+    private string Raising() => limit.Name switch
+    {
+        SpaceLimits.Quota => "raise `--quota-backend-bytes` on all members",
+        SpaceLimits.Memory => "raise `--memory-limit` on all members",
+        _ => "enlarge the disk",
+    };
+
+    /// <summary>Twice the data fits then. A disk also gets the space for a whole log.</summary>
+    private long AdvisedBytes() => limit.Name switch
+    {
+        SpaceLimits.Quota => 2 * Math.Max(limit.Limit, limit.Used),
+        SpaceLimits.Memory => MemoryPlan.LimitFor(2 * Math.Max(limit.Limit, limit.Used)),
+        _ => limit.Used + 1_000_000_000,
+    };
+}

@@ -1,0 +1,141 @@
+using Tenet.Foundation.Files;
+using Tenet.Protocol.Space;
+
+namespace Tenet.Server.Apply;
+
+/// <summary>How soon a defragmentation is wanted.</summary>
+internal enum Urgency
+{
+    /// <summary>When the waste has lasted, and at most daily.</summary>
+    Routine,
+
+    /// <summary>Now, but one member at a time: NOSPACE is near.</summary>
+    Soon,
+
+    /// <summary>Writes wait for it, or are refused.</summary>
+    Blocking,
+}
+
+/// <summary>A defragmentation that would gain something.</summary>
+/// <param name="Urgency">How soon.</param>
+/// <param name="Reason">Why, for the log.</param>
+/// <param name="Obstacle">Why this member cannot do it now; null if it can.</param>
+internal sealed record DueDefragmentation(Urgency Urgency, string Reason, string? Obstacle);
+
+/// <summary>
+/// Which limit is nearest, and what a compaction or a defragmentation would gain (docs/operations/space.md). It is a pure function of the facts. Upkeep
+/// acts on it, the admission waits by it, and <c>usage</c> and <c>status</c> print it.
+/// </summary>
+internal sealed class UpkeepDecision
+{
+    /// <summary>Below the 80 % at which alerts fire.</summary>
+    private const double QuotaLevel = 0.75;
+
+    /// <summary>What the index takes is missing from the budget of the clients.</summary>
+    private const double MemoryLevel = 0.5;
+
+    private const long WorthwhileBytes = 64 << 20;
+
+    public UpkeepDecision(SpaceFacts facts)
+    {
+        Facts = facts;
+        Limits = [.. LimitsOf(facts).OrderByDescending(static limit => (limit.IsFull, limit.Share))];
+    }
+
+    public SpaceFacts Facts { get; }
+
+    /// <summary>The nearest first.</summary>
+    public IReadOnlyList<HistoryLimit> Limits { get; }
+
+    /// <summary>The limits for which upkeep compacts.</summary>
+    public IEnumerable<HistoryLimit> Excesses => Limits.Where(limit => Acts && limit.Excess > 0);
+
+    public bool IsCompactionUrgent => Limits.Any(static limit => limit.History > 0 && limit.IsUrgent);
+
+    /// <summary>The defragmentation that upkeep wants; null if none is worth its cost.</summary>
+    public DueDefragmentation? Defragmentation => Acts ? Limits.Select(DefragmentationFor).Append(Routine()).MaxBy(static due => due?.Urgency) : null;
+
+    private bool Acts => Facts is { HasUpkeep: true, IsDamaged: false };
+
+    private long CopyBytes => Facts.Pages.Used - Facts.Pages.Gaps;
+
+    /// <summary>True if the disk can hold a copy of the database, once so many bytes of it are gone.</summary>
+    public bool FitsCopy(long freedBytes = 0) => CopyBytes - freedBytes + CopySpace.WriteReserve <= Facts.Disk.Free;
+
+    /// <summary>True if upkeep is about to free some of a limit.</summary>
+    public bool Frees(string name)
+    {
+        if (!Acts || Limits.FirstOrDefault(limit => limit.Name == name) is not { } limit)
+            return false;
+        return (limit.Excess > 0 && limit.Spared(Facts.WriteBytesMax) == 0) || DefragmentationFor(limit) is { Obstacle: null };
+    }
+
+    /// <summary>The defragmentation that would keep a limit from refusing writes, or end that.</summary>
+    public DueDefragmentation? DefragmentationFor(HistoryLimit limit)
+    {
+        long gaps = limit.Parts.Gaps;
+        string? obstacle = ObstacleOf(FitsCopy());
+        if (limit.Target < limit.Limit)
+        {
+            bool ends = limit.Excess == 0 && gaps > limit.Limit / 100 && limit.IsRelievedBy(gaps + limit.History);
+            return ends ? new(Urgency.Blocking, "that ends the NOSPACE alarm", obstacle) : null;
+        }
+
+        bool isAwaited = Facts.Waits.Contains(new SpaceWait(limit.Name));
+        if (gaps < limit.Limit / 20 || (limit.Share < 0.9 && !isAwaited))
+            return null;
+
+        // Writes that wait for a compaction must not wait for both.
+        Urgency urgency = isAwaited && limit.Excess == 0 ? Urgency.Blocking : Urgency.Soon;
+        return new(urgency, $"the {limit.Name} is nearly full, and pages have gaps", obstacle);
+    }
+
+    private static IEnumerable<HistoryLimit> LimitsOf(SpaceFacts facts)
+    {
+        if (facts.QuotaBytes > 0)
+            yield return QuotaOf(facts);
+        yield return new(SpaceLimits.Memory, facts.MemoryLimit, facts.Memory, MemoryLevel)
+        {
+            IsFull = facts.IsMemoryFull,
+            BlocksDeletion = facts.Waits.Contains(new SpaceWait(SpaceLimits.Memory, IsDeletion: true)),
+        };
+        if (facts.Disk.IsKnown)
+            yield return DiskOf(facts);
+    }
+
+    /// <summary>An alarm ends only when a tenth of the quota is free.</summary>
+    private static HistoryLimit QuotaOf(SpaceFacts facts)
+    {
+        SpaceParts parts = facts.Pages;
+        if (facts.CountsFreePages)
+            parts = parts with { Used = facts.FileBytes, Gaps = parts.Gaps + facts.FileBytes - parts.Used };
+        long target = facts.HasAlarm ? facts.QuotaBytes - facts.QuotaBytes / 10 : facts.QuotaBytes;
+        return new(SpaceLimits.Quota, facts.QuotaBytes, parts, QuotaLevel) { Target = target, IsFull = parts.Used >= target };
+    }
+
+    /// <summary>A compaction does not shrink the file. So history keeps the pages that it has, unless that keeps writes out.</summary>
+    private static HistoryLimit DiskOf(SpaceFacts facts)
+    {
+        (DiskSpace disk, long used) = (facts.Disk, facts.Pages.Used);
+        bool isWanted = used > disk.Held || facts.HasOwnAlarm || facts.Waits.Contains(new SpaceWait(SpaceLimits.Disk));
+        long target = facts.HasOwnAlarm ? disk.Relief : disk.Limit;
+        return new(SpaceLimits.Disk, disk.Limit, facts.Pages, DiskSpace.HistoryLevel)
+        {
+            Target = target,
+            IsFull = used + Math.Min(2 * facts.WriteBytesMax, target / 5) >= target || disk.IsExhausted,
+            Held = isWanted && !disk.IsExhausted ? Math.Min(disk.Held, disk.Relief - 1) : disk.Held,
+            BlocksDeletion = facts.Waits.Contains(new SpaceWait(SpaceLimits.Disk, IsDeletion: true)),
+        };
+    }
+
+    private DueDefragmentation? Routine()
+    {
+        long quota = Facts.QuotaBytes > 0 ? Facts.QuotaBytes : long.MaxValue;
+        string? obstacle = ObstacleOf(FitsCopy(-Facts.Disk.Reserve));
+        if (Facts.FileBytes - Facts.Pages.Used > Math.Max(Facts.Pages.Used, Math.Min(WorthwhileBytes, quota / 8)))
+            return new(Urgency.Routine, "most of the file is free", obstacle);
+        return Facts.Pages.Gaps > quota / 4 ? new(Urgency.Routine, "gaps in pages take a quarter of the quota", obstacle) : null;
+    }
+
+    private string? ObstacleOf(bool fitsCopy) => fitsCopy ? Facts.DefragmentationFailure : "the disk has no space for a copy";
+}

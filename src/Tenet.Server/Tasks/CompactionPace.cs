@@ -1,0 +1,49 @@
+using Tenet.Server.Apply;
+using Tenet.Server.Requests;
+
+namespace Tenet.Server.Tasks;
+
+/// <summary>Sizes the steps of a compaction and the rests between them, by the space that is left. Belongs to the <see cref="CompactionLoop"/>.</summary>
+internal sealed class CompactionPace(MemberOptions options, MemberData data, SpaceMeter meter, BackendCommits commits)
+{
+    /// <summary>A compaction that has time deletes this many times fewer records in a step, so that its commits stay small beside the fsyncs of the log.</summary>
+    private const int GentleFactor = 16;
+
+    private const int HurryFactor = 8;
+
+    /// <summary>The pages that one commit copies may take one part in so many of the space that is left on the disk.</summary>
+    private const int DiskParts = 8;
+
+    private Task _committed = Task.CompletedTask;
+    private long _uncommitted;
+
+    /// <summary>True if the next step has to wait for a commit.</summary>
+    public bool AwaitsCommit => !_committed.IsCompleted;
+
+    /// <summary>It is short when writes are about to wait, as long as the commits keep up.</summary>
+    public TimeSpan Rest => meter.IsShort && !data.Backend.WantsCommit ? options.CompactionSleepInterval / HurryFactor : options.CompactionSleepInterval;
+
+    private bool HasTime => data.Compactions.IsLastOfUpkeep && meter is { HasUpkeep: true, IsShort: false } && !meter.Decide().IsCompactionUrgent;
+
+    /// <summary>To delete a record, a commit writes its page again with its neighbours. The old page is free only afterwards.</summary>
+    private long RecordsPerCommit
+    {
+        get
+        {
+            (long records, long length) = data.Backend.Records.All().Total;
+            long pageBytes = data.Backend.PageSize + 2 * length / Math.Max(1, records);
+            return Math.Max(1, (meter.Disk.Capacity - data.Backend.Expected.InUse) / DiskParts / pageBytes);
+        }
+    }
+
+    /// <summary>The records for the next step that deletes.</summary>
+    /// <param name="isAwaited">True if a caller waits for the end.</param>
+    public int Records(bool isAwaited) => (int)Math.Clamp(options.CompactionBatchLimit / (!isAwaited && HasTime ? GentleFactor : 1), 1, RecordsPerCommit);
+
+    public void OnDeleted(long records)
+    {
+        _uncommitted += records;
+        if (_uncommitted >= RecordsPerCommit)
+            (_committed, _uncommitted) = (commits.CommitAsync(), 0);
+    }
+}

@@ -1,0 +1,50 @@
+using Tenet.Server.Apply;
+using Tenet.Server.Archiving;
+using Tenet.Server.Messages;
+using Tenet.State.Backends;
+using Tenet.Wal;
+using Tenet.Wal.Reading;
+
+namespace Tenet.Server.Tasks;
+
+/// <summary>Measures the disk for the <see cref="PurgeLoop"/>, and says how much of it the log may have. On a tight disk that is its present segment and the next.</summary>
+internal sealed class LogSpace(MemberOptions options, MemberEnvironment environment, WriteAheadLog log, Backend backend, SpaceMeter meter, MemberArchive? archive, ApplyInbox apply)
+{
+    private long _free = long.MaxValue;
+
+    /// <summary>True if two more segments would reach into the reserve.</summary>
+    public bool IsTight => _free < meter.Disk.Reserve + 2 * environment.WalSegmentBytes;
+
+    /// <summary>0 keeps all. What the archive lacks stays even on a tight disk: the backup would have a gap otherwise.</summary>
+    public int SegmentsKept => options.MaxWalFiles == 0 ? 0 : Math.Max(IsTight ? 1 : options.MaxWalFiles, archive?.SegmentsNeeded ?? 0);
+
+    /// <summary>On a tight disk the next segment waits for the space of an old one, as long as it can.</summary>
+    public bool MayPrepare => !IsTight || (FitsSegment && (log.NeedsNextSegmentSoon || Segments == 1));
+
+    private bool FitsSegment => _free - environment.WalSegmentBytes >= meter.Disk.Reserve / 4;
+
+    private int Segments => WalSegment.Of(environment.Files, options.EffectiveWalDirectory).Count;
+
+    public void Measure() => _free = environment.Files.FreeBytes(options.EffectiveWalDirectory) ?? long.MaxValue;
+
+    /// <summary>Tells the admission and the upkeep what is left after a purge.</summary>
+    /// <param name="isFreeing">True if deleted files still take space.</param>
+    public void Publish(bool isFreeing)
+    {
+        bool hadCopy = backend.IsDefragmenting;
+
+        // The size first: a commit in between then makes the capacity too small for a moment, and never too large.
+        long size = backend.Size;
+        long? free = environment.Files.FreeBytes(options.SnapshotDirectory);
+        DiskSpace disk = meter.Disk.Next(Math.Min(size, backend.Size), free, hasCopy: isFreeing || hadCopy || backend.IsDefragmenting);
+        if (IsTight)
+        {
+            (int segments, int kept) = (Segments, SegmentsKept);
+            disk = disk with { IsLogFull = log.NeedsNextSegmentSoon && !FitsSegment, IsLogShrinking = kept > 0 && segments > kept, IsLogAwaited = kept > 1 };
+        }
+
+        meter.Disk = disk;
+        if (disk.IsLogShrinking)
+            apply.SpaceDemands.TryPost(SpaceDemand.Snapshot);
+    }
+}
