@@ -61,6 +61,7 @@ internal sealed class SpaceAdmission(LocalMember member, MemberData data, SpaceM
     private async ValueTask AwaitSpaceAsync(InternalRaftRequest request, WriteCost cost, CallContext context)
     {
         TimeSpan end = member.Now + member.Options.RequestTimeout;
+        DiskSpace diskAtStart = meter.Disk;
 
         // Space may have been freed between a verdict and the question whether any will be. So a refusal takes a second verdict.
         bool isHopeless = false;
@@ -76,12 +77,12 @@ internal sealed class SpaceAdmission(LocalMember member, MemberData data, SpaceM
             if (member.Now >= end || member.StoppingToken.IsCancellationRequested)
                 throw EtcdErrors.TooManyRequests.ToException();
             context.Cancellation.ThrowIfCancellationRequested();
-            isHopeless = !await TryWaitAsync(verdict);
+            isHopeless = !await TryWaitAsync(verdict, isDiskStale: ReferenceEquals(diskAtStart, meter.Disk));
         }
     }
 
     /// <summary>Waits a moment: for the writes under way, or for space. Upkeep sees meanwhile what is wanted.</summary>
-    private async ValueTask<bool> TryWaitAsync(SpaceVerdict verdict)
+    private async ValueTask<bool> TryWaitAsync(SpaceVerdict verdict, bool isDiskStale)
     {
         if (verdict.Refusal is null)
             await Task.Delay(Pause, member.Clock);
@@ -90,7 +91,9 @@ internal sealed class SpaceAdmission(LocalMember member, MemberData data, SpaceM
         meter.AddWaiting(wait, 1);
         try
         {
-            if (!IsBeingFreed(wait.Limit))
+            // Somebody may just have freed the disk.
+            bool awaitsMeasurement = isDiskStale && wait.Limit == SpaceLimits.Disk;
+            if (!awaitsMeasurement && !IsBeingFreed(wait.Limit))
                 return false;
             await Task.Delay(Pause, member.Clock);
             return true;

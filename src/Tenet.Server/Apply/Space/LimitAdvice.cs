@@ -27,7 +27,7 @@ internal sealed class LimitAdvice(UpkeepDecision decision, HistoryLimit limit)
         // One large write can raise the alarm far below the quota.
         bool isNear = limit.IsFull || limit.Used >= NearBytes;
         bool isAlarmed = Facts.HasOwnAlarm && limit.Name == SpaceLimits.Quota;
-        (string? Step, string Text)[] advice = isNear || isAlarmed ? [.. Advice()] : [];
+        (string? Step, string Text)[] advice = isNear || isAlarmed ? Advice() : [];
         return new()
         {
             Name = limit.Name,
@@ -45,7 +45,7 @@ internal sealed class LimitAdvice(UpkeepDecision decision, HistoryLimit limit)
         };
     }
 
-    private IEnumerable<(string? Step, string Text)> Advice()
+    private (string? Step, string Text)[] Advice()
     {
         if (Facts.IsDamaged)
             return [(SpaceSteps.Repair, "The database is damaged, so it is neither compacted nor defragmented. Repair this member first.")];
