@@ -61,6 +61,7 @@ internal sealed class MemberEngine
 
         Data = MemberData.Open(member, Environment, State, Healing.HasDatabase, Usage.Budget, Memory, recovered.Backend, tokens.Simple, _inboxes.WatchSignal.Set);
         Space = new SpaceMeter(member, Data, Healing);
+        Data.Quota.ExemptBytes = () => Space.ExemptPageBytes;
         Requests = new MemberRequests(member, Environment, State, Healing.ReportDamage, Usage.ShedReason, Data, Space, tokens, _inboxes);
         Tasks = new MemberTasks(member, Environment, State, Healing, Data.Memory.Plan, Data, Space, Requests, recovered.Log, _inboxes, archive);
         Histories = new PeerHistories(member, State, Data.Members);

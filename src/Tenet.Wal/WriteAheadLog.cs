@@ -60,8 +60,8 @@ public sealed partial class WriteAheadLog : IDisposable
     /// <summary>True if <see cref="PrepareNextSegment"/> has work to do. Any thread.</summary>
     public bool NeedsNextSegment => !_next.IsReady;
 
-    /// <summary>True if half of the present segment is used, and the next one is not ready. Any thread.</summary>
-    internal bool NeedsNextSegmentSoon => NeedsNextSegment && Volatile.Read(ref _position) > _options.SegmentBytes / 2;
+    /// <summary>The used share of the present segment. Any thread.</summary>
+    internal double SegmentFill => (double)Volatile.Read(ref _position) / _options.SegmentBytes;
 
     /// <summary>
     /// Appends entries and then the hard state. They are durable afterwards if there are entries, or if term or vote have changed. A new

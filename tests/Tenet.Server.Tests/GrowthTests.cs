@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Text;
-using Tenet.Foundation.Files;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Tests.Support;
@@ -27,7 +26,8 @@ public sealed class GrowthTests
         Assert.Contains("tenet_growth_bytes_per_day{prefix=\"/app/jobs/\"} 98304\n", Metrics(member, hidesNames: false));
         Assert.DoesNotContain("/app/", Metrics(member, hidesNames: true));
 
-        member.Disk.CapacityBytes = member.Disk.OccupiedBytes + CopySpace.WriteReserve + 2 * new Wal.WalOptions().SegmentBytes + 1_000_000;
+        // The least reserve, and ten days of growth.
+        member.Disk.CapacityBytes = member.Disk.OccupiedBytes + (4 << 20) + 1_000_000;
         member.Put("/app/jobs/last", new string('v', 4_000));
         PassAnHour(member);
         Assert.True(Space(member).Growth.IsLimitDisk);

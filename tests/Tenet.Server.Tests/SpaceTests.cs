@@ -55,7 +55,11 @@ public sealed class SpaceTests
         SpaceResponse[] seen = [Space(member, user), Space(member, user, "c/"), Space(member, user, "z")];
 
         foreach (SpaceResponse space in expected)
-            (space.Header, space.IsRestricted, space.DatabaseBytes, space.DatabaseBytesInUse, space.QuotaBytes, space.Growth) = (seen[0].Header, true, 0, 0, 0, null);
+        {
+            (space.Header, space.IsRestricted, space.Growth, space.Decision) = (seen[0].Header, true, null, null);
+            (space.DatabaseBytes, space.DatabaseBytesInUse, space.QuotaBytes) = (0, 0, 0);
+        }
+
         Assert.Equal(expected, seen);
         Assert.False(Space(member, user, "a/").IsRestricted);
         Assert.Equal(EtcdErrors.PermissionDenied, Refusal(member, user, new() { Prefix = ByteString.CopyFromUtf8("d/") }));

@@ -319,9 +319,10 @@ public sealed class StartTests
     }
 
     [Fact]
-    public void A_full_disk_stops_the_member_before_it_acknowledges_and_what_was_acknowledged_stays()
+    public void A_disk_that_fills_unmeasured_stops_the_member_before_it_acknowledges_and_what_was_acknowledged_stays()
     {
         TestMember member = TestMember.Started(configure: options => options with { BackendBatchInterval = TimeSpan.FromMilliseconds(20) });
+        member.Stalled = "purge";
         member.Disk.CapacityBytes = 64_000_000 * 2 + 1_000_000;
         int acknowledged = 0;
         Assert.ThrowsAny<IOException>(() =>

@@ -146,7 +146,7 @@ internal sealed class SpaceAdvisor(AdvisedCommands commands, SpaceResponse space
 
         // No argument of a command can have a zero byte.
         if (_bulk is null || _bulk.Name.Span.Contains((byte)0))
-            return Then($"{reason} Delete the keys that are not needed", AfterDeletion);
+            return Then($"{reason} Delete the keys that are not needed, with 'tenetctl del --in-parts --prefix PREFIX'", AfterDeletion);
         string deletion = commands.Of($"del --in-parts --prefix {(_bulk.Name[0] == '-' ? "-- " : "")}{UndoCommand.Quoted(_bulk.Name.Span)}");
         return new($"{reason} These commands DELETE {SpaceText.Keys(_bulk.Keys)} for good. Run them only if nobody needs those:", [deletion, .. AfterDeletion]);
     }

@@ -58,7 +58,7 @@ internal sealed class SpaceRule(MemberData data, SpaceMeter meter)
     private SpaceVerdict JudgeGrowth(InternalRaftRequest request, in WriteCost cost)
     {
         (StateMemory memory, DiskSpace disk) = (data.Memory, meter.Disk);
-        if (!data.Quota.Allows(cost.QuotaBytes) && data.Quota.UsedBytes - meter.ExemptPageBytes + cost.QuotaBytes >= data.Quota.Bytes)
+        if (!data.Quota.Allows(cost.QuotaBytes))
             return new(EtcdErrors.NoSpace, new(SpaceLimits.Quota));
 
         // Kubernetes compacts only after this write, which makes it a step that helps.

@@ -19,7 +19,9 @@ internal sealed class LogSpace(MemberOptions options, MemberEnvironment environm
     public int SegmentsKept => options.MaxWalFiles == 0 ? 0 : Math.Max(IsTight ? 1 : options.MaxWalFiles, archive?.SegmentsNeeded ?? 0);
 
     /// <summary>On a tight disk the next segment waits for the space of an old one, as long as it can.</summary>
-    public bool MayPrepare => !IsTight || (FitsSegment && (log.NeedsNextSegmentSoon || Segments == 1));
+    public bool MayPrepare => !IsTight || (FitsSegment && (NeedsSegmentSoon || Segments == 1));
+
+    private bool NeedsSegmentSoon => log.NeedsNextSegment && log.SegmentFill > 0.5;
 
     private bool FitsSegment => _free - environment.WalSegmentBytes >= meter.Disk.Reserve / 4;
 
@@ -40,7 +42,7 @@ internal sealed class LogSpace(MemberOptions options, MemberEnvironment environm
         if (IsTight)
         {
             (int segments, int kept) = (Segments, SegmentsKept);
-            disk = disk with { IsLogFull = log.NeedsNextSegmentSoon && !FitsSegment, IsLogShrinking = kept > 0 && segments > kept, IsLogAwaited = kept > 1 };
+            disk = disk with { IsLogFull = NeedsSegmentSoon && !FitsSegment, IsLogShrinking = kept > 0 && segments > kept, IsLogAwaited = kept > 1 };
         }
 
         meter.Disk = disk;

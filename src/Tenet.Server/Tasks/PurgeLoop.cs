@@ -13,6 +13,7 @@ namespace Tenet.Server.Tasks;
 internal sealed class PurgeLoop(MemberOptions options, MemberEnvironment environment, WriteAheadLog log, UnlinkedFiles unlinked, LogSpace space) : ITurn
 {
     private const int UnlinkedMax = 3;
+    private const double RetryFill = 0.05;
 
     private static readonly TimeSpan MeasureInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan TightInterval = TimeSpan.FromMilliseconds(100);
@@ -27,7 +28,9 @@ internal sealed class PurgeLoop(MemberOptions options, MemberEnvironment environ
     private long _prepareAgainAt = long.MinValue;
     private long _shortenAt;
     private long _measureAt = environment.Clock.GetTimestamp();
-    private bool _awaitsSpace;
+
+    /// <summary>How full the present segment was when the next one found no space; null if it did.</summary>
+    private double? _fillAtLastTry;
 
     public string Name => "purge";
 
@@ -37,15 +40,15 @@ internal sealed class PurgeLoop(MemberOptions options, MemberEnvironment environ
     {
         long now = environment.Clock.GetTimestamp();
         bool worked = Shorten(now);
-        bool beginsSegment = log.NeedsNextSegment && !_awaitsSpace;
-        if (now < _measureAt && !beginsSegment)
+        bool needsSegment = log.NeedsNextSegment && (_fillAtLastTry is not { } fill || Math.Abs(log.SegmentFill - fill) > RetryFill);
+        if (now < _measureAt && !needsSegment)
             return worked;
         space.Measure();
 
         // Writers can fill gigabytes in one interval, so old segments go whenever a new one begins.
-        if (now >= _nextAt || beginsSegment || space.IsTight)
+        if (now >= _nextAt || needsSegment || space.IsTight)
             PurgeFiles(now);
-        _awaitsSpace = log.NeedsNextSegment && !TryPrepareSegment(now);
+        _fillAtLastTry = log.NeedsNextSegment && !TryPrepareSegment(now) ? log.SegmentFill : null;
         space.Publish(isFreeing: !unlinked.IsEmpty);
         _measureAt = now + environment.Clock.TimestampsOf(space.IsTight ? TightInterval : MeasureInterval);
         return true;

@@ -35,9 +35,14 @@ public sealed class Quota(Backend backend, long configuredBytes, QuotaMode mode)
     /// <summary>True if what a compaction frees counts as free at once, also while a snapshot is being sent.</summary>
     internal bool IgnoresHeldPages { get; init; }
 
+    /// <summary>Gets the part of <see cref="UsedBytes"/> that only a further write can free. It is asked only when the quota is nearly full.</summary>
+    internal Func<long> ExemptBytes { get; set; } = static () => 0;
+
     /// <summary>True if a tenth of the quota is free, so that an alarm that is cleared now is not raised again soon.</summary>
-    public bool HasSpace => Bytes < 0 || UsedBytes < Bytes - (Bytes / 10);
+    public bool HasSpace => Bytes < 0 || IsBelow(Bytes - (Bytes / 10));
 
     /// <summary>True if a request with this cost is within the quota.</summary>
-    public bool Allows(long cost) => Bytes < 0 || cost == 0 || UsedBytes + cost < Bytes;
+    public bool Allows(long cost) => Bytes < 0 || cost == 0 || IsBelow(Bytes - cost);
+
+    private bool IsBelow(long bytes) => UsedBytes < bytes || UsedBytes - ExemptBytes() < bytes;
 }

@@ -55,7 +55,7 @@ internal sealed class SpaceMeter(LocalMember member, MemberData data, IHealingPe
         (double)data.Memory.Bytes / data.Memory.Plan.StateBytesMax);
 
     /// <summary>What a compaction has kept, and cannot free before the next write. It must not keep that write out.</summary>
-    public long ExemptPageBytes => HasUpkeep && data.Store.IsFullyCompacted ? PagesOf(data.Store.KeptDeletions()) : 0;
+    public long ExemptPageBytes => data.Store.IsFullyCompacted ? PagesOf(data.Store.KeptDeletions()) : 0;
 
     private SpaceWait[] Waits
     {
@@ -97,7 +97,7 @@ internal sealed class SpaceMeter(LocalMember member, MemberData data, IHealingPe
             HasOwnAlarm = data.Alarms.Get(AlarmType.Nospace).Any(alarm => alarm.MemberId == member.MemberId),
             QuotaBytes = data.Quota.Bytes,
             CountsFreePages = member.Options.QuotaMode == QuotaMode.File,
-            FileBytes = data.Sizes.Size,
+            FileBytes = data.Sizes.Size - ExemptPageBytes,
             Pages = PageParts(history, Volatile.Read(ref _falseGaps)),
             Memory = MemoryParts(history),
             MemoryLimit = data.Memory.Plan.StateBytesMax,

@@ -27,8 +27,6 @@ internal sealed class NoSpaceAlarm(LocalMember member, EngineState state, Member
 
     private bool CountsUse => member.Options.QuotaMode == QuotaMode.InUse;
 
-    private bool HasQuota => data.Quota.HasSpace || data.Quota.UsedBytes - meter.ExemptPageBytes < data.Quota.Bytes / 10 * 9;
-
     private bool HasDisk => meter.Disk is var disk && (disk.IsTaken || (!disk.IsLogFull && data.Backend.Expected.InUse - meter.ExemptPageBytes < disk.Relief));
 
     /// <summary>A single member refuses all writes itself, and the cluster does not depend on a learner.</summary>
@@ -83,7 +81,7 @@ internal sealed class NoSpaceAlarm(LocalMember member, EngineState state, Member
         if (isOwn && _isForDisk)
             return HasDisk;
         bool mayEnd = isOwn || data.Members.Current.WasRemoved(alarm.MemberId) ? CountsUse : IsAbsent(alarm) && member.Now - _absentSince >= AbsenceMin;
-        return mayEnd && HasQuota && HasDisk;
+        return mayEnd && data.Quota.HasSpace && HasDisk;
     }
 
     private bool IsAbsent(Alarm alarm) => state.IsLeader && state.Fitness.Connections.Any(peer => peer.Id == alarm.MemberId && peer.Ways == Dialled.Neither);

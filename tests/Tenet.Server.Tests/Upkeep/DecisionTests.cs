@@ -1,0 +1,71 @@
+using Tenet.Foundation.Randomness;
+using Tenet.Protocol.Space;
+using Tenet.Protocol.Tenetpb;
+using Tenet.Server.Apply;
+
+namespace Tenet.Server.Tests.Upkeep;
+
+/// <summary>What holds for the decision, whatever the sizes are.</summary>
+public sealed class DecisionTests
+{
+    private const long Size = 1 << 30;
+
+    [Fact]
+    public void A_full_limit_is_freed_by_upkeep_or_has_a_step_for_a_person() => ForAll(static decision =>
+    {
+        foreach (HistoryLimit limit in decision.Limits.Where(static limit => limit.Used >= limit.Target))
+        {
+            SpaceLimit advice = new LimitAdvice(decision, limit).ToMessage();
+            UpkeepDecision awaited = new(decision.Facts with { Waits = [new(limit.Name)] });
+            Assert.True(advice.Steps.Count > 0 || awaited.Frees(limit.Name), $"{advice} {decision.Facts}");
+        }
+    });
+
+    [Fact]
+    public void Nothing_is_done_beside_damage_or_without_gain() => ForAll(static decision =>
+    {
+        SpaceFacts facts = decision.Facts;
+        SpaceFacts dense = facts with { Pages = new(facts.Pages.Used), Memory = new(facts.Memory.Used), FileBytes = facts.Pages.Used };
+        foreach (UpkeepDecision idle in (UpkeepDecision[])[new(facts with { IsDamaged = true }), new(dense)])
+            Assert.True(idle.Defragmentation is null && !idle.Excesses.Any(), idle.Facts.ToString());
+    });
+
+    [Fact]
+    public void No_deletion_is_advised_where_chores_leave_a_third_free() => ForAll(static decision =>
+    {
+        UpkeepDecision ample = new(decision.Facts with { Disk = DiskSpace.Unknown });
+        foreach (HistoryLimit limit in ample.Limits.Where(static limit => limit.Used - limit.History - limit.Parts.Gaps < limit.Limit / 3 * 2))
+            Assert.DoesNotContain(SpaceSteps.DeleteKeys, new LimitAdvice(ample, limit).ToMessage().Steps);
+    });
+
+    [Fact]
+    public void A_disk_that_others_fill_costs_no_history_while_nobody_writes() => ForAll(static decision =>
+        Assert.DoesNotContain(new UpkeepDecision(decision.Facts with { HasOwnAlarm = false }).Excesses, static limit => limit.Name == SpaceLimits.Disk));
+
+    private static void ForAll(Action<UpkeepDecision> check)
+    {
+        SeededRandom random = new(80);
+        for (int i = 0; i < 3_000; i++)
+        {
+            (long pages, long memory, bool hasUpkeep, bool hasAlarm) = (Size / 10 * 11 - Part(Size), Size / 10 * 11 - Part(Size), i % 2 == 0, i % 3 == 0);
+            (long history, long file) = (Part(pages), pages + Part(Size));
+            check(new UpkeepDecision(new()
+            {
+                HasUpkeep = hasUpkeep,
+                HasAlarm = hasAlarm,
+                HasOwnAlarm = hasAlarm && i % 5 > 0,
+                QuotaBytes = Size,
+                CountsFreePages = !hasUpkeep && i % 7 > 2,
+                FileBytes = file,
+                Pages = new(pages, history, Part(pages - history)),
+                Memory = new(memory, Part(memory)),
+                MemoryLimit = Size,
+                IsMemoryFull = memory >= Size,
+                Disk = DiskSpace.Unknown.Next(file, Part(4 * Size), hasCopy: false),
+                WriteBytesMax = 1 << 20,
+            }));
+        }
+
+        long Part(long whole) => (long)(whole * Math.Pow(random.NextDouble(), 3));
+    }
+}

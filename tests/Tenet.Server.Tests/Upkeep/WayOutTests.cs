@@ -1,0 +1,238 @@
+using Google.Protobuf;
+using Tenet.Foundation.Files.Simulation;
+using Tenet.Protocol.Errors;
+using Tenet.Protocol.Etcdserverpb;
+using Tenet.Protocol.Space;
+using Tenet.Protocol.Tenetpb;
+using Tenet.Server.Apply;
+using Tenet.Server.Tests.Cluster;
+using Tenet.Server.Tests.Support;
+using Tenet.State.Apply;
+
+namespace Tenet.Server.Tests.Upkeep;
+
+/// <summary>A member at a limit of memory, quota or disk stays up, and takes the step that helps.</summary>
+public sealed class WayOutTests
+{
+    private const int QuotaBytes = 1 << 20;
+    private const int SegmentBytes = 1 << 20;
+
+    private static readonly string Large = new('v', 100_000);
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+
+    [Theory]
+    [Trait("Run", "Long")]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Deletions_stay_below_the_ceiling_also_when_they_come_at_once(bool hasUpkeep)
+    {
+        using TestMember member = TestMember.Started(configure: options => SmallHeap(hasUpkeep ? Kept(options) : options));
+        int parts = Fill(LimitErrors.StateIsFull, part => PutAll(member, i => $"/{part:0000}/{i:0000}", 2_000, ""));
+        StateMemory memory = DataOf(member).Memory;
+        int refusals = 0;
+        while (DataOf(member).Store.KeyCount > 0)
+        {
+            Task[] deletions = [.. Enumerable.Range(0, parts).Select(part => Delete(member, $"/{part:0000}/"))];
+            member.RunUntil(() =>
+            {
+                Assert.InRange(memory.Bytes, 0, memory.Plan.StateBytesCeiling);
+                return deletions.All(static deletion => deletion.IsCompleted);
+            });
+            if (!deletions.Any(static deletion => (deletion.Exception?.InnerException as RefusalException)?.Error == LimitErrors.CompactFirst))
+                continue;
+            refusals++;
+            Compact(member);
+        }
+
+        Assert.Equal(hasUpkeep, refusals == 0);
+    }
+
+    [Fact]
+    [Trait("Run", "Long")]
+    public void One_deletion_and_one_compaction_end_a_full_memory()
+    {
+        using TestMember member = TestMember.Started(configure: SmallHeap);
+        Fill(LimitErrors.StateIsFull, part => PutAll(member, i => $"/{part:0000}/{i:0000}", 2_000, ""));
+        Assert.Equal(LimitErrors.StateIsFull, member.Refused(() => member.Member.Auth.RoleAdd(new() { Name = "late" }, member.Call)));
+        Assert.Equal([SpaceSteps.DeleteKeys, SpaceSteps.Raise], Nearest(member).Steps);
+        member.Run(Delete(member, "/000"));
+        Compact(member);
+        PutAll(member, static i => $"/again/{i}", 2_000, "");
+        member.Put("last", "");
+        Assert.False(Nearest(member).IsFull);
+    }
+
+    [Theory]
+    [InlineData(300, "/t1")]
+    [InlineData(0, "/t")]
+    public void Upkeep_ends_the_alarm_after_one_deletion_that_frees_no_page(int valueBytes, string deleted)
+    {
+        using TestMember member = TestMember.Started(configure: Kept);
+        string name = new('k', 300 - valueBytes);
+        for (int round = 0; round < 2; round++)
+        {
+            Fill(EtcdErrors.NoSpace, part => PutAll(member, i => $"/t{(i + round) % 3}/{round}/{part}/{i}{name}", 40, new string('v', valueBytes)));
+            member.Run(Delete(member, round == 0 ? deleted : "/t"));
+            member.RunFor(4 * Second);
+            PutAll(member, static i => $"again{i}", 10, "");
+            Assert.Equal("", member.Get("again0"));
+        }
+    }
+
+    [Fact]
+    public void The_records_of_one_large_deletion_do_not_keep_out_the_write_that_lets_them_go()
+    {
+        using TestMember member = TestMember.Started(configure: static options => options with { QuotaBackendBytes = QuotaBytes });
+        Fill(EtcdErrors.NoSpace, part => PutAll(member, i => $"/t/{part}/{i}{Large[..2_100]}", 10, ""));
+        member.Run(Delete(member, "/t"));
+        for (int round = 0; round < 2; round++)
+        {
+            Compact(member);
+            member.Run(member.Member.Maintenance.Defragment(new(), member.Call));
+            AlarmRequest disarm = new() { Action = AlarmRequest.Types.AlarmAction.Deactivate, Alarm = AlarmType.Nospace, MemberID = member.Member.Engine.Local.MemberId };
+            member.Run(member.Member.Maintenance.Alarm(disarm, member.Call));
+            member.Put("k", "");
+            Assert.Equal(round == 0 ? [SpaceSteps.Compact, SpaceSteps.Defragment] : [], Nearest(member).Steps);
+        }
+    }
+
+    [Theory]
+    [InlineData(100)]
+    [InlineData(1_300)]
+    [InlineData(2_100)]
+    [InlineData(9_000)]
+    public void The_gaps_are_what_a_defragmentation_frees(int valueBytes)
+    {
+        using TestMember member = TestMember.Started();
+        for (int part = 0; part < 500_000 / 50 / valueBytes + 2; part++)
+            PutAll(member, i => $"/t{i % 3}/{part}/{i}", 50, new string('v', valueBytes));
+        member.Run(Delete(member, "/t1"));
+        Compact(member);
+        SpaceLimit before = Space(member).Limits.Single(static limit => limit.Name == SpaceLimits.Quota);
+        member.Run(member.Member.Maintenance.Defragment(new(), member.Call));
+        Assert.InRange((double)(before.UsedBytes - before.GapBytes) / DataOf(member).Backend.Size, 0.93, 1.07);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_member_that_knows_of_damage_removes_no_record(bool heals)
+    {
+        using TestMember member = TestMember.Started(configure: options => Kept(options) with { AutoCompactionPeriod = Second, SelfHeal = heals });
+        member.Member.Engine.Healing.ReportDamage("a page has a wrong checksum");
+        Fill(EtcdErrors.NoSpace, _ => member.Put("k", Large));
+        member.RunFor(3 * Second);
+        Assert.Equal(-1, DataOf(member).Store.CompactRevision);
+        Assert.Equal([SpaceSteps.Repair], Nearest(member).Steps);
+        Assert.Contains("damaged", Assert.Throws<RefusalException>(() => Compact(member)).Message, StringComparison.Ordinal);
+        Assert.Equal(0, DataOf(member).Store.RecordsCompacted);
+    }
+
+    [Fact]
+    public void The_log_is_purged_as_fast_as_it_is_written_and_the_short_history_is_reported()
+    {
+        using TestMember member = OnDisk(long.MaxValue, static options => Kept(options) with { MaxWalFiles = 3 });
+        for (int i = 0; i < 80; i++)
+        {
+            member.Put("k", Large);
+            Assert.InRange(member.Disk.List("/data/member/wal").Count, 1, 5);
+        }
+
+        member.RunFor(Second);
+        Assert.Matches(@"History reaches back \d+ s instead of 24 hours, because the quota of \w+ had", Space(member).ShortHistory);
+    }
+
+    [Fact]
+    public void A_full_disk_refuses_new_data_and_takes_the_steps_that_free_it()
+    {
+        using TestMember member = OnDisk(12 << 20, static options => options);
+        for (int round = 0; round < 2; round++)
+        {
+            Assert.InRange(Fill(LimitErrors.DiskIsFull, i => member.Put($"/k/{i}", Large)), 20, 60);
+            Assert.Equal((SpaceLimits.Disk, SpaceSteps.DeleteKeys), (Nearest(member).Name, Nearest(member).Steps[0]));
+            member.Run(Delete(member, "/k/"));
+            Compact(member);
+        }
+    }
+
+    [Fact]
+    public void A_follower_whose_disk_fills_stops_the_writes_until_it_has_space_or_is_gone()
+    {
+        TestCluster cluster = TestCluster.Started();
+        ClusterMemberUnderTest tight = cluster.FollowerOf(cluster.Leader);
+        void Put(int number)
+        {
+            cluster.Put(cluster.Leader, $"k{number}", Large);
+            cluster.RunFor(Second / 20);
+        }
+
+        tight.Disk.CapacityBytes = tight.Disk.OccupiedBytes + (5 << 20);
+        cluster.RunFor(Second);
+        Fill(EtcdErrors.NoSpace, Put);
+        tight.Disk.CapacityBytes += 2 << 20;
+        cluster.RunFor(Second);
+        Assert.InRange(Fill(EtcdErrors.NoSpace, Put), 1, 30);
+        Assert.Null(tight.Failure);
+        tight.Stop();
+        cluster.RunFor(12 * Second);
+        Put(0);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2 << 20)]
+    public void A_disk_that_others_fill_raises_no_alarm_and_erases_nothing(int freeBytes)
+    {
+        TestCluster cluster = TestCluster.Started(configure: Kept);
+        for (int i = 0; i < 5; i++)
+            cluster.Put(cluster.Leader, "k", Large);
+        cluster.CommitDatabases();
+        ClusterMemberUnderTest tight = cluster.FollowerOf(cluster.Leader);
+        tight.Disk.CapacityBytes = tight.Disk.OccupiedBytes + freeBytes;
+        cluster.RunFor(3 * Second);
+        MemberData data = cluster.Leader.Running.Engine.Data;
+        Assert.Equal((-1, 0), (data.Store.CompactRevision, data.Alarms.All.Count));
+    }
+
+    private static MemberOptions Kept(MemberOptions options) => options with
+    {
+        Upkeep = true,
+        QuotaMode = QuotaMode.InUse,
+        QuotaBackendBytes = QuotaBytes,
+        AutoCompaction = AutoCompactionMode.Periodic,
+        AutoCompactionPeriod = TimeSpan.FromDays(1),
+    };
+
+    private static MemberOptions SmallHeap(MemberOptions options) => options with { MemoryLimit = MemoryPlan.LimitMin, QuotaBackendBytes = 0, MaxTransactionOperations = 2_000 };
+
+    private static TestMember OnDisk(long capacity, Func<MemberOptions, MemberOptions> configure) => TestMember.Started(
+        new SimFileSystem { CapacityBytes = capacity },
+        options => configure(options) with { SnapshotCatchUpBytes = SegmentBytes },
+        replace: static environment => environment with { WalSegmentBytes = SegmentBytes, KeepsTimes = true });
+
+    private static MemberData DataOf(TestMember member) => member.Member.Engine.Data;
+
+    private static SpaceDecision Space(TestMember member) => member.Run(member.Member.Space.Space(new(), member.Call)).Decision;
+
+    private static SpaceLimit Nearest(TestMember member) => Space(member).Limits[0];
+
+    /// <returns>The number of writes before the refusal.</returns>
+    private static int Fill(EtcdError refusal, Action<int> write)
+    {
+        int done = 0;
+        Assert.Equal(refusal, Assert.Throws<RefusalException>(() =>
+        {
+            for (; done < 1_000; done++)
+                write(done);
+        }).Error);
+        return done;
+    }
+
+    private static void PutAll(TestMember member, Func<int, string> key, int count, string value) => member.Run(member.Member.Kv.Txn(
+        new() { Success = { Enumerable.Range(0, count).Select(i => new RequestOp { RequestPut = TestMember.PutRequest(key(i), value) }) } }, member.Call));
+
+    private static Task<DeleteRangeResponse> Delete(TestMember member, string prefix) =>
+        member.Member.Kv.DeleteRange(new() { Key = ByteString.CopyFromUtf8(prefix), RangeEnd = ByteString.CopyFromUtf8(prefix + "~") }, new TestCall()).AsTask();
+
+    private static void Compact(TestMember member) => member.Run(member.Member.Kv.Compact(new() { Revision = DataOf(member).Store.CurrentRevision, Physical = true }, member.Call));
+}
