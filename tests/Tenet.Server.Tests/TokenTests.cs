@@ -148,6 +148,23 @@ public sealed class TokenTests
         Assert.Equal(0, tokens.Count);
     }
 
+    [Fact]
+    public async Task A_flood_of_logins_ends_the_simple_tokens_that_are_unused_for_longest()
+    {
+        SimpleTokens tokens = new(_clock, TimeSpan.FromHours(1)) { BytesMax = 4096 };
+        tokens.Simple.Assign("busy.1", "alice");
+        for (int i = 0; i < 100; i++)
+        {
+            tokens.Simple.Assign($"flood.{i}", "u");
+            _clock.Advance(TimeSpan.FromSeconds(1));
+            Assert.Equal("alice", (await tokens.IdentifyAsync("busy.1", At(1))).User);
+        }
+
+        Assert.Equal(16, tokens.Count);
+        Assert.Null((await tokens.IdentifyAsync("flood.84", At(1))).User);
+        Assert.Equal("u", (await tokens.IdentifyAsync("flood.85", At(1))).User);
+    }
+
     private static AuthView At(ulong revision) =>
         new() { Revision = revision, Users = AuthView.NoUsers.Add("alice", new()).Add("u", new()) };
 

@@ -19,11 +19,17 @@ internal sealed class SimpleTokens(TimeProvider clock, TimeSpan life, Func<int, 
     /// <summary>The number of expired tokens that are removed at each login. More than one, so that their number shrinks.</summary>
     private const int DroppedPerLogin = 16;
 
+    /// <summary>The heap that a token takes, with its places in both tables. The user's name is shared.</summary>
+    private const int TokenBytes = 256;
+
     private readonly ConcurrentDictionary<string, Login> _logins = new(StringComparer.Ordinal);
     private readonly PriorityQueue<string, long> _expiries = new();
     private readonly long _life = clock.TimestampsOf(life);
 
     public override ISimpleTokens Simple => this;
+
+    /// <summary>Beyond this, a login ends the token that has been unused for longest. Its client logs in again, as after an expiry.</summary>
+    public long BytesMax { get; init; } = long.MaxValue;
 
     public int Count => _logins.Count;
 
@@ -45,6 +51,7 @@ internal sealed class SimpleTokens(TimeProvider clock, TimeSpan life, Func<int, 
     {
         long now = clock.GetTimestamp();
         DropExpired(now);
+        MakeRoom();
         _logins[token] = new Login(user, now + _life);
         _expiries.Enqueue(token, now + _life);
     }
@@ -82,6 +89,17 @@ internal sealed class SimpleTokens(TimeProvider clock, TimeSpan life, Func<int, 
                 _logins.TryRemove(token, out _);
             else
                 _expiries.Enqueue(token, login.ExpiresAt);
+        }
+    }
+
+    private void MakeRoom()
+    {
+        while (_expiries.Count >= BytesMax / TokenBytes && _expiries.TryDequeue(out string? token, out long expiry))
+        {
+            if (_logins.TryGetValue(token, out Login? login) && login.ExpiresAt > expiry)
+                _expiries.Enqueue(token, login.ExpiresAt);
+            else
+                _logins.TryRemove(token, out _);
         }
     }
 

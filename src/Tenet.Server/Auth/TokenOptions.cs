@@ -6,6 +6,7 @@ namespace Tenet.Server.Auth;
 internal static class TokenOptions
 {
     private const string InvalidOptions = "auth: invalid auth options";
+    private const long SimpleTokenBytesMin = 1 << 20;
 
     /// <exception cref="MemberStartException">There is no such kind, or its options cannot be used.</exception>
     public static TokenIssuer Open(MemberOptions options, MemberEnvironment environment)
@@ -24,7 +25,7 @@ internal static class TokenOptions
             case "simple":
                 environment.Log.Warn("simple token is not cryptographically signed");
                 TimeSpan life = options.AuthTokenTtl > TimeSpan.Zero ? options.AuthTokenTtl : MemberOptions.DefaultAuthTokenTtl;
-                return new SimpleTokens(environment.Clock, life, environment.Secrets);
+                return new SimpleTokens(environment.Clock, life, environment.Secrets) { BytesMax = Math.Max(MemoryPlan.Of(options).HeapBytes / 32, SimpleTokenBytesMin) };
             case "jwt":
                 return new JwtTokens(JwtOptions.Read(settings, environment.Files, environment.Log), environment.Clock, environment.Log);
             case "":
