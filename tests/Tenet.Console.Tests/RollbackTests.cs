@@ -1,6 +1,9 @@
 using System.Globalization;
+using Google.Protobuf;
 using Microsoft.Playwright;
 using Tenet.Client;
+using Tenet.Client.Calls;
+using Tenet.Protocol.Tenetpb;
 using static Microsoft.Playwright.Assertions;
 
 namespace Tenet.WebConsole.Tests;
@@ -47,6 +50,27 @@ public sealed class RollbackTests(Browser browser) : MemberTestBase(browser)
         await window.OpenRollbackAsync("/app/", time);
         await window.CountsAsync("3 equal");
         await Expect(window.InDialog("Roll back")).ToBeDisabledAsync();
+    }
+
+    [BrowserFact]
+    public async Task A_rollback_frees_a_full_prefix_first()
+    {
+        await Store.PutAllAsync(130, i => $"/app/config/{i}");
+        await Store.Kv.PutAsync("/app/log", "short");
+        string time = await KeySteps.TimeBetweenWritesAsync();
+        await Store.Kv.DeleteAsync(KeyRange.Prefix("/app/"));
+        await Store.Kv.PutAsync("/app/log", new string('x', 5_000));
+        await Store.Kv.PutAsync("/app/scratch", new string('x', 5_000));
+        PrefixQuota quota = new() { Prefix = ByteString.CopyFromUtf8("/app/"), Bytes = 5_000 };
+        await Store.Invoker.UnaryAsync(ClientMethod.Of<PrefixQuota, QuotaList>("/tenetpb.Quotas/Set"), quota, CallOptions.None, default);
+        await using Window window = await OpenAsync();
+
+        await window.OpenRollbackAsync("/app/", time);
+        await window.AcceptAsync("1 to delete, 1 to change, 130 to create", "Roll back");
+
+        await window.SeesAsync("Rolled back 132 keys.");
+        await window.OpenRollbackAsync("/app/", time);
+        await window.CountsAsync("131 equal");
     }
 
     [BrowserFact]

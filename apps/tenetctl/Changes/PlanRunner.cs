@@ -53,15 +53,18 @@ internal sealed class PlanRunner(Session session, GlobalFlags globals, PlanFlags
         PlanOutcome outcome = await WriteAsync(plan, interruption.Token);
         Show(shown, outcome);
         if (outcome.Stop is { } stop)
-            throw new CommandException(ExitCode.Error, $"{PlanReports.Reason(stop)}. {outcome.Done:N0} of {PlanReports.Keys(plan.Count)} written. {AfterStop(stop, shown)}");
+            throw new CommandException(ExitCode.Error, $"{PlanReports.Reason(stop)}. {outcome.Done:N0} of {PlanReports.Keys(plan.Count)} written. {AfterStop(outcome, shown)}");
         long open = outcome.Notes.Sum(static note => note.Count);
         if (open > 0)
             throw new CommandException(ExitCode.Error, $"{open:N0} of {PlanReports.Keys(plan.Count)} skipped or in doubt. {shown.Repetition} for a new preview");
     }
 
-    private static string AfterStop(Exception stop, ShownPlan shown) => stop is CallException { Code: StatusCode.PermissionDenied }
-        ? $"This user may not write all of them. {shown.Repetition} as a user who may, or select fewer keys"
-        : $"{shown.Repetition} for the rest";
+    private static string AfterStop(PlanOutcome outcome, ShownPlan shown) => outcome switch
+    {
+        { Stop: CallException { Code: StatusCode.PermissionDenied } } => $"This user may not write all of them. {shown.Repetition} as a user who may, or select fewer keys",
+        { IsStoppedByFullPrefix: true } => $"{shown.Repetition} once the prefix has room for the result",
+        _ => $"{shown.Repetition} for the rest",
+    };
 
     private void Warn(string warning)
     {

@@ -27,7 +27,7 @@ internal static class QuotaCommands
         Command command = new("set [options] <prefix>", "Sets the limits of a prefix. A limit that is not given stays as it is")
         {
             Description = """
-                Sets the limits of a prefix. A limit that is not given stays as it is. Writes that would grow a full prefix are refused.
+                Sets the limits of a prefix. A limit that is not given stays as it is. A full prefix refuses new keys.
                 Deletions and other writes go on, and no key is deleted. It needs root.
                 """,
             Example = "  tenetctl quota set /registry/events/ --bytes 500MiB --keys 100000",
@@ -64,8 +64,8 @@ internal static class QuotaCommands
         QuotaFill fill = set.Quotas[0];
         return Listed([fill], QuotaReport.FillOf(fill) switch
         {
-            > 1 => "The prefix is already over its quota. Its keys stay, and writes that would grow it are refused.",
-            1 => "The prefix is full. Writes that would grow it are refused.",
+            > 1 => "The prefix is already over its quota. Its keys stay, and new ones are refused.",
+            1 => "The prefix is full. New keys are refused.",
             _ when !fill.IsCounted => "The member still counts the prefix, and refuses no write until then. See 'tenetctl quota list'.",
             _ => null,
         });

@@ -69,7 +69,7 @@ internal static class FailureKinds
     private static bool IsFull(CallException failure) =>
         failure.Message == EtcdErrors.NoSpace.Message
         || IsExhausted(failure, "memory limit")
-        || IsExhausted(failure, "prefix quota exceeded")
+        || IsFullPrefix(failure)
         || IsExhausted(failure, "the disk of this member is full")
         || IsExhausted(failure, "no space to record the deletion");
 
@@ -79,6 +79,9 @@ internal static class FailureKinds
         || IsExhausted(failure, "larger than max")
         || IsExhausted(failure, "fit into the memory")
         || IsExhausted(failure, "this proxy can hold");
+
+    /// <summary>True if the quota of a prefix has refused a write. Nothing was written then.</summary>
+    public static bool IsFullPrefix(CallException failure) => IsExhausted(failure, "prefix quota exceeded");
 
     /// <summary>gRPC's and Tenet's own limits share one code, and their texts have numbers and advice.</summary>
     private static bool IsExhausted(CallException failure, string words) => failure.Code == StatusCode.ResourceExhausted && failure.Message.Contains(words, StringComparison.Ordinal);

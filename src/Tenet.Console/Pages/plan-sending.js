@@ -44,6 +44,9 @@ function partsOf(steps, valueBytes) {
 /** @type {(content: import('./plan.js').Content | null) => object | null} */
 const contentOf = content => content && { value: btoa(content.value), lease: content.lease };
 
+/** @type {(step: Step) => boolean} */
+const freesSpace = step => step.every(({ before, after }) => !after || after.value.length < (before?.value.length ?? 0));
+
 export class SentPlan {
   /** @type {Map<Step, number | undefined>} With the revision of the write. That is 0 if it is not known, and undefined if somebody else has made it. */
   done = new Map();
@@ -55,6 +58,7 @@ export class SentPlan {
   hasConflicts = false;
   /** Why it stopped. Empty if it went through. */
   reason = '';
+  #isPrefixFull = false;
 
   /** @param {Plan} plan */
   constructor(plan) {
@@ -77,9 +81,24 @@ export class SentPlan {
    * @param {boolean} stopsAtConflict
    * @returns {Promise<void>}
    */
-  async write({ signal, report }, stopsAtConflict) {
+  async write(work, stopsAtConflict) {
+    this.#isPrefixFull = false;
+    await this.#sendAll(this.waiting, work, stopsAtConflict);
+    if (!this.#isPrefixFull) return;
+    // The server sees only one part, so the page has to bring forward what makes room.
+    const rest = this.waiting;
+    await this.#sendAll([...rest.filter(freesSpace), ...rest.filter(step => !freesSpace(step))], work, stopsAtConflict);
+  }
+
+  /**
+   * @param {Step[]} steps
+   * @param {Work} work
+   * @param {boolean} stopsAtConflict
+   * @returns {Promise<void>}
+   */
+  async #sendAll(steps, { signal, report }, stopsAtConflict) {
     this.reason = '';
-    for (const part of partsOf(this.waiting, one => one.after?.value.length ?? 0)) {
+    for (const part of partsOf(steps, one => one.after?.value.length ?? 0)) {
       report(`Writing: ${number(this.done.size)} of ${keysText(this.plan.steps.length)}…`);
       this.reason = signal.aborted ? 'you asked for it.' : await this.#send(part, stopsAtConflict);
       if (this.reason) return;
@@ -97,6 +116,7 @@ export class SentPlan {
     try {
       const outcome = await callUndo('write', { cluster: clusterOfPage(), revision: this.plan.revision, changes, stopsAtConflict });
       this.revisionBefore ||= outcome.revisionBefore;
+      this.#isPrefixFull = outcome.isPrefixFull === true;
       this.#note(part, outcome.settled, notesOf(outcome.skipped));
       return outcome.stop ? sentence(outcome.stop) : '';
     } catch (failure) {

@@ -45,6 +45,7 @@ internal static class PlanAnswers
             json.WriteNotes("skipped", outcome.Notes);
             json.WriteNumber("revisionBefore", outcome.RevisionBefore);
             json.WriteString("stop", outcome.Stop?.Message);
+            json.WriteBoolean("isPrefixFull", outcome.IsStoppedByFullPrefix);
         });
     }
 

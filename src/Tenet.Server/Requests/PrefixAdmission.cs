@@ -2,6 +2,8 @@ using Google.Protobuf.Collections;
 using Tenet.Protocol.Calls;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
+using Tenet.Protocol.Findings;
+using Tenet.Protocol.Tenetpb;
 using Tenet.Server.Apply;
 using Tenet.Server.Errors;
 using Tenet.Server.Telemetry;
@@ -73,6 +75,17 @@ internal sealed class PrefixAdmission(MemberData data, LinearizableReads reads, 
         return false;
     }
 
+    private static EtcdError RefusalOf(PrefixExcess excess)
+    {
+        PrefixQuota quota = excess.Prefix.Quota;
+        string name = NameText.Of(quota.Prefix);
+        (long most, string unit, string flag) = excess.ByKeys ? (quota.Keys, "keys", "--keys COUNT") : (quota.Bytes, "bytes", "--bytes SIZE");
+        (string limit, string arguments) = ($"{most} {unit}", $"{Phrases.Argument(name, "PREFIX")} {flag}");
+        if (excess.IsReserveUsedUp)
+            return QuotaErrors.PrefixReserveUsedUp(name, limit, arguments);
+        return excess.Added > most ? QuotaErrors.PrefixTooSmall(name, limit, arguments) : QuotaErrors.PrefixFull(name, limit, arguments);
+    }
+
     private async ValueTask<EtcdError?> CheckAsync(TxnRequest transaction, CallContext context)
     {
         PinnedView view = data.Store.Pin(revision: 0);
@@ -80,8 +93,6 @@ internal sealed class PrefixAdmission(MemberData data, LinearizableReads reads, 
         await stepped.RunAsync(execution.Decide(), context);
         PrefixGrowth growth = new(data.Store, view);
         await stepped.RunAsync(growth.Run(execution.ChosenOperations()), context);
-        if (growth.Exceeded is not ({ Quota: var quota }, bool byKeys))
-            return null;
-        return QuotaErrors.PrefixFull(NameText.Of(quota.Prefix), byKeys ? $"{quota.Keys} keys" : $"{quota.Bytes} bytes");
+        return growth.Exceeded is { } excess ? RefusalOf(excess) : null;
     }
 }

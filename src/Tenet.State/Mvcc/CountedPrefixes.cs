@@ -10,6 +10,9 @@ internal sealed record CountedPrefix(PrefixQuota Quota, PrefixFill Fill, Counted
     private readonly long _keysMax = Quota.Keys;
     private readonly long _bytesMax = Quota.Bytes;
 
+    /// <summary>Null without a limit of bytes.</summary>
+    public PrefixReserve? Reserve { get; init; }
+
     /// <summary>True if so many more keys would pass the limit. Nothing does while the fill is unknown.</summary>
     public bool ExceedsKeys(long more) => Exceeds(_keysMax, Fill.Keys, more);
 
@@ -34,14 +37,17 @@ internal sealed class CountedPrefixes
 
     /// <param name="store">The store.</param>
     /// <param name="quotas">The prefixes, each once and in order. The empty one counts the whole store.</param>
-    /// <param name="earlier">Its fills are taken over.</param>
+    /// <param name="earlier">Its fills are taken over, and the reserves of unchanged limits.</param>
     public CountedPrefixes(MvccStore store, IEnumerable<PrefixQuota> quotas, CountedPrefixes? earlier)
     {
         List<CountedPrefix> sorted = [];
         foreach (PrefixQuota quota in quotas)
         {
-            PrefixFill fill = earlier?.Named(quota.Prefix)?.Fill ?? new PrefixFill(store, quota.Prefix);
-            sorted.Add(new CountedPrefix(quota, fill, Around(sorted.LastOrDefault(), quota.Prefix.Span)));
+            CountedPrefix? known = earlier?.Named(quota.Prefix);
+            PrefixFill fill = known?.Fill ?? new PrefixFill(store, quota.Prefix);
+            PrefixReserve? kept = known?.Quota.Bytes == quota.Bytes ? known.Reserve : null;
+            PrefixReserve? reserve = quota.Bytes > 0 ? kept ?? new PrefixReserve(fill, quota.Bytes) : null;
+            sorted.Add(new CountedPrefix(quota, fill, Around(sorted.LastOrDefault(), quota.Prefix.Span)) { Reserve = reserve });
         }
 
         _sorted = [.. sorted];

@@ -36,7 +36,7 @@ public sealed partial class MvccStore
         });
         _backend.PutRecord(new StoredRevision(revision, IsTombstone: false), record);
         if (_prefixes.InnermostOf(key) is { } counted)
-            Count(counted, key, isNew ? 1 : 0, record.Length - (isNew ? 0 : _backend.Records.SizeOf(before.Modified)));
+            Count(counted, revision, key, isNew ? 1 : 0, record.Length - (isNew ? 0 : _backend.Records.SizeOf(before.Modified)));
         MvccEvent put = MvccEvent.Put(revision, record, key.Length, created);
         long attached = _leases.LeaseOf(key);
         if (attached == lease)
@@ -56,7 +56,7 @@ public sealed partial class MvccStore
     internal MvccEvent? WriteDelete(Revision revision, ReadOnlySpan<byte> key)
     {
         if (_prefixes.InnermostOf(key) is { } counted && TryFind(view: null, key, revision, out KeyVersion before))
-            Count(counted, key, -1, -_backend.Records.SizeOf(before.Modified));
+            Count(counted, revision, key, -1, -_backend.Records.SizeOf(before.Modified));
         _indexLock.EnterWriteLock();
         try
         {
@@ -99,10 +99,13 @@ public sealed partial class MvccStore
             Observer?.Written(revision, events);
     }
 
-    private static void Count(CountedPrefix innermost, ReadOnlySpan<byte> key, int keys, long bytes)
+    private static void Count(CountedPrefix innermost, Revision revision, ReadOnlySpan<byte> key, int keys, long bytes)
     {
         for (CountedPrefix? prefix = innermost; prefix is not null; prefix = prefix.Outer)
+        {
             prefix.Fill.OnChanged(key, keys, bytes);
+            prefix.Reserve?.OnChanged(revision.Main, keys, bytes);
+        }
     }
 
     private void NoteUnpublished(ReadOnlySpan<byte> key, int change)

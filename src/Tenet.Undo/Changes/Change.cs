@@ -11,6 +11,9 @@ internal readonly record struct Change(KeyValue? Before, KeyValue? After)
     /// <summary>True if it is written in one transaction with the change before it, or neither is. The halves of a move are tied.</summary>
     public bool IsTied { get; init; }
 
+    /// <summary>True if it is known to delete the key or to shorten its value. A plan knows that also after it has dropped the live value.</summary>
+    public bool FreesSpace { get; init; }
+
     public ByteString Key => (After ?? Before)!.Key;
 
     public ChangeKind Kind => AreEqual(Before, After) ? ChangeKind.Equal : WrittenKind;

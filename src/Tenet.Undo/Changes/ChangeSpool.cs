@@ -12,6 +12,7 @@ internal sealed class ChangeSpool(MemoryAllowance? allowance = null) : IDisposab
 {
     private const int MemoryBytesMax = 8 << 20;
     private const int BufferBytes = 8 << 10;
+    private const Event.Types.EventType Freeing = Event.Types.EventType.Delete;
 
     private Stream _stream = new MemoryStream();
 
@@ -21,7 +22,8 @@ internal sealed class ChangeSpool(MemoryAllowance? allowance = null) : IDisposab
     /// <exception cref="UndoException">The temporary file cannot be written, or the allowance is used up.</exception>
     public long Add(Change change)
     {
-        byte[] record = new Event { PrevKv = change.Before, Kv = change.After }.ToByteArray();
+        Event.Types.EventType type = change.FreesSpace ? Freeing : default;
+        byte[] record = new Event { Type = type, PrevKv = change.Before, Kv = change.After }.ToByteArray();
         allowance?.Take(record.Length);
         long position = _stream.Position;
         try
@@ -73,7 +75,7 @@ internal sealed class ChangeSpool(MemoryAllowance? allowance = null) : IDisposab
         byte[] record = new byte[BitConverter.ToInt32(length)];
         _stream.ReadExactly(record);
         Event read = Event.Parser.ParseFrom(record);
-        return new(read.PrevKv, read.Kv);
+        return new(read.PrevKv, read.Kv) { FreesSpace = read.Type == Freeing };
     }
 
     /// <exception cref="UndoException">The temporary file cannot be written.</exception>

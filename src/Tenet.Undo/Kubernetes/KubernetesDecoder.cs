@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Tenet.Protocol.Values;
 using Tenet.Undo.Values;
 using static Google.Protobuf.WireFormat;
 

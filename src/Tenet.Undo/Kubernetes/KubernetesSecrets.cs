@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using System.Text.Unicode;
+using Tenet.Protocol.Values;
 using Tenet.Undo.Values;
 
 namespace Tenet.Undo.Kubernetes;

@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 using System.Text.Unicode;
 using Google.Protobuf;
 using Tenet.Foundation.Text;
+using Tenet.Protocol.Values;
 using Tenet.Undo.Values;
 
 namespace Tenet.Undo.Kubernetes;

@@ -13,7 +13,7 @@ internal sealed class ChangePlan(ResponseHeader read, MemoryAllowance? allowance
     private readonly ChangeSpool[] _spools = [new(allowance), new(allowance), new(allowance)];
     private readonly CoveringPrefixes _written = new();
 
-    /// <summary>The kinds that write, in the order of writing. Deletions come last, so that a run that is interrupted has lost least.</summary>
+    /// <summary>The kinds that write, in the usual order of writing. Deletions come last, so that a run that is interrupted has lost least.</summary>
     public static IReadOnlyList<ChangeKind> Kinds { get; } = [ChangeKind.Create, ChangeKind.Change, ChangeKind.Delete];
 
     public ulong ClusterId { get; } = read.ClusterId;
@@ -59,7 +59,7 @@ internal sealed class ChangePlan(ResponseHeader read, MemoryAllowance? allowance
         _written.Add(change.Key);
         Bytes += wanted?.CalculateSize() ?? change.Key.Length;
         KeyValue? guard = live is null || KeepsLiveValues ? live : new() { Key = live.Key, ModRevision = live.ModRevision };
-        _spools[(int)kind].Add(new(guard, wanted));
+        _spools[(int)kind].Add(new(guard, wanted) { FreesSpace = wanted is null || wanted.Value.Length < live?.Value.Length });
     }
 
     public long CountOf(ChangeKind kind) => _spools[(int)kind].Count;

@@ -1,3 +1,5 @@
+using Tenet.Client;
+using Tenet.Client.Calls;
 using Tenet.Undo.Changes;
 using Tenet.Undo.Selecting;
 
@@ -28,6 +30,8 @@ internal sealed class PlanOutcome
 
     /// <summary>Why the run ended early; null if it did not.</summary>
     public Exception? Stop { get; set; }
+
+    public bool IsStoppedByFullPrefix => Stop is CallException refusal && FailureKinds.IsFullPrefix(refusal);
 
     /// <summary>The revisions that the run is known to have written.</summary>
     public RevisionSet Revisions { get; } = new();

@@ -16,7 +16,7 @@ namespace Tenet.Undo.Plans;
 /// <param name="calls">The cluster.</param>
 /// <param name="options">The time limit of each call.</param>
 /// <param name="preview">The cluster and the revision that the preview saw.</param>
-/// <param name="writes">The changes in the order of writing.</param>
+/// <param name="writes">The changes in the order of writing. They are read again if a prefix is full.</param>
 /// <param name="interruption">Stops the run between two calls. A call that is under way is awaited, so that its outcome is known.</param>
 internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, ResponseHeader preview, IEnumerable<Change> writes, CancellationToken interruption)
 {
@@ -25,6 +25,9 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Respon
 
     private readonly PlanOutcome _outcome = new();
     private readonly HashSet<long> _endedLeases = [];
+
+    /// <summary>The changes that a full prefix has refused in the plan's own order.</summary>
+    private readonly List<Change> _postponed = [];
 
     // Within etcd's default limits. They are lowered when a member refuses a transaction.
     private int _operationsMax = 128;
@@ -35,6 +38,8 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Respon
 
     /// <summary>The changes that may have been written without an answer.</summary>
     private Change[] _inDoubt = [];
+
+    private bool _freesSpaceFirst;
 
     public PlanWriter(ICallInvoker calls, CallOptions options, ChangePlan plan, CancellationToken interruption)
         : this(calls, options, new() { ClusterId = plan.ClusterId, Revision = plan.Revision }, ChangePlan.Kinds.SelectMany(plan.Read), interruption)
@@ -54,13 +59,9 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Respon
     {
         try
         {
-            foreach (Change[] batch in Batches(writes))
-            {
-                if (_outcome.Reached == 0)
-                    await ReadAsync(batch[0]);
-                await WriteAsync(batch);
-                progress(_outcome.Reached);
-            }
+            int taken = await WriteAllAsync(writes, progress);
+            if (_postponed.Count > 0)
+                await FreeSpaceFirstAsync(writes.Skip(taken), progress);
         }
         catch (Exception exception) when (exception is CallException or OperationCanceledException or IOException)
         {
@@ -149,6 +150,38 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Respon
             yield return [.. batch];
     }
 
+    /// <summary>Writes until a change is postponed, and returns how many changes it has taken.</summary>
+    private async Task<int> WriteAllAsync(IEnumerable<Change> changes, Action<long> progress)
+    {
+        int taken = 0;
+        foreach (Change[] batch in Batches(changes))
+        {
+            if (_outcome.Reached == 0)
+                await ReadAsync(batch[0]);
+            await WriteAsync(batch);
+            progress(_outcome.Reached);
+            taken += batch.Length;
+            if (_postponed.Count > 0)
+                break;
+        }
+
+        return taken;
+    }
+
+    /// <summary>
+    /// In this order, a prefix never grows beyond its final state. It is not the usual one, because a run that stops half way may have deleted
+    /// keys whose replacements are still missing.
+    /// </summary>
+    private async Task FreeSpaceFirstAsync(IEnumerable<Change> unread, Action<long> progress)
+    {
+        IEnumerable<Change[]> rest = Steps(_postponed.ToArray().Concat(unread));
+        _postponed.Clear();
+        _freesSpaceFirst = true;
+        await WriteAllAsync(Those(frees: true).Concat(Those(frees: false)), progress);
+
+        IEnumerable<Change> Those(bool frees) => rest.Where(step => step.All(static change => change.FreesSpace) == frees).SelectMany(static step => step);
+    }
+
     private async Task WriteAsync(Change[] batch)
     {
         batch = WithoutEndedLeases(batch);
@@ -166,6 +199,12 @@ internal sealed class PlanWriter(ICallInvoker calls, CallOptions options, Respon
             if (_inDoubt.Length > 0)
                 throw;
             await SplitAsync(batch, refusal);
+        }
+        catch (CallException refusal) when (FailureKinds.IsFullPrefix(refusal) && _inDoubt.Length == 0)
+        {
+            if (_freesSpaceFirst)
+                throw;
+            _postponed.AddRange(batch);
         }
         catch (NoSpaceException)
         {

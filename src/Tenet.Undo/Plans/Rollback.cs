@@ -1,5 +1,5 @@
+using Tenet.Protocol.Values;
 using Tenet.Undo.Changes;
-using Tenet.Undo.Kubernetes;
 using Tenet.Undo.Reading;
 
 namespace Tenet.Undo.Plans;

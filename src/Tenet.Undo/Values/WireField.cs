@@ -1,3 +1,5 @@
+using Tenet.Protocol.Values;
+
 using static Google.Protobuf.WireFormat;
 
 namespace Tenet.Undo.Values;

@@ -1,6 +1,7 @@
 using System.Text;
 using Google.Protobuf;
 using Tenet.Ctl.Undoing;
+using Tenet.Protocol.Values;
 using Tenet.Undo.Kubernetes;
 
 namespace Tenet.Ctl.Tests.Values;

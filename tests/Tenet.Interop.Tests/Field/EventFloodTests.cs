@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 
 namespace Tenet.Interop.Tests.Field;
 
-/// <summary>Events that would fill the database twice meet the quota of their prefix.</summary>
+/// <summary>Floods of Events and pods meet the quota of their prefix, and kubectl cleans up.</summary>
 [Collection(nameof(FieldTests))]
 public sealed class EventFloodTests(ITestOutputHelper output) : IAsyncLifetime
 {
@@ -53,6 +53,58 @@ public sealed class EventFloodTests(ITestOutputHelper output) : IAsyncLifetime
 
         await OnceAsync("delete", "--raw=/api/v1/namespaces/default/events");
         Assert.Equal("", (await SendEventsAsync("later", 1)).Errors);
+    }
+
+    [KubernetesFact]
+    [Trait("Run", "Long")]
+    public async Task Kubectl_empties_a_full_and_an_overfull_prefix_of_pods_with_finalizers_and_grace_periods()
+    {
+        await StartAsync();
+        foreach (string limit in new[] { "20KiB", "2KiB" })
+        {
+            await CtlAsync("quota", "set", "/registry/pods/", "--bytes=20KiB");
+            ToolResult[] flood = await Task.WhenAll(Enumerable.Range(0, Flooders).Select(number => SendPodsAsync($"flood{number}", 10)));
+            Assert.Contains(flood, static result => result.Errors.Contains("Delete keys there", StringComparison.Ordinal));
+            await CtlAsync("quota", "set", "/registry/pods/", $"--bytes={limit}");
+            string[] pods = (await OnceAsync("get", "pods", "--output=name")).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+            await GrowUntilRefusedAsync(pods[0]);
+
+            await OnceAsync("delete", "pods", "--all", "--wait=false");
+            Assert.Equal(pods.Select(static _ => "30"), (await OnceAsync("get", "pods", "--output=jsonpath={..deletionGracePeriodSeconds}")).Split(' '));
+
+            // The kubelet reports that a pod has stopped, and ends its grace period. Then a controller removes its finalizer.
+            await OnceAsync(["patch", .. pods, "--subresource=status", $$"""--patch={"status":{"phase":"Failed","message":"{{new string('x', 1_000)}}"} }"""]);
+            await OnceAsync("delete", "pods", "--all", "--wait=false", "--force", "--grace-period=0");
+            await OnceAsync(["patch", .. pods, """--patch={"metadata":{"finalizers":null}}"""]);
+            Assert.Equal("", await OnceAsync("get", "pods", "--output=name"));
+        }
+
+        Assert.Equal("", (await SendPodsAsync("later", 1)).Errors);
+    }
+
+    /// <summary>Leaves less of the reserve for ordinary writes than the deletion of all pods needs.</summary>
+    private async Task GrowUntilRefusedAsync(string pod)
+    {
+        int length = 0;
+        for (int step = 4_000; step > 10 && length < 100_000;)
+        {
+            ToolResult result = await Tool.RunAsync(ApiServer.Kubectl, [.. _server.KubectlFlags, "annotate", "--overwrite", pod, $"log={new string('x', length + step)}"]);
+            if (result.ExitCode == 0)
+                length += step;
+            else
+                step /= 2;
+        }
+
+        Assert.InRange(length, 60_000, 70_000);
+    }
+
+    private async Task<ToolResult> SendPodsAsync(string name, int count)
+    {
+        const string Spec = """{"nodeName":"node","containers":[{"name":"app","image":"none"}]}""";
+        string file = Site[$"{name}.json"];
+        await File.WriteAllLinesAsync(file, Enumerable.Range(0, count).Select(i =>
+            $$"""{"apiVersion":"v1","kind":"Pod","metadata":{"name":"{{name}}-{{i}}","finalizers":["example.com/keep"]},"spec":{{Spec}} }"""));
+        return await Tool.RunAsync(ApiServer.Kubectl, [.. _server.KubectlFlags, "create", "--validate=false", $"--filename={file}"]);
     }
 
     private async Task StartAsync()

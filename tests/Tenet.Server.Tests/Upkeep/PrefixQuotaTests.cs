@@ -25,7 +25,7 @@ public sealed class PrefixQuotaTests : IDisposable
         _member.Put("/a/2", "two");
         Set("/a/", bytes: 10);
         ulong index = _member.Member.Engine.State.AppliedIndex;
-        Assert.StartsWith("prefix quota exceeded: '/a/' may have 10 bytes.", Refusal(Put("/a/1", "four")), StringComparison.Ordinal);
+        Assert.StartsWith("prefix quota exceeded: '/a/' may have 10 bytes.", Refusal(Put("/a/1", "one" + new string('x', 4_097))), StringComparison.Ordinal);
         Assert.Equal(StatusCode.ResourceExhausted, Assert.Throws<RefusalException>(() => _member.Put("/a/3", "")).Error.Code);
         Assert.Equal(index, _member.Member.Engine.State.AppliedIndex);
 
@@ -40,6 +40,88 @@ public sealed class PrefixQuotaTests : IDisposable
 
         _member.Run(_member.Member.Quotas.Delete(new() { Prefix = Bytes("/a/") }, _member.Call));
         _member.Put("/a/3", "");
+    }
+
+    [Theory]
+    [InlineData(100_000, 100_000, 64 << 10, 1 << 20)]
+    [InlineData(2_400_000, 1_010_000, 101_000, 1_200_000)]
+    public void Existing_keys_grow_within_a_bound_and_objects_that_are_being_deleted_within_a_larger_one(int stored, int limit, int ordinary, int terminating)
+    {
+        const int Keys = 100;
+        int[] lengths = [.. Enumerable.Repeat(stored / Keys, Keys)];
+        for (int key = 0; key < Keys; key++)
+            _member.Put($"/a/{key}", new string(' ', lengths[key]));
+        Set("/a/", bytes: limit);
+        long start = List()[0].Bytes;
+
+        // What is freed can be used again, and another quota's change gives no new reserve.
+        for (int round = 1; round <= 2; round++)
+        {
+            Assert.InRange(Grow("") - start, ordinary - 4_000, ordinary);
+            _member.Put("/a/0", new string(' ', lengths[0] -= 4_000));
+            Set("/other/", keys: round);
+        }
+
+        Assert.InRange(Grow("""{"metadata":{"deletionTimestamp":"2026-01-01T00:00:00Z"}}""") - start, terminating - 4_000, Math.Max(terminating, start / 2));
+        _member.Put("/a/0", new string('x', lengths[0]));
+
+        long Grow(string beginning)
+        {
+            for (int write = 0; write < 400; write++)
+            {
+                int key = write % Keys;
+                if (Refusal(Put($"/a/{key}", beginning.PadRight(lengths[key] + 4_000))) is not null)
+                    break;
+                lengths[key] += 4_000;
+            }
+
+            return List()[0].Bytes;
+        }
+    }
+
+    [Fact]
+    public void Moving_a_key_to_a_new_name_gives_no_new_reserve()
+    {
+        _member.Put("/a/0/", "");
+        Set("/a/", bytes: 1);
+        int moves = Enumerable.Range(1, 30).TakeWhile(i => Refusal(Delete($"/a/{i - 1}/"), Put($"/a/{i}/", new string('x', i * 4_000))) is null).Count();
+        Assert.Equal(16, moves);
+    }
+
+    [Fact]
+    public void The_overshoot_of_concurrent_writers_leaves_the_reserve_free()
+    {
+        Set("/a/", bytes: 5_000);
+        string value = new('x', 3_000);
+        _member.Run(Task.WhenAll(Enumerable.Range(0, 50).Select(i => _member.Member.Kv.Put(TestMember.PutRequest($"/a/{i}", value), _member.Call).AsTask())));
+        Assert.Equal(50, List()[0].Keys);
+        Assert.Null(Refusal(Put("/a/0", value + value)));
+    }
+
+    [Fact]
+    public void All_members_share_one_reserve()
+    {
+        TestCluster cluster = TestCluster.Started();
+        cluster.Put(cluster.Leader, "k", "");
+        cluster.Run(cluster.Leader.Running.Quotas.Set(new() { Prefix = Bytes("k"), Bytes = 1 }, cluster.Call));
+        cluster.Settle();
+        for (int i = 1; i <= 16; i++)
+            cluster.Put(cluster.Leader, "k", new string('x', i * 4_000));
+        cluster.Settle();
+        Assert.All(cluster.Members, member =>
+            Assert.Contains("make them smaller", Assert.Throws<RefusalException>(() => cluster.Put(member, "k", new string('x', 68_000))).Error.Message, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_refusal_advises_deletions_only_if_they_can_help()
+    {
+        Set("/a/", bytes: 100);
+        _member.Put("/a/1", "");
+        Assert.Contains("This write alone needs more", Refusal(Put("/a/2", new string('x', 87))), StringComparison.Ordinal);
+        Assert.EndsWith("Delete keys there, or raise the limit with 'tenetctl quota set /a/ --bytes SIZE'", Refusal(Put("/a/2", new string('x', 86))), StringComparison.Ordinal);
+        _member.Delete("/a/1");
+        _member.Put("/a/2", new string('x', 86));
+        Assert.Equal(100, List()[0].Bytes);
     }
 
     [Fact]

@@ -1,4 +1,4 @@
-namespace Tenet.Undo.Values;
+namespace Tenet.Protocol.Values;
 
 /// <summary>Finds a field of a CBOR map (RFC 8949). It reads only items that state their length, which Kubernetes' do.</summary>
 internal static class CborFields

@@ -1,6 +1,4 @@
-using Tenet.Undo.Values;
-
-namespace Tenet.Undo.Kubernetes;
+namespace Tenet.Protocol.Values;
 
 /// <summary>Recognizes what an API server has stored. This needs no names of fields, and takes any bytes.</summary>
 internal static class KubernetesObjects

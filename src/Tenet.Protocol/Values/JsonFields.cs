@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace Tenet.Undo.Values;
+namespace Tenet.Protocol.Values;
 
 /// <summary>Finds a field of a JSON object, and reads no further.</summary>
 internal static class JsonFields
@@ -8,7 +8,7 @@ internal static class JsonFields
     /// <summary>The JSON of a field's value. It is empty if the field is absent, or the bytes up to its end are no JSON.</summary>
     public static ReadOnlySpan<byte> Find(ReadOnlySpan<byte> json, ReadOnlySpan<byte> name)
     {
-        if (!json.TrimStart(" \t\r\n"u8).StartsWith((byte)'{'))
+        if (!json.TrimStart(" \t\r\n"u8).StartsWith("{"u8))
             return [];
         try
         {

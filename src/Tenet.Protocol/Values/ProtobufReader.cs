@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Tenet.Foundation.Binary;
 
-namespace Tenet.Undo.Values;
+namespace Tenet.Protocol.Values;
 
 /// <summary>Reads the fields of a protobuf message without its schema, and copies nothing.</summary>
 internal ref struct ProtobufReader(ReadOnlySpan<byte> message)
