@@ -114,7 +114,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} will refuse puts when its key index is full. Compact, delete keys, or raise the memory limit."
+          summary: "{{ $labels.instance }} will refuse puts when its key index is full. Raise the memory limit, or run what tenetctl usage prints."
       - alert: TenetMemoryBudgetFull
         expr: tenet_memory_held_bytes / tenet_memory_budget_bytes > 0.9
         for: 10m

@@ -5,7 +5,7 @@ using Tenet.State.Mvcc.Index;
 
 namespace Tenet.State.Apply;
 
-/// <summary>Estimates the memory for the state of a database that is too large to load. It reads the whole file with little memory, and errs upwards.</summary>
+/// <summary>Estimates the memory for the state of a database that is too large to load. It reads the whole file with little memory.</summary>
 internal static class MemoryEstimate
 {
     private const int RowBytes = 10;
@@ -14,7 +14,7 @@ internal static class MemoryEstimate
     private const int TrialIndexBytes = 1 << 20;
 
     /// <summary>A user or a role takes a fixed part, and a multiple of its record.</summary>
-    private const int AuthRecordBytes = 600;
+    private const int AuthRecordBytes = 768;
 
     private const int AuthFactor = 8;
 

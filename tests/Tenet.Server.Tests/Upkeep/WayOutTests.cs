@@ -63,6 +63,49 @@ public sealed class WayOutTests
     }
 
     [Theory]
+    [InlineData(5_000, 1, 0, 0)]
+    [InlineData(2_000, 2, 0, 0)]
+    [InlineData(100, 40, 0, 0)]
+    [InlineData(2_000, 1, 7, 0)]
+    [InlineData(0, 0, 0, 200)]
+    public void The_estimate_for_a_start_covers_what_the_data_needs(int keys, int versions, long lease, int users)
+    {
+        using TestMember member = TestMember.Started(configure: static options => options with { MaxTransactionOperations = 5_000 });
+        member.Run(member.Member.Lease.LeaseGrant(new() { ID = 7, TTL = 100 }, member.Call));
+        for (int version = 0; version < versions; version++)
+            PutAll(member, static i => $"/pods/{i * 7_919 % 10_007}/web", keys, "", lease);
+        for (int user = 0; user < users; user++)
+            member.Run(member.Member.Auth.UserAdd(new() { Name = $"user{user}", Options = new() { NoPassword = true } }, member.Call));
+        Assert.InRange((double)MemoryEstimate.Of(DataOf(member).Backend) / DataOf(member).Memory.Bytes, 0.9, 1.5);
+    }
+
+    [Fact]
+    [Trait("Run", "Long")]
+    public void A_follower_applies_deletions_no_faster_than_it_compacts()
+    {
+        TestCluster cluster = TestCluster.Started(configure: static options => SmallHeap(Kept(options)));
+        (Member leader, ClusterMemberUnderTest slow) = (cluster.Leader.Running, cluster.FollowerOf(cluster.Leader));
+        int parts = Fill(LimitErrors.StateIsFull, part => cluster.Run(leader.Kv.Txn(Puts(i => $"/{part:0000}/{i:0000}", 2_000, "", lease: 0), cluster.Call)));
+        slow.Stalled = ["compaction"];
+        for (int part = 0; part < parts; part++)
+            cluster.Run(leader.Kv.DeleteRange(Below($"/{part:0000}/"), cluster.Call));
+        MemberData data = slow.Running.Engine.Data;
+        Assert.InRange(data.Memory.Bytes - data.Memory.Plan.StateBytesCeiling, 0, data.Memory.Plan.DeletionReserve);
+        slow.Stalled = [];
+        cluster.RunUntil(() => data.Store.KeyCount == 0);
+    }
+
+    [Fact]
+    public void A_log_that_must_stay_refuses_writes_before_its_disk_ends()
+    {
+        using TestMember member = OnDisk(10 << 20, static options => Kept(options) with { MaxWalFiles = 0 });
+        Fill(LimitErrors.DiskIsFull, _ => member.Put("k", Large));
+        Assert.Contains(SpaceSteps.Raise, Nearest(member).Steps);
+        member.Disk.CapacityBytes += Nearest(member).AdvisedBytes;
+        member.Put("k", Large);
+    }
+
+    [Theory]
     [InlineData(300, "/t1")]
     [InlineData(0, "/t")]
     public void Upkeep_ends_the_alarm_after_one_deletion_that_frees_no_page(int valueBytes, string deleted)
@@ -107,6 +150,7 @@ public sealed class WayOutTests
         for (int part = 0; part < 500_000 / 50 / valueBytes + 2; part++)
             PutAll(member, i => $"/t{i % 3}/{part}/{i}", 50, new string('v', valueBytes));
         member.Run(Delete(member, "/t1"));
+        member.Put("last", "");
         Compact(member);
         SpaceLimit before = Space(member).Limits.Single(static limit => limit.Name == SpaceLimits.Quota);
         member.Run(member.Member.Maintenance.Defragment(new(), member.Call));
@@ -212,7 +256,7 @@ public sealed class WayOutTests
 
     private static MemberData DataOf(TestMember member) => member.Member.Engine.Data;
 
-    private static SpaceDecision Space(TestMember member) => member.Run(member.Member.Space.Space(new(), member.Call)).Decision;
+    private static SpaceDecision Space(TestMember member) => member.Run(member.Member.Space.Space(new(), new TestCall())).Decision;
 
     private static SpaceLimit Nearest(TestMember member) => Space(member).Limits[0];
 
@@ -228,11 +272,15 @@ public sealed class WayOutTests
         return done;
     }
 
-    private static void PutAll(TestMember member, Func<int, string> key, int count, string value) => member.Run(member.Member.Kv.Txn(
-        new() { Success = { Enumerable.Range(0, count).Select(i => new RequestOp { RequestPut = TestMember.PutRequest(key(i), value) }) } }, member.Call));
+    private static TxnRequest Puts(Func<int, string> key, int count, string value, long lease) =>
+        new() { Success = { Enumerable.Range(0, count).Select(i => new RequestOp { RequestPut = TestMember.PutRequest(key(i), value, lease) }) } };
 
-    private static Task<DeleteRangeResponse> Delete(TestMember member, string prefix) =>
-        member.Member.Kv.DeleteRange(new() { Key = ByteString.CopyFromUtf8(prefix), RangeEnd = ByteString.CopyFromUtf8(prefix + "~") }, new TestCall()).AsTask();
+    private static DeleteRangeRequest Below(string prefix) => new() { Key = ByteString.CopyFromUtf8(prefix), RangeEnd = ByteString.CopyFromUtf8(prefix + "~") };
+
+    private static void PutAll(TestMember member, Func<int, string> key, int count, string value, long lease = 0) =>
+        member.Run(member.Member.Kv.Txn(Puts(key, count, value, lease), member.Call));
+
+    private static Task<DeleteRangeResponse> Delete(TestMember member, string prefix) => member.Member.Kv.DeleteRange(Below(prefix), new TestCall()).AsTask();
 
     private static void Compact(TestMember member) => member.Run(member.Member.Kv.Compact(new() { Revision = DataOf(member).Store.CurrentRevision, Physical = true }, member.Call));
 }
