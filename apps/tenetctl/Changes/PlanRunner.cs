@@ -62,7 +62,7 @@ internal sealed class PlanRunner(Session session, GlobalFlags globals, PlanFlags
     private static string AfterStop(PlanOutcome outcome, ShownPlan shown) => outcome switch
     {
         { Stop: CallException { Code: StatusCode.PermissionDenied } } => $"This user may not write all of them. {shown.Repetition} as a user who may, or select fewer keys",
-        { IsStoppedByFullPrefix: true } => $"{shown.Repetition} once the prefix has room for the result",
+        { IsStoppedByFullPrefix: true } => $"{shown.Repetition} once the prefix has space for the result",
         _ => $"{shown.Repetition} for the rest",
     };
 

@@ -73,11 +73,13 @@ export function spaceTable(space, list, count) {
  * @param {Space} space A count of all keys.
  * @returns {HTMLElement | null}
  */
-export function remedies({ database, total, bulk, prefixes, hasUpkeep }) {
+export function remedies({ database, total, bulk, prefixes, hasUpkeep, limits }) {
   if (!database) return null;
   const { file, used, quota, hasAlarm, countsUse } = database;
   const isNear = quota > 0 && (countsUse ? used : file) >= 0.8 * quota;
   if (!hasAlarm && !isNear) return null;
+  const decided = limits?.find(limit => limit.name === 'quota');
+  const gaps = Number(decided?.gap_bytes ?? (countsUse ? 0 : file - used));
   const inside = prefixes.filter(row => !bulk || (!row.isKey && row.name.startsWith(bulk.name)));
   const largest = bulk && inside.length === 0 ? [bulk] : inside.sort((a, b) => b.live - a.live).slice(0, 3);
   /** @type {[number, ...(Node | string)[]][]} */
@@ -86,7 +88,7 @@ export function remedies({ database, total, bulk, prefixes, hasUpkeep }) {
     const link = h('a', { class: 'mono', href: row.isKey ? linkToKey(row.name) : linkToPrefix(row.name) }, show(row.name));
     ways.push([row.live, 'Held by ', link, row.isKey ? '' : ` (${counted(row.keys, 'key')})`]);
   }
-  if (!countsUse) ways.push([file - used, 'Defragmenting alone']);
+  if (!countsUse || gaps > quota / 20) ways.push([gaps, 'Defragmenting alone']);
   const useful = ways.filter(([bytes]) => bytes > 0).sort((a, b) => b[0] - a[0]);
   return h('div', { class: 'remedies', 'data-level': hasAlarm ? 'bad' : 'warn' },
     h('h3', {}, 'What would free how much'),

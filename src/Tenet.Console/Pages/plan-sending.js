@@ -85,7 +85,7 @@ export class SentPlan {
     this.#isPrefixFull = false;
     await this.#sendAll(this.waiting, work, stopsAtConflict);
     if (!this.#isPrefixFull) return;
-    // The server sees only one part, so the page has to bring forward what makes room.
+    // The server sees only one part, so the page has to bring forward what frees space.
     const rest = this.waiting;
     await this.#sendAll([...rest.filter(freesSpace), ...rest.filter(step => !freesSpace(step))], work, stopsAtConflict);
   }

@@ -36,6 +36,7 @@ const pageKeysMax = 5000;
  * @property {Row} [bulk] The longest prefix with a large part of the live bytes.
  * @property {{ file: number, used: number, quota: number, hasAlarm: boolean, countsUse: boolean }} [database] Only root gets it, and what follows.
  * @property {boolean} [hasUpkeep]
+ * @property {{ name: string, gap_bytes?: string }[]} [limits] What the member has decided, the nearest limit first.
  * @property {import('./growth.js').Growth} [growth]
  * @property {import('./overview-quotas.js').QuotaFill[]} [quotas]
  */
@@ -79,6 +80,7 @@ export async function askSpace(prefix, signal) {
     bulk: answer.bulk && rowOf(answer.bulk),
     database: database.file > 0 ? database : undefined,
     hasUpkeep: answer.has_upkeep,
+    limits: answer.decision?.limits,
     growth: answer.growth,
     quotas: answer.quotas,
   };

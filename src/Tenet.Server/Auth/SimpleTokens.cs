@@ -51,7 +51,7 @@ internal sealed class SimpleTokens(TimeProvider clock, TimeSpan life, Func<int, 
     {
         long now = clock.GetTimestamp();
         DropExpired(now);
-        MakeRoom();
+        DropOldest();
         _logins[token] = new Login(user, now + _life);
         _expiries.Enqueue(token, now + _life);
     }
@@ -92,7 +92,7 @@ internal sealed class SimpleTokens(TimeProvider clock, TimeSpan life, Func<int, 
         }
     }
 
-    private void MakeRoom()
+    private void DropOldest()
     {
         while (_expiries.Count >= BytesMax / TokenBytes && _expiries.TryDequeue(out string? token, out long expiry))
         {

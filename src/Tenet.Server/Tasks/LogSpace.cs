@@ -2,13 +2,14 @@ using Tenet.Server.Apply;
 using Tenet.Server.Archiving;
 using Tenet.Server.Messages;
 using Tenet.State.Backends;
+using Tenet.State.Leases;
 using Tenet.Wal;
 using Tenet.Wal.Reading;
 
 namespace Tenet.Server.Tasks;
 
 /// <summary>Measures the disk for the <see cref="PurgeLoop"/>, and says how much of it the log may have. On a tight disk that is its present segment and the next.</summary>
-internal sealed class LogSpace(MemberOptions options, MemberEnvironment environment, WriteAheadLog log, Backend backend, SpaceMeter meter, MemberArchive? archive, ApplyInbox apply)
+internal sealed class LogSpace(MemberOptions options, MemberEnvironment environment, WriteAheadLog log, MemberData data, SpaceMeter meter, MemberArchive? archive, ApplyInbox apply)
 {
     private long _free = long.MaxValue;
 
@@ -33,6 +34,7 @@ internal sealed class LogSpace(MemberOptions options, MemberEnvironment environm
     /// <param name="isFreeing">True if deleted files still take space.</param>
     public void Publish(bool isFreeing)
     {
+        Backend backend = data.Backend;
         bool hadCopy = backend.IsDefragmenting;
 
         // The size first: a commit in between then makes the capacity too small for a moment, and never too large.
@@ -42,10 +44,11 @@ internal sealed class LogSpace(MemberOptions options, MemberEnvironment environm
         if (IsTight)
         {
             (int segments, int kept) = (Segments, SegmentsKept);
-            disk = disk with { IsLogFull = NeedsSegmentSoon && !FitsSegment, IsLogShrinking = kept > 0 && segments > kept, IsLogAwaited = kept > 1 };
+            disk = disk with { IsLogFull = NeedsSegmentSoon && !FitsSegment, IsLogShrinking = kept > 0 && segments > kept, IsLogKept = segments > 2 && kept is 0 or > 2 };
         }
 
-        meter.Disk = disk;
+        // The record of a deletion is smaller than the memory that attaches its key to a lease.
+        meter.Disk = disk with { ExpiryBytes = Math.Max(0, data.Lessor.MemoryBytes - (long)data.Lessor.Count * Lessor.LeaseBytes) };
         if (disk.IsLogShrinking)
             apply.SpaceDemands.TryPost(SpaceDemand.Snapshot);
     }

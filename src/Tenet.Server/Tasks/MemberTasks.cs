@@ -43,7 +43,7 @@ internal sealed class MemberTasks
         UnlinkedFiles = new UnlinkedFiles(PurgeSignal);
         data.Backend.TakesReplaced = UnlinkedFiles.Add;
         Archive = archive is null ? null : new MemberArchive(member, environment, state, healing, plan, archive, data, requests.Commits, UnlinkedFiles.Add);
-        LogSpace logSpace = new(member.Options, environment, log, data.Backend, space, Archive, inboxes.Apply);
+        LogSpace logSpace = new(member.Options, environment, log, data, space, Archive, inboxes.Apply);
         PurgeLoop purge = new(member.Options, environment, log, UnlinkedFiles, logSpace);
         Standby = member.Options.IsStandby ? new(member, environment, state, healing, data.Members, requests.Reads) : null;
         member.Metrics.Registry.Gauge(

@@ -345,7 +345,7 @@ public sealed class AuthStore
             // A role is listed once, even if the request contains it twice.
         }
 
-        // A clone keeps the room of all roles that the user ever had.
+        // A clone keeps the capacity for all roles that the user ever had.
         changed.Roles.Capacity = changed.Roles.Count;
         return changed;
     }

@@ -1,7 +1,7 @@
 namespace Tenet.State.Mvcc;
 
 /// <summary>
-/// The room by which the existing keys of a full prefix may still grow, because Kubernetes writes to an object before it deletes it. It lies on top of
+/// The bytes by which the existing keys of a full prefix may still grow, because Kubernetes writes to an object before it deletes it. It lies on top of
 /// the limit, or of what an overfull prefix had without it. The apply thread writes; any thread reads.
 /// </summary>
 /// <remarks>It follows applied writes and not admitted ones, so a client gains nothing by calling another member.</remarks>

@@ -54,7 +54,7 @@ public sealed class FullPrefixTests
 
         string error = (await member.TryAsync(rollback)).Error;
 
-        Assert.Matches("0 of 4 keys written.*once the prefix has room", error);
+        Assert.Matches("0 of 4 keys written.*once the prefix has space", error);
         Assert.Equal(before, await ContentAsync(member));
         await member.RunAsync([.. Regex.Match(error, "'tenetctl (.*) COUNT'").Groups[1].Value.Split(' '), "3"]);
         await member.RunAsync(rollback);

@@ -23,8 +23,11 @@ internal sealed record DiskSpace(long Capacity, long Free)
     /// <summary>What new data leaves free: a quarter for deletions, and the rest for the pages that a compaction copies and for entries of other members.</summary>
     public long Reserve => Math.Clamp(Capacity / 2, ReserveMin, ReserveMax);
 
+    /// <summary>What the deletion of all leased keys would add. It stays free too, because an expiry cannot be refused.</summary>
+    public long ExpiryBytes { get; init; }
+
     /// <summary>The bytes in use at which new data is refused.</summary>
-    public long Limit => Math.Max(1, Capacity - Reserve);
+    public long Limit => Math.Max(1, Capacity - Reserve - ExpiryBytes);
 
     /// <summary>The bytes in use at which deletions are refused.</summary>
     public long Ceiling => Limit + Reserve / 4;
@@ -41,8 +44,8 @@ internal sealed record DiskSpace(long Capacity, long Free)
     /// <summary>True if old segments of the log are about to go.</summary>
     public bool IsLogShrinking { get; init; }
 
-    /// <summary>True if old segments stay for the archive.</summary>
-    public bool IsLogAwaited { get; init; }
+    /// <summary>True if old segments stay although space is short: for the archive, or by <c>--max-wals=0</c>.</summary>
+    public bool IsLogKept { get; init; }
 
     /// <summary>True if no new data fits, whatever is free within the file.</summary>
     public bool IsExhausted => IsLogFull || Free < Reserve / 4;

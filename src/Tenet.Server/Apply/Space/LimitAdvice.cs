@@ -49,8 +49,8 @@ internal sealed class LimitAdvice(UpkeepDecision decision, HistoryLimit limit)
     {
         if (Facts.IsDamaged)
             return [(SpaceSteps.Repair, "The database is damaged, so it is neither compacted nor defragmented. Repair this member first.")];
-        if (limit.Name == SpaceLimits.Disk && Facts.Disk.IsLogAwaited)
-            return [(SpaceSteps.Raise, "The log is kept until the archive has it. Make the archive reachable, or enlarge the disk.")];
+        if (limit.Name == SpaceLimits.Disk && Facts.Disk.IsLogKept)
+            return [(SpaceSteps.Raise, "Old log segments stay, because the archive lacks them or `--max-wals` is 0. Mend that, or enlarge the disk.")];
         if (limit.Name == SpaceLimits.Disk && Facts.Disk.IsExhausted)
             return [(SpaceSteps.Raise, "Deleting keys would not free the disk. Delete other files, or enlarge the disk.")];
         long left = limit.Used - limit.History - (CanDefragment ? limit.Parts.Gaps : 0);

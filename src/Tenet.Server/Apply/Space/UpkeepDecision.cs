@@ -119,11 +119,12 @@ internal sealed class UpkeepDecision
         (DiskSpace disk, long used) = (facts.Disk, facts.Pages.Used);
         bool isWanted = used > disk.Held || facts.HasOwnAlarm || facts.Waits.Contains(new SpaceWait(SpaceLimits.Disk));
         long target = facts.HasOwnAlarm ? disk.Relief : disk.Limit;
+        long writeBytes = 2 * facts.WriteBytesMax;
         return new(SpaceLimits.Disk, disk.Limit, facts.Pages, DiskSpace.HistoryLevel)
         {
             Target = target,
-            IsFull = used + Math.Min(2 * facts.WriteBytesMax, target / 5) >= target || disk.IsExhausted,
-            Held = isWanted && !disk.IsExhausted ? Math.Min(disk.Held, disk.Relief - 1) : disk.Held,
+            IsFull = used + Math.Min(writeBytes, target / 5) >= target || disk.IsExhausted,
+            Held = isWanted && !disk.IsExhausted ? Math.Min(disk.Held, disk.Relief - writeBytes) : disk.Held,
             BlocksDeletion = facts.Waits.Contains(new SpaceWait(SpaceLimits.Disk, IsDeletion: true)),
         };
     }
