@@ -89,6 +89,7 @@ long interop-long    280s  project=Interop needs='native etcd clients'
 
 area archive
 gate utl              25s  project=Utl needs=etcd
+long salvage         150s  project=Utl tests=.Salvage.
 long undo-model      300s  project=Ctl tests=.TimelineModelTests.
 long backups          80s  project=Interop needs='native etcd s3' tests='.Offline. .AwsSettingsTests.' reads=tests/Tenet.Utl.Tests/Archives
 long archive-stories 300s  project=Simulation tests=.ArchiveStoryTests.

@@ -298,7 +298,7 @@ internal sealed class MemberEngine
             Close();
 
         if (failure is CorruptionException && !HealsOnNextStart && Data.Members.Current.Members.Count == 1)
-            Local.Log.Error($"the data of this member cannot be used, and no other member has a copy; {DamageReport.AdviceFor(Environment)}");
+            Local.Log.Error($"the data of this member cannot be used, and no other member has a copy; {DamageReport.AdviceFor(Local.Options, Environment)}");
         _failure.TrySetResult(Line(failure));
     }
 
@@ -416,7 +416,7 @@ internal sealed class MemberEngine
         List<ITurn> turns = [_healingLoop, .. Tasks.Checks, new HandOverLoop(Local, State, Healing, Data.Members, Requests.Leadership, feed)];
         if (Healing.HasDatabase)
         {
-            string restoreAdvice = DamageReport.AdviceFor(Environment);
+            string restoreAdvice = DamageReport.AdviceFor(Local.Options, Environment);
             turns.Add(new ScrubLoop(Local, Healing, Environment.Files, restoreAdvice, Data.Backend, () => Data.Members.Current.Members.Count > 1));
         }
 

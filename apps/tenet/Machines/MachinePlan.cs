@@ -15,6 +15,9 @@ internal sealed class MachinePlan(PkiDirectory files, MemberOptions options, Fun
 
     public string AdviceAfterLoss => "Mount the members' disks, or run 'tenet init --restore=latest' on one machine";
 
+    public string AdviceToRestore(string snapshot) =>
+        $"run `tenet init --dir {SalvageAdvice.Word(Path.GetFullPath(files[".."]))} --snapshot {snapshot}`";
+
     public Task<ClusterPlan> ReadAsync(CancellationToken cancellation)
     {
         MachineRoll? roll = running()?.Machines;

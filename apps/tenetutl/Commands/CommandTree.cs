@@ -39,5 +39,6 @@ internal static class CommandTree
                 """,
             Run = invocation => Task.FromResult(OfflineCommands.ShowStatus(files, invocation, globals.WriteOut.Value, globals.LockTimeout, asEtcd35: false)),
         },
-        RestoreCommand.Create(files));
+        RestoreCommand.Create(files),
+        SalvageCommand.Create(files, globals));
 }

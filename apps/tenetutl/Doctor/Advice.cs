@@ -1,3 +1,4 @@
+using Tenet.Offline;
 using Tenet.Server;
 
 namespace Tenet.Utl.Doctor;
@@ -21,6 +22,15 @@ internal static class Advice
     public static Finding InViewOf(DamageReport? healing, Finding finding) => healing?.State == HealingState.NeedsOperator
         ? finding with { Advice = finding.Advice.Replace(ReplaceMember, $"Follow the advice for {DamageReport.FileName}.", StringComparison.Ordinal) }
         : finding;
+
+    /// <summary>Advice that needs a snapshot also says how to get one from this directory.</summary>
+    public static Finding WithSalvage(DataDirectory directory, Finding finding)
+    {
+        if (!finding.Advice.EndsWith(ReplaceMember, StringComparison.Ordinal) && finding.Advice != InvalidRecord)
+            return finding;
+        string command = SalvageAdvice.Command(directory.Root, "salvaged.db", directory == DataDirectory.Of(directory.Root) ? null : directory.Wal);
+        return finding with { Advice = $"{finding.Advice} If there is none, `{command}` makes one of what is readable." };
+    }
 
     /// <summary>What the member last said that it waits for.</summary>
     public static string Healing(DamageReport report) => report.State == HealingState.NeedsOperator

@@ -51,7 +51,7 @@ internal sealed class DirectoryExamination(IFileSystem files, IProgressLine prog
 
         if (database is not null)
             AdviseOnSize(directory, database, findings);
-        return new DoctorReport(directory, log, database, readiness, findings.Worst, [.. findings.All().Select(finding => Advice.InViewOf(healing, finding))]);
+        return new DoctorReport(directory, log, database, readiness, findings.Worst, [.. findings.All().Select(finding => Advice.WithSalvage(directory, Advice.InViewOf(healing, finding)))]);
     }
 
     /// <summary>
@@ -80,6 +80,8 @@ internal sealed class DirectoryExamination(IFileSystem files, IProgressLine prog
                 findings.Error("directories", Path.Combine(directory.Root, name), Healing(damage), Advice.Healing(damage));
             else if (name.StartsWith(DamageReport.SetAsidePrefix, StringComparison.Ordinal))
                 findings.Warning("directories", Path.Combine(directory.Root, name), SetAside(Path.Combine(directory.Root, name)), Advice.SetAside);
+            else if (name.StartsWith(SalvageAdvice.Prefix, StringComparison.Ordinal))
+                findings.Notice("directories", Path.Combine(directory.Root, name), "the source or the result of a salvage", "Delete it when the member serves, and nobody needs it.");
             else if (name == FoundingFiles.RemovedName)
                 findings.Notice("directories", Path.Combine(directory.Root, name), "the data that this member had before it joined again", "Delete it if you need the space.");
             else if (FoundingFiles.IsOwn(name))

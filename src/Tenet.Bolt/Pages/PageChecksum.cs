@@ -13,6 +13,7 @@ internal static class PageChecksum
     public const int Bytes = 8;
 
     private const uint Mark = 0x6b436e54;
+    private const uint Polynomial = 0x82f63b78;
 
     public static void Write(Span<byte> end, uint checksum)
     {
@@ -38,6 +39,33 @@ internal static class PageChecksum
         if (stored != computed && !EndsWithin(page, Bytes))
             throw new CorruptionException(path, offset, $"a page with the checksum {stored:x8}", $"{computed:x8}");
     }
+
+    /// <summary>True if the page ends with its checksum, even if the mark is damaged.</summary>
+    public static bool Fits(ReadOnlySpan<byte> page) => Syndrome(page) == 0;
+
+    /// <summary>Corrects one flipped bit. Each bit changes a CRC-32C in its own way, which no two others do together.</summary>
+    public static bool TryCorrect(Span<byte> page)
+    {
+        if (BinaryPrimitives.ReadUInt32LittleEndian(page[^Bytes..]) != Mark)
+            return false;
+        uint syndrome = Syndrome(page);
+        uint ofBit = Polynomial;
+        for (long bit = 8L * (page.Length - Bytes) - 1; bit >= 0; bit--)
+        {
+            if (ofBit == syndrome)
+            {
+                page[(int)(bit / 8)] ^= (byte)(1 << (int)(bit % 8));
+                return true;
+            }
+
+            ofBit = (ofBit >> 1) ^ ((ofBit & 1) * Polynomial);
+        }
+
+        // The bit is one of the checksum itself.
+        return uint.IsPow2(syndrome);
+    }
+
+    private static uint Syndrome(ReadOnlySpan<byte> page) => BinaryPrimitives.ReadUInt32LittleEndian(page[^sizeof(uint)..]) ^ Crc32C.Compute(page[..^Bytes]);
 
     /// <summary>True if the content of the page ends in its last bytes.</summary>
     private static bool EndsWithin(ReadOnlySpan<byte> page, int last)

@@ -45,8 +45,7 @@ internal sealed class PageMap
         byte[] page = new byte[meta.PageSize];
         file.Read(page, (long)(meta.TxId % 2) * meta.PageSize);
         ReadOnlySpan<byte> directory = page.AsSpan(Meta.Bytes);
-        bool isOfState = Meta.TryRead(page, out Meta found, out _) && found == meta;
-        if (!isOfState || Number(directory, VersionAt) != Version || Number(directory, 0) != ChecksumOf(page))
+        if (NoteIn(page, meta) is not { } note)
             return null;
         uint chunkPages = Number(directory, ChunkPagesAt);
         uint count = Number(directory, CountAt);
@@ -61,7 +60,15 @@ internal sealed class PageMap
             chunks[i] = chunk;
         }
 
-        return new PageMap(directory.Slice(NoteAt, NoteBytes).ToArray(), chunkPages, chunks);
+        return new PageMap(note, chunkPages, chunks);
+    }
+
+    /// <summary>Reads the note in the meta page of a state; null if it has none, or a damaged one.</summary>
+    public static byte[]? NoteIn(byte[] page, in Meta meta)
+    {
+        ReadOnlySpan<byte> directory = page.AsSpan(Meta.Bytes);
+        bool isOfState = Meta.TryRead(page, out Meta found, out _) && found == meta;
+        return isOfState && Number(directory, VersionAt) == Version && Number(directory, 0) == ChecksumOf(page) ? directory.Slice(NoteAt, NoteBytes).ToArray() : null;
     }
 
     /// <summary>Makes the map of a commit, and assigns pages to its new chunks. The trees must not allocate or free anything afterwards.</summary>

@@ -12,6 +12,7 @@ internal static class RestoreCommand
         Command command = new("restore <filename> --data-dir {output dir} [options]", "Restores an etcd member snapshot to an etcd directory");
         RestoreFlags flags = new(command);
         Flag<bool> skipHashCheck = command.Flags.Switch("skip-hash-check", false, "Ignore snapshot integrity hash value (required if copied from data directory)");
+        Flag<string> sourceWal = command.Flags.Text("source-wal-dir", "", "Path to the WAL of the member whose own database is restored (the one beside it if none given)");
         command.Run = async invocation =>
         {
             if (invocation.Arguments.Count != 1)
@@ -19,7 +20,7 @@ internal static class RestoreCommand
             flags.Check();
             IProgressLine progress = ProgressLine.Of(invocation.Console);
             using var line = progress as IDisposable;
-            return await flags.RunAsync(files, invocation, progress, invocation.Arguments[0], skipHashCheck.Value);
+            return await flags.RunAsync(files, invocation, progress, invocation.Arguments[0], skipHashCheck.Value, sourceWal: sourceWal.Value);
         };
         return command;
     }

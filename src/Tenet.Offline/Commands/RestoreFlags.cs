@@ -1,5 +1,6 @@
 using Tenet.Archive;
 using Tenet.CommandLine;
+using Tenet.Foundation;
 using Tenet.Foundation.Files;
 using Tenet.Offline.Output;
 using Tenet.Offline.Snapshots;
@@ -78,7 +79,7 @@ internal sealed class RestoreFlags
 
     /// <summary>Creates the data directory from a database file.</summary>
     public async Task<int> RunAsync(
-        IFileSystem files, Invocation invocation, IProgressLine progress, string snapshot, bool skipHashCheck, TimelineOrigin? origin = null, string? token = null)
+        IFileSystem files, Invocation invocation, IProgressLine progress, string snapshot, bool skipHashCheck, TimelineOrigin? origin = null, string? token = null, string? sourceWal = null)
     {
         RestoreOptions options = new()
         {
@@ -90,6 +91,7 @@ internal sealed class RestoreFlags
             InitialClusterToken = token ?? Token,
             AdvertisePeerUrls = _peerUrls.Value,
             SkipHashCheck = skipHashCheck,
+            SourceWalDirectory = sourceWal,
             InitialMapBytes = _mapBytes.Value,
             RevisionBump = origin?.RevisionBump ?? _bump.Value,
             Origin = origin,
@@ -99,6 +101,11 @@ internal sealed class RestoreFlags
         {
             await new SnapshotRestore(files, OfflineCommands.Log(invocation), progress).RunAsync(options);
             return ExitCode.Success;
+        }
+        catch (CorruptionException damage) when (sourceWal is not null)
+        {
+            string salvage = SalvageAdvice.Command(snapshot, "salvaged.db", sourceWal.Length > 0 ? sourceWal : null);
+            throw new CommandException(ExitCode.Error, $"{FileProblem.Text(damage)}. `{salvage}` saves what is readable", damage);
         }
         catch (Exception failure) when (OfflineCommands.IsOfFiles(failure))
         {

@@ -30,6 +30,9 @@ internal sealed record RestoreOptions
     /// <summary>True to accept a file without a checksum or with a wrong one.</summary>
     public bool SkipHashCheck { get; init; }
 
+    /// <summary>The log that continues a member's own database: empty for the one beside it, null to take the file as it is.</summary>
+    public string? SourceWalDirectory { get; init; }
+
     /// <summary>The size of the database's memory mapping in bytes; 0 for the default.</summary>
     public ulong InitialMapBytes { get; init; }
 

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Text;
-using Tenet.Archive;
 using Tenet.Bolt;
 using Tenet.Foundation;
 using Tenet.Foundation.Files;
@@ -30,7 +29,7 @@ internal sealed class RestoredDatabase(IFileSystem files, ILog log)
         Emptied(transaction, "members_removed"u8);
         BoltBucket meta = transaction.CreateBucketIfMissing("meta"u8);
         if (options.RevisionBump > 0)
-            Bump(transaction.CreateBucketIfMissing("key"u8), meta, (long)options.RevisionBump, options.Origin);
+            Bump(transaction.CreateBucketIfMissing("key"u8), meta, (long)options.RevisionBump, options.Origin?.Fork.Revision);
         foreach (ClusterMember member in map.Members)
         {
             members.Put(Encoding.ASCII.GetBytes(member.HexId), MemberJson.Write(member));
@@ -48,11 +47,20 @@ internal sealed class RestoredDatabase(IFileSystem files, ILog log)
         transaction.Commit();
     }
 
+    /// <summary>Only raises the revision.</summary>
+    public void Raise(string path, long current, long amount)
+    {
+        using BoltDatabase database = BoltDatabase.Open(files, path, new BoltOptions());
+        using BoltWriteTransaction transaction = database.BeginWrite();
+        Bump(transaction.CreateBucketIfMissing("key"u8), transaction.CreateBucketIfMissing("meta"u8), amount, current);
+        transaction.Commit();
+    }
+
     /// <summary>
     /// Increases the revision with an empty record, and schedules a compaction of everything before it for the start of the member, so that
     /// watchers learn that the history is incomplete.
     /// </summary>
-    private void Bump(BoltBucket records, BoltBucket meta, long amount, TimelineOrigin? origin)
+    private void Bump(BoltBucket records, BoltBucket meta, long amount, long? current)
     {
         BoltCursor last = records.Cursor();
         Revision latest = default;
@@ -60,8 +68,8 @@ internal sealed class RestoredDatabase(IFileSystem files, ILog log)
             throw new OfflineException($"cannot parse revision key: {Convert.ToHexStringLower(last.Key)}");
 
         // The last revision may have no record. Readers of the archive rely on a timeline beginning at its fork plus its bump.
-        if (origin is not null)
-            latest = new Revision(origin.Fork.Revision, 0);
+        if (current is not null)
+            latest = new Revision(current.Value, 0);
         if (amount < 0 || latest.Main > long.MaxValue - amount)
             throw new OfflineException($"revision {latest.Main} cannot be raised by {(ulong)amount}");
         Revision bumped = new(latest.Main + amount, 0);

@@ -102,9 +102,10 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
             throw new OfflineException($"wal-dir \"{walDirectory}\" exists");
     }
 
-    /// <summary>What an interrupted restore, a planned start or a healing leaves. Scripts that were written for etcd delete only <c>member</c>.</summary>
+    /// <summary>What an interrupted restore, a planned start, a healing or a salvage leaves. Scripts that were written for etcd delete only <c>member</c>.</summary>
     private static bool IsLeftover(string name) => name is "member" + Building || name.StartsWith(SourceDatabase, StringComparison.Ordinal) || FoundingFiles.IsOwn(name)
-        || name.StartsWith(DamageReport.FileName, StringComparison.Ordinal) || name.StartsWith(DamageReport.SetAsidePrefix, StringComparison.Ordinal);
+        || name.StartsWith(DamageReport.FileName, StringComparison.Ordinal) || name.StartsWith(DamageReport.SetAsidePrefix, StringComparison.Ordinal)
+        || name.StartsWith(SalvageAdvice.Prefix, StringComparison.Ordinal);
 
     /// <summary>True if <c>member</c> has only the empty directory that a start makes before it waits for its disk.</summary>
     private static bool IsUnused(IFileSystem files, DataDirectory target) =>
@@ -120,7 +121,7 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
         if (options.Snapshot == Path.Combine(Path.GetFullPath(options.DataDirectory), SourceDatabase))
             files.Rename(options.Snapshot, database);
         else
-            CopyDatabase(options, database);
+            CopyWithLog(options, database);
         ulong lastIndex = (ulong)map.Members.Count;
         new RestoredDatabase(files, log).Found(database, options, map, new(Term, lastIndex));
         if (options.CleansUp)
@@ -142,11 +143,27 @@ internal sealed class SnapshotRestore(IFileSystem files, ILog log, IProgressLine
         file.Sync();
     }
 
+    /// <summary>True for the file of <c>snapshot save</c>, and false for a member's own database.</summary>
+    public static bool HasChecksum(IFile file) => file.Length % SectorBytes == ChecksumBytes;
+
+    private void CopyWithLog(RestoreOptions options, string database)
+    {
+        CopyDatabase(options, database);
+        using IFile source = OpenSource(options.Snapshot);
+        if (options.SourceWalDirectory is not { } named || source.Length == 0 || (named.Length == 0 && HasChecksum(source)))
+            return;
+        new LogCatchUp(files, log, database, received =>
+        {
+            files.DeleteFile(database);
+            CopyDatabase(options with { Snapshot = received, SkipHashCheck = true }, database);
+        }).Run(options.Snapshot, named);
+    }
+
     /// <summary>Copies the snapshot without its checksum, if it fits on the disk.</summary>
     public void CopyDatabase(RestoreOptions options, string target)
     {
         using IFile source = OpenSource(options.Snapshot);
-        bool hasChecksum = source.Length % SectorBytes == ChecksumBytes;
+        bool hasChecksum = HasChecksum(source);
         if (!hasChecksum && !options.SkipHashCheck)
             throw new OfflineException(HashIsMissing);
         long length = hasChecksum ? source.Length - ChecksumBytes : source.Length;

@@ -3,6 +3,7 @@ using Tenet.Foundation;
 using Tenet.Foundation.Files;
 using Tenet.Foundation.Randomness;
 using Tenet.Protocol.Accounting;
+using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Raft;
 using Tenet.Raft.Wire;
@@ -56,15 +57,17 @@ internal sealed class ArchiveReplay(ArchiveObjects archive, RestoreWay way, IFil
     /// <exception cref="IOException">The archive is damaged, has two histories, or cannot be read.</exception>
     public IEnumerable<ReplayProgress> Run(string path, CancellationToken cancellation) => CopyBase(path, cancellation).Concat(ApplyEntries(path, cancellation));
 
-    /// <summary>Applies the entries of a member's log that a copy of its database lacks.</summary>
+    /// <summary>Applies the entries of a member's log that a copy of its database lacks, up to the first that is not committed among the members before it.</summary>
     /// <returns>What the copy has afterwards.</returns>
-    public static (ulong Index, long Revision) ApplyLog(IFileSystem files, string path, IEnumerable<Entry> entries)
+    public static (ulong Index, long Revision) ApplyLog(IFileSystem files, string path, IEnumerable<Entry> entries, Func<Entry, ClusterView, bool>? isCommitted = null)
     {
         using Backend backend = Backend.Open(files, path, new BackendOptions());
         MemberData data = Open(backend, path, files, PoolRunner.Instance);
         using MvccStore store = data.Store;
         foreach (Entry entry in entries.Where(entry => data.Applier.IsNew(entry.Index)))
         {
+            if (isCommitted?.Invoke(entry, data.Members.Current) == false)
+                break;
             Apply(data, entry);
             if (backend.WantsCommit)
                 backend.CommitNow();
@@ -162,7 +165,8 @@ internal sealed class ArchiveReplay(ArchiveObjects archive, RestoreWay way, IFil
             _writes.Start(() => backend.Commit(batch));
     }
 
-    private static MemberData Open(Backend backend, string path, IFileSystem files, IParallelRunner runner)
+    /// <summary>Loads a state to which entries can be applied. The caller disposes its store.</summary>
+    public static MemberData Open(Backend backend, string path, IFileSystem files, IParallelRunner runner)
     {
         MemberOptions options = new() { Name = "archive", DataDirectory = Path.GetDirectoryName(path) ?? ".", MaxLearners = int.MaxValue, QuotaBackendBytes = -1 };
         MemberEnvironment environment = new() { Files = files, Random = new SeededRandom(0), Parallel = runner };
@@ -186,23 +190,21 @@ internal sealed class ArchiveReplay(ArchiveObjects archive, RestoreWay way, IFil
         }
     }
 
-    private static void Apply(MemberData data, in Entry entry)
+    /// <returns>Why the entry was refused; null if it was not.</returns>
+    public static EtcdError? Apply(MemberData data, in Entry entry)
     {
         Applier applier = data.Applier;
         EntryId id = new(entry.Term, entry.Index);
         switch (entry.Type)
         {
             case EntryType.Normal:
-                applier.Apply(id, RequestOf(data, entry), hasWaiter: false, TimeSpan.Zero);
-                break;
+                return applier.Apply(id, RequestOf(data, entry), hasWaiter: false, TimeSpan.Zero).Error;
             case EntryType.ConfChange:
                 ConfChange change = RaftCodec.ReadConfChange(entry.Data);
-                applier.ApplyChange(id, new MemberChange((MemberChangeKind)change.Type, change.NodeId, change.Context));
-                break;
+                return applier.ApplyChange(id, new MemberChange((MemberChangeKind)change.Type, change.NodeId, change.Context));
             default:
                 ConfChangeV2 general = RaftCodec.ReadConfChangeV2(entry.Data);
-                applier.ApplyChange(id, new MemberChange((MemberChangeKind)general.Changes[0].Type, general.Changes[0].NodeId, general.Context));
-                break;
+                return applier.ApplyChange(id, new MemberChange((MemberChangeKind)general.Changes[0].Type, general.Changes[0].NodeId, general.Context));
         }
     }
 
@@ -210,9 +212,9 @@ internal sealed class ArchiveReplay(ArchiveObjects archive, RestoreWay way, IFil
     /// The archive does not have <c>--max-learners</c>. So a replay may add a learner that the cluster refused, and then refuse a later member at its URL. That
     /// member's name is skipped. A restore replaces the membership anyway.
     /// </summary>
-    private static InternalRaftRequest? RequestOf(MemberData data, in Entry entry)
+    public static InternalRaftRequest? RequestOf(MemberData data, in Entry entry)
     {
-        InternalRaftRequest? request = EntryDecoder.DecodeWithRetry(entry.Data, entry.Index);
+        InternalRaftRequest? request = entry.Type == EntryType.Normal ? EntryDecoder.DecodeWithRetry(entry.Data, entry.Index) : null;
         return request?.ClusterMemberAttrSet is { } attributes && data.Members.Current.Find(attributes.MemberID) is null ? null : request;
     }
 }

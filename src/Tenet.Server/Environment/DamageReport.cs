@@ -45,6 +45,9 @@ internal sealed record DamageReport
         ? $"restore it from the archive at {archive.Place}: tenetutl backup restore"
         : "restore it from a snapshot file: tenetutl snapshot restore";
 
+    /// <summary>The same, and what to do without a backup.</summary>
+    public static string AdviceFor(MemberOptions options, MemberEnvironment environment) => $"{AdviceFor(environment)}. {SalvageAdvice.For(options, environment)}";
+
     /// <summary>Reads the report in a directory; null if there is none. One that cannot be read says only that.</summary>
     public static DamageReport? Read(IFileSystem files, string directory)
     {

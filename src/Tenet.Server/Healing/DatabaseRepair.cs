@@ -20,6 +20,7 @@ internal sealed class DatabaseRepair(
     IFileSystem files,
     IPeerTransport peers,
     string restoreAdvice,
+    string salvageAdvice,
     DamagedCopies copies,
     MemberData data,
     MemberRequests requests,
@@ -74,9 +75,9 @@ internal sealed class DatabaseRepair(
 
     private void SayAlone()
     {
-        string advice = $"no other member has a copy; {restoreAdvice}";
+        string advice = $"no other member has a copy; {restoreAdvice}. {salvageAdvice}";
         if (healing.HasDatabase)
-            progress.Enter(HealingState.NeedsOperator, $"reads of the damaged part fail, and {advice}. Without a backup, export the readable keys now: a compaction or a restart can stop this member for good");
+            progress.Enter(HealingState.NeedsOperator, $"reads of the damaged part fail, and {advice}");
         else if (state.LeadsAlone)
             throw new MemberStartException($"{healing.Damage}; {advice}");
     }

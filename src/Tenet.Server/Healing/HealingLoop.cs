@@ -49,6 +49,7 @@ internal sealed class HealingLoop : ITurn
                 environment.Files,
                 environment.Peers,
                 DamageReport.AdviceFor(environment),
+                SalvageAdvice.For(member.Options, environment),
                 copies,
                 data,
                 requests,

@@ -40,9 +40,11 @@ internal sealed class HealingStart(MemberOptions options, MemberEnvironment envi
                 FileReplacement.Recover(_files, options.BackendPath);
             return await DecideAsync(assemble);
         }
-        catch (CorruptionException) when (options.SelfHeal && options.ForceNewCluster)
+        catch (Exception failure) when (failure is CorruptionException or MemberStartException { Damage.KeepsLog: true } && (!options.SelfHeal || options.ForceNewCluster))
         {
-            environment.Log.Error("a damaged member does not heal with --force-new-cluster; if the other members run, start it without that flag");
+            if (options.SelfHeal)
+                environment.Log.Error("a damaged member does not heal with --force-new-cluster; if the other members run, start it without that flag");
+            environment.Log.Error($"the data of this member is damaged. If no other member has it, {DamageReport.AdviceFor(options, environment)}");
             throw;
         }
         catch (Exception failure) when (failure is (IOException and not CorruptionException) or UnauthorizedAccessException)
@@ -130,7 +132,7 @@ internal sealed class HealingStart(MemberOptions options, MemberEnvironment envi
                 throw await PauseAfterAsync(Halt(halt));
             case StartStep.GiveUp:
                 environment.Log.Error(
-                    $"the data of this member cannot be used, and no other member has a copy; {DamageReport.AdviceFor(environment)}",
+                    $"the data of this member cannot be used, and no other member has a copy; {DamageReport.AdviceFor(options, environment)}",
                     new LogField("damage", _damage.Message),
                     new LogField("data-dir", options.DataDirectory));
                 ExceptionDispatchInfo.Throw(_damage);

@@ -69,6 +69,6 @@ internal sealed class ScrubLoop(LocalMember member, HealingStatus healing, IFile
         if (member.Options.SelfHeal)
             healing.ReportDamage(damage.Message);
         else
-            member.Log.Error($"a part of the database is damaged, and reads of it fail; {restoreAdvice}", new LogField("damage", damage.Message));
+            member.Log.Error($"a part of the database is damaged, and reads of it fail; {(hasOthers() ? "replace this member. If no other member has the data, " : "")}{restoreAdvice}", new LogField("damage", damage.Message));
     }
 }

@@ -40,6 +40,7 @@ internal static class DataDirectory
             isProxy |= name == "proxy";
             if (name is not ("member" or "proxy" or Probe or DamageReport.FileName or DamageReport.FileName + ".tmp")
                 && !FoundingFiles.IsOwn(name)
+                && !name.StartsWith(SalvageAdvice.Prefix, StringComparison.Ordinal)
                 && !name.StartsWith(DamageReport.SetAsidePrefix, StringComparison.Ordinal))
             {
                 environment.Log.Warn(

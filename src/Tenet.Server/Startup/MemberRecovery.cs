@@ -31,7 +31,7 @@ internal sealed class MemberRecovery(MemberOptions options, MemberEnvironment en
     };
     private readonly SnapshotFiles _snapshots = new(environment.Files, options.SnapshotDirectory, environment.Log);
 
-    private string CheckpointPath => Path.Combine(options.MemberDirectory, "checkpoint");
+    private string CheckpointPath => Path.Combine(options.MemberDirectory, CheckpointOptions.FileName);
 
     /// <summary>Deletes what a crash has left of files that were being written.</summary>
     public void RemoveLeftovers() => _snapshots.RemoveLeftovers();

@@ -16,7 +16,7 @@ public sealed partial class Backend
         {
             // A closed backend has given up the lock of the directory.
             if (!_disposed)
-                _checkpoint?.Drop(reason);
+                _checkpoint?.SetAside(reason);
         }
     }
 

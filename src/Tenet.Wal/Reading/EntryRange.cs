@@ -17,6 +17,7 @@ internal sealed class EntryRange
     private readonly List<WalSegment> _segments;
     private readonly ulong _first;
     private readonly ulong _last;
+    private bool _endsAtDamage;
 
     // The places where the log goes back to an earlier index and overwrites entries: the record's ordinal, and that index. Rare.
     private readonly List<(long Record, ulong Index)> _returns = [];
@@ -36,11 +37,7 @@ internal sealed class EntryRange
     {
         for (int attempt = 1; ; attempt++)
         {
-            IReadOnlyList<WalSegment> all = WalSegment.Of(files, directory);
-            int start = all.Count - 1;
-            while (start > 0 && all[start].FirstIndex > first)
-                start--;
-            EntryRange range = new(files, [.. all.Skip(start)], first, last);
+            EntryRange range = new(files, SegmentsFrom(files, directory, first), first, last);
             try
             {
                 return range.HasAll() ? range : null;
@@ -50,6 +47,18 @@ internal sealed class EntryRange
                 // The log is being written, so its last record may have been there only in part. Real damage is still there the next time.
             }
         }
+    }
+
+    /// <summary>Finds a range of entries in the part of a log that is before any damage.</summary>
+    /// <returns>Null if that part does not have all of them.</returns>
+    public static EntryRange? FindBeforeDamage(IFileSystem files, string directory, ulong first, ulong last)
+    {
+        EntryRange range = new(files, SegmentsFrom(files, directory, first), first, last) { _endsAtDamage = true };
+        bool hasAll = range.HasAll();
+
+        // What could be read once must not go missing in silence.
+        range._endsAtDamage = false;
+        return hasAll ? range : null;
     }
 
     /// <summary>The entries in Raft's encoding. Each is valid until the next one is read.</summary>
@@ -71,9 +80,19 @@ internal sealed class EntryRange
                 passed++;
             if (index >= _first && index <= _last && index < lowestAfter[passed])
                 yield return (index, found.Data);
-            if (index == _last && passed == _returns.Count)
+            if (index >= _last && passed == _returns.Count)
                 yield break;
         }
+    }
+
+    /// <summary>The segments from the one that can have an entry on.</summary>
+    public static List<WalSegment> SegmentsFrom(IFileSystem files, string directory, ulong first)
+    {
+        IReadOnlyList<WalSegment> all = WalSegment.Of(files, directory);
+        int start = all.Count - 1;
+        while (start > 0 && all[start].FirstIndex > first)
+            start--;
+        return [.. all.Skip(start)];
     }
 
     private bool HasAll()
@@ -122,10 +141,30 @@ internal sealed class EntryRange
     private IEnumerable<(long Record, WalRecord Found)> Records()
     {
         using WalReader reader = WalReader.Open(_files, _segments);
-        for (long record = 0; reader.Next(out WalRecord found); record++)
+        for (long record = 0; Next(reader, out WalRecord found); record++)
         {
             if (found.Kind is WalRecordKind.Entry or WalRecordKind.Snapshot)
                 yield return (record, found);
+        }
+    }
+
+    private bool Next(WalReader reader, out WalRecord found)
+    {
+        try
+        {
+            bool exists = reader.Next(out found);
+
+            // The checksum does not cover the type of a record.
+            if (_endsAtDamage && found.Kind == WalRecordKind.Entry && exists)
+                found.ReadEntry();
+            else if (_endsAtDamage && found.Kind == WalRecordKind.Snapshot && exists)
+                found.ReadSnapshot();
+            return exists;
+        }
+        catch (IOException) when (_endsAtDamage)
+        {
+            found = default;
+            return false;
         }
     }
 }

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Tenet.Foundation;
 using Tenet.Foundation.Files;
 using Tenet.Wal.Records;
@@ -59,6 +60,21 @@ public sealed class WalReader : IDisposable
         bool read = _reader.Next(out Record found);
         record = new WalRecord(found);
         return read;
+    }
+
+    /// <summary>After the last record. A sector of zeros looks like the end of the log, but only zeros follow a true end.</summary>
+    /// <exception cref="CorruptionException">There is more than the rest of one incomplete record.</exception>
+    internal void ThrowIfDataFollows()
+    {
+        IFile file = _reader.Segment.File;
+        byte[] piece = new byte[64 * 1024];
+        file.Read(piece.AsSpan(0, sizeof(ulong)), Offset);
+        long incomplete = sizeof(ulong) + (long)BinaryPrimitives.ReadUInt32LittleEndian(piece);
+        for (long at = Offset + incomplete; file.Read(piece, at) is var count and > 0; at += count)
+        {
+            if (piece.AsSpan(0, count).ContainsAnyExcept((byte)0))
+                throw new CorruptionException(Path, Offset, "a record or the end of the log", "a gap with data after it");
+        }
     }
 
     /// <inheritdoc/>

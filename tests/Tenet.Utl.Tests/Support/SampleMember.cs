@@ -29,11 +29,11 @@ internal sealed class SampleMember : IDisposable
     private readonly MvccStore _store;
     private readonly Applier _applier;
 
-    public SampleMember(SimFileSystem files)
+    public SampleMember(SimFileSystem files, BackendOptions? options = null)
     {
         Files = files;
         files.CreateDirectory(Directory.Snapshots);
-        Backend = Backend.Open(files, Directory.Database, new BackendOptions());
+        Backend = Backend.Open(files, Directory.Database, options ?? new BackendOptions());
         byte[] metadata = new Metadata { NodeID = Id, ClusterID = Cluster }.ToByteArray();
         _log = WriteAheadLog.Create(files, Directory.Wal, metadata, new WalOptions { SegmentBytes = 4096 });
         _lessor = new Lessor(Backend, new LessorOptions());
@@ -63,6 +63,11 @@ internal sealed class SampleMember : IDisposable
     public ulong Index { get; private set; }
 
     public long Revision => _store.CurrentRevision;
+
+    /// <summary>How far the commit index in the log stays behind its last entry.</summary>
+    public ulong CommitLag { get; set; }
+
+    public MvccStore Store => _store;
 
     /// <summary>A member that has founded a cluster, written some history, taken a snapshot and gone on; stopped.</summary>
     /// <param name="more">What else it did before it stopped.</param>
@@ -142,7 +147,7 @@ internal sealed class SampleMember : IDisposable
     public void Save(in Entry entry)
     {
         Index = entry.Index;
-        _log.Save(new HardState(Term, Id, Index), [entry]);
+        _log.Save(new HardState(Term, Id, Index - CommitLag), [entry]);
     }
 
     /// <summary>Commits the database and records a snapshot of it, as a member does.</summary>

@@ -4,9 +4,9 @@ using Tenet.Foundation.Files.Simulation;
 namespace Tenet.Utl.Tests.Support;
 
 /// <summary>A disk on which somebody else writes each time the database is opened.</summary>
-internal sealed class WritingFiles(SimFileSystem files, Action<SimFileSystem> write) : IFileSystem
+internal class WritingFiles(SimFileSystem files, Action<SimFileSystem> write) : IFileSystem
 {
-    public IFile Open(string path, FileOpenMode mode, FileAccess access, UnixFileMode permissions = FilePermissions.Private)
+    public virtual IFile Open(string path, FileOpenMode mode, FileAccess access, UnixFileMode permissions = FilePermissions.Private)
     {
         if (path == SampleMember.Directory.Database)
             write(files);

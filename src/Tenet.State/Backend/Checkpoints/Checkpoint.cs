@@ -60,6 +60,7 @@ internal sealed class Checkpoint(IFileSystem files, CheckpointOptions options) :
         }
 
         Delete(options.UnsortedPath);
+        Delete(options.DroppedPath);
         DropOnFailure(() => CommitNote(database));
     }
 
@@ -107,6 +108,17 @@ internal sealed class Checkpoint(IFileSystem files, CheckpointOptions options) :
         Dispose();
         Delete(options.NextPath);
         Delete(options.Path);
+    }
+
+    /// <summary>Drops the checkpoint, but leaves its file under another name until the database has been read without damage.</summary>
+    public void SetAside(string? reason)
+    {
+        FailureOf(() =>
+        {
+            if (files.FileExists(options.Path))
+                files.Rename(options.Path, options.DroppedPath);
+        });
+        Drop(reason);
     }
 
     public void Dispose()
@@ -170,10 +182,11 @@ internal sealed class Checkpoint(IFileSystem files, CheckpointOptions options) :
 
     private void Rebuild(BoltDatabase database)
     {
-        Drop(reason: null);
+        SetAside(reason: null);
         _isDropped = false;
         using LeafSorter leaves = new(files, options, database.Path);
         database.ScanPages(leaves);
+        Delete(options.DroppedPath);
         DropOnFailure(() => Create(leaves.HasLeaves ? leaves.CopyTo : next => AddRecords(database, next)));
     }
 

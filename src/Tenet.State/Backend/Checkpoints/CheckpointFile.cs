@@ -30,8 +30,15 @@ internal sealed class CheckpointFile(IFileSystem files, IFile file, CheckpointOp
     public static CheckpointFile Create(IFileSystem files, string path, CheckpointOptions options) =>
         new(files, files.Open(path, FileOpenMode.Truncate, FileAccess.ReadWrite), options);
 
-    /// <summary>Verifies that an existing file has exactly the content that the database names. What follows is of a commit that did not finish.</summary>
+    /// <summary>Verifies an existing file, and cuts off what follows. That is of a commit that did not finish.</summary>
     public void Load(BlockPosition end)
+    {
+        Verify(end);
+        file.SetLength(end.Offset);
+    }
+
+    /// <summary>Verifies that an existing file begins with exactly the content that the database names.</summary>
+    public void Verify(BlockPosition end)
     {
         BlockReader reader = new(file);
         BlockPosition position = default;
@@ -39,7 +46,6 @@ internal sealed class CheckpointFile(IFileSystem files, IFile file, CheckpointOp
             Count(reader.Read(ref position, end.Offset));
         if (position != end)
             throw new IOException("the checkpoint is of another state");
-        file.SetLength(end.Offset);
         (End, _synced) = (end, end.Offset);
     }
 

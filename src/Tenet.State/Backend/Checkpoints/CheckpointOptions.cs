@@ -8,11 +8,16 @@ namespace Tenet.State.Backends.Checkpoints;
 /// <param name="Log">Learns why a start is slow.</param>
 internal sealed record CheckpointOptions(string Path, long DatabaseBytesMin, ILog Log)
 {
+    public const string FileName = "checkpoint";
+
     /// <summary>False if nothing has to survive a power failure.</summary>
     public bool Syncs { get; init; } = true;
 
     /// <summary>A file that is being written, and then takes the place of the checkpoint.</summary>
     public string NextPath => Path + ".tmp";
+
+    /// <summary>The checkpoint of a database that may be damaged. No member reads it, but a salvage learns from it what the lost records were.</summary>
+    public string DroppedPath => Path + ".dropped";
 
     /// <summary>The summaries in the order of the database's pages, during a scan.</summary>
     public string UnsortedPath => Path + ".unsorted.tmp";
