@@ -47,13 +47,23 @@ internal sealed class SalvagedKeys(FoundDatabase database, FoundHistory history,
         doubts.IsRevisionOff |= history.Gaps.Exists(static gap => gap.Before == Gap.NoEnd);
         doubts.HasUnnamed |= compacted > 1 && history.Gaps.Exists(gap => gap.After.Main <= compacted);
         List<Gap> gaps = history.Gaps.FindAll(gap => gap.Last > compacted);
-        if (gaps.Count == 0)
-            return;
-        if (past?.From(Math.Max(gaps[0].After.Main, compacted + 1), database.Applied.Index) is not { } entries)
+
+        // The log reaches back to some gap. Each try reads it, so the search halves.
+        IEnumerable<(Entry, long, long)> entries = [];
+        int unexplained = 0;
+        for (int explained = gaps.Count; unexplained < explained;)
+        {
+            int middle = (unexplained + explained) / 2;
+            if (past?.From(Math.Max(gaps[middle].After.Main, compacted + 1), database.Applied.Index) is { } known)
+                (entries, explained) = (known, middle);
+            else
+                unexplained = middle + 1;
+        }
+
+        if (unexplained > 0)
         {
             doubts.HasUnnamed = true;
-            doubts.Keys.UnionWith(KeySpan.All.In(data.Store).Where(found => found.Modified < gaps[^1].Before).Select(static found => found.Key));
-            return;
+            doubts.Keys.UnionWith(KeySpan.All.In(data.Store).Where(found => found.Modified < gaps[unexplained - 1].Before).Select(static found => found.Key));
         }
 
         foreach ((Entry entry, long lowest, long highest) in entries)

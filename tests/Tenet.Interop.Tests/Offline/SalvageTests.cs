@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Tenet.Foundation.Files;
+using Tenet.Interop.Tests.Clusters;
 using Tenet.Interop.Tests.Processes;
 using Tenet.Interop.Tests.Setup;
 
@@ -29,11 +30,11 @@ public sealed class SalvageTests
             await using (ServerProcess member = await ServerProcess.StartAsync(Binaries.Subject, data, flags))
             {
                 foreach (string key in new[] { $"a{round}", "victim", $"z{round}" })
-                    await member.Client.PutAsync(key, (key == "victim" ? Victim : "") + Filling);
+                    await member.Client.PutAsync(key, (key == "victim" ? Victim + round : "") + Filling);
                 await member.StopAsync();
             }
 
-            Spoil(data);
+            Spoil(data, Victim + round);
             string said = await FollowAsync(CommandsIn((await ServerProcess.StartAndFailAsync(Binaries.Subject, data, flags)).Errors));
 
             // Only the first log has all of the cluster's entries.
@@ -62,9 +63,9 @@ public sealed class SalvageTests
         for (int round = 0; round < 2; round++)
         {
             foreach (string key in new[] { "a", "victim", "z" })
-                await machine.ControlAsync("put", key, (key == "victim" ? Victim : "") + Filling);
+                await machine.ControlAsync("put", key, (key == "victim" ? Victim + round : "") + Filling);
             await machine.ControlAsync("defrag");
-            Spoil(machine["data"]);
+            Spoil(machine["data"], Victim + round);
             string status = "";
             await Eventually.TrueAsync("it names the command", async complaint =>
             {
@@ -98,7 +99,7 @@ public sealed class SalvageTests
         }
 
         await Tenetutl.OutputAsync(["snapshot", "restore", scratch["etcd/member/snap/db"], "--skip-hash-check", "--data-dir", scratch["restored"], .. Identity]);
-        Spoil(scratch["etcd"]);
+        Spoil(scratch["etcd"], Victim);
         await Tenetutl.OutputAsync("snapshot", "salvage", scratch["etcd"], scratch["saved.db"]);
         await Tenetutl.OutputAsync(["snapshot", "restore", scratch["saved.db"], "--data-dir", scratch["salvaged"], .. Identity]);
         foreach (string data in new[] { "restored", "salvaged" })
@@ -111,12 +112,12 @@ public sealed class SalvageTests
         Assert.Contains("Keys: 0 saved, 0 lost, 2 doubtful", (await Tenetutl.RunAsync("snapshot", "salvage", scratch["bare"], scratch["bare.db"])).Output, StringComparison.Ordinal);
     }
 
-    private static void Spoil(string data)
+    private static void Spoil(string data, string text)
     {
         using IFile file = OsFileSystem.Instance.Open($"{data}/member/snap/db", FileOpenMode.Existing, FileAccess.ReadWrite);
         byte[] bytes = new byte[file.Length];
         file.Read(bytes, 0);
-        for (int at = bytes.Length; (at = bytes.AsSpan(0, at).LastIndexOf(Encoding.ASCII.GetBytes(Victim))) >= 0;)
+        for (int at = bytes.Length; (at = bytes.AsSpan(0, at).LastIndexOf(Encoding.ASCII.GetBytes(text))) >= 0;)
             file.Write("garbage"u8, at);
     }
 

@@ -14,11 +14,11 @@ public sealed class RandomDamageTests
     private const int SectorBytes = 512;
 
     [Fact]
-    public Task A_salvage_passes_nothing_wrong_and_hides_no_loss() => RunAsync(Environment.GetEnvironmentVariable("TENET_SALVAGE_SEEDS") ?? "1-40");
+    public Task A_salvage_passes_nothing_wrong_and_hides_no_loss() => RunAsync(Environment.GetEnvironmentVariable("TENET_SALVAGE_SEEDS") ?? "1-25");
 
     [Fact]
     [Trait("Run", "Long")]
-    public Task That_holds_for_many_seeds() => RunAsync("41-1500");
+    public Task That_holds_for_many_seeds() => RunAsync("26-1500");
 
     private static async Task RunAsync(string seeds)
     {
@@ -37,6 +37,8 @@ public sealed class RandomDamageTests
     {
         Evidence evidence = (Evidence)random.Next(4) | (random.Next(6) == 0 ? Evidence.WholeLog : Evidence.None);
         CrashedMember member = new(evidence, each => Live(each, random));
+        if (random.Next(4) == 0)
+            Array.ForEach(member.Files.Segments()[..random.Next(member.Files.Segments().Length / 2)], member.Files.DeleteFile);
         if (random.Next(12) == 0)
             member.RemoveChecksums();
         for (int i = random.Next(1, 6); i > 0; i--)
