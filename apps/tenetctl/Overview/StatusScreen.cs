@@ -48,8 +48,8 @@ internal sealed class StatusScreen(HealthSurvey survey, HealthVerdict verdict, b
     }
 
     /// <summary>A command counts as one word, so that it can be copied.</summary>
-    private static string[] WordsOf(string remedy) =>
-        string.Join('`', Safe(remedy).Split('`').Select(static (part, index) => index % 2 == 0 ? part.Replace(' ', '\n') : part)).Split('\n');
+    private static string[] WordsOf(string text) =>
+        string.Join('`', Safe(text).Split('`').Select(static (part, index) => index % 2 == 0 ? part.Replace(' ', '\n') : part)).Split('\n');
 
     private Grid Table() =>
         new([survey.IsUnlisted ? "ENDPOINT" : "MEMBER", "STATE", "ROLE", "VERSION", "LAG", "DATABASE"], [.. survey.Members.Zip(verdict.Members, Row)], [0, 1, 2, 3]) { Expendable = [5] };
@@ -57,7 +57,7 @@ internal sealed class StatusScreen(HealthSurvey survey, HealthVerdict verdict, b
     private string[] Block(Finding finding) =>
     [
         .. Paragraph(Safe(finding.Level).ToUpperInvariant(), LevelWidth, Safe($"{finding.Title}{Place(finding)} [{finding.Code}]").Split(' '), finding.Level),
-        .. Paragraph("", LevelWidth, Safe(finding.Text).Split(' ')),
+        .. Paragraph("", LevelWidth, WordsOf(finding.Text)),
         .. Paragraph("  remedy:", LevelWidth, WordsOf(finding.Remedy)),
     ];
 
