@@ -1,0 +1,246 @@
+"""Each limit has a way out, and the advice finds it. A story's name ends with the number of members, and with `upkeep` or `manual`."""
+import collections
+import functools
+import pathlib
+import re
+import signal
+import sys
+
+from cluster import KIB, MIB, Cluster, Full, below, pb, say
+from floods import PREFIX, history, keys, leases, numbers, pour, prefix_of, users
+from person import Person, command_in
+
+Limit = collections.namedtuple("Limit", "refusal flags disk_mebibytes bystanders ext4", defaults=([], 2048, 2000, False))
+MEMORY = Limit("fill the memory limit", ["--memory-limit=64MiB"])
+QUOTA = Limit("database space exceeded", [f"--quota-backend-bytes={16 * MIB}"])
+# Two segments of the log take 122 MiB. A member that the others' writes fill raises NOSPACE.
+DISK = Limit("disk of this member is full|database space exceeded", disk_mebibytes=180)
+PREFIX_QUOTA = Limit("prefix quota exceeded")
+
+ALL = ("1-manual", "1-upkeep", "3-manual", "3-upkeep")
+SOME = ("1-manual", "3-upkeep")
+OTHERS = ("1-upkeep", "3-manual")
+STORIES = {}
+
+
+def story(name, setups, run, *arguments):
+    for setup in setups:
+        STORIES[f"{name}-{setup}"] = functools.partial(run, *arguments)
+
+
+def start(cluster, limit):
+    for member in cluster.members if limit.disk_mebibytes else []:
+        member.mount(limit.disk_mebibytes, limit.ext4)
+    cluster.start(*limit.flags)
+    cluster.add_bystanders(limit.bystanders)
+
+
+def fill(members, limit, flood, steps):
+    accepted, refusals = pour(members, flood, steps)
+    assert refusals, "the flood was never refused"
+    assert all(re.search(limit.refusal, refusal) for refusal in refusals), refusals
+    return accepted, min(refusals)
+
+
+def require_accepted(members, flood, steps):
+    assert pour(members, flood, steps) == (steps, set()), f"there is no space for {steps} steps"
+
+
+def twice(cluster, writers, limit, flood, steps, way_out):
+    """One small put would prove little, so the way out must make space for a quarter of the first flood."""
+    quarter = 0
+    for _ in range(2):
+        accepted, refusal = fill(writers, limit, flood, steps)
+        quarter = quarter or accepted // 4
+        assert quarter > 0, "the flood was refused at once"
+        cluster.crash()
+        way_out(refusal)
+        require_accepted(writers, flood, quarter)
+        cluster.require_bystanders()
+
+
+def freed(limit, flood, steps, cluster):
+    start(cluster, limit)
+    twice(cluster, cluster.members, limit, flood, steps, lambda _: Person(cluster).free_space())
+
+
+def deleted_at_once(limit, flood, steps, cluster):
+    """The person begins with one deletion for all, as with etcd, and asks usage only afterwards."""
+    def way_out(_):
+        Person(cluster).delete_flood()
+        Person(cluster).free_space()
+    start(cluster, limit)
+    twice(cluster, cluster.members, limit, flood, steps, way_out)
+
+
+def raised(limit, flood, steps, cluster):
+    def way_out(_):
+        before = cluster.members[0].count(PREFIX)
+        Person(cluster).raise_limit()
+        assert cluster.members[0].count(PREFIX) == before
+    start(cluster, limit)
+    twice(cluster, cluster.members, limit, flood, steps, way_out)
+
+
+def rewritten(limit, flood, steps, cluster):
+    """History costs no key. With upkeep it needs no person either: the steps, which fill a member without upkeep, are all accepted."""
+    if cluster.upkeep:
+        start(cluster, limit)
+        for _ in range(2):
+            require_accepted(cluster.members, flood, steps)
+            cluster.crash()
+    else:
+        freed(limit, flood, steps, cluster)
+    assert max(pair.create_revision for pair in cluster.members[0].get(PREFIX, keys_only=True).kvs) == max(pair.mod_revision for pair in cluster.bystanders) + 1
+
+
+def full_prefix(quota, cluster):
+    """The error names two ways out. The first round deletes, and the second raises the quota."""
+    person, rounds = Person(cluster), iter(("delete", "raise"))
+
+    def way_out(refusal):
+        assert all(member.takes_writes() for member in cluster.members), "a full prefix stops the others"
+        if next(rounds) == "delete":
+            assert "Delete keys there" in refusal
+            person.delete_flood()
+        else:
+            person.run(command_in(refusal).replace("SIZE", "4MiB").replace("COUNT", "4000"))
+        # A member checks a write against what it has applied.
+        cluster.require_bystanders()
+    start(cluster, PREFIX_QUOTA)
+    person.run(f"tenetctl quota set {PREFIX.decode()} {quota}")
+    twice(cluster, cluster.members, PREFIX_QUOTA, keys(20, value_bytes=KIB), 200, way_out)
+
+
+def too_small_a_limit(flood, steps, cluster):
+    member, = cluster.members
+    start(cluster, MEMORY._replace(flags=["--memory-limit=256MiB"]))
+    fill([member], MEMORY, flood, steps)
+    before = member.content()
+    cluster.kill()
+    cluster.flags += MEMORY.flags
+    logged = member.log.stat().st_size
+    member.start()
+    assert member.process.wait(cluster.patience) > 0
+    last_words = member.log.read_bytes()[logged:].decode().splitlines()[-1]
+    say(last_words)
+    named = re.findall(r"--memory-limit=(\d+)MiB", last_words)
+    assert named and int(named[-1]) <= 4 * 256, "it names no limit, or one far beyond its need"
+    cluster.start(f"--memory-limit={named[-1]}MiB")
+    assert member.content() == before
+    Person(cluster).free_space()
+
+
+def many_deletions(limit, flood, steps, cluster):
+    """Eight clients at each member delete in parts of their own. The tombstones make a member fuller than any put can."""
+    def delete(member, _):
+        part = parts.popleft()
+        try:
+            member.call("KV/DeleteRange", pb.DeleteRangeRequest(**below(prefix_of(part))))
+        except Full:
+            parts.append(part)
+            raise
+    start(cluster, limit)
+    fill(cluster.members, limit, flood, steps)
+    person, parts, crashes = Person(cluster), collections.deque(range(next(numbers))), 2
+    third = len(parts) // 3
+    while parts:
+        accepted, refusals = pour(cluster.members * 8, delete, min(third, len(parts)))
+        assert accepted > 0, "the advice has not helped"
+        if (crashes := crashes - 1) >= 0:
+            cluster.crash()
+        for refusal in refusals:
+            person.run(command_in(refusal))
+    assert cluster.members[0].count(PREFIX) == 0
+    person.free_space()
+    require_accepted(cluster.members, flood, third)
+
+
+def small_follower(flood, steps, cluster):
+    """Neither the flood nor the person calls the member with the small disk."""
+    *large, small = cluster.members
+    for member in cluster.members:
+        member.mount(DISK.disk_mebibytes if member is small else 2048)
+    cluster.start()
+    cluster.add_bystanders(DISK.bystanders)
+
+    def make_it_follow():
+        if (status := small.status()).leader == status.header.member_id:
+            Person(cluster).run(f"tenetctl move-leader {large[0].status().header.member_id:x}")
+
+    def way_out(_):
+        make_it_follow()
+        Person(cluster, large).free_space()
+    make_it_follow()
+    twice(cluster, large, DISK, flood, steps, way_out)
+
+
+def gibibyte(cluster):
+    cluster.patience = 180
+    freed(MEMORY._replace(flags=["--memory-limit=1GiB", f"--quota-backend-bytes={8 << 30}"], disk_mebibytes=None), keys(1000, name_bytes=100), 10000, cluster)
+
+
+# A flood, and a number of its steps that is well beyond each limit that it meets.
+LONG_KEYS = keys(50, name_bytes=KIB), 3000
+SHORT_KEYS = keys(500), 4000
+LARGE_VALUES = keys(20, value_bytes=5 * KIB), 3000
+LEASES = leases(500), 1000
+LARGE_USERS = users(30000), 2000
+
+story("memory-keys", ALL, freed, MEMORY, *LONG_KEYS)
+story("memory-short-keys", ALL, freed, MEMORY, *SHORT_KEYS)
+story("memory-history", ALL, rewritten, MEMORY, history(500), 2000)
+story("memory-leases", ALL, freed, MEMORY, *LEASES)
+story("memory-users", ALL, freed, MEMORY, *LARGE_USERS)
+story("memory-plain-del", ALL[:2], deleted_at_once, MEMORY, *SHORT_KEYS)
+story("memory-raised", SOME, raised, MEMORY, *LONG_KEYS)
+story("memory-deletions", ALL[2:], many_deletions, MEMORY, *SHORT_KEYS)
+story("memory-start-keys", ALL[:1], too_small_a_limit, *LONG_KEYS)
+story("memory-start-leases", ALL[:1], too_small_a_limit, leases(5000), 1000)
+story("memory-start-users", ALL[1:2], too_small_a_limit, *LARGE_USERS)
+
+story("quota-keys", ALL, freed, QUOTA, *LARGE_VALUES)
+story("quota-short-keys", SOME, freed, QUOTA, *SHORT_KEYS)
+story("quota-history", ALL, rewritten, QUOTA, history(20, 5 * KIB), 400)
+story("quota-leases", ALL, freed, QUOTA._replace(flags=[f"--quota-backend-bytes={MIB}", f"--max-request-bytes={32 * KIB}"], bystanders=200), *LEASES)
+story("quota-users", ALL, freed, QUOTA, *LARGE_USERS)
+story("quota-plain-del", ALL[:2], deleted_at_once, QUOTA, *SHORT_KEYS)
+story("quota-raised", OTHERS, raised, QUOTA, *LARGE_VALUES)
+
+story("prefix-bytes", SOME, full_prefix, "--bytes 2MiB")
+story("prefix-keys", OTHERS, full_prefix, "--keys 2000")
+
+story("disk-keys", ALL, freed, DISK, *LARGE_VALUES)
+story("disk-long-keys", SOME, freed, DISK._replace(ext4=True, disk_mebibytes=200), *LONG_KEYS)
+story("disk-short-keys", OTHERS, freed, DISK, *SHORT_KEYS)
+story("disk-history", ALL, rewritten, DISK, history(20, 5 * KIB), 800)
+story("disk-leases", ALL[:2], freed, DISK._replace(disk_mebibytes=130), *LEASES)
+story("disk-users", ALL, freed, DISK, *LARGE_USERS)
+story("disk-plain-del", ALL[:2], deleted_at_once, DISK, *LONG_KEYS)
+story("disk-raised", ALL[:2], raised, DISK, keys(10, value_bytes=100 * KIB), 2000)
+story("disk-deletions", ALL[2:], many_deletions, DISK, *LONG_KEYS)
+story("disk-follower", ALL[2:], small_follower, *LARGE_VALUES)
+story("disk-one-key", ALL, rewritten, DISK._replace(disk_mebibytes=300), history(1, MIB), 400)
+
+story("gibibyte", ALL[1:2], gibibyte)
+
+
+def run(name, directory, logs):
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit("out of time"))
+    *_, size, mode = name.split("-")
+    cluster = Cluster(pathlib.Path(directory), pathlib.Path(logs), int(size), mode == "upkeep")
+    try:
+        STORIES[name](cluster)
+        cluster.require_bystanders()
+    except BaseException:
+        for member in cluster.members:
+            print(f"{member}:", *(line[:400] for line in member.log.read_text().splitlines()[-8:]), sep="\n  ")
+        raise
+
+
+def show(*patterns):
+    for pattern in patterns or [""]:
+        print(*[name for name in STORIES if re.match(pattern, name)] or sys.exit(f"no story begins with {pattern}"), sep="\n")
+
+
+{"run": run, "list": show}[sys.argv[1]](*sys.argv[2:])
