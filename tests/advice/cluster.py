@@ -120,7 +120,7 @@ class Cluster:
     def __init__(self, directory, logs, size, upkeep):
         assert os.getpid() == 1, "start this through run.sh"
         sh("ip link set lo up")
-        self.directory, self.logs, self.upkeep, self.patience = directory, logs, upkeep, 60
+        self.directory, self.logs, self.upkeep, self.patience = directory, logs, upkeep, 25
         self.flags, self.bystanders = ["--upkeep=auto"] if upkeep else [], []
         self.members = [Member(self, number + 1) for number in range(size)]
 
