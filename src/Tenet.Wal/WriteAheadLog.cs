@@ -144,6 +144,9 @@ public sealed partial class WriteAheadLog : IDisposable
     /// </exception>
     public void PrepareNextSegment() => _next.Prepare();
 
+    /// <inheritdoc cref="NextSegment.RemoveLeftovers"/>
+    internal void RemoveLeftovers() => _next.RemoveLeftovers();
+
     /// <summary>
     /// Releases the locks of segments that are not needed for reading from a snapshot with this index, so that they can be deleted
     /// (docs/spec/storage.md, 2.12).

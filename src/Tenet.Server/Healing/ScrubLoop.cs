@@ -66,9 +66,8 @@ internal sealed class ScrubLoop(LocalMember member, HealingStatus healing, IFile
 
     private void Report(CorruptionException damage)
     {
-        if (member.Options.SelfHeal)
-            healing.ReportDamage(damage.Message);
-        else
+        healing.ReportDamage(damage.Message);
+        if (!member.Options.SelfHeal)
             member.Log.Error($"a part of the database is damaged, and reads of it fail; {(hasOthers() ? "replace this member. If no other member has the data, " : "")}{restoreAdvice}", new LogField("damage", damage.Message));
     }
 }

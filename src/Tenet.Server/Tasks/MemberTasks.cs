@@ -43,6 +43,7 @@ internal sealed class MemberTasks
         UnlinkedFiles = new UnlinkedFiles(PurgeSignal);
         data.Backend.TakesReplaced = UnlinkedFiles.Add;
         Archive = archive is null ? null : new MemberArchive(member, environment, state, healing, plan, archive, data, requests.Commits, UnlinkedFiles.Add);
+        log.RemoveLeftovers();
         LogSpace logSpace = new(member.Options, environment, log, data, space, Archive, inboxes.Apply);
         PurgeLoop purge = new(member.Options, environment, log, UnlinkedFiles, logSpace);
         Standby = member.Options.IsStandby ? new(member, environment, state, healing, data.Members, requests.Reads) : null;

@@ -19,6 +19,13 @@ internal sealed class NextSegment(IFileSystem files, string directory, long byte
 
     public bool IsReady => Volatile.Read(ref _file) is not null;
 
+    /// <summary>Frees the space that a crash has left reserved. Called before the first use.</summary>
+    public void RemoveLeftovers()
+    {
+        foreach (string path in new[] { PathOf(0), PathOf(1) }.Where(files.FileExists))
+            files.DeleteFile(path);
+    }
+
     /// <summary>Creates the file unless it exists.</summary>
     public void Prepare()
     {
@@ -53,9 +60,11 @@ internal sealed class NextSegment(IFileSystem files, string directory, long byte
         }
     }
 
+    private string PathOf(int number) => $"{directory}/{number % 2}.tmp";
+
     private IFile Make()
     {
-        IFile file = SegmentDirectory.OpenLocked(files, $"{directory}/{_made % 2}.tmp", FileOpenMode.OpenOrCreate);
+        IFile file = SegmentDirectory.OpenLocked(files, PathOf(_made), FileOpenMode.OpenOrCreate);
         try
         {
             // After a crash the file may contain records, which must not follow new ones.
