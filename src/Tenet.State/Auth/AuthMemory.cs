@@ -17,7 +17,7 @@ internal static class AuthMemory
     /// <summary>The string of a role's name, its place in the user's list, and the references to its two sets.</summary>
     private const int GrantBytes = 64;
 
-    private const int RoleBytes = 480;
+    private const int RoleBytes = 496;
     private const int RoleNameCopies = 3;
     private const int PermissionBytes = 192;
     private const int IntervalBytes = 80;

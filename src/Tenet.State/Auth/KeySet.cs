@@ -14,7 +14,14 @@ internal sealed class KeySet
 
     private readonly (byte[] Start, byte[] End)[] _intervals;
 
-    private KeySet((byte[] Start, byte[] End)[] intervals) => _intervals = intervals;
+    /// <summary>How many first bytes all its keys share. A user can have many roles, and this rules out most of them without a search.</summary>
+    private readonly int _sharedLength;
+
+    private KeySet((byte[] Start, byte[] End)[] intervals)
+    {
+        _intervals = intervals;
+        _sharedLength = intervals.Length == 0 ? 0 : intervals[0].Start.AsSpan().CommonPrefixLength(intervals[^1].End);
+    }
 
     /// <summary>Combines permissions. One without a key, which etcd no longer stores, covers nothing.</summary>
     public static KeySet Of(IEnumerable<Permission> permissions)
@@ -89,6 +96,8 @@ internal sealed class KeySet
 
     private byte[]? EndOfIntervalWith(ReadOnlySpan<byte> key)
     {
+        if (_sharedLength > 0 && !key.StartsWith(_intervals[0].Start.AsSpan(0, _sharedLength)))
+            return null;
         int low = 0;
         int high = _intervals.Length;
         while (low < high)

@@ -62,10 +62,10 @@ public sealed class KeySetTests
         }
     }
 
-    private static IEnumerable<(byte, byte)> Parts(KeySet[] roles, int start, int end) =>
-        KeySet.Within(roles, Bytes(Key(start)), Bytes(Key(end))).Select(static part => (part.Start[0], part.End[0]));
+    private static IEnumerable<(string, string)> Parts(KeySet[] roles, int start, int end) =>
+        KeySet.Within(roles, Bytes(Key(start)), Bytes(Key(end))).Select(static part => (Convert.ToHexString(part.Start), Convert.ToHexString(part.End)));
 
-    private static string Key(int number) => ((char)('A' + number)).ToString();
+    private static string Key(int number) => $"{number:D2}";
 
     private static byte[] Bytes(string text) => System.Text.Encoding.UTF8.GetBytes(text);
 
