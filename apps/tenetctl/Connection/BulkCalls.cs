@@ -5,7 +5,7 @@ using Tenet.Protocol.Errors;
 
 namespace Tenet.Ctl.Connection;
 
-/// <summary>The many calls of a command that frees space. A member at its limit lets them wait, or refuses them for a while.</summary>
+/// <summary>The calls of a command that frees space. A member at its limit lets them wait, or refuses them for a while.</summary>
 internal sealed class BulkCalls(Session session, GlobalFlags flags)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);

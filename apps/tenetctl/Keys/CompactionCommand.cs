@@ -1,3 +1,5 @@
+using Tenet.Client;
+using Tenet.Client.Calls;
 using Tenet.Client.Calls.Methods;
 using Tenet.CommandLine;
 using Tenet.Ctl.Connection;
@@ -12,7 +14,7 @@ internal static class CompactionCommand
         Command command = new("compaction [options] <revision>", "Compacts the event history in etcd")
         {
             Group = CommandGroups.KeyValue,
-            Description = "Compacts the event history in etcd. The revision `now` stands for the current one.",
+            Description = "Compacts the event history in etcd. The revision `now` stands for the current one. With it, the default of --command-timeout is 5m.",
         };
         Flag<bool> physical = command.Flags.Switch("physical", false, "'true' to wait for compaction to physically remove all old revisions");
         command.Run = async invocation =>
@@ -24,11 +26,33 @@ internal static class CompactionCommand
                 throw new CommandException(ExitCode.Error, problem);
             await using Session session = await Session.OpenAsync(globals, invocation);
             if (isNow)
-                revision = (await session.CallAsync(KvMethods.Range, new() { Key = KeyRanges.Zero, CountOnly = true })).Header.Revision;
-            await session.CallAsync(KvMethods.Compact, new() { Revision = revision, Physical = physical.Value });
+                revision = await CompactNowAsync(session, new(session, globals), physical.Value);
+            else
+                await session.CallAsync(KvMethods.Compact, new() { Revision = revision, Physical = physical.Value });
             invocation.Console.Out.Line($"compacted revision {revision}");
             return ExitCode.Success;
         };
         return command;
+    }
+
+    /// <summary>Errors and <c>usage</c> advise this command, so it must work as printed: on a large database, and a second time.</summary>
+    private static async Task<long> CompactNowAsync(Session session, BulkCalls calls, bool isPhysical)
+    {
+        long revision = (await session.CallAsync(KvMethods.Range, new() { Key = KeyRanges.Zero, CountOnly = true })).Header.Revision;
+        session.WritesWarnings = false;
+        try
+        {
+            await calls.CallAsync(KvMethods.Compact, new() { Revision = revision, Physical = isPhysical });
+        }
+        catch (RevisionCompactedException)
+        {
+            session.Console.Error.Line("This revision was already compacted. That compaction may still be freeing space.");
+        }
+        catch (CallException failure)
+        {
+            throw session.ToCommandException(failure);
+        }
+
+        return revision;
     }
 }

@@ -129,6 +129,16 @@ public sealed class BulkRemovalTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_advised_compaction_can_be_repeated()
+    {
+        await PutAsync("/a/", 1);
+
+        Assert.Equal("compacted revision 2\n", await _member.RunAsync("compaction", "--physical", "now"));
+        Assert.Equal("compacted revision 2\n", await _member.RunAsync("compaction", "--physical", "now"));
+        Assert.Equal(ExitCode.Error, (await _member.TryAsync("compaction", "2")).ExitCode);
+    }
+
+    [Fact]
     public async Task Contradicting_arguments_are_refused()
     {
         Assert.Equal(ExitCode.BadArguments, (await _member.TryAsync([.. Deletion, "--prev-kv"])).ExitCode);
