@@ -1,5 +1,6 @@
 """Members on the loopback interface of this network namespace, each with a volume of its own."""
 import os
+import random
 import shutil
 import socket
 import subprocess
@@ -23,6 +24,11 @@ def say(text):
 
 def sh(script):
     subprocess.run(["sh", "-ec", script], check=True, stdin=subprocess.DEVNULL)
+
+
+def noise(size, seed):
+    """Text that the key index cannot shorten."""
+    return random.Random(seed).randbytes(size // 2).hex()
 
 
 def below(prefix):
@@ -156,12 +162,12 @@ class Cluster:
             member.start()
             member.connect()
 
-    def add_bystanders(self, keys):
+    def add_bystanders(self, keys, name_bytes=0):
         """Another application's keys. Some have a lease."""
         first = self.members[0]
         lease = pb.LeaseGrantResponse.FromString(first.call("Lease/LeaseGrant", pb.LeaseGrantRequest(TTL=36000))).ID
         for start in range(0, keys, 100):
-            first.call("KV/Txn", puts(((b"/app/%d" % number, b"%d" % -number) for number in range(start, start + 100)), lease if start == 0 else 0))
+            first.call("KV/Txn", puts(((f"/app/{number}{noise(name_bytes, number)}".encode(), b"%d" % -number) for number in range(start, start + 100)), lease if start == 0 else 0))
         self.bystanders = list(first.get(b"/app/").kvs)
         assert len(self.bystanders) == keys
 

@@ -1,20 +1,14 @@
 """Runaway clients. A flood is a function that makes one numbered step at a member."""
 import concurrent.futures
 import itertools
-import random
 import subprocess
 import tempfile
 
-from cluster import Full, pb, puts, say
+from cluster import Full, noise, pb, puts, say
 
 PREFIX = b"/flood/"
 NAME = "flood-"
 numbers = itertools.count()
-
-
-def noise(size, seed):
-    """Text that the key index cannot shorten."""
-    return random.Random(seed).randbytes(size // 2).hex()
 
 
 def prefix_of(number):

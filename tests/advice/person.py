@@ -7,6 +7,8 @@ import time
 from cluster import now, say
 from floods import NAME, PREFIX
 
+# A cleaning, a removal, and a cleaning after it.
+REMEDIES_MAX = 3
 LARGER_LIMIT = re.compile(r"--memory-limit=\d+MiB|--quota-backend-bytes=\d+|enlarge the disk, by about ([\d.]+) GB")
 
 
@@ -71,13 +73,17 @@ class Person:
                 member.enlarge(int(float(limit[1]) * 1e9))
 
     def free_space(self):
-        """Follows the remedies in their order, each once, until usage has none and all members take writes. The limits stay."""
-        followed, end = set(), now() + self.cluster.patience
-        while (remedies := self.remedies()) or not all(member.takes_writes() for member in self.cluster.members):
-            by_kind = {re.sub(r"[\d.,]+( .?B)?", "", str(remedy)): remedy for remedy in remedies if not LARGER_LIMIT.search(remedy["text"])}
-            if kind := next((kind for kind in by_kind if kind not in followed), None):
-                followed.add(kind)
-                self.follow(by_kind[kind])
+        """Follows the first remedy that keeps the limits, until usage has none and all members take writes."""
+        followed, end = 0, now() + self.cluster.patience
+        while True:
+            takes_writes = all(member.takes_writes() for member in self.cluster.members)
+            remedies = self.remedies()
+            if takes_writes and not remedies:
+                return
+            remedy = next((remedy for remedy in remedies if not LARGER_LIMIT.search(remedy["text"])), None)
+            if remedy and followed < REMEDIES_MAX:
+                followed += 1
+                self.follow(remedy)
                 end = now() + self.cluster.patience
             else:
                 assert now() < end, "the advice has not helped:\n" + self.run("tenetctl usage --limit 1")[-2500:]

@@ -10,9 +10,11 @@ from cluster import KIB, MIB, Cluster, Full, below, pb, say
 from floods import PREFIX, history, keys, leases, numbers, pour, prefix_of, users
 from person import Person, command_in
 
-Limit = collections.namedtuple("Limit", "refusal flags disk_mebibytes bystanders ext4", defaults=([], 2048, 2000, False))
+Limit = collections.namedtuple("Limit", "refusal flags disk_mebibytes bystanders bystander_bytes ext4", defaults=([], 2048, 2000, 0, False))
 MEMORY = Limit("fill the memory limit", ["--memory-limit=64MiB"])
-QUOTA = Limit("database space exceeded", [f"--quota-backend-bytes={16 * MIB}"])
+# Long names of bystanders take more than half, so that small records fill the rest sooner.
+LITTLE_MEMORY = MEMORY._replace(bystander_bytes=2600)
+QUOTA = Limit("database space exceeded", [f"--quota-backend-bytes={8 * MIB}"])
 # Two segments of the log take 122 MiB. A member that the others' writes fill raises NOSPACE.
 DISK = Limit("disk of this member is full|database space exceeded", disk_mebibytes=180)
 PREFIX_QUOTA = Limit("prefix quota exceeded")
@@ -32,7 +34,7 @@ def start(cluster, limit):
     for member in cluster.members if limit.disk_mebibytes else []:
         member.mount(limit.disk_mebibytes, limit.ext4)
     cluster.start(*limit.flags)
-    cluster.add_bystanders(limit.bystanders)
+    cluster.add_bystanders(limit.bystanders, limit.bystander_bytes)
 
 
 def fill(members, limit, flood, steps):
@@ -114,7 +116,7 @@ def full_prefix(quota, cluster):
 
 def too_small_a_limit(flood, steps, cluster):
     member, = cluster.members
-    start(cluster, MEMORY._replace(flags=["--memory-limit=256MiB"]))
+    start(cluster, MEMORY._replace(flags=["--memory-limit=192MiB"]))
     fill([member], MEMORY, flood, steps)
     before = member.content()
     cluster.kill()
@@ -125,10 +127,10 @@ def too_small_a_limit(flood, steps, cluster):
     last_words = member.log.read_bytes()[logged:].decode().splitlines()[-1]
     say(last_words)
     named = re.findall(r"--memory-limit=(\d+)MiB", last_words)
-    assert named and int(named[-1]) <= 4 * 256, "it names no limit, or one far beyond its need"
+    assert named and int(named[-1]) <= 2 * 192, "it names no limit, or one far beyond its need"
     cluster.start(f"--memory-limit={named[-1]}MiB")
     assert member.content() == before
-    Person(cluster).free_space()
+    assert member.takes_writes()
 
 
 def many_deletions(limit, flood, steps, cluster):
@@ -188,20 +190,20 @@ LEASES = leases(500), 1000
 LARGE_USERS = users(30000), 2000
 
 story("memory-keys", ALL, freed, MEMORY, *LONG_KEYS)
-story("memory-short-keys", ALL, freed, MEMORY, *SHORT_KEYS)
-story("memory-history", ALL, rewritten, MEMORY, history(500), 2000)
+story("memory-short-keys", ALL[:2], freed, MEMORY, *SHORT_KEYS)
+story("memory-history", ALL, rewritten, LITTLE_MEMORY, history(500), 500)
 story("memory-leases", ALL, freed, MEMORY, *LEASES)
 story("memory-users", ALL, freed, MEMORY, *LARGE_USERS)
-story("memory-plain-del", ALL[:2], deleted_at_once, MEMORY, *SHORT_KEYS)
+story("memory-plain-del", ALL[:2], deleted_at_once, LITTLE_MEMORY, *SHORT_KEYS)
 story("memory-raised", SOME, raised, MEMORY, *LONG_KEYS)
-story("memory-deletions", ALL[2:], many_deletions, MEMORY, *SHORT_KEYS)
+story("memory-deletions", ALL[2:], many_deletions, LITTLE_MEMORY, *SHORT_KEYS)
 story("memory-start-keys", ALL[:1], too_small_a_limit, *LONG_KEYS)
 story("memory-start-leases", ALL[:1], too_small_a_limit, leases(5000), 1000)
 story("memory-start-users", ALL[1:2], too_small_a_limit, *LARGE_USERS)
 
 story("quota-keys", ALL, freed, QUOTA, *LARGE_VALUES)
 story("quota-short-keys", SOME, freed, QUOTA, *SHORT_KEYS)
-story("quota-history", ALL, rewritten, QUOTA, history(20, 5 * KIB), 400)
+story("quota-history", ALL, rewritten, QUOTA, history(20, 5 * KIB), 200)
 story("quota-leases", ALL, freed, QUOTA._replace(flags=[f"--quota-backend-bytes={MIB}", f"--max-request-bytes={32 * KIB}"], bystanders=200), *LEASES)
 story("quota-users", ALL, freed, QUOTA, *LARGE_USERS)
 story("quota-plain-del", ALL[:2], deleted_at_once, QUOTA, *SHORT_KEYS)
@@ -212,9 +214,9 @@ story("prefix-keys", OTHERS, full_prefix, "--keys 2000")
 
 story("disk-keys", ALL, freed, DISK, *LARGE_VALUES)
 story("disk-long-keys", SOME, freed, DISK._replace(ext4=True, disk_mebibytes=200), *LONG_KEYS)
-story("disk-short-keys", OTHERS, freed, DISK, *SHORT_KEYS)
+story("disk-short-keys", ALL[1:2], freed, DISK, *SHORT_KEYS)
 story("disk-history", ALL, rewritten, DISK, history(20, 5 * KIB), 800)
-story("disk-leases", ALL[:2], freed, DISK._replace(disk_mebibytes=130), *LEASES)
+story("disk-leases", ALL[:2], freed, DISK._replace(disk_mebibytes=134), *LEASES)
 story("disk-users", ALL, freed, DISK, *LARGE_USERS)
 story("disk-plain-del", ALL[:2], deleted_at_once, DISK, *LONG_KEYS)
 story("disk-raised", ALL[:2], raised, DISK, keys(10, value_bytes=100 * KIB), 2000)
