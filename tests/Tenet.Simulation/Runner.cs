@@ -8,6 +8,7 @@ using Tenet.Simulation.Features;
 using Tenet.Simulation.Installations;
 using Tenet.Simulation.Planted;
 using Tenet.Simulation.Worlds;
+using Tenet.Simulation.Years;
 
 namespace Tenet.Simulation;
 
@@ -25,6 +26,7 @@ internal static class Runner
                … --stories                          stories of an archive instead: rivals, restored clusters, last writes
                … --compare                          bad days instead, each with and without healing and fast failover
                … --plans                            installations instead: members that found, join and restore by a plan
+               … --days N                           the first N days of a year with upkeep instead
         The same seed gives the same hash on every run. Exit code 1 if a seed fails, if too few healings ended among the faults,
         if sound archives refuse too many times, if 70 seeds or more never met one of the counted situations,
         or if 2,000 seeds or more have a pair of features in fewer than 20.
@@ -35,6 +37,7 @@ internal static class Runner
         Queue<string> options = new(args);
         ulong first = 1;
         ulong last = 0;
+        ulong days = 0;
         int parallel = 2;
         bool trace = false;
         bool verbose = false;
@@ -78,6 +81,8 @@ internal static class Runner
                 case "--plans":
                     plans = true;
                     break;
+                case "--days" when options.TryDequeue(out string? text) && TryNumber(text, out days):
+                    break;
                 case "--trace":
                     trace = true;
                     break;
@@ -101,6 +106,7 @@ internal static class Runner
         Action<string>? echo = trace ? Console.WriteLine : null;
         WorldPlan Changed(WorldPlan plan) => change?.Invoke(plan) ?? plan;
         RunResult RunOne(ulong seed) => plans ? RunInstallation(seed, echo, planted)
+            : days > 0 ? RunYear(seed, (int)days, echo)
             : compares ? Compare(seed, echo, planted)
             : stories ? RunStory(seed, echo, planted)
             : Run(seed, echo, planted, plan => Changed(isPlain ? plan.Plain() : plan));
@@ -169,6 +175,15 @@ internal static class Runner
         string line = $"day {seed} hash {hash:x16} {(failure is null ? "ok" : "FAILED")}: shipped {Summary(shipped)}; plain {Summary(plain)}; in {watch.ElapsedMilliseconds} ms";
         string report = failure is null ? $"{plan}" : $"{string.Join('\n', shipped.Steps)}\n{plan}\n{failure}";
         return new RunResult(seed, hash, failure, report, line, default, new ArchiveCounts()) { Comparison = comparison };
+    }
+
+    private static RunResult RunYear(ulong seed, int days, Action<string>? echo)
+    {
+        Year year = new(seed, hasUpkeep: true, echo);
+        Exception? failure = FailureOf(() => year.Run(days));
+        if (year.UnexplainedFailures.FirstOrDefault() is { } write)
+            failure ??= new SimulationFailedException($"a write has failed without a fault, at {write}");
+        return new RunResult(seed, 0, failure, $"{failure}", $"year {seed} {(failure is null ? "ok" : "FAILED")}: {year}", default, new ArchiveCounts());
     }
 
     /// <summary>The caller's context is set aside, so that nothing of a world continues on it.</summary>

@@ -33,6 +33,9 @@ internal sealed class ArchiveModel
     /// <summary>Where it was restored from; null for a cluster that was founded.</summary>
     public (string Parent, long Revision, long Bump, long At)? Origin { get; private init; }
 
+    /// <summary>False if no other history will be derived from this one, which saves the memory of its entries.</summary>
+    public bool KeepsEntries { get; init; } = true;
+
     public ulong Index => State.Index - _ancestral;
 
     public KvModel Keys => State.Keys;
@@ -116,7 +119,7 @@ internal sealed class ArchiveModel
 
     private void Append(Entry entry)
     {
-        _log.Add(entry);
+        _log.Add(KeepsEntries ? entry : default);
         Keys.Skip(_bumps.GetValueOrDefault((ulong)_log.Count));
         State.Apply(entry with { Index = (ulong)_log.Count });
     }

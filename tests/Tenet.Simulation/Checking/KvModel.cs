@@ -18,6 +18,7 @@ internal sealed class KvModel
     private readonly List<ByteString> _keys = [];
     private readonly Dictionary<ByteString, List<KeyValue>> _versions = new(KeyEquality);
     private readonly List<IReadOnlyList<Event>> _changes = [];
+    private readonly HashSet<ByteString> _values = new(KeyEquality);
 
     /// <summary>Keys compare as bytes.</summary>
     public static IComparer<ByteString> KeyOrder { get; } =
@@ -102,6 +103,9 @@ internal sealed class KvModel
         _changes.Add(changes);
         return problem;
     }
+
+    /// <summary>The one copy of a value. A year writes the same large values again and again.</summary>
+    public ByteString Intern(ByteString value) => !_values.Add(value) && _values.TryGetValue(value, out ByteString? known) ? known : value;
 
     /// <summary>Raises the revision without a change, as a restore with a bump does.</summary>
     public void Skip(long revisions) => _changes.AddRange(Enumerable.Repeat<IReadOnlyList<Event>>([], (int)revisions));

@@ -53,6 +53,7 @@ internal sealed class ReferenceState(Func<TimeSpan> now)
     {
         if (IsRefusedByAlarm(request))
             return;
+        request.Put?.Value = Keys.Intern(request.Put.Value);
         if (request.Put is { } put)
             Write(request.Header, put);
         else if (request.DeleteRange is { } delete)

@@ -43,7 +43,7 @@ internal sealed record FeaturePlan
 
     public required bool IsAuditStrict { get; init; }
 
-    /// <summary>False to leave the history to the upkeep, if that is on.</summary>
+    /// <summary>False to leave the history to the upkeep.</summary>
     public required bool ClientsCompact { get; init; }
 
     /// <summary>Clients with small keys do this many times less. Most runs are light, because a range needs many runs to combine features and faults.</summary>
@@ -61,13 +61,14 @@ internal sealed record FeaturePlan
         SeededRandom random = new(seed ^ 0x6665_6174_7572_6573);
         double share = random.Next(5) switch { 0 => 0.1, 4 => 0.8, _ => 0.35 };
         double grayShare = random.Next(4) switch { 0 => 0, 3 => 0.6, _ => 0.25 };
+        Feature[] on = [.. Enum.GetValues<Feature>().Where(feature => feature < Feature.Archive && random.Chance(share))];
         return new FeaturePlan
         {
-            On = [.. Enum.GetValues<Feature>().Where(feature => feature < Feature.Archive && random.Chance(share))],
+            On = on,
             Faults = [.. Enum.GetValues<FaultKind>().Where(kind => kind >= FaultKind.BrokenLink && random.Chance(grayShare))],
             HasDefect = random.Chance(0.6),
             IsAuditStrict = random.Chance(0.5),
-            ClientsCompact = random.Chance(0.3),
+            ClientsCompact = random.Chance(0.3) || !on.Contains(Feature.Upkeep),
             OptionsSeed = random.NextUInt64(),
             Priorities = [.. Enumerable.Range(0, MachinesMax).Select(_ => random.Next(4))],
             SpareBytes = [.. Enumerable.Range(0, MachinesMax).Select(machine => machine == 0 || random.Chance(0.5) ? random.Logarithmic(256 << 10, 4 << 20) : 0)],

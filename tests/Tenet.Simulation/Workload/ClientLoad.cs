@@ -138,7 +138,7 @@ internal sealed class ClientLoad
         }
     }
 
-    private ClientPort NewPort(Credentials credentials)
+    public ClientPort NewPort(Credentials credentials)
     {
         _ports.Add(new ClientPort(_world, _random.Fork(), _ports.Count, credentials));
         return _ports[^1];

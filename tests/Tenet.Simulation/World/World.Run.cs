@@ -49,18 +49,24 @@ internal sealed partial class World
 
     public void Run()
     {
-        Archive?.IsFaulty = true;
-        Found();
-        CreateUsers();
-        PrepareDamage();
-        SetUpFeatures();
-        Load.Begin();
+        Begin();
         FaultMix.Begin();
         Phase("faults");
         RunUntil(Now + Plan.FaultPhase.Ticks);
         if (Archive is not null)
             new ArchiveChecker(this, Archive.Random.Fork()).Probe(2);
         Heal();
+    }
+
+    /// <summary>Founds the cluster, sets it up and starts its clients.</summary>
+    public void Begin()
+    {
+        Archive?.IsFaulty = true;
+        Found();
+        CreateUsers();
+        PrepareDamage();
+        SetUpFeatures();
+        Load.Begin();
     }
 
     private void Phase(string name) => Trace.Add(Now, TraceKind.Phase, "", 0, 0, name);
@@ -105,6 +111,12 @@ internal sealed partial class World
             ShrinkAndGrow();
         RestartAll();
         RequireWrites();
+        Finish();
+    }
+
+    /// <summary>Stops the clients of a healed cluster, and runs the last checks.</summary>
+    public void Finish()
+    {
         Load.Stop();
         Require(HealingMax, "end of all clients", () => Load.IsDone);
         Load.ThrowIfFailed();

@@ -71,7 +71,7 @@ internal sealed record WorldPlan
 
     public int Thinning => Features?.Thinning ?? 1;
 
-    public bool ClientsCompact => !Has(Feature.Upkeep) || Features!.ClientsCompact;
+    public bool ClientsCompact => Features?.ClientsCompact ?? true;
 
     /// <summary>Its own faults, and those that come with its archive and its features.</summary>
     public IEnumerable<FaultKind> AllFaults => Faults.Concat(Archive?.Faults ?? []).Concat(Features?.Faults ?? []).Concat(PlanChanges.Except(Faults));

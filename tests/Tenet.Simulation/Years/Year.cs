@@ -1,14 +1,16 @@
 using Tenet.Foundation.Files.Simulation;
 using Tenet.Foundation.Randomness;
 using Tenet.Server;
+using Tenet.Simulation.Archives;
 using Tenet.Simulation.Calls;
 using Tenet.Simulation.Faults;
+using Tenet.Simulation.Features;
 using Tenet.Simulation.Worlds;
 using Tenet.State.Apply;
 
 namespace Tenet.Simulation.Years;
 
-/// <summary>A year of <see cref="YearLoad"/> with crashes and lost disks. Nobody steps in: only a supervisor starts the members again.</summary>
+/// <summary>A year of <see cref="YearLoad"/> with crashes and lost disks, under all checkers. Nobody steps in: only a supervisor starts the members again.</summary>
 internal sealed class Year
 {
     public const long QuotaBytes = 2 << 20;
@@ -37,11 +39,8 @@ internal sealed class Year
             DataDirectory = settings.Options.DataDirectory,
             SnapshotCount = 500,
             SnapshotCatchUpEntries = 100,
-            QuotaBackendBytes = QuotaBytes,
-            AutoCompaction = AutoCompactionMode.Periodic,
-            AutoCompactionPeriod = Day * RetentionDays[seed % 3],
-            Upkeep = hasUpkeep,
-            QuotaMode = hasUpkeep ? QuotaMode.InUse : QuotaMode.File,
+            BcryptCost = settings.Options.BcryptCost,
+            ClientCertAuth = true,
         };
         WorldPlan plan = WorldPlan.Draw(seed) with
         {
@@ -49,14 +48,34 @@ internal sealed class Year
             Settings = settings.With(options),
             MountTimeout = TimeSpan.FromSeconds(2),
 
-            // The world's own faults and clients never begin.
+            // The world's own faults never begin. Its clients do little, but give each checker something to check.
             Faults = [FaultKind.Damage],
-            Calls = CallPlan.Plain,
-            Archive = null,
-            WithChecks = false,
+            Clients = 2,
+            ClientPause = Day / 2,
+            Watchers = 2,
+            Imports = [],
+            Calls = CallPlan.Plain with { HasUsers = true, Lockers = 2 },
+            Features = FeaturePlan.Draw(seed) with { On = [Feature.Quotas, Feature.AuditLog, Feature.Journal], ClientsCompact = false, Thinning = 1 },
+            Archive = ArchivePlan.Draw(seed) with { CopyInterval = 7 * Day, Retention = 14 * Day, HasOutages = false, HasHangingUploads = false, Faults = [] },
         };
-        _world = new World(plan, echo) { Supervisor = OnExit, Equip = static (_, environment) => environment with { WalSegmentBytes = 1 << 20 } };
-        _machines = [.. _world.Members.Take(plan.Members)];
+        SimArchive archive = new(plan.Archive, _script.Fork());
+        _world = new World(plan, new Trace(World.EventsKept, echo), planted: null, archive, new ArchiveModel { KeepsEntries = false })
+        {
+            Equip = static (_, environment) => environment with { WalSegmentBytes = 1 << 20 },
+        };
+        _machines = [.. _world.Members];
+        foreach (SimMember machine in _machines)
+        {
+            machine.Options = machine.Options with
+            {
+                QuotaBackendBytes = QuotaBytes,
+                AutoCompaction = AutoCompactionMode.Periodic,
+                AutoCompactionPeriod = Day * RetentionDays[seed % 3],
+                Upkeep = hasUpkeep,
+                QuotaMode = hasUpkeep ? QuotaMode.InUse : QuotaMode.File,
+            };
+        }
+
         Load = new YearLoad(_world);
     }
 
@@ -71,12 +90,11 @@ internal sealed class Year
         .Where(failure => !_faults.Exists(at => failure.To >= at && failure.From <= at + Recovery))
         .Select(static failure => $"{failure.From}: {failure.Error.Message}");
 
-    /// <exception cref="SimulationFailedException">A member has crashed or lost a key, or two have defragmented at once.</exception>
+    /// <summary>Throws if a checker fails, or if two members defragment at once.</summary>
     public void Run(int days = 365)
     {
         SynchronizationContext.SetSynchronizationContext(null);
-        Array.ForEach(_machines, static machine => machine.Start());
-        Pass(2 * Day);
+        _world.Begin();
         if (!Await(Load.LimitRunawayAsync))
             throw new SimulationFailedException("the quota was not set");
         int faultDay = _script.Next(5, 30);
@@ -85,6 +103,7 @@ internal sealed class Year
             Load.PlanDay(day);
             if (day == faultDay)
             {
+                new ArchiveChecker(_world, _script.Fork()).Probe(1);
                 Strike();
                 faultDay += _script.Next(15, 45);
             }
@@ -99,7 +118,8 @@ internal sealed class Year
                 throw new SimulationFailedException($"{machine.Name}: {problem}");
         }
 
-        _world.Load.ThrowIfFailed();
+        _world.FaultMix.End();
+        _world.Finish();
     }
 
     public override string ToString() =>
@@ -128,6 +148,7 @@ internal sealed class Year
     {
         LostDisks++;
         machine.Injury.ToLog = machine.Injury.WasEverStruck = true;
+        machine.Injury.FirstLifeAfter = machine.Lives;
         machine.UseDisk(new SimFileSystem());
     }
 
@@ -147,11 +168,5 @@ internal sealed class Year
         var task = (Task<T>)_world.Load.Start(call);
         _world.RunUntil(long.MaxValue, () => task.IsCompleted);
         return task.GetAwaiter().GetResult();
-    }
-
-    private void OnExit(SimMember machine, Exception failure)
-    {
-        if (failure is not (MemberStartException or MemberRemovedException or HealingRestartException))
-            _world.Fail($"{machine.Name} crashed at {_world.Time}: {failure}");
     }
 }

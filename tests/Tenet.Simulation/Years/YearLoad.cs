@@ -6,6 +6,7 @@ using Tenet.Protocol.Tenetpb;
 using Tenet.Protocol.Wire;
 using Tenet.Simulation.BadDays;
 using Tenet.Simulation.Calls;
+using Tenet.Simulation.Checking;
 using Tenet.Simulation.Worlds;
 using Tenet.State.Mvcc;
 
@@ -15,13 +16,14 @@ namespace Tenet.Simulation.Years;
 internal sealed class YearLoad(World world)
 {
     private const int Keys = 40;
-    private const int FirstPort = 100;
 
     private static readonly ByteString RunawayPrefix = ByteString.CopyFromUtf8("/runaway/");
 
+    /// <summary>From 1,000 to 8,000 bytes. The checkers keep every write, so the writes share them.</summary>
+    private static readonly ByteString[] Values = [.. Enumerable.Sequence(1_000, 8_000, 10).Select(static bytes => ByteString.CopyFromUtf8($"{bytes}".PadRight(bytes)))];
+
     private readonly SeededRandom _random = new(~world.Plan.Seed);
-    private readonly ClientPort[] _ports = [.. world.Members.Select(machine => new ClientPort(world, new(world.Plan.Seed), FirstPort + machine.Index, Credentials.RootCertificate))];
-    private readonly Dictionary<ByteString, long> _acknowledged = [];
+    private readonly ClientPort[] _ports = [.. world.Members.Select(_ => world.Load.NewPort(Credentials.RootCertificate))];
     private int _runawayKeys;
 
     public long Writes { get; private set; }
@@ -42,7 +44,7 @@ internal sealed class YearLoad(World world)
         int writes = day / 30 % 3 == 2 ? 4 : 200;
         for (int i = 0; i <= writes; i++)
         {
-            PutRequest put = i == 0 ? Put($"/kept/{day}", 100) : Put($"/app/{_random.Next(Keys)}", _random.Next(1_000, 8_000));
+            PutRequest put = i == 0 ? Put($"/kept/{day}", ByteString.CopyFrom(new byte[100])) : Put($"/app/{_random.Next(Keys)}", Values[_random.Next(Values.Length)]);
             Plan(target => WriteAsync(target, put));
         }
 
@@ -52,28 +54,25 @@ internal sealed class YearLoad(World world)
             Plan(target => CallAsync<DeleteRangeResponse>(target, new DeleteRangeRequest { Key = RunawayPrefix, RangeEnd = PrefixRange.EndOf(RunawayPrefix) }));
     }
 
-    /// <returns>What is wrong with a member's keys, or with its count of the runaway's; null if nothing is.</returns>
+    /// <returns>What is wrong with a member's count of the runaway's bytes; null if nothing is.</returns>
     public async Task<string?> CheckAsync(int target)
     {
         RangeResponse? all = (await CallAsync<RangeResponse>(target, new RangeRequest { Key = ByteString.CopyFrom(0), RangeEnd = ByteString.CopyFrom(0) })).Response;
         QuotaList? list = (await CallAsync<QuotaList>(target, new ListQuotasRequest())).Response;
-        if (all is null || list?.Quotas is not [var fill])
+        if (all is null || list?.Quotas.FirstOrDefault(static each => each.Quota.Prefix == RunawayPrefix) is not { } fill)
             return "it does not answer with its keys and the quota";
-        var revisions = all.Kvs.ToDictionary(static pair => pair.Key, static pair => pair.ModRevision);
-        if (_acknowledged.FirstOrDefault(pair => revisions.GetValueOrDefault(pair.Key) < pair.Value).Key is { } lost)
-            return $"a write of {lost.ToStringUtf8()} is lost";
         int bytes = all.Kvs.Where(static pair => pair.Key.Span.StartsWith(RunawayPrefix.Span)).Sum(static pair => pair.CalculateSize());
         return fill.Bytes == bytes ? null : $"it counts {fill.Bytes} bytes of the runaway, which has {bytes}";
     }
 
-    private static PutRequest Put(string key, int bytes) => new() { Key = ByteString.CopyFromUtf8(key), Value = ByteString.CopyFrom(new byte[bytes]) };
+    private static PutRequest Put(string key, ByteString value) => new() { Key = ByteString.CopyFromUtf8(key), Value = value };
 
     /// <summary>It makes new keys, and rewrites one. The quota of its prefix stops only the first.</summary>
     private void PlanRunaway()
     {
         for (int i = 0; i < 400; i++)
         {
-            PutRequest put = Put($"/runaway/{(i % 2 == 0 ? 0 : ++_runawayKeys)}", 8_000);
+            PutRequest put = Put($"/runaway/{(i % 2 == 0 ? 0 : ++_runawayKeys)}", Values[^1]);
             Plan(async target =>
             {
                 if ((await CallAsync<PutResponse>(target, put)).Error?.Message.StartsWith("prefix quota exceeded", StringComparison.Ordinal) == true)
@@ -100,15 +99,20 @@ internal sealed class YearLoad(World world)
 
         Writes++;
         WrittenBytes += put.Value.Length;
-        _acknowledged[put.Key] = Math.Max(_acknowledged.GetValueOrDefault(put.Key), outcome.Response.Header.Revision);
     }
 
-    /// <summary>Like a real client, it takes another member if its own refuses the connection.</summary>
+    /// <summary>Like a real client, it takes another member if its own refuses the connection, and repeats a call that a change of permissions has overtaken.</summary>
     private async Task<Outcome<T>> CallAsync<T>(int target, IMessage request)
         where T : class, IMessage, new()
     {
         if (world.Members.Prepend(world.Members[target]).FirstOrDefault(DayLoad.Listens) is not { } machine)
             return ClientLink.Broken;
-        return await _ports[machine.Index].CallAsync<T>(machine, request, TimeSpan.FromSeconds(10));
+        Operation? operation = request is PrefixQuota or ListQuotasRequest ? null : world.History.Invoke(request, _ports[machine.Index].Number, machine.MemberId, 0, world.Time);
+        Outcome<T> outcome = await _ports[machine.Index].CallAsync<T>(machine, request, TimeSpan.FromSeconds(10), arrived: operation is null ? null : () => machine.Reached(operation));
+        if (outcome.IsRefused)
+            operation?.Fail(outcome.Error, world.History.Next(), world.Time);
+        else
+            operation?.Answer(outcome.Response, world.History.Next(), world.Time);
+        return outcome.Error == EtcdErrors.AuthOldRevision ? await CallAsync<T>(target, request) : outcome;
     }
 }
