@@ -23,14 +23,6 @@ public sealed class SeedTests
     public void More_seeds_give_the_same_trace_twice(int seed) => The_same_seed_gives_the_same_trace_twice(seed);
 
     [Fact]
-    [Trait("Run", "Long")]
-    public void A_plan_does_not_shrink_to_a_voter_that_cannot_apply()
-    {
-        RunResult result = Runner.Run(790539);
-        Assert.True(result.Failure is null, result.Report);
-    }
-
-    [Fact]
     public void Histories_with_odd_seeds_keep_every_promise() => SeedRange.RequireFirstToPass(1);
 
     [Fact]

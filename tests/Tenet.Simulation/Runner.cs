@@ -124,7 +124,7 @@ internal static class Runner
             CultureInfo.InvariantCulture,
             $"seed {seed} hash {world.Trace.Hash:x16} {(failure is null ? "ok" : "FAILED")}: {world.Time.TotalSeconds:F1} s, {world.Trace.Count} events, "
             + $"{world.Turns} turns, {world.History.Operations.Count} calls, revision {world.HighestRevision}, in {watch.ElapsedMilliseconds} ms");
-        string report = failure is null ? $"{world.Plan}" : $"{(echo is null ? world.Trace.Last() : "")}{world.Plan}\n{failure}\n{line}\n";
+        string report = failure is null ? $"{world.Plan}" : $"{(echo is null ? world.Trace.Last() : "")}{world.Plan}\nlast decision: {world.Load.Caretaker.LastDecision}\n{failure}\n{line}\n";
         HealingChecker seen = world.Healings;
         HealingCounts healings = new(world.Plan.HasDamage ? 1 : 0, seen.Strikes, seen.NewDatabases, seen.Replacements, seen.AmongFaults, seen.ByHand, seen.IsStranded ? 1 : 0);
         return new RunResult(seed, world.Trace.Hash, failure, report, line, healings, CountsOf(world.Archive), world.Plan.Calls == CallPlan.Plain ? null : world.Calls)

@@ -85,6 +85,13 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     public void A_priority_that_costs_a_member_its_service_is_found() =>
         RequireFound(nameof(ConnectionsAssumed), 1, static (seed, plant) => RunOnly(seed, plant, Feature.Priorities), "stopped serving");
 
+    [Theory]
+    [InlineData(nameof(MemoryNotLimited), "bytes of state")]
+    [InlineData(nameof(LogNotPurged), "still has the segment")]
+    [Trait("Run", "Long")]
+    public void A_member_that_outgrows_a_bound_is_found(string name, string symptom) =>
+        RequireFound(name, 1, static (seed, plant) => RunOnly(seed, plant, Feature.TightMemory), symptom);
+
     /// <summary>Three members with one feature and no clients but the checkers' own, so that a seed takes little time.</summary>
     private static RunResult RunOnly(ulong seed, Func<PlantedBug> plant, Feature feature, params FaultKind[] faults) => Runner.Run(seed, planted: plant, change: plan => plan.Plain() with
     {

@@ -14,7 +14,7 @@ internal sealed record CallHead(string Path, string? Token, Pace Pace)
     public const string RangeStream = "/etcdserverpb.KV/RangeStream";
     public const string Watch = "/etcdserverpb.Watch/Watch";
 
-    private static readonly Dictionary<Type, string> Paths = new[] { PutRequest.Descriptor.File, LockRequest.Descriptor.File, PrefixQuota.Descriptor.File }
+    private static readonly Dictionary<Type, string> Paths = new[] { PutRequest.Descriptor.File, LockRequest.Descriptor.File, PrefixQuota.Descriptor.File, SpaceRequest.Descriptor.File }
         .SelectMany(static file => file.Services)
         .SelectMany(static service => service.Methods)
         .Select(static method => (method.InputType.ClrType, Path: $"/{method.Service.FullName}/{method.Name}"))

@@ -4,6 +4,7 @@ using Tenet.Foundation.Randomness;
 using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Simulation.Checking;
+using Tenet.Simulation.Features;
 using Tenet.Simulation.Worlds;
 using Tenet.State.Mvcc;
 
@@ -132,6 +133,7 @@ internal sealed class ClientPort(World world, SeededRandom random, int number, C
         if (await status.Task is not { } error)
             return responses;
         NoteRefusal(head.Token, error.Message);
+        LimitChecker.Refused(world, target, request, error);
         return error;
     }
 }

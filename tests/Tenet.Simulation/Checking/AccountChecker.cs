@@ -16,7 +16,9 @@ internal static class AccountChecker
     {
         if (server.IsOver)
             return;
-        if (isComplete ? call.Held != 0 : call.Held < 0)
+
+        // Space reserves once, for its scan and its answer, and leaves that to the end of the call.
+        if (isComplete && call.Method != "/tenetpb.Usage/Space" ? call.Held != 0 : call.Held < 0)
             Fail(server, $"{call.Method} ends with {call.Held} bytes on its account");
         if (ViewsOf(server).Find(view => view.Reader == call) is { } left)
             Fail(server, $"{call.Method} ends with revision {left.Revision} pinned");

@@ -17,7 +17,7 @@ internal sealed record AuthModel
 
     private ulong Revision { get; init; } = 1;
 
-    private ImmutableList<string> Users { get; init; } = [];
+    public ImmutableList<string> Users { get; private init; } = [];
 
     private ImmutableList<string> Roles { get; init; } = [];
 
@@ -33,6 +33,7 @@ internal sealed record AuthModel
         _ when IsOn && entry.Header?.Username != Root => this,
         { AuthEnable: not null } => this with { IsOn = true },
         { AuthUserAdd: { } add } when !Users.Contains(add.Name) => Next with { Users = Users.Add(add.Name) },
+        { AuthUserDelete: { } delete } when Users.Contains(delete.Name) => Next with { Users = Users.Remove(delete.Name) },
         { AuthRoleAdd: { } add } when !Roles.Contains(add.Name) => Next with { Roles = Roles.Add(add.Name) },
         { AuthUserGrantRole: { } grant } when !Memberships.Contains((grant.User, grant.Role)) => Next with { Memberships = Memberships.Add((grant.User, grant.Role)) },
         { AuthRoleGrantPermission: { } grant } => Next with { Grants = Without(grant.Name, grant.Perm.Key, grant.Perm.RangeEnd).Add((grant.Name, grant.Perm)) },

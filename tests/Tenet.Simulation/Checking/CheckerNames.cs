@@ -23,6 +23,7 @@ internal static class CheckerNames
     public const string Accounts = "accounts";
     public const string Encoding = "encoding";
     public const string Features = "features";
+    public const string Limits = "limits";
     public const string Probes = "probes";
     public const string OptionalActions = "optional actions";
 

@@ -256,7 +256,7 @@ internal sealed class RaftSafety(Func<TimeSpan> now)
         }
     }
 
-    private static ulong Hash(in Entry entry) => Fnv1a64.Compute(entry.Data.Span) * 31 + (ulong)entry.Type;
+    private static ulong Hash(in Entry entry) => Crc32C.Compute(entry.Data.Span) * 31UL + (ulong)entry.Type;
 
     [DoesNotReturn]
     private static void Fail(string checker, string message) => throw new CheckFailedException(new Violation(checker, message));

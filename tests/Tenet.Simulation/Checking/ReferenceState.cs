@@ -12,6 +12,7 @@ namespace Tenet.Simulation.Checking;
 internal sealed class ReferenceState(Func<TimeSpan> now)
 {
     private readonly List<long> _revisions = [1];
+    private readonly List<long> _logBytes = [0];
     private readonly Dictionary<long, LeaseLife> _alive = [];
     private readonly HashSet<(ulong Member, AlarmType Alarm)> _alarms = [];
     private readonly List<(ulong Index, AuthModel Model)> _auth = [(0, new AuthModel())];
@@ -31,13 +32,16 @@ internal sealed class ReferenceState(Func<TimeSpan> now)
     /// <summary>The last revision compacted to; −1 for none.</summary>
     public long CompactRevision => Compactions.Count == 0 ? -1 : Compactions[^1].Revision;
 
-    private AuthModel Auth => _auth[^1].Model;
+    public AuthModel Auth => _auth[^1].Model;
 
     /// <summary>The permissions after an entry, and all later ones.</summary>
     public IEnumerable<AuthModel> AuthSince(ulong index) => _auth.Skip(_auth.FindLastIndex(auth => auth.Index <= index)).Select(static auth => auth.Model);
 
     /// <summary>The revision after an entry.</summary>
     public long RevisionAt(ulong index) => _revisions[(int)index];
+
+    /// <summary>The size of all entries after this one.</summary>
+    public long BytesAfter(ulong index) => _logBytes[^1] - _logBytes[(int)index];
 
     /// <summary>Carries an entry out unless it has been already.</summary>
     public void Apply(in Entry entry)
@@ -47,6 +51,7 @@ internal sealed class ReferenceState(Func<TimeSpan> now)
         if (entry.Type == EntryType.Normal && !entry.Data.IsEmpty)
             Apply(InternalRaftRequest.Parser.ParseFrom(entry.Data.Span), entry.Index);
         _revisions.Add(Keys.Revision);
+        _logBytes.Add(_logBytes[^1] + entry.Data.Length);
     }
 
     private void Apply(InternalRaftRequest request, ulong index)

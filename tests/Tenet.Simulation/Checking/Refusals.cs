@@ -12,8 +12,12 @@ internal static class Refusals
         EtcdErrors.DuplicateKey, EtcdErrors.InvalidSortOption, EtcdErrors.Compacted, EtcdErrors.FutureRevision, EtcdErrors.LeaseNotFound,
         EtcdErrors.LeaseExists, EtcdErrors.LeaseTtlTooLarge, EtcdErrors.RequestTooLarge, EtcdErrors.TooManyRequests,
         EtcdErrors.NotSupportedForLearner, EtcdErrors.Corrupt, EtcdErrors.PermissionDenied, EtcdErrors.InvalidAuthToken, EtcdErrors.AuthOldRevision,
-        EtcdErrors.UserNameIsEmpty, LimitErrors.StateIsFull, LimitErrors.NotAudited,
+        EtcdErrors.UserNameIsEmpty, LimitErrors.StateIsFull, LimitErrors.NotAudited, LimitErrors.DiskIsFull, LimitErrors.CompactFirst, LimitErrors.TooLargeToApply,
+        LimitErrors.LeaseIsFull,
     ];
+
+    public static bool IsForSpace(EtcdError? error) =>
+        error == EtcdErrors.NoSpace || error == LimitErrors.StateIsFull || error == LimitErrors.DiskIsFull || error == LimitErrors.CompactFirst;
 
     public static bool IsFullPrefix(EtcdError? error) => error?.Message.StartsWith("prefix quota exceeded", StringComparison.Ordinal) == true;
 

@@ -30,7 +30,6 @@ internal sealed class FaultMix(World world, SeededRandom random)
         {
             (member.DiskTimeMin, member.DiskTimeMax) = world.Plan.DiskTime;
             member.SlowTurns = 0;
-            member.DiskBytes = long.MaxValue;
             member.FreeDisks();
             if (member.Process is { } process)
             {

@@ -34,6 +34,7 @@ internal sealed class FeatureChecker(World world)
             CheckAuditLogs();
         foreach (SimMember machine in world.Members.Where(static machine => machine.IsRunning))
         {
+            machine.Process!.Limits.Finish();
             if (world.Plan.Has(Feature.Journal))
                 CheckJournal(machine);
             if (world.Plan.Has(Feature.Quotas))

@@ -10,6 +10,25 @@ internal enum FeatureEvent
     Defragmentations,
     QuotaRefusals,
     MemoryRefusals,
+    NoSpaceRefusals,
+    DiskRefusals,
+    DiskAlarms,
+    RefusedDeletions,
+
+    // In the order of Hoard.
+    FillsByKeys,
+    FillsByHistory,
+    FillsByLeases,
+    FillsByUsers,
+
+    FillsWithUpkeep,
+    FillsWithoutUpkeep,
+    AdvisedCompactions,
+    AdvisedDeletions,
+    DeletionsInParts,
+    AdvisedRevocations,
+    AdvisedUserDeletions,
+    EnlargedDisks,
     PriorityHandOvers,
     CurrentStandbys,
     AuditedPuts,
@@ -38,6 +57,11 @@ internal sealed class FeatureCounts
     /// <summary>Below this number, chance decides whether a rare event occurs.</summary>
     private const int RunsForEvents = 70;
 
+    private const int RunsForRareEvents = 500;
+
+    /// <summary>These need one kind of hoard beside certain features.</summary>
+    private static readonly FeatureEvent[] RareEvents = [FeatureEvent.RefusedDeletions, FeatureEvent.DeletionsInParts, FeatureEvent.AdvisedRevocations, FeatureEvent.AdvisedUserDeletions];
+
     private static readonly FeatureEvent[] Events = Enum.GetValues<FeatureEvent>();
     private static readonly Feature[] All = Enum.GetValues<Feature>();
 
@@ -47,7 +71,7 @@ internal sealed class FeatureCounts
     public int Runs { get; private set; }
 
     /// <summary>What has never happened, although there were enough runs.</summary>
-    public IReadOnlyList<FeatureEvent> Missing => Runs < RunsForEvents ? [] : [.. Events.Where(what => this[what] == 0)];
+    public IReadOnlyList<FeatureEvent> Missing => [.. Events.Where(what => this[what] == 0 && Runs >= (RareEvents.Contains(what) ? RunsForRareEvents : RunsForEvents))];
 
     public (Feature One, Feature Other, int Runs) RarestPair =>
         Pairs.Select(pair => (pair.One, pair.Other, Runs: _pairs[(int)pair.One, (int)pair.Other])).MinBy(static pair => pair.Runs);

@@ -17,6 +17,7 @@ internal static class FeatureLines
         (EarlyCompaction + "memory", FeatureEvent.CompactionsForMemory),
         ("starting auto periodic compaction", FeatureEvent.CompactionsByAge),
         ("upkeep defragments", FeatureEvent.Defragmentations),
+        ("the disk is full; raising alarm", FeatureEvent.DiskAlarms),
         ("a follower has a higher priority", FeatureEvent.PriorityHandOvers),
         ("adding a planned member", FeatureEvent.PlannedJoins),
         ("removing a member that the cluster should not have", FeatureEvent.PlannedRemovals),

@@ -1,7 +1,7 @@
-using Tenet.Foundation.Files;
 using Tenet.Foundation.Randomness;
 using Tenet.Server;
 using Tenet.Simulation.Faults;
+using Tenet.Simulation.Workload;
 using Tenet.Simulation.Worlds;
 using Tenet.State.Apply;
 
@@ -20,6 +20,7 @@ internal enum Feature
     Plan,
     TightMemory,
     TightDisks,
+    TightQuota,
 
     // Other parts of the world's plan draw these.
     Archive,
@@ -33,6 +34,9 @@ internal enum Feature
 internal sealed record FeaturePlan
 {
     private const int MachinesMax = 8;
+
+    /// <summary>What a member keeps free on a small disk.</summary>
+    private const int DiskReserve = 4 << 20;
 
     public required IReadOnlyList<Feature> On { get; init; }
 
@@ -48,6 +52,14 @@ internal sealed record FeaturePlan
 
     /// <summary>Clients with small keys do this many times less. Most runs are light, because a range needs many runs to combine features and faults.</summary>
     public required int Thinning { get; init; }
+
+    /// <summary>What fills the cluster, if it has a tight limit.</summary>
+    public required Hoard Hoard { get; init; }
+
+    /// <summary>True if it is filled among the faults. Otherwise that comes after them, and all members restart while it is full.</summary>
+    public required bool FillsAmongFaults { get; init; }
+
+    public bool HasTightLimit => On.Any(static feature => feature is Feature.TightMemory or Feature.TightDisks or Feature.TightQuota);
 
     private ulong OptionsSeed { get; init; }
 
@@ -71,8 +83,10 @@ internal sealed record FeaturePlan
             ClientsCompact = random.Chance(0.3) || !on.Contains(Feature.Upkeep),
             OptionsSeed = random.NextUInt64(),
             Priorities = [.. Enumerable.Range(0, MachinesMax).Select(_ => random.Next(4))],
-            SpareBytes = [.. Enumerable.Range(0, MachinesMax).Select(machine => machine == 0 || random.Chance(0.5) ? random.Logarithmic(256 << 10, 4 << 20) : 0)],
+            SpareBytes = [.. Enumerable.Range(0, MachinesMax).Select(machine => machine == 0 || random.Chance(0.5) ? random.Logarithmic(384 << 10, 1 << 20) : 0)],
             Thinning = random.Chance(0.6) ? 6 : 1,
+            Hoard = (Hoard)random.Next(4),
+            FillsAmongFaults = random.Chance(0.6),
         };
     }
 
@@ -82,11 +96,12 @@ internal sealed record FeaturePlan
         SeededRandom random = new(OptionsSeed);
         bool hasUpkeep = On.Contains(Feature.Upkeep);
         bool compactsByAge = random.Chance(0.2) || hasUpkeep;
+        int usualQuota = hasUpkeep ? random.Logarithmic(512 << 10, 2 << 20) : 0;
         return options with
         {
             Upkeep = hasUpkeep,
             QuotaMode = random.Chance(0.2) || hasUpkeep ? QuotaMode.InUse : QuotaMode.File,
-            QuotaBackendBytes = hasUpkeep ? random.Logarithmic(512 << 10, 2 << 20) : 0,
+            QuotaBackendBytes = On.Contains(Feature.TightQuota) ? random.Logarithmic(384 << 10, 768 << 10) : usualQuota,
             AutoCompaction = compactsByAge ? AutoCompactionMode.Periodic : AutoCompactionMode.Off,
             AutoCompactionPeriod = TimeSpan.FromSeconds(compactsByAge ? random.Logarithmic(2, 30) : 0),
             MemoryLimit = On.Contains(Feature.TightMemory) ? random.Logarithmic(1_500_000, 3_000_000) : 0,
@@ -102,10 +117,10 @@ internal sealed record FeaturePlan
         };
     }
 
-    /// <summary>The size of the disk with a machine's database. The member keeps space for two segments free, and its log takes two more.</summary>
+    /// <summary>The size of the disk with a machine's database. A log on it gets the least that it needs: two segments.</summary>
     public long DiskBytes(int machine, long segmentBytes) => On.Contains(Feature.TightDisks) && SpareBytes[machine] > 0
-        ? CopySpace.WriteReserve + (On.Contains(Feature.LogDisk) ? 2 : 4) * segmentBytes + SpareBytes[machine]
+        ? DiskReserve + (On.Contains(Feature.LogDisk) ? 0 : 2) * segmentBytes + SpareBytes[machine]
         : long.MaxValue;
 
-    public override string ToString() => $"features: {string.Join(", ", On)}; gray faults: {string.Join(", ", Faults)}; load 1/{Thinning}";
+    public override string ToString() => $"features: {string.Join(", ", On)}; gray faults: {string.Join(", ", Faults)}; load 1/{Thinning}{(HasTightLimit ? $"; filled by {Hoard}" : "")}";
 }

@@ -24,6 +24,8 @@ internal sealed class PlannedCluster(World world, SeededRandom random) : IPlanSo
     public bool IsReachedBy(IReadOnlyList<ListedMember> list) => list.Count == world.Members.Count(Has)
         && list.All(listed => world.FindByUrl(listed.PeerURLs[0]) is { } machine && Has(machine) && listed.IsLearner == machine.Options.IsStandby);
 
+    public void Remove(SimMember voter) => _voters.Remove(voter);
+
     /// <summary>Any voter may become surplus, the leader too. New ones begin with empty disks.</summary>
     public void Resize(int voters)
     {

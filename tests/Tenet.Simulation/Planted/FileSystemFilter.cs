@@ -17,7 +17,7 @@ internal abstract class FileSystemFilter(IFileSystem inner) : IFileSystem
 
     public void Rename(string source, string target) => inner.Rename(source, target);
 
-    public void DeleteFile(string path) => inner.DeleteFile(path);
+    public virtual void DeleteFile(string path) => inner.DeleteFile(path);
 
     public void DeleteDirectory(string path) => inner.DeleteDirectory(path);
 

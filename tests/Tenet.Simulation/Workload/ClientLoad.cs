@@ -55,6 +55,10 @@ internal sealed class ClientLoad
 
     public Tenant Tenant => field ??= new(_world, NewPort(Credentials.RootCertificate), _random.Fork());
 
+    public Hoarder Hoarder => field ??= new(_world, NewPort(Credentials.RootCertificate), _random.Fork());
+
+    public Caretaker Caretaker => field ??= new(_world, NewPort(Credentials.RootCertificate), _random.Fork());
+
     /// <summary>One for each machine.</summary>
     public IReadOnlyList<LocalClient> LocalClients => field ??= [.. _world.Members.Select(machine => new LocalClient(machine, NewPort(Credentials.RootCertificate)))];
 

@@ -11,13 +11,14 @@ internal sealed class LocalClient(SimMember machine, ClientPort port)
 {
     private const long AbsentLease = 1;
 
-    private static readonly ByteString AbsentKey = ByteString.CopyFromUtf8("absent");
+    /// <summary>A range, because the admission counts a single key as deleted without looking for it.</summary>
+    private static readonly DeleteRangeRequest NoKeys = new() { Key = ByteString.CopyFromUtf8("absent"), RangeEnd = ByteString.CopyFromUtf8("absenu") };
 
     public SimMember Machine => machine;
 
     /// <summary>Sends an entry through the log.</summary>
     /// <returns>Null if the member has applied it.</returns>
-    public async Task<EtcdError?> WriteAsync(TimeSpan timeout) => (await port.CallAsync<DeleteRangeResponse>(machine, new DeleteRangeRequest { Key = AbsentKey }, timeout)).Error;
+    public async Task<EtcdError?> WriteAsync(TimeSpan timeout) => (await port.CallAsync<DeleteRangeResponse>(machine, NoKeys, timeout)).Error;
 
     /// <summary>True if a write is applied, and the leader answers a renewal.</summary>
     public async Task<bool> IsServedAsync(TimeSpan timeout) => await WriteAsync(timeout) is null

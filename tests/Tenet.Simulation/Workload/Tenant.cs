@@ -1,7 +1,6 @@
 using System.Globalization;
 using Google.Protobuf;
 using Tenet.Foundation.Randomness;
-using Tenet.Protocol.Errors;
 using Tenet.Protocol.Etcdserverpb;
 using Tenet.Protocol.Tenetpb;
 using Tenet.Simulation.Calls;
@@ -46,7 +45,6 @@ internal sealed class Tenant(World world, ClientPort port, SeededRandom random)
             long revision = world.HighestRevision;
             if (await _session.CallAsync<TxnResponse>(new TxnRequest { Success = { Enumerable.Range(0, KeysPerWrite).Select(_ => Put()) } }) is not null)
                 continue;
-            world.Features.Add(FeatureEvent.MemoryRefusals, _session.LastError == LimitErrors.StateIsFull);
             if (Refusals.IsFullPrefix(_session.LastError))
                 RequireFullSince(revision);
             return;

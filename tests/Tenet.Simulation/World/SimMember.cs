@@ -47,7 +47,7 @@ internal sealed class SimMember
     public SimFileSystem Disk => Disks.Data;
 
     /// <summary>The size of that disk.</summary>
-    public long DiskBytes { get; set; }
+    public long DiskBytes { get; private set; }
 
     /// <summary>True while a fault takes the space of one of its disks.</summary>
     public bool HasFullDisk => Disk.CapacityBytes != DiskBytes || Disks.Log is { CapacityBytes: < long.MaxValue };
@@ -213,6 +213,15 @@ internal sealed class SimMember
     {
         Disk.CapacityBytes = DiskBytes;
         Disks.Log?.CapacityBytes = long.MaxValue;
+    }
+
+    public void EnlargeDisk()
+    {
+        if (DiskBytes == long.MaxValue)
+            return;
+        _world.Trace.Add(_world.Now, TraceKind.Process, Name, 0, 0, "gets a larger disk");
+        _world.Features.Add(FeatureEvent.EnlargedDisks);
+        Disk.CapacityBytes = DiskBytes = long.MaxValue;
     }
 
     /// <summary>Freezes the disk that has this volume.</summary>

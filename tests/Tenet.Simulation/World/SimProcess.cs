@@ -69,6 +69,8 @@ internal sealed class SimProcess
     /// <summary>How checkers look into it.</summary>
     public Checking.IMemberProbe? Probe { get; set; }
 
+    public LimitChecker Limits => field ??= new(this);
+
     /// <summary>A fault put in on purpose.</summary>
     public Planted.PlantedBug? Planted { get; set; }
 

@@ -52,11 +52,29 @@ internal sealed partial class World
         return standby.IsServing;
     }
 
-    /// <summary>Without upkeep, a member whose memory is full tells the operator to compact.</summary>
-    private async Task<bool> WriteAtLimitsAsync(SimMember member)
+    private void BeginLimits()
     {
-        if (!Plan.Has(Feature.Upkeep) && member.Member?.Engine.Data.Memory.IsFull == true)
-            await Load.CompactAsync(member);
-        return await Load.WriteThroughAsync(member);
+        if (Plan.Features is null)
+            return;
+        Load.Start(Load.Caretaker.RunAsync);
+        if (Plan.Features is { HasTightLimit: true, FillsAmongFaults: true, Hoard: var hoard })
+            After(_schedule.NextDouble() * Plan.FaultPhase, () => Load.Start(() => Load.Hoarder.FillAsync(hoard)));
+    }
+
+    /// <summary>A member must restart with whatever it has accepted.</summary>
+    private void RestartAtLimit()
+    {
+        if (Plan.Features is not { HasTightLimit: true, FillsAmongFaults: false, Hoard: var hoard })
+        {
+            RestartAll();
+            return;
+        }
+
+        Phase("filling");
+        Load.Caretaker.IsAway = true;
+        Task fill = Load.Start(() => Load.Hoarder.FillAsync(hoard));
+        Require(SetUpMax, "end of the filling", () => fill.IsCompleted);
+        RestartAll();
+        Load.Caretaker.IsAway = false;
     }
 }

@@ -50,6 +50,7 @@ internal sealed partial class World
     public void Run()
     {
         Begin();
+        BeginLimits();
         FaultMix.Begin();
         Phase("faults");
         RunUntil(Now + Plan.FaultPhase.Ticks);
@@ -109,7 +110,7 @@ internal sealed partial class World
         RequireWrites();
         if (Plan.Faults.Contains(FaultKind.MembershipChange))
             ShrinkAndGrow();
-        RestartAll();
+        RestartAtLimit();
         RequireWrites();
         Finish();
     }
@@ -196,7 +197,7 @@ internal sealed partial class World
     /// <summary>A removal that was asked for before may take effect as late as now.</summary>
     private void RequireWrite(SimMember member)
     {
-        Func<bool> written = Repeated(() => WriteAtLimitsAsync(member));
+        Func<bool> written = Repeated(() => Load.WriteThroughAsync(member));
         Require(HealingMax, $"write through {member.Name}", () => !member.IsWanted || written());
     }
 
