@@ -56,7 +56,7 @@ internal sealed class SpaceAdvisor(AdvisedCommands commands, SpaceResponse space
         if (Cleaning() is { } cleaning)
             remedies.Add(cleaning);
         bool isSecond = remedies.Count > 0 || (space.HasUpkeep && _limit.HistoryBytes >= _limit.LimitBytes / 20);
-        if (Has(SpaceSteps.Raise) && (!IsQuota || Risk is not null))
+        if (Has(SpaceSteps.Raise) && (space.Decision is not null || Risk is not null))
             remedies.Add(Raising(isSecond));
         if (Removing(isSecond ? "If that is not enough, data must go." : $"Live data fills the {Subject}.") is { } removal)
             remedies.Add(removal);
@@ -107,7 +107,7 @@ internal sealed class SpaceAdvisor(AdvisedCommands commands, SpaceResponse space
         string[] rest = Has(SpaceSteps.Defragment) ? [Defragmenting, .. Disarming] : Disarming;
         if (Has(SpaceSteps.Compact) && revision > space.CompactRevision)
             return new("These commands keep all keys. Older revisions cannot be read afterwards:", [commands.Slow($"compaction --physical {revision}"), .. rest]);
-        bool helps = Has(SpaceSteps.Defragment) || (_limit.Steps.Count == 0 && rest.Length > 0);
+        bool helps = Has(SpaceSteps.Defragment) || (_limit is { Steps: [], IsFull: false } && rest.Length > 0);
         return helps ? new("These commands keep all keys and their history:", rest) : null;
     }
 

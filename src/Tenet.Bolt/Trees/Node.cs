@@ -1,4 +1,5 @@
 using Tenet.Bolt.Pages;
+using Tenet.Foundation.Binary;
 
 namespace Tenet.Bolt.Trees;
 
@@ -143,6 +144,6 @@ internal sealed class Node(bool isLeaf, int capacity)
     private void EnsureCapacity(int count)
     {
         if (count > _entries.Length)
-            Array.Resize(ref _entries, Math.Max(count, _entries.Length * 2));
+            LargeArrays.Grow(ref _entries, Math.Max(count, _entries.Length * 2));
     }
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Tenet.Foundation.Guests;
 
 namespace Tenet.Foundation.Binary;
@@ -40,12 +41,13 @@ internal static class LargeArrays
         return copy;
     }
 
-    /// <summary>Replaces an array with a longer one that starts with the same bytes.</summary>
-    public static void Grow(ref byte[] bytes, int length)
+    /// <summary>Replaces an array with a longer one that starts with the same items.</summary>
+    public static void Grow<T>(ref T[] items, int length)
     {
-        byte[] longer = Allocate(length);
-        bytes.CopyTo(longer, 0);
-        bytes = longer;
+        KeepReserveBeside((long)length * Unsafe.SizeOf<T>());
+        T[] longer = Create(length, static length => new T[length]);
+        items.CopyTo(longer, 0);
+        items = longer;
     }
 
     /// <summary>Calls a function that allocates large arrays itself. It may be called again, so it must have no other effect.</summary>
@@ -69,7 +71,7 @@ internal static class LargeArrays
     /// <summary>
     /// Collects before large garbage takes the end of the heap. The runtime can then refuse a small object too, which nobody asks for a second time.
     /// </summary>
-    private static void KeepReserveBeside(int length)
+    private static void KeepReserveBeside(long length)
     {
         if (length < LargeBytes || !ProcessOwner.IsTenet)
             return;

@@ -180,7 +180,7 @@ internal sealed partial class ApplyLoop : ISharedTurn
     }
 
     /// <summary>A damaged database is not compacted, so nothing may wait for that.</summary>
-    private bool MustWait() => _backend.MustWait || (_memory.OutrunsCompaction() && _healing.MayCompact);
+    private bool MustWait() => _backend.MustWait || _backend.IsBatchFull || (_memory.OutrunsCompaction() && _healing.MayCompact);
 
     private bool TakeCommits()
     {

@@ -25,7 +25,7 @@ internal sealed class CommitSchedule(MemberOptions options, TimeProvider clock, 
     /// <summary>When the batch is old enough, as a timestamp; <see cref="long.MaxValue"/> if it is empty.</summary>
     public long DueAt { get; private set; } = long.MaxValue;
 
-    public bool IsDue => backend.WantsCommit || (DueAt != long.MaxValue && clock.GetTimestamp() >= DueAt);
+    public bool IsDue => backend.WantsCommit || backend.IsBatchFull || (DueAt != long.MaxValue && clock.GetTimestamp() >= DueAt);
 
     /// <summary>Starts and tools read members, users and alarms from the file alone, and a compaction frees no page before its commit.</summary>
     private bool IsWorthIt => backend.HasPendingMetadata || backend.PendingBytes >= WorthyBytes || backend.PendingOperations >= WorthyOperations;

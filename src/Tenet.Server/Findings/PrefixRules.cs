@@ -47,7 +47,7 @@ internal sealed class PrefixRules(LocalMember member, MvccStore store, PrefixAdm
         string text = $"{name} has {amount}, {Phrases.Percent(FillOf(fill))} of its quota.";
         string remedy = $"Delete keys there, or raise the limit with `tenetctl quota set {Phrases.Argument(name, "PREFIX")} {flag}`.";
         return FillOf(fill) >= 1
-            ? Finding.Of("prefix-full", Levels.Critical, "A prefix is full", $"{text} Writes that would grow it are refused.", remedy, name)
+            ? Finding.Of("prefix-full", Levels.Critical, "A prefix is full", $"{text} New keys are refused.", remedy, name)
             : Finding.Of("prefix-nearly-full", Levels.Warning, "A prefix is nearly full", text, remedy, name);
     }
 

@@ -14,14 +14,17 @@ internal sealed class CompactionPace(MemberOptions options, MemberData data, Spa
     /// <summary>The pages that one commit copies may take one part in so many of the space that is left on the disk.</summary>
     private const int DiskParts = 8;
 
+    /// <summary>A commit decodes each page that it changes, so a deleted record takes far more memory than its place in the batch.</summary>
+    private const int DecodedBytes = 1024;
+
     private Task _committed = Task.CompletedTask;
     private long _uncommitted;
 
     /// <summary>True if the next step has to wait for a commit.</summary>
     public bool AwaitsCommit => !_committed.IsCompleted;
 
-    /// <summary>It is short when writes are about to wait, as long as the commits keep up.</summary>
-    public TimeSpan Rest => meter.IsShort && !data.Backend.WantsCommit ? options.CompactionSleepInterval / HurryFactor : options.CompactionSleepInterval;
+    /// <summary>It is short when writes are about to wait.</summary>
+    public TimeSpan Rest => meter.IsShort ? options.CompactionSleepInterval / HurryFactor : options.CompactionSleepInterval;
 
     private bool HasTime => data.Compactions.IsLastOfUpkeep && meter is { HasUpkeep: true, IsShort: false } && !meter.Decide().IsCompactionUrgent;
 
@@ -32,7 +35,8 @@ internal sealed class CompactionPace(MemberOptions options, MemberData data, Spa
         {
             (long records, long length) = data.Backend.Records.All().Total;
             long pageBytes = data.Backend.PageSize + 2 * length / Math.Max(1, records);
-            return Math.Max(1, (meter.Disk.Capacity - data.Backend.Expected.InUse) / DiskParts / pageBytes);
+            long fitDisk = (meter.Disk.Capacity - data.Backend.Expected.InUse) / DiskParts / pageBytes;
+            return Math.Clamp(fitDisk, 1, data.Memory.Plan.BatchBytes / DecodedBytes);
         }
     }
 

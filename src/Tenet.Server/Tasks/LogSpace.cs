@@ -1,3 +1,4 @@
+using Tenet.Foundation.Files;
 using Tenet.Server.Apply;
 using Tenet.Server.Archiving;
 using Tenet.Server.Messages;
@@ -24,7 +25,8 @@ internal sealed class LogSpace(MemberOptions options, MemberEnvironment environm
 
     private bool NeedsSegmentSoon => log.NeedsNextSegment && log.SegmentFill > 0.5;
 
-    private bool FitsSegment => _free - environment.WalSegmentBytes >= meter.Disk.Reserve / 4;
+    /// <summary>The log cannot go on without a second segment, so that one comes before the database.</summary>
+    private bool FitsSegment => _free - environment.WalSegmentBytes >= (Segments == 1 ? CopySpace.LeastReserve : meter.Disk.Reserve / 4);
 
     private int Segments => WalSegment.Of(environment.Files, options.EffectiveWalDirectory).Count;
 

@@ -3,6 +3,12 @@ namespace Tenet.State.Backends;
 /// <content>What waits for a commit, and the sizes that include it.</content>
 public sealed partial class Backend
 {
+    /// <summary>What a change takes on the heap beside its bytes, in the batch and in the pages of its commit.</summary>
+    private const int OperationBytes = 160;
+
+    /// <summary>True if the open batch has used up its memory. Small records take several times their size.</summary>
+    internal bool IsBatchFull => _open.Bytes + (long)_open.Operations * OperationBytes >= BatchBytes;
+
     internal int PageSize => Volatile.Read(ref _database).PageSize;
 
     /// <summary>The bytes of keys and values in the open batch.</summary>

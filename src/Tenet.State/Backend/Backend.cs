@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Tenet.Bolt;
 using Tenet.Foundation;
+using Tenet.Foundation.Binary;
 using Tenet.Foundation.Checksums;
 using Tenet.Foundation.Files;
 using Tenet.State.Backends.Checkpoints;
@@ -452,7 +453,7 @@ public sealed partial class Backend : IDisposable
             return;
         BoltBucket bucket = transaction.CreateBucketIfMissing(BucketNames.Of(Bucket.Key));
         bucket.FillPercent = 0.9;
-        var keys = new byte[view.LogCount * Revision.TombstoneKeyLength];
+        byte[] keys = LargeArrays.Allocate(view.LogCount * Revision.TombstoneKeyLength);
         int used = 0;
         foreach (ref readonly LogRecord record in view.Log)
         {

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Tenet.Foundation;
+using Tenet.Foundation.Binary;
 
 namespace Tenet.State.Backends;
 
@@ -36,7 +37,7 @@ internal sealed class WriteBatch(int expected = 0)
     {
         Invariant.That(_logCount == 0 || key.Revision > _log[_logCount - 1].Key.Revision, $"revision {key.Revision} is written out of order");
         if (_logCount == _log.Length)
-            Array.Resize(ref _log, Math.Max(64, Math.Max(expected, _logCount * 2)));
+            LargeArrays.Grow(ref _log, Math.Max(64, Math.Max(expected, _logCount * 2)));
         _log[_logCount++] = new LogRecord(key, value);
         HistoryBytes += key.KeyLength + value.Length;
         Count(1, key.KeyLength + value.Length);
@@ -45,8 +46,8 @@ internal sealed class WriteBatch(int expected = 0)
     /// <summary>Deletes records of bucket <c>key</c>, in ascending order.</summary>
     public void Delete(ReadOnlySpan<StoredRevision> keys)
     {
-        var merged = new StoredRevision[_deleted.Length + keys.Length];
-        _deleted.CopyTo(merged, 0);
+        StoredRevision[] merged = _deleted;
+        LargeArrays.Grow(ref merged, _deleted.Length + keys.Length);
         keys.CopyTo(merged.AsSpan(_deleted.Length));
         if (_deleted.Length > 0 && keys.Length > 0 && keys[0].CompareTo(_deleted[^1]) < 0)
             Array.Sort(merged);

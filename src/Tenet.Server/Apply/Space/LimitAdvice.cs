@@ -53,10 +53,16 @@ internal sealed class LimitAdvice(UpkeepDecision decision, HistoryLimit limit)
             return [(SpaceSteps.Raise, "Old log segments stay, because the archive lacks them or `--max-wals` is 0. Mend that, or enlarge the disk.")];
         if (limit.Name == SpaceLimits.Disk && Facts.Disk.IsExhausted)
             return [(SpaceSteps.Raise, "Deleting keys would not free the disk. Delete other files, or enlarge the disk.")];
-        long left = limit.Used - limit.History - (CanDefragment ? limit.Parts.Gaps : 0);
+        long live = limit.Used - limit.History - limit.Parts.Gaps;
+        if (Facts.IsCompacting && live < NearBytes)
+            return [(null, "A compaction is freeing space. Look again when it has ended.")];
         (string? Step, string Text)[] chores = [.. Facts.HasUpkeep ? ChoresOfUpkeep() : Chores()];
-        bool needsMore = left >= NearBytes || (limit.IsFull && chores.Length == 0);
-        return needsMore ? [.. chores, Removal(), (SpaceSteps.Raise, $"Or {Raising()}.")] : chores;
+        long left = live + (CanDefragment ? 0 : limit.Parts.Gaps);
+        if (left < NearBytes && (!limit.IsFull || chores.Length > 0))
+            return chores;
+
+        // Nobody is told to delete data that takes little.
+        return live < limit.Limit / 4 ? [.. chores, (SpaceSteps.Raise, Phrases.Sentence(Raising()))] : [.. chores, Removal(), (SpaceSteps.Raise, $"Or {Raising()}.")];
     }
 
     private IEnumerable<(string? Step, string Text)> Chores()

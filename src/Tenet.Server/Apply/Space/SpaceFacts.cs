@@ -8,6 +8,9 @@ internal sealed record SpaceFacts
     /// <summary>True if the member knows that its database is damaged. To move or free a damaged page would stop it.</summary>
     public bool IsDamaged { get; init; }
 
+    /// <summary>True until a compaction is committed. The pages that it frees look like gaps meanwhile.</summary>
+    public bool IsCompacting { get; init; }
+
     public bool HasAlarm { get; init; }
 
     /// <summary>True if this member is one of those that have raised NOSPACE.</summary>

@@ -93,6 +93,7 @@ internal sealed class SpaceMeter(LocalMember member, MemberData data, IHealingPe
         {
             HasUpkeep = HasUpkeep,
             IsDamaged = IsDamaged,
+            IsCompacting = data.Store.HasCompactionWork || (HasUpkeep && !IsSettled),
             HasAlarm = data.Alarms.IsRaised(AlarmType.Nospace),
             HasOwnAlarm = data.Alarms.Get(AlarmType.Nospace).Any(alarm => alarm.MemberId == member.MemberId),
             QuotaBytes = data.Quota.Bytes,
