@@ -56,6 +56,7 @@ class Person:
     def follow(self, remedy):
         text = remedy["text"]
         say(text)
+        assert "/app/" not in str(remedy), f"the advice blames a bystander: {remedy}"
         if larger := LARGER_LIMIT.search(text):
             self.enlarge(larger)
         for kind in re.findall(r"tenetctl (user|role) delete NAME", text):
