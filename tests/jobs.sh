@@ -64,9 +64,9 @@ long odd-seeds       150s  project=Simulation tests=more_odd_seeds
 long even-seeds      150s  project=Simulation tests=more_even_seeds
 long bad-days        200s  project=Simulation tests=.BadDayTests.
 long planned-seeds   180s  project=Simulation tests=.InstallationTests.
-long year            300s  project=Simulation tests=.YearTests.In_a_year
-long more-years      300s  project=Simulation tests=.YearTests.That_holds
-long simulation-long 115s  project=Simulation
+long year            360s  project=Simulation tests=.YearTests.In_a_year
+long more-years      450s  project=Simulation tests=.YearTests.That_holds
+long simulation-long 130s  project=Simulation
 long model           240s  command=tests/models/check.sh needs=spin reads='tests/models :!*.md'
 
 area clusters

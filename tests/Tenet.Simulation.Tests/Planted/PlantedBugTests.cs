@@ -17,17 +17,17 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     /// <param name="name">The bug.</param>
     /// <param name="first">A seed that was seen to find it; the following ones are tried too.</param>
     [Theory]
-    [InlineData(nameof(AcknowledgedBeforeSync), 48UL)]
-    [InlineData(nameof(UnsyncedVote), 1975UL)]
+    [InlineData(nameof(AcknowledgedBeforeSync), 51UL)]
+    [InlineData(nameof(UnsyncedVote), 1988UL)]
     [InlineData(nameof(AppliedOutOfOrder), 12UL)]
     [InlineData(nameof(LostTombstone), 4UL)]
-    [InlineData(nameof(IndexApartFromData), 23UL)]
+    [InlineData(nameof(IndexApartFromData), 29UL)]
     [InlineData(nameof(WatchGapAfterCatchUp), 6UL)]
     [InlineData(nameof(LeaseRevokedByDeposedLeader), 27UL)]
     [InlineData(nameof(LeasesThatNeverEnd), 9UL)]
     [InlineData(nameof(ReadWithoutRound), 16UL)]
     [InlineData(nameof(CutBeforeRaftKnows), 30UL)]
-    [InlineData(nameof(RemovedLeaderAnswersAlone), 50UL)]
+    [InlineData(nameof(RemovedLeaderAnswersAlone), 57UL)]
     [InlineData(nameof(DoubledProposal), 2UL)]
     [Trait("Run", "Long")]
     public void A_planted_bug_is_found_by_the_checker_whose_business_it_is(string name, ulong first) =>

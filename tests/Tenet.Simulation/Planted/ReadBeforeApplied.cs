@@ -7,6 +7,9 @@ namespace Tenet.Simulation.Planted;
 /// <summary>A leader that has just become the only member answers reads before it has applied the entries committed with the former members.</summary>
 internal sealed class ReadBeforeApplied : PlantedBug
 {
+    /// <summary>Short turns leave more time between the removal and the entries after it.</summary>
+    public override MemberEnvironment Decorate(MemberEnvironment environment) => environment with { ApplyStepEntries = 1 };
+
     public override void AfterTurn(Member member, ITurn turn)
     {
         RaftNode node = member.Engine.Node;
