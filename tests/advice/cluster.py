@@ -71,7 +71,7 @@ class Member:
 
     def connect(self):
         """Waits for the port first, because gRPC would pause for seconds after a refused connection."""
-        end = now() + self.cluster.patience
+        end = now() + self.cluster.wait_seconds
         with socket.socket() as probe:
             while probe.connect_ex(("127.0.0.1", self.port)) != 0:
                 self.cluster.require_running()
@@ -83,11 +83,11 @@ class Member:
     def call(self, method, request):
         """Repeats the call while the member is busy or starts. Returns the bytes of the response."""
         message = request if isinstance(request, bytes) else request.SerializeToString()
-        end = now() + self.cluster.patience
+        end = now() + self.cluster.wait_seconds
         while True:
             self.cluster.require_running()
             try:
-                return self.channel.unary_unary("/etcdserverpb." + method)(message, timeout=self.cluster.patience)
+                return self.channel.unary_unary("/etcdserverpb." + method)(message, timeout=self.cluster.wait_seconds)
             except grpc.RpcError as error:
                 code, text = error.code(), error.details()
             if code == grpc.StatusCode.RESOURCE_EXHAUSTED:
@@ -126,7 +126,7 @@ class Cluster:
     def __init__(self, directory, logs, size, upkeep):
         assert os.getpid() == 1, "start this through run.sh"
         sh("ip link set lo up")
-        self.directory, self.logs, self.upkeep, self.patience = directory, logs, upkeep, 25
+        self.directory, self.logs, self.upkeep, self.wait_seconds = directory, logs, upkeep, 25
         self.flags, self.bystanders = ["--upkeep=auto"] if upkeep else [], []
         self.members = [Member(self, number + 1) for number in range(size)]
 
@@ -158,7 +158,7 @@ class Cluster:
         self.flags.append(flag)
         for member in self.members:
             member.process.terminate()
-            member.process.wait(self.patience)
+            member.process.wait(self.wait_seconds)
             member.start()
             member.connect()
 

@@ -75,7 +75,7 @@ class Person:
 
     def free_space(self):
         """Follows the first remedy that keeps the limits, until usage has none and all members take writes."""
-        followed, end = 0, now() + self.cluster.patience
+        followed, end = 0, now() + self.cluster.wait_seconds
         while True:
             takes_writes = all(member.takes_writes() for member in self.cluster.members)
             remedies = self.remedies()
@@ -85,7 +85,7 @@ class Person:
             if remedy and followed < REMEDIES_MAX:
                 followed += 1
                 self.follow(remedy)
-                end = now() + self.cluster.patience
+                end = now() + self.cluster.wait_seconds
             else:
                 assert now() < end, "the advice has not helped:\n" + self.run("tenetctl usage --limit 1")[-2500:]
                 time.sleep(0.5)
@@ -95,7 +95,7 @@ class Person:
         larger = [remedy for remedy in remedies if LARGER_LIMIT.search(remedy["text"])]
         assert larger, f"no remedy names a larger limit: {remedies}"
         self.follow(larger[0])
-        end = now() + self.cluster.patience
+        end = now() + self.cluster.wait_seconds
         while not all(member.takes_writes() for member in self.cluster.members):
             assert now() < end, "the larger limit has not helped"
             time.sleep(0.2)

@@ -123,7 +123,7 @@ def too_small_a_limit(flood, steps, cluster):
     cluster.flags += MEMORY.flags
     logged = member.log.stat().st_size
     member.start()
-    assert member.process.wait(cluster.patience) > 0
+    assert member.process.wait(cluster.wait_seconds) > 0
     last_words = member.log.read_bytes()[logged:].decode().splitlines()[-1]
     say(last_words)
     named = re.findall(r"--memory-limit=(\d+)MiB", last_words)
@@ -178,7 +178,7 @@ def small_follower(flood, steps, cluster):
 
 
 def gibibyte(cluster):
-    cluster.patience = 180
+    cluster.wait_seconds = 180
     freed(MEMORY._replace(flags=["--memory-limit=1GiB", f"--quota-backend-bytes={8 << 30}"], disk_mebibytes=None), keys(1000, name_bytes=100), 10000, cluster)
 
 
