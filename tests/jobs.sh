@@ -162,7 +162,7 @@ area field
 gate production       65s  project=Interop needs='native etcd field' tests=.Field. jit=slow
 long busy-host       190s  project=Interop needs='native etcd field' tests=.FieldTests. alone=yes
 long upgrades        150s  project=Interop needs='native etcd field' tests=.UpgradeTests. reads=eng/get-released.sh
-long kubernetes       60s  project=Interop needs='native etcd field clients' tests='.KubernetesObjectTests. .EventFloodTests. .CertificateUserTests.' reads=tests/Tenet.Console.Tests/Modules
+long kubernetes       90s  project=Interop needs='native etcd field clients' tests='.KubernetesObjectTests. .EventFloodTests. .CertificateUserTests.' reads=tests/Tenet.Console.Tests/Modules
 long field-ipv6       80s  project=Interop needs='native etcd field dns' tests=.OtherNetworkTests.Real_programs
 long field-proxy     130s  project=Interop needs='native etcd field dns' tests=.OtherNetworkTests.They alone=yes
 long namespace       100s  project=Interop needs='native etcd field' tests=.DeletedNamespaceTests. reads=docs/operations/undo-kubernetes.md

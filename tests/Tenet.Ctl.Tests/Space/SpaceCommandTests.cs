@@ -19,6 +19,7 @@ public sealed class SpaceCommandTests
         string[] lines = (await member.RunAsync("usage", "--limit=2")).Split('\n');
 
         Assert.Matches(@"^The database has .+, of which .+ are in use\. It fills \d+% of its quota of 4\.0 MB\.$", lines[2]);
+        Assert.Matches(@"^FULL +OF +KEYS +HISTORY +GAPS +LEASES +USERS +LIMIT\n +\d+% +4\.0 MB .* quota$", $"{lines[5]}\n{lines[6]}");
         Assert.Equal(
             """
             5 keys at revision 11.
@@ -40,7 +41,7 @@ public sealed class SpaceCommandTests
              26 B     26 B       2  compact_rev_key
 
             """,
-            string.Join('\n', lines.Where(static (_, index) => index != 2)));
+            string.Join('\n', [lines[0], lines[1], lines[3], .. lines[Array.IndexOf(lines, "", 5)..]]));
     }
 
     [Fact]

@@ -132,7 +132,9 @@ public sealed class RefusedReplacementTests
         else
             Rot(cluster[0]);
         Assert.Throws<CorruptionException>(cluster[0].Start);
-        Assert.True(cluster[0].Log.Has("the data of this member cannot be used, and no other member has a copy; restore it from a snapshot file: tenetutl snapshot restore"));
+        const string Advice = "the data of this member cannot be used, and no other member has a copy; restore it from a snapshot file: tenetutl snapshot restore. "
+            + "Without a backup, stop the member and run `tenetutl snapshot salvage /data ";
+        Assert.Contains(cluster[0].Log.Entries, static line => line.Message.StartsWith(Advice, StringComparison.Ordinal));
         Assert.False(cluster[0].Disk.FileExists(Report));
     }
 
